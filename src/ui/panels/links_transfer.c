@@ -3,10 +3,10 @@
  */
 #include "links_transfer.h"
 
-#include <stdio.h>
-
 #include "farshore/base/text.h"
 #include "farshore/core/view_transfer.h"
+
+#include "ui/widgets/place_names.h"
 
 #define FIGURE_COLS 11 /* ~>=12.3 GB */
 #define COST_COLS 12
@@ -17,10 +17,9 @@ static void draw_cells(const struct area *area, int y, int name_cols, enum theme
                        const char *name, const struct transfer_texts *texts)
 {
     struct line line = line_begin(area, y);
-    int most = area->cols - 1 - 2 * FIGURE_COLS - COST_COLS - WINDOW_COLS - NOTE_COLS;
 
     line_to(&line, 1);
-    line_field(&line, role, name_cols < most || most < 8 ? name_cols : most, name);
+    line_field(&line, role, name_cols, name);
     line_field_right(&line, role, FIGURE_COLS, texts->day);
     line_field_right(&line, role, FIGURE_COLS, texts->month);
     line_field_right(&line, role, COST_COLS, texts->cost);
@@ -29,15 +28,14 @@ static void draw_cells(const struct area *area, int y, int name_cols, enum theme
     line_put(&line, role == ROLE_HEAD ? ROLE_HEAD : ROLE_DIM, texts->accuracy);
 }
 
-static void draw_row(const struct area *area, int y, int name_cols,
+static void draw_row(const struct model *model, const struct area *area, int y, int name_cols,
                      const struct transfer_view *view)
 {
     struct transfer_texts texts;
-    char name[2 * UI_NAME_BYTES + 4] = "total";
+    char name[LINK_NAME_BYTES] = "total";
 
     if (view->from != NULL) {
-        (void)snprintf(name, sizeof(name), "%s%s%s", view->from, glyph_text(area, GLYPH_ARROW),
-                       view->to);
+        (void)link_name(area, model, view->from, view->to, name_cols, name);
     }
     transfer_texts(view, &texts);
     draw_cells(area, y, name_cols, view->trust == TRUST_OK ? ROLE_TEXT : ROLE_UNKNOWN, name,
@@ -59,18 +57,20 @@ void links_transfer_draw(const struct model *model, const struct area *area, int
     char notes[TRANSFER_NOTES][TRANSFER_NOTE_BYTES];
     struct transfer_view view;
     size_t count = view_transfers(model);
+    int most = area->cols - 1 - 2 * FIGURE_COLS - COST_COLS - WINDOW_COLS - NOTE_COLS;
 
     if (count == 0 || area->rows - y < 2) {
         return;
     }
+    name_cols = name_cols < most || most < 8 ? name_cols : most;
     draw_cells(area, y++, name_cols, ROLE_HEAD, "TRANSFER", &heads);
     bool has_directions = (size_t)(area->rows - y) > count;
     for (size_t i = 0; i < count && has_directions; i++) {
         view_transfer(model, i, &view);
-        draw_row(area, y++, name_cols, &view);
+        draw_row(model, area, y++, name_cols, &view);
     }
     view_transfer_total(model, &view);
-    draw_row(area, y++, name_cols, &view);
+    draw_row(model, area, y++, name_cols, &view);
     size_t note_count = transfer_notes(model, notes);
     for (size_t i = 0; i < note_count && y < area->rows; i++) {
         struct line line = line_begin(area, y++);

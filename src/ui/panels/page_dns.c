@@ -12,12 +12,14 @@
 #include "farshore/base/duration.h"
 
 #include "ui/widgets/dns.h"
+#include "ui/widgets/place_names.h"
 #include "ui/widgets/screen.h"
 
 #define LABEL_AT 4
 #define TEXT_AT 13
 #define ROLE_COLS 8
 #define REGION_COLS 8
+#define SERVER_AND_ANSWER_COLS 39 /* that a long region's name leaves to them */
 #define TTL_COLS 5
 #define ANSWER_COLS_LEAST 8
 #define ALL_COLS 60 /* minimum width for the role and region columns */
@@ -29,6 +31,7 @@
 /* The x positions of the answer columns; 0 if a column does not fit. */
 struct answer_columns {
     int server, value, region, ttl, serial, rtt, age, mark;
+    const struct name_set *regions;
 };
 
 /* The answer's values, or the reason why there are none. */
@@ -40,9 +43,10 @@ static const char *answer_text(const struct dns_answer_view *answer)
 
 /* The answer column gets the width it needs, up to half; the server column gets the rest. */
 static struct answer_columns columns_of(const struct screen *screen, const struct area *area,
-                                        uint32_t index)
+                                        uint32_t index, struct place_names *regions)
 {
-    struct answer_columns out = {.age = area->cols - AGE_COLS - MARK_COLS - 1,
+    struct answer_columns out = {.regions = region_names(screen->model, regions),
+                                 .age = area->cols - AGE_COLS - MARK_COLS - 1,
                                  .mark = area->cols - MARK_COLS - 1};
     struct dns_answer_view answer;
     int end = out.age;
@@ -53,10 +57,13 @@ static struct answer_columns columns_of(const struct screen *screen, const struc
         out.serial = end -= SERIAL_COLS + 1;
     }
     out.ttl = end -= TTL_COLS + 1;
-    if (area->cols >= ALL_COLS) {
-        out.region = end -= REGION_COLS + 1;
-    }
     out.server = area->cols >= ALL_COLS ? LABEL_AT + ROLE_COLS + 1 : LABEL_AT;
+    if (area->cols >= ALL_COLS) {
+        int widest = name_set_cols(out.regions, area->grid->is_ascii);
+        int spare = end - out.server - SERVER_AND_ANSWER_COLS;
+        widest = widest < spare ? widest : spare;
+        out.region = end -= (widest > REGION_COLS ? widest : REGION_COLS) + 1;
+    }
     for (uint32_t i = 0; i < view_dns_answers(screen->model, index); i++) {
         view_dns_answer(screen->model, index, i, &answer);
         int cols = grid_text_cols(answer_text(&answer), area->grid->is_ascii);
@@ -142,7 +149,9 @@ static int draw_answer(const struct area *area, int y, const struct dns_answer_v
     put_in(&line, ROLE_TEXT, at->server, at->value, answer->server);
     put_in(&line, role, at->value, at->region > 0 ? at->region : at->ttl, answer_text(answer));
     if (at->region > 0) {
-        put_in(&line, role, at->region, at->ttl, answer->region != NULL ? answer->region : "-");
+        line.at = at->region;
+        line_name(&line, role, at->ttl - at->region - 1,
+                  answer->region != NULL ? answer->region : "-", at->regions);
     }
     draw_numbers(&line, answer, at);
     if (is_old) {
@@ -244,7 +253,8 @@ static int draw_head(const struct screen *screen, const struct area *area, int y
 
 static int draw_record(const struct screen *screen, const struct area *area, int y, uint32_t index)
 {
-    struct answer_columns at = columns_of(screen, area, index);
+    struct place_names regions;
+    struct answer_columns at = columns_of(screen, area, index, &regions);
     struct dns_record_view record;
     struct dns_answer_view answer;
     char text[DNS_TEXT_BYTES * 2];

@@ -170,9 +170,9 @@ int evidence_region_draw(const struct evidence *evidence, const struct area *are
     y = draw_fence(evidence, area, y);
     y = draw_loss(evidence, area, y);
     y = draw_connection(&evidence->region, area, y);
-    y = evidence->count > 0 ? evidence_heads_draw(area, y) : y;
+    y = evidence->count > 0 ? evidence_columns_draw(evidence, area, y) : y;
     for (size_t i = 0; i < evidence->count; i++) {
-        y = evidence_signal_draw(&evidence->witnesses[i], area, y);
+        y = evidence_signal_draw(evidence->witnesses, evidence->count, i, area, y);
     }
     if (evidence->count == 0) {
         y = put_field(area, y, "", ROLE_UNKNOWN, "no signal has a result yet");
@@ -191,7 +191,7 @@ int evidence_own_draw(const struct own_evidence *own, const struct area *area, i
     line.at += 2;
     line_state(&line, severity, verdict_word(own->own_link));
     for (size_t i = 0; i < own->count; i++) {
-        y = evidence_signal_draw(&own->controls[i], area, y);
+        y = evidence_signal_draw(own->controls, own->count, i, area, y);
     }
     if (own->count == 0) {
         y = put_field(area, y, "", ROLE_UNKNOWN,

@@ -15,27 +15,22 @@
 
 #include "links_transfer.h"
 #include "ui/widgets/detail.h"
+#include "ui/widgets/place_names.h"
 #include "ui/widgets/screen.h"
 
-#define STATE_COLS 22 /* DEGRADED for 1:02:33 */
+#define STATE_COLS 21 /* DEGRADED for 1:02:33 */
 #define SERVERS_COLS 9
 #define VALUE_COLS 9
-
-static void pair_text(const struct area *area, const struct link_view *view, char *out,
-                      size_t out_bytes)
-{
-    (void)snprintf(out, out_bytes, "%s%s%s", view->from, glyph_text(area, GLYPH_ARROW), view->to);
-}
 
 static int pair_cols(const struct screen *screen, const struct area *area, int most)
 {
     int width = 8;
-    char text[2 * UI_NAME_BYTES + 4];
+    char text[LINK_NAME_BYTES];
     struct link_view view;
 
     for (size_t i = 0; i < view_links(screen->model); i++) {
         view_link(screen->model, i, &view);
-        pair_text(area, &view, text, sizeof(text));
+        (void)link_name(area, screen->model, view.from, view.to, LINK_NAME_BYTES, text);
         int cols = grid_text_cols(text, area->grid->is_ascii);
         width = cols > width ? cols : width;
     }
@@ -50,7 +45,9 @@ struct link_columns {
 
 static struct link_columns columns_of(const struct screen *screen, const struct area *area)
 {
-    struct link_columns at = {.name_cols = pair_cols(screen, area, area->cols / 3)};
+    int most = area->cols - 4 - STATE_COLS - VALUE_COLS;
+    struct link_columns at = {
+        .name_cols = pair_cols(screen, area, most > area->cols / 3 ? most : area->cols / 3)};
     int left = area->cols - 3 - at.name_cols - STATE_COLS - VALUE_COLS;
 
     at.has_history = left >= VIEW_HISTORY + 3;
@@ -83,7 +80,7 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
     struct line line = line_begin(area, y);
     struct link_view view;
     struct ui_identity identity = {.is_set = false};
-    char text[2 * UI_NAME_BYTES + 4];
+    char text[LINK_NAME_BYTES];
 
     view_link(screen->model, index, &view);
     identity_set(&identity, view.from, view.to);
@@ -92,8 +89,8 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
         line_glyph(&line, ROLE_TEXT, GLYPH_CURSOR);
     }
     line_to(&line, 1);
-    pair_text(area, &view, text, sizeof(text));
-    line_field(&line, ROLE_TEXT, at->name_cols, text);
+    line_field(&line, ROLE_TEXT, at->name_cols,
+               link_name(area, screen->model, view.from, view.to, at->name_cols, text));
     line.at += 2;
     if (view_link_is_indirect(screen->model, index)) {
         line_put(&line, ROLE_DIM, "no direct link is known");
@@ -244,6 +241,14 @@ static void links_identify(const struct screen *screen, size_t row, struct ui_id
     identity_set(out, view.from, view.to);
 }
 
+static void links_refer(const struct screen *screen, size_t row, struct row_ref *out)
+{
+    struct link_view view;
+
+    view_link(screen->model, row, &view);
+    (void)snprintf(out->name, sizeof(out->name), "%s->%s", view.from, view.to);
+}
+
 static void link_detail(const struct screen *screen, const struct ui_identity *identity,
                         struct detail *detail)
 {
@@ -281,6 +286,7 @@ const struct panel panel_links = {
     .draw = links_draw,
     .count = links_count,
     .identify = links_identify,
+    .refer = links_refer,
     .detail = link_detail,
     .detail_preposition = "from",
 };

@@ -16,11 +16,15 @@
 
 #include "region_box.h"
 #include "region_servers.h"
+#include "ui/view/nats_command.h"
 #include "ui/widgets/kube_line.h"
+#include "ui/widgets/place_names.h"
 #include "ui/widgets/top.h"
 
 #define BOXES_COLS_LEAST 72
 #define HINTS 3
+#define NAME_LEAST_COLS 16
+#define FACTS_COLS 44 /* beside a name: the role, a verdict with its time, and a little more */
 
 /* Pick the regions for the two boxes: primary and standby, otherwise in configured order. */
 static void pick_pair(const struct model *model, size_t pair[2])
@@ -105,20 +109,30 @@ static int regions_want(const struct screen *screen, int cols)
     return region_boxes_rows(screen, &boxes, cols) + rows_below_boxes(screen->model);
 }
 
+static int name_cols_within(int cols, int line_cols)
+{
+    int most = line_cols - FACTS_COLS > NAME_LEAST_COLS ? line_cols - FACTS_COLS : NAME_LEAST_COLS;
+
+    return cols < most ? cols : most;
+}
+
 /* "rg3 arbiter  DOWN 00:28", from the start of the line. name_cols 0: as wide as it is. */
 static void put_region(const struct screen *screen, struct line *line, size_t row,
                        const struct region_view *view, int name_cols)
 {
     enum severity severity = severity_of_verdict(view->verdict);
     const char *role = name_of(&names_region_role, view->role);
-    int cols = grid_text_cols(view->name, line->area.grid->is_ascii);
+    int whole = grid_text_cols(view->name, line->area.grid->is_ascii);
+    int cols = name_cols > 0 ? name_cols : name_cols_within(whole, line->area.cols);
+    struct place_names regions;
 
     if (is_row_selected(screen, row, view->name)) {
         line->marks = MARK_SELECTED;
         line_glyph(line, ROLE_TEXT, GLYPH_CURSOR);
     }
     line_to(line, 1);
-    line_field(line, ROLE_TITLE, name_cols > 0 ? name_cols : cols < 16 ? cols : 16, view->name);
+    line_name(line, ROLE_TITLE, cols, view->name,
+              whole <= cols ? NULL : region_names(screen->model, &regions));
     line->marks = 0;
     if (line->area.cols >= 40 && !text_equal(role, view->name)) {
         line->at++;
@@ -132,17 +146,12 @@ static void put_region(const struct screen *screen, struct line *line, size_t ro
     }
 }
 
-static int region_cols(const struct screen *screen)
+static int region_cols(const struct screen *screen, int line_cols)
 {
-    struct region_view view;
-    int width = 3;
+    struct place_names regions;
+    int widest = name_set_cols(region_names(screen->model, &regions), screen->root.grid->is_ascii);
 
-    for (size_t i = 0; i < view_regions(screen->model); i++) {
-        view_region(screen->model, i, &view);
-        int cols = grid_text_cols(view.name, screen->root.grid->is_ascii);
-        width = cols > width ? cols : width;
-    }
-    return width > 16 ? 16 : width;
+    return name_cols_within(widest > 3 ? widest : 3, line_cols);
 }
 
 /* "K8s NOT READY". When space is short, it outranks the server count only if it is a problem. */
@@ -164,7 +173,7 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
                      const struct region_view *view)
 {
     struct line line = line_begin(area, y);
-    int name_cols = region_cols(screen);
+    int name_cols = region_cols(screen, area->cols);
     struct segment parts[3];
     char text[64] = "";
 
@@ -290,6 +299,23 @@ static void regions_identify(const struct screen *screen, size_t row, struct ui_
     }
 }
 
+static void regions_refer(const struct screen *screen, size_t row, struct row_ref *out)
+{
+    struct ui_identity identity;
+
+    regions_identify(screen, row, &identity);
+    text_copy(out->name, sizeof(out->name), identity.name);
+}
+
+static void regions_command(const struct screen *screen, size_t row, struct strbuf *out)
+{
+    struct ui_identity identity;
+
+    regions_identify(screen, row, &identity);
+    nats_command(out, NULL, screen->state->is_zoomed ? "server info" : "server list",
+                 TEXT_PARTS(screen->state->is_zoomed ? identity.name : NULL));
+}
+
 const struct panel panel_regions = {
     .name = "regions",
     .shrink[SHAPE_WIDE] = {{35, 8}, {80, 5}, {110, 2}, {130, 0}},
@@ -299,5 +325,7 @@ const struct panel panel_regions = {
     .draw = regions_draw,
     .count = regions_count,
     .identify = regions_identify,
+    .refer = regions_refer,
+    .command = regions_command,
     .detail = region_servers_detail,
 };

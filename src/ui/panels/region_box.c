@@ -17,6 +17,7 @@
 
 #include "region_servers.h"
 #include "ui/widgets/kube_line.h"
+#include "ui/widgets/place_names.h"
 
 #define LINK_COLS 17
 #define LINK_COLS_NARROW 13
@@ -234,7 +235,8 @@ static int server_rows(const struct screen *screen, const char *region, int cols
 }
 
 /* The frame takes the colour of a verdict that is not OK. Its title is "rg1 primary --- DOWN". */
-static void draw_frame(const struct area *box, const struct region_view *region, bool is_selected)
+static void draw_frame(const struct model *model, const struct area *box,
+                       const struct region_view *region, bool is_selected)
 {
     enum severity severity = severity_of_verdict(region->verdict);
     enum theme_role role = severity == SEV_OK ? ROLE_RULE : role_of_severity(severity);
@@ -242,6 +244,7 @@ static void draw_frame(const struct area *box, const struct region_view *region,
     const char *kind = name_of(&names_region_role, region->role);
     int word_at = box->cols - 4 - (int)strlen(word);
     int name_cols = grid_text_cols(region->name, box->grid->is_ascii);
+    struct place_names regions;
 
     for (int y = 0; y < box->rows; y++) {
         bool is_top = y == 0;
@@ -256,7 +259,8 @@ static void draw_frame(const struct area *box, const struct region_view *region,
     line.at = 2;
     line.marks = is_selected ? MARK_SELECTED : 0;
     line_put(&line, ROLE_TEXT, is_selected ? glyph_text(box, GLYPH_CURSOR) : " ");
-    line_field(&line, ROLE_TITLE, name_cols < word_at - 4 ? name_cols : word_at - 4, region->name);
+    line_name(&line, ROLE_TITLE, name_cols < word_at - 4 ? name_cols : word_at - 4, region->name,
+              name_cols <= word_at - 4 ? NULL : region_names(model, &regions));
     line_put(&line, ROLE_TEXT, " ");
     line.marks = 0;
     if (line.at + (int)strlen(kind) + 2 < word_at) {
@@ -275,7 +279,7 @@ static int draw_box(const struct screen *screen, const struct area *box, size_t 
     struct facts facts;
 
     facts_read(screen, index, &facts);
-    draw_frame(box, &facts.region, is_selected);
+    draw_frame(screen->model, box, &facts.region, is_selected);
     int y = draw_facts(&facts, &inside);
     int servers = server_rows(screen, facts.region.name, inside.cols);
     if (servers > 0 && y + 1 + servers <= inside.rows) {

@@ -9,6 +9,11 @@
 #include "farshore/base/text.h"
 #include "farshore/core/view_account_api.h"
 
+#include "ui/widgets/place_names.h"
+
+#define NAME_LEAST_COLS 8
+#define FACTS_COLS 35 /* beside a name: the cursor, the state, the round trip and the connections */
+
 size_t region_servers_count(const struct model *model, const char *region)
 {
     struct server_view view;
@@ -52,7 +57,8 @@ static void put_load(struct line *line, const struct server_view *server)
 }
 
 static void draw_server(const struct screen *screen, const struct area *area, int row,
-                        const struct server_view *server, int name_cols, size_t position)
+                        const struct server_view *server, int name_cols,
+                        const struct name_set *names, size_t position)
 {
     struct line line = line_begin(area, row);
     struct ui_identity identity = {.is_set = false};
@@ -63,7 +69,7 @@ static void draw_server(const struct screen *screen, const struct area *area, in
         line_glyph(&line, ROLE_TEXT, GLYPH_CURSOR);
     }
     line_to(&line, 1);
-    line_field(&line, ROLE_TEXT, name_cols, server->name);
+    line_name(&line, ROLE_TEXT, name_cols, server->name, names);
     line.at += 2;
     line_state(&line, severity_of_server(server->state), server_word(server->state));
     line_to(&line, 1 + name_cols + 2 + 5);
@@ -78,10 +84,11 @@ static void draw_server(const struct screen *screen, const struct area *area, in
     }
 }
 
-static int name_width(const struct screen *screen, const char *region, int most)
+static int name_width(const struct screen *screen, const char *region, int area_cols)
 {
     struct server_view view;
-    int width = 8;
+    int most = area_cols - FACTS_COLS > area_cols / 4 ? area_cols - FACTS_COLS : area_cols / 4;
+    int width = NAME_LEAST_COLS;
 
     for (size_t i = 0; i < view_servers(screen->model); i++) {
         view_server(screen->model, i, &view);
@@ -99,7 +106,9 @@ void region_servers_draw(const struct screen *screen, const struct area *area, i
     size_t count = region_servers_count(screen->model, region->name);
     bool is_cut = (int)count > rows;
     int room = is_cut ? rows - 1 : rows;
-    int name_cols = name_width(screen, region->name, area->cols / 4);
+    int name_cols = name_width(screen, region->name, area->cols);
+    struct place_names servers;
+    const struct name_set *names = server_names(screen->model, &servers);
     int shown = 0;
     struct server_view view;
 
@@ -108,7 +117,7 @@ void region_servers_draw(const struct screen *screen, const struct area *area, i
             view_server(screen->model, i, &view);
             bool is_trouble = view.state != SERVER_UP;
             if (text_equal(view.region, region->name) && (pass == 2 || is_trouble == (pass == 0))) {
-                draw_server(screen, area, y + shown, &view, name_cols, i);
+                draw_server(screen, area, y + shown, &view, name_cols, names, i);
                 shown++;
             }
         }

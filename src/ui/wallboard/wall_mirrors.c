@@ -20,7 +20,7 @@
 #define ADDED_MOST 512 /* mirrors whose loss the last row adds up */
 #define NAME_BYTES (2 * NAME_FIT_BYTES)
 #define ACCOUNT_COLS 8 /* that an account keeps beside a long name */
-#define WORD_NAME_COLS 40
+#define NAME_LEAST_COLS 16
 #define LOSS_COLS 20
 #define STATE_COLS 11 /* LAST KNOWN, UNPROTECTED */
 #define LAG_COLS 10
@@ -51,14 +51,20 @@ static void name_text(const struct wall *wall, size_t position, int cols, char o
     (void)snprintf(out, NAME_BYTES, "%s%s%s", account, rows->has_accounts ? "/" : "", stream);
 }
 
-static int widest_name(const struct wall *wall, size_t shown)
+static int name_cols_of(const struct wall *wall, size_t position)
 {
     char name[NAME_BYTES];
+
+    name_text(wall, position, NAME_BYTES, name);
+    return grid_text_cols(name, wall->screen->root.grid->is_ascii);
+}
+
+static int widest_name(const struct wall *wall, size_t shown)
+{
     int width = 0;
 
     for (size_t i = 0; i < shown; i++) {
-        name_text(wall, i, NAME_BYTES, name);
-        int cols = grid_text_cols(name, wall->screen->root.grid->is_ascii);
+        int cols = name_cols_of(wall, i);
         width = cols > width ? cols : width;
     }
     return width;
@@ -317,7 +323,8 @@ static void draw_table(const struct wall *wall, const struct area *area)
 }
 
 /* "ORDERS BEHIND 1,204" */
-static enum severity words_of(const struct wall *wall, size_t row, char *out, size_t out_bytes)
+static enum severity words_of(const struct wall *wall, size_t row, int name_cols, char *out,
+                              size_t out_bytes)
 {
     struct row_view view;
     char lag[VALUE_TEXT_BYTES];
@@ -328,7 +335,7 @@ static enum severity words_of(const struct wall *wall, size_t row, char *out, si
     bool has_lag = view.row->kind != ROW_OF_STREAM;
     enum severity severity = is_valid ? view.row->severity : SEV_UNKNOWN;
     (void)value_text(lag, FORM_COUNT, &view.numbers.lag_msgs);
-    name_text(wall, row, WORD_NAME_COLS, name);
+    name_text(wall, row, name_cols, name);
     if (is_valid && has_lag && view.numbers.state == MIRROR_CAUGHT_UP && view.has_fate &&
         view.fate.level > FATE_NOTE) {
         (void)snprintf(out, out_bytes, "%s %s", name, fate_label(fate_main_reason(&view.fate)));
@@ -360,7 +367,12 @@ static void draw_words(const struct wall *wall, const struct area *area)
         if (!rows->rows[i].is_trouble) {
             continue;
         }
-        enum severity severity = words_of(wall, i, text, sizeof(text));
+        enum severity severity = words_of(wall, i, NAME_BYTES, text, sizeof(text));
+        int over = grid_text_cols(text, area->grid->is_ascii) + TAIL_COLS - line_left(&line);
+        int name_cols = over > 0 && left == rows->trouble ? name_cols_of(wall, i) - over : 0;
+        if (name_cols >= NAME_LEAST_COLS) { /* the worst stream is named, if only in part */
+            (void)words_of(wall, i, name_cols, text, sizeof(text));
+        }
         if (grid_text_cols(text, area->grid->is_ascii) + TAIL_COLS > line_left(&line)) {
             break;
         }

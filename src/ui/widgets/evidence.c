@@ -18,6 +18,7 @@
 #define AGE_COLS 5
 #define LONG_COLS 100 /* minimum width for the LAST UP and CLASS columns */
 #define DETAIL_COLS_LEAST 20
+#define LONG_FACTS_COLS 50        /* of all columns except the name and the finding */
 #define KUBE_PREFIX "kubernetes " /* of the API server's signal */
 
 void evidence_read(const struct model *model, size_t region_index, struct evidence *out)
@@ -50,11 +51,19 @@ struct columns {
     bool is_long;
 };
 
-static struct columns columns_for(const struct area *area)
+/* Long names take their width from the finding, which can be wrapped. */
+static struct columns columns_for(const struct area *area, const struct witness_view *signals,
+                                  size_t count)
 {
     bool is_long = area->cols >= LONG_COLS;
     int name = is_long ? 30 : area->cols >= 72 ? 24 : area->cols - 23;
+    int most = area->cols - (is_long ? LONG_FACTS_COLS : 23) - 2 - DETAIL_COLS_LEAST;
 
+    for (size_t i = 0; i < count; i++) {
+        int cols = grid_text_cols(signals[i].name, area->grid->is_ascii);
+        cols = cols < most ? cols : most;
+        name = cols > name ? cols : name;
+    }
     return (struct columns){.name = name > 4 ? name : 4,
                             .result = is_long ? RESULT_COLS : RESULT_COLS_NARROW,
                             .is_long = is_long};
@@ -62,7 +71,12 @@ static struct columns columns_for(const struct area *area)
 
 int evidence_heads_draw(const struct area *area, int y)
 {
-    struct columns at = columns_for(area);
+    return evidence_columns_draw(&(struct evidence){.count = 0}, area, y);
+}
+
+int evidence_columns_draw(const struct evidence *evidence, const struct area *area, int y)
+{
+    struct columns at = columns_for(area, evidence->witnesses, evidence->count);
     struct line line = line_begin(area, y);
 
     line_to(&line, 2);
@@ -74,14 +88,21 @@ int evidence_heads_draw(const struct area *area, int y)
     return y + 1;
 }
 
-int evidence_signal_draw(const struct witness_view *view, const struct area *area, int y)
+int evidence_signal_draw(const struct witness_view *signals, size_t count, size_t index,
+                         const struct area *area, int y)
 {
-    struct columns at = columns_for(area);
+    const struct witness_view *view = &signals[index];
+    struct columns at = columns_for(area, signals, count);
+    const char *names[WITNESSES_MOST];
+    struct name_set others = {names, 0, sizeof(names[0])};
     struct line line = line_begin(area, y);
 
+    for (; others.count < count && others.count < WITNESSES_MOST; others.count++) {
+        names[others.count] = signals[others.count].name;
+    }
     line_to(&line, 2);
     line_field(&line, view->is_dissent ? ROLE_WARN : ROLE_DIM, 4, view->id);
-    line_field(&line, ROLE_TEXT, at.name, view->name);
+    line_name(&line, ROLE_TEXT, at.name, view->name, &others);
     line.at++;
     int end = line.at + at.result;
     line_state(&line, severity_of_says(view->says), name_of(&names_witness_says, view->says));
@@ -117,11 +138,11 @@ bool evidence_disagrees(const struct evidence *evidence)
            (has_up && has_silent && evidence->region.verdict != VERDICT_OK);
 }
 
-static int signal_rows(const struct witness_view *view, const struct area *area)
+static int signal_rows(const struct evidence *evidence, size_t index, const struct area *area)
 {
     struct area nowhere = area_part(area, 0, 0, area->cols, 0);
 
-    return evidence_signal_draw(view, &nowhere, 0);
+    return evidence_signal_draw(evidence->witnesses, evidence->count, index, &nowhere, 0);
 }
 
 int evidence_rows_want(const struct evidence *evidence, const struct area *area)
@@ -129,7 +150,7 @@ int evidence_rows_want(const struct evidence *evidence, const struct area *area)
     int rows = 0;
 
     for (size_t i = 0; i < evidence->count; i++) {
-        rows += signal_rows(&evidence->witnesses[i], area);
+        rows += signal_rows(evidence, i, area);
     }
     return rows;
 }
@@ -150,14 +171,15 @@ size_t evidence_rows_draw(const struct evidence *evidence, const struct area *ar
     for (int value = 3; value >= 0; value--) {
         for (size_t i = 0; i < evidence->count; i++) {
             if (priority_of(&evidence->witnesses[i]) == value) {
-                int rows = signal_rows(&evidence->witnesses[i], area);
+                int rows = signal_rows(evidence, i, area);
                 is_shown[i] = rows <= left;
                 left -= is_shown[i] ? rows : 0;
             }
         }
     }
     for (size_t i = 0; i < evidence->count; i++) {
-        y = is_shown[i] ? evidence_signal_draw(&evidence->witnesses[i], area, y) : y;
+        y = is_shown[i] ? evidence_signal_draw(evidence->witnesses, evidence->count, i, area, y)
+                        : y;
         hidden += is_shown[i] ? 0 : 1;
     }
     return hidden;

@@ -40,7 +40,9 @@ bool evidence_disagrees(const struct evidence *evidence);
 
 /* The column heads, and one signal in as many rows as its finding needs. Both return the next row. */
 int evidence_heads_draw(const struct area *area, int y);
-int evidence_signal_draw(const struct witness_view *view, const struct area *area, int y);
+int evidence_columns_draw(const struct evidence *evidence, const struct area *area, int y);
+int evidence_signal_draw(const struct witness_view *signals, size_t count, size_t index,
+                         const struct area *area, int y);
 
 /* Rows that all signals take at the area's width. */
 int evidence_rows_want(const struct evidence *evidence, const struct area *area);

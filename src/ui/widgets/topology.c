@@ -12,6 +12,8 @@
 
 #include "screen.h"
 
+#include "place_names.h"
+
 #define NAME_COLS 28
 #define ALIVE_COLS 7
 #define NOW_COLS 13
@@ -39,15 +41,21 @@ static void put_quorum(struct line *line, enum tri has_quorum)
 
 /* ---- JetStream domains ---- */
 
-static void draw_domain(const struct area *area, int y, const struct domain_view *domain)
+static void draw_domain(const struct model *model, const struct area *area, int y,
+                        const struct domain_view *domain)
 {
     struct line line = line_begin(area, y);
+    struct place_names regions;
+    const struct name_set *names = region_names(model, &regions);
     int cols = area->cols >= 100 ? 16 : 10;
+    int widest = name_set_cols(names, area->grid->is_ascii);
 
+    widest = widest < area->cols / 5 ? widest : area->cols / 5;
+    cols = widest > cols ? widest : cols;
     line_to(&line, 1);
-    line_field(&line, ROLE_TITLE, cols, domain->region);
+    line_name(&line, ROLE_TITLE, cols, domain->region, names);
     line_put(&line, ROLE_LABEL, " domain ");
-    line_field(&line, ROLE_TEXT, cols, domain->name != NULL ? domain->name : "-");
+    line_name(&line, ROLE_TEXT, cols, domain->name != NULL ? domain->name : "-", names);
     line.at++;
     if (domain->is_standalone) {
         line_put(&line, ROLE_TEXT, "a single server, without a meta group");
@@ -63,7 +71,7 @@ static void draw_domain(const struct area *area, int y, const struct domain_view
     }
     if (domain->leader != NULL) {
         line_put(&line, ROLE_LABEL, "  leader ");
-        line_field(&line, ROLE_TEXT, line_left(&line), domain->leader);
+        line_name(&line, ROLE_TEXT, line_left(&line), domain->leader, NULL);
     }
 }
 
@@ -80,11 +88,17 @@ static struct columns columns_of(const struct model *model, const struct area *a
     struct columns columns = {.name = area->cols >= 100 ? NAME_COLS : area->cols / 4,
                               .regions = regions};
     int left = area->cols - columns.name - ALIVE_COLS - NOW_COLS - 2;
+    struct place_names names;
+    int most =
+        name_set_cols(region_names(model, &names), area->grid->is_ascii) + (int)sizeof("WITHOUT ");
 
+    most = most > REGION_COLS ? most : REGION_COLS;
     columns.region = left / (regions > 0 ? (int)regions : 1);
-    columns.region = columns.region > REGION_COLS ? REGION_COLS
-                     : columns.region < 4         ? 4
-                                                  : columns.region;
+    columns.region = columns.region > most ? most : columns.region < 4 ? 4 : columns.region;
+    if (area->cols >= 100) { /* the streams' names take what is left */
+        int spare = left - (int)regions * columns.region;
+        columns.name += spare < 0 ? 0 : spare < NAME_COLS ? spare : NAME_COLS;
+    }
     return columns;
 }
 
@@ -98,7 +112,8 @@ static void draw_heads(const struct model *model, const struct area *area, int y
 {
     struct line line = line_begin(area, y);
     struct region_view region;
-    char head[UI_NAME_BYTES + 16];
+    struct place_names regions;
+    const struct name_set *names = region_names(model, &regions);
 
     line_to(&line, 1);
     line_field(&line, ROLE_LABEL, columns->name + 1, "QUORUM OF");
@@ -106,10 +121,11 @@ static void draw_heads(const struct model *model, const struct area *area, int y
     line_put(&line, ROLE_LABEL, "NOW");
     for (size_t i = 0; i < columns->regions; i++) {
         view_region(model, i, &region);
-        (void)snprintf(head, sizeof(head), "%s %s",
-                       columns->region == REGION_COLS ? "WITHOUT" : "W/O", region.name);
+        int end = region_at(columns, i + 1) - 1;
         line_to(&line, region_at(columns, i));
-        line_field(&line, ROLE_LABEL, columns->region - 1, head);
+        line_field(&line, ROLE_LABEL, columns->region >= REGION_COLS ? 8 : 4,
+                   columns->region >= REGION_COLS ? "WITHOUT " : "W/O ");
+        line_name(&line, ROLE_LABEL, end > line.at ? end - line.at : 0, region.name, names);
     }
 }
 
@@ -120,7 +136,7 @@ static void draw_group(const struct area *area, int y, const struct columns *col
     bool has_words = columns->region > 10;
 
     line_to(&line, 1);
-    line_field(&line, ROLE_TEXT, columns->name, name);
+    line_name(&line, ROLE_TEXT, columns->name, name, NULL);
     line.at++;
     if (group->replicas > 0) {
         line_tally_of(&line, ROLE_TEXT, group->alive, group->replicas);
@@ -224,7 +240,7 @@ int topology_table_draw(const struct model *model, const struct area *area, int 
     }
     for (size_t i = 0; i < view_domains(model); i++) {
         view_domain(model, i, &domain);
-        draw_domain(area, y++, &domain);
+        draw_domain(model, area, y++, &domain);
     }
     return y;
 }

@@ -325,7 +325,7 @@ static void a_finding_is_wrapped_and_never_cut(void **state)
     (void)state;
     for (int cols = 40; cols <= 130; cols++) {
         canvas_init(&canvas, cols, 8, LOOK_ASCII);
-        int rows = evidence_signal_draw(&signal, &canvas.area, 0);
+        int rows = evidence_signal_draw(&signal, 1, 0, &canvas.area, 0);
         assert_non_null(strstr(row_text(&canvas, rows - 1), "rg1"));
         grid_destroy(&canvas.grid);
     }
