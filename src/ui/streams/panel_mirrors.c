@@ -14,6 +14,8 @@
 #include "stream_table.h"
 #include "ui/view/marks.h"
 
+#define FOLDED_STATES 4
+
 static size_t smaller(size_t a, size_t b)
 {
     return a < b ? a : b;
@@ -80,31 +82,75 @@ static void hint_add(const struct screen *screen, enum action action, const char
     (void)snprintf(out + used, out_bytes - used, "%s%s", used > 0 ? "  " : "", label);
 }
 
-/* The rows that are not shown. */
+/* The rows that are not shown, and the states of the worst of them. */
 struct folded {
-    size_t count, trouble, unfinished; /* the last: in a run, and not counted as trouble */
-    const struct mirror_row *first;    /* of those in trouble */
-    bool is_alike;                     /* all of those have its state */
+    size_t count, trouble;
+    size_t states;
+    struct {
+        const struct mirror_row *first;
+        size_t count;
+    } of_state[FOLDED_STATES];
 };
+
+static void count_state(struct folded *folded, const struct mirror_row *row)
+{
+    size_t at = 0;
+
+    while (at < folded->states && strcmp(folded->of_state[at].first->state, row->state) != 0) {
+        at++;
+    }
+    if (at == folded->states && at < FOLDED_STATES) {
+        folded->of_state[folded->states++].first = row;
+    }
+    if (at < FOLDED_STATES) {
+        folded->of_state[at].count++;
+    }
+}
 
 static struct folded count_folded(const struct mirror_rows *rows, const size_t *shown, size_t count)
 {
-    struct folded folded = {.count = rows->count - count, .is_alike = true};
+    struct folded folded = {.count = rows->count - count};
     size_t next = 0;
 
     for (size_t i = 0; i < rows->count; i++) {
-        const struct mirror_row *row = &rows->rows[i];
         if (next < count && shown[next] == i) {
             next++;
-        } else if (row->progress.state <= ACT_STEP_RUNNING) {
-            folded.unfinished++;
-        } else if (row->is_trouble) {
-            folded.first = folded.first != NULL ? folded.first : row;
-            folded.is_alike = folded.is_alike && strcmp(row->state, folded.first->state) == 0;
+        } else if (rows->rows[i].is_trouble) {
+            count_state(&folded, &rows->rows[i]);
             folded.trouble++;
         }
     }
     return folded;
+}
+
+/* "all LAST KNOWN", "77 PROMOTED, 110 REMIRRORING". False, and nothing, if that would not tell the trouble. */
+static bool put_states(struct line *line, const struct folded *folded)
+{
+    size_t named = 0;
+    int cols = 0;
+
+    for (size_t i = 0; i < folded->states; i++) {
+        const struct mirror_row *first = folded->of_state[i].first;
+        named += strcmp(first->state, name_of(&names_mirror_state, MIRROR_CAUGHT_UP)) != 0
+                     ? folded->of_state[i].count
+                     : 0;
+        cols += (int)strlen(first->state) + (int)strlen("1,000 , ");
+    }
+    if (named < folded->trouble || cols > line_left(line)) {
+        return false;
+    }
+    for (size_t i = 0; i < folded->states; i++) {
+        const struct mirror_row *first = folded->of_state[i].first;
+        enum theme_role role = role_of_severity(first->severity);
+        line_put(line, ROLE_TEXT, i > 0 ? ", " : "");
+        if (folded->of_state[i].count == folded->count && folded->count > 1) {
+            line_put(line, role, "all");
+        } else {
+            line_tally(line, role, folded->of_state[i].count);
+        }
+        line_printf(line, role, " %s", first->state);
+    }
+    return true;
 }
 
 static void draw_fold(const struct screen *screen, const struct area *area, int y,
@@ -117,20 +163,15 @@ static void draw_fold(const struct screen *screen, const struct area *area, int 
     line_to(&line, 1);
     line_tally(&line, ROLE_TEXT, folded.count);
     line_put(&line, ROLE_TEXT, " more, ");
-    if (folded.unfinished > 0) {
-        line_tally(&line, ROLE_INFO, folded.unfinished);
-        line_put(&line, ROLE_INFO, " unfinished");
-    } else if (folded.first == NULL) {
+    if (folded.trouble == 0) {
         line_put(&line, ROLE_OK, folded.count == 1 ? "OK" : "all OK");
-    } else if (folded.is_alike && folded.trouble == folded.count && folded.count > 1) {
-        line_printf(&line, role_of_severity(folded.first->severity), "all %s", folded.first->state);
-    } else {
+    } else if (!put_states(&line, &folded)) {
         line_tally(&line, ROLE_WARN, folded.trouble);
         line_put(&line, ROLE_WARN, folded.trouble == 1 ? " needs attention" : " need attention");
     }
     hint_add(screen, ACTION_UNFOLD, "scroll through all", hint, sizeof(hint));
     line.at += 3;
-    line_put(&line, ROLE_DIM, hint);
+    line_put(&line, ROLE_DIM, (int)strlen(hint) <= line_left(&line) ? hint : "");
 }
 
 static void draw_rows(const struct screen *screen, const struct area *area)

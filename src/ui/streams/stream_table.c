@@ -23,7 +23,8 @@
 #define PROGRESS_COLS 16
 #define LOSS_COLS 16
 #define LOSS_WANTED_COLS 32
-#define SPARK_COLS 10
+#define SPARK_COLS 6
+#define SPARK_HEAD_COLS 15
 #define SPARK_MOST_COLS (2 * TREND_STEPS)
 #define STREAM_LEAST_COLS 16
 #define ACCOUNT_LEAST_COLS 8
@@ -163,10 +164,13 @@ static bool needs_account(const struct table *table)
 static void stretch_spark(struct table *table)
 {
     struct column *spark = &table->at[COL_SPARK], *loss = &table->at[COL_LOSS];
+    /* Until its heading fits, a sparkline has more use for the width than a short loss has. */
+    int loss_cols = clamp(loss->cols + spark->cols - SPARK_HEAD_COLS, loss->least, loss->want);
     int more =
-        spark->cols > 0 ? clamp(loss->cols - loss->want, 0, SPARK_MOST_COLS - spark->cols) : 0;
+        spark->cols > 0 ? clamp(loss->cols - loss_cols, 0, SPARK_MOST_COLS - spark->cols) : 0;
     const char *span = chart_span_name(table->screen->state->chart_span);
-    char top[VALUE_TEXT_BYTES];
+    char top[VALUE_TEXT_BYTES], *head = table->spark_head;
+    size_t bytes = sizeof(table->spark_head);
 
     spark->cols += more;
     loss->cols -= more;
@@ -174,9 +178,9 @@ static void stretch_spark(struct table *table)
         table->at[i].x += more;
     }
     spark_scale_text(top, table->scale);
-    if (snprintf(table->spark_head, sizeof(table->spark_head), "LAG %s (0-%s)", span, top) >
-        spark->cols) {
-        (void)snprintf(table->spark_head, sizeof(table->spark_head), "%s: 0-%s", span, top);
+    if (snprintf(head, bytes, "LAG %s (0-%s)", span, top) > spark->cols &&
+        snprintf(head, bytes, "%s: 0-%s", span, top) > spark->cols) {
+        (void)snprintf(head, bytes, "%s", span);
     }
 }
 

@@ -38,7 +38,7 @@ static const struct shown_state life_states[LIFE_STATES] = {
     [LIFE_ERASED]      = {"ERASED",      SEV_INFO, RANK_UNSETTLED,   "failed over"},
     [LIFE_COPYING]     = {"COPYING",     SEV_INFO, RANK_UNSETTLED,   "getting its name"},
     [LIFE_SWAPPED]     = {"SWAPPED",     SEV_INFO, RANK_UNSETTLED,   "getting its name"},
-    [LIFE_REMIRRORING] = {"REMIRRORING", SEV_INFO, RANK_UNSETTLED,   "no mirror yet"},
+    [LIFE_REMIRRORING] = {"REMIRRORING", SEV_INFO, RANK_UNPROTECTED, "no mirror yet"},
     [LIFE_UNPROTECTED] = {"UNPROTECTED", SEV_WARN, RANK_UNPROTECTED, "in one region"},
     [LIFE_MOVING]      = {"MOVING",      SEV_INFO, RANK_UNSETTLED,   "being moved"},
     [LIFE_MISPLACED]   = {"MISPLACED",   SEV_CRIT, RANK_BROKEN,      NULL},
@@ -197,10 +197,10 @@ struct mirror_row row_of_facts(const struct row_facts *facts, enum ui_sort sort)
                        !text_equal(stream->account, facts->copy.account);
     bool has_other = kind != ROW_OF_STREAM && facts->has_lagging_copy &&
                      facts->lagging_state != facts->copy.state;
+    bool is_waiting = stream->progress.state != ACT_STEP_DONE && life != LIFE_REMIRRORING;
     bool has_failed = stream->progress.state >= ACT_STEP_UNSURE;
 
-    raise_to(&shown,
-             has_other || stream->progress.state != ACT_STEP_DONE ? RANK_UNSETTLED : RANK_HEALTHY);
+    raise_to(&shown, has_other || is_waiting ? RANK_UNSETTLED : RANK_HEALTHY);
     raise_to(&shown, has_failed ? RANK_BROKEN : RANK_HEALTHY);
     return (struct mirror_row){
         .account = is_external ? facts->copy.account : stream->account,

@@ -15,6 +15,7 @@
 #include "place_names.h"
 
 #define NAME_COLS 28
+#define MEASURED_MOST 200
 #define ALIVE_COLS 7
 #define NOW_COLS 13
 #define REGION_COLS 16
@@ -82,6 +83,21 @@ struct columns {
     size_t regions;
 };
 
+/* Of the first ones, since this is measured for every frame. */
+static int widest_stream(const struct model *model, const struct area *area)
+{
+    struct stream_quorum_view stream;
+    uint32_t cursor = 0;
+    int widest = 0;
+
+    for (int i = 0; i < MEASURED_MOST && view_stream_quorum(model, &cursor, &stream); i++) {
+        int cols = grid_text_cols(stream.account, area->grid->is_ascii) + 1 +
+                   grid_text_cols(stream.stream, area->grid->is_ascii);
+        widest = cols > widest ? cols : widest;
+    }
+    return widest;
+}
+
 static struct columns columns_of(const struct model *model, const struct area *area)
 {
     size_t regions = view_regions(model) < STRETCH_REGIONS ? view_regions(model) : STRETCH_REGIONS;
@@ -97,7 +113,8 @@ static struct columns columns_of(const struct model *model, const struct area *a
     columns.region = columns.region > most ? most : columns.region < 4 ? 4 : columns.region;
     if (area->cols >= 100) { /* the streams' names take what is left */
         int spare = left - (int)regions * columns.region;
-        columns.name += spare < 0 ? 0 : spare < NAME_COLS ? spare : NAME_COLS;
+        int wanted = widest_stream(model, area) - columns.name;
+        columns.name += spare < 0 || wanted < 0 ? 0 : spare < wanted ? spare : wanted;
     }
     return columns;
 }

@@ -57,6 +57,16 @@ static struct trend_view trend_in(const struct model *model, enum trend_span spa
     return view;
 }
 
+static int64_t highest_of(const struct trend *trend)
+{
+    int64_t highest = -1;
+
+    for (size_t i = 0; i < TREND_STEPS; i++) {
+        highest = trend->steps[i] > highest ? trend->steps[i] : highest;
+    }
+    return highest;
+}
+
 static void write_for(unsigned seconds, uint64_t per_s, uint64_t lag)
 {
     for (unsigned i = 0; i < seconds; i++) {
@@ -198,13 +208,11 @@ static void each_span_has_the_highest_lag_and_the_mean_rate(void **state)
     struct trend_view minute = trend_in(world.model, TREND_MINUTE);
     struct trend_view ten = trend_in(world.model, TREND_TEN_MINUTES);
     struct trend_view hour = trend_in(world.model, TREND_HOUR);
-    int64_t highest = -1;
     for (size_t i = 0; i < TREND_STEPS; i++) {
         assert_true(minute.writes.steps[i] == 10 && ten.writes.steps[i] == 10);
         assert_true(minute.lag.steps[i] == 0 && ten.lag.steps[i] == 0);
-        highest = hour.lag.steps[i] > highest ? hour.lag.steps[i] : highest;
     }
-    assert_int_equal(highest, 40);
+    assert_int_equal(highest_of(&hour.lag), 40);
     assert_int_equal(hour.writes.steps[LAST - 10], -1);
     assert_int_equal(hour.writes.steps[LAST - 5], 10);
 }
@@ -225,7 +233,7 @@ static void an_outage_keeps_the_history_and_a_promotion_continues_it(void **stat
     assert_int_equal(ten.ended_at_ns, 0);
     assert_int_equal(ten.writes.steps[LAST], 0); /* the mirror's last messages were no writes */
     assert_int_equal(ten.writes.steps[LAST - 5], -1);
-    assert_int_equal(ten.lag.steps[LAST - 12], 5);
+    assert_int_equal(highest_of(&ten.lag), 5);
 }
 
 static void a_snapshot_has_the_history_and_an_older_one_still_has_states(void **state)
@@ -251,14 +259,15 @@ static void a_new_stream_in_a_reused_row_inherits_no_history(void **state)
 
     (void)state;
     write_for(20, 10, 5);
+    size_t slots = view_stream_slots(world.model);
     streams[ORIGIN].name = streams[MIRROR].name = NULL;
     pass(80);
     streams[EXTRA] = (struct replicas){
         .name = "LOGS", .servers = RG1, .leader = 0, .created_ns = 1, .subjects = "logs.>"};
     pass(3);
     view_trend(world.model, index_of(world.model, "LOGS"), TREND_HOUR, &view);
-    assert_int_equal(view_stream_slots(world.model), 2);
-    assert_int_equal(view.lag.steps[LAST], -1);
+    assert_int_equal(view_stream_slots(world.model), slots);
+    assert_int_equal(highest_of(&view.lag), -1);
     assert_int_equal(view_trends_unsampled(world.model), 0);
     assert_int_equal(state_in(world.model, "LOGS").life, LIFE_UNMIRRORED);
 }

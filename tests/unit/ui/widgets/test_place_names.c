@@ -60,7 +60,7 @@ static void shortened_servers_and_links_differ(void **state)
 {
     (void)state;
     for (int cols = 44; cols <= 80; cols += 3) {
-        expect_distinct(cols, "\tz", " rtt ", 7);
+        expect_distinct(cols, "\t\tz", " rtt ", 7);
         expect_distinct(cols, "l", "24ms", 6);
     }
 }
@@ -68,7 +68,7 @@ static void shortened_servers_and_links_differ(void **state)
 static void names_are_whole_where_there_is_room(void **state)
 {
     (void)state;
-    expect_text(80, "\tz", "nats-prod-" LARGE_PRIMARY "-2 ");
+    expect_text(80, "\t\tz", "nats-prod-" LARGE_PRIMARY "-2 ");
     expect_text(200, "", "nats-prod-" LARGE_PRIMARY "-2 ");
     expect_text(80, "l", LARGE_PRIMARY "->" LARGE_ARBITER " ");
     expect_text(120, "e", "gateway " LARGE_ARBITER "->" LARGE_PRIMARY " ");
