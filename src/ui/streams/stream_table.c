@@ -24,7 +24,7 @@
 #define LOSS_COLS 16
 #define LOSS_WANTED_COLS 32
 #define SPARK_COLS 6
-#define SPARK_HEAD_COLS 15
+#define SPARK_WANTED_COLS 20
 #define SPARK_MOST_COLS (2 * TREND_STEPS)
 #define STREAM_LEAST_COLS 16
 #define ACCOUNT_LEAST_COLS 8
@@ -164,10 +164,8 @@ static bool needs_account(const struct table *table)
 static void stretch_spark(struct table *table)
 {
     struct column *spark = &table->at[COL_SPARK], *loss = &table->at[COL_LOSS];
-    /* Until its heading fits, a sparkline has more use for the width than a short loss has. */
-    int loss_cols = clamp(loss->cols + spark->cols - SPARK_HEAD_COLS, loss->least, loss->want);
     int more =
-        spark->cols > 0 ? clamp(loss->cols - loss_cols, 0, SPARK_MOST_COLS - spark->cols) : 0;
+        spark->cols > 0 ? clamp(loss->cols - loss->want, 0, SPARK_MOST_COLS - spark->cols) : 0;
     const char *span = chart_span_name(table->screen->state->chart_span);
     char top[VALUE_TEXT_BYTES], *head = table->spark_head;
     size_t bytes = sizeof(table->spark_head);
@@ -196,7 +194,7 @@ static void place(struct table *table, int cols, int account_rank)
                           .least = PROGRESS_COLS},
         [COL_LAG] = {.head = "LAG", .rank = 4, .least = 7, .is_right = true},
         [COL_LAG_TIME] = {.head = "LAG TIME", .rank = RANK_EXTRA, .is_right = true},
-        [COL_SPARK] = {.rank = 5, .least = SPARK_COLS},
+        [COL_SPARK] = {.rank = 5, .least = SPARK_COLS, .want = SPARK_WANTED_COLS},
         [COL_WRITES] = {.head = "WRITE RATE", .rank = RANK_EXTRA + 2, .is_right = true},
         [COL_CONTACT] = {.head = "LAST CONTACT", .rank = RANK_EXTRA + 3, .is_right = true},
         [COL_CONSUMERS] = {.head = "CONSUMERS", .rank = RANK_EXTRA + 1, .is_right = true},

@@ -8,7 +8,6 @@
  */
 #include "rows.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -48,26 +47,6 @@ void mirror_rows_destroy(struct mirror_rows *rows)
 {
     alloc_release(rows->alloc, rows->rows, rows->capacity * sizeof(struct mirror_row));
     mirror_rows_init(rows, rows->alloc);
-}
-
-bool text_holds(const char *text, const char *part)
-{
-    size_t count = strlen(part);
-
-    if (text == NULL) {
-        return false;
-    }
-    for (; *text != '\0' || count == 0; text++) {
-        size_t i = 0;
-        while (i < count && text[i] != '\0' &&
-               tolower((unsigned char)text[i]) == tolower((unsigned char)part[i])) {
-            i++;
-        }
-        if (i == count) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static int compare_names(const struct mirror_row *a, const struct mirror_row *b)

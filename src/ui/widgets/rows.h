@@ -98,9 +98,6 @@ size_t mirror_rows_find(const struct mirror_rows *rows, const struct ui_identity
 
 const char *sort_name(enum ui_sort sort);
 
-/* True if text contains part, ignoring ASCII case. */
-bool text_holds(const char *text, const char *part);
-
 /* True if the row's copy has the name that a reader would guess. */
 bool mirror_rows_is_copy_usual(const struct mirror_rows *rows, const struct mirror_row *row);
 

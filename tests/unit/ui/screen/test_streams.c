@@ -418,10 +418,10 @@ static void consumers_page_shows_progress_worst_first(void **state)
 {
     (void)state;
     show(120, 36, "C");
-    EXPECT("CONSUMERS 4, worst first", "PENDING UNACKED REDELIVERED ACK FLOOR",
-           "ORDERS billing rg1 ACK LIMIT 5,200 100 0 4,000", "mailer rg1 RETRYING 12 7 3 4,000",
-           "search rg1 PENDING 9,000", "archiver rg1 CAUGHT UP 0 0 - 4,000");
-    show(120, 36, "Cj\r");
+    EXPECT("CONSUMERS 4, worst first", "PENDING GROWTH RATE UNACKED REDELIVERED ACK FLOOR",
+           "ORDERS billing rg1 ACK LIMIT 5,200 0/s 0/s 100 0 4,000", "search rg1 LAGGING 9,000",
+           "mailer rg1 LAGGING 12 0/s 0/s 7 3 4,000", "archiver rg1 CAUGHT UP 0 0/s 0/s 0 - 4,000");
+    show(120, 36, "Cjj\r");
     EXPECT("mailer on ORDERS, account APP", "redelivered 3", "last delivered 4,007");
     shoot("consumers", "C");
     shoot("consumers-detail", "C\r");
