@@ -164,7 +164,7 @@ static void put_share(uint32_t done, uint32_t steps, struct strbuf *out)
 }
 
 static void add_phase(const struct phases *phases, enum phase phase,
-                      const struct phase_progress *progress, struct ui_form *out)
+                      const struct phase_progress *progress, bool is_running, struct ui_form *out)
 {
     uint32_t failed = progress->unsure + progress->refused;
     enum act_step_state state = progress->refused > 0                    ? ACT_STEP_REFUSED
@@ -175,10 +175,10 @@ static void add_phase(const struct phases *phases, enum phase phase,
     struct ui_form_line head = {.severity = severity_of(state), .age_ns = -1};
     struct strbuf text;
 
-    head.is_minor = state == ACT_STEP_NOT_STARTED;
+    head.is_minor = state == ACT_STEP_NOT_STARTED && progress->done == 0;
     text_copy(head.mark, sizeof(head.mark),
               state == ACT_STEP_NOT_STARTED && progress->done > 0
-                  ? "PARTLY DONE"
+                  ? (is_running ? "RUNNING" : "PARTLY DONE")
                   : name_of(&names_act_step_state, state));
     strbuf_init(&text, alloc_heap());
     phase_put_label(phases, phase, &text);
@@ -212,7 +212,7 @@ static void add_phases(const struct model *model, enum run_place place, const st
     for (uint32_t i = 0; i < phases.count; i++) {
         const struct phase_progress *own = &progress[phases.order[i]];
         out->follow = phases.order[i] == current ? out->line_count : out->follow;
-        add_phase(&phases, phases.order[i], own, out);
+        add_phase(&phases, phases.order[i], own, run->state == ACT_RUNNING, out);
         uint32_t failed = own->unsure + own->refused; /* these come first */
         for (uint32_t k = 0; k < failed && k < FAILED_STEPS_SHOWN; k++) {
             add_step(model, place, own->failed[k], true, out);

@@ -20,6 +20,10 @@
 /* The condition that makes a server safe, as a phrase to follow "it" or "each server". */
 static const char *proof_of(const struct return_view *view, const char *of_fences)
 {
+    if (view->has_gates && view->deleted > 0) {
+        return view->deleted < view->streams ? "shows the fence and has set the old streams aside"
+                                             : "has set the old streams aside";
+    }
     return view->deleted == 0              ? of_fences
            : view->deleted < view->streams ? "shows the fence and has erased the deleted streams"
                                            : "has erased the deleted streams";

@@ -222,7 +222,7 @@ static const char *account_to_show(const struct model *model, const struct write
 static void log_new_owner(struct model *model, const struct write_row *row, const char *owner,
                           const char *account)
 {
-    for (uint32_t i = 0; i < model->write_count; i++) {
+    for (uint32_t i = 0; i < model->write_count && !run_effects_are_as_recorded(model); i++) {
         const struct write_row *other = &model->writes[i];
         if (other != row && other->result == WRITE_TAKEN &&
             text_equal(other->stream, row->stream) && text_equal(other->subject, row->subject) &&

@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "core/health/run_effects.h"
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
@@ -141,6 +142,11 @@ static void log_done(struct model *model, const struct run_row *row, const char 
 {
     static const char done[] = " is DONE";
     char outcome[RUN_OUTCOME_BYTES];
+    if (run_effects_are_as_recorded(model)) {
+        CHANGE(model, SEV_OK, name, " by ", who, done, row->text != NULL ? ": " : "",
+               or_else(row->text, ""));
+        return;
+    }
     const char *remarks = run_outcome_split(row->text, outcome);
     bool is_joined = outcome[0] != '\0' && strlen(name) + strlen(who) + strlen(outcome) +
                                                    sizeof(done) + strlen(" by : ") <=

@@ -22,8 +22,7 @@ int64_t death_last_sign(const struct model *model, const struct region_row *row)
                       wide_later(unseen_ns, reported_ns));
 }
 
-/* A recording of an earlier release keeps the figures that its operator saw. */
-static bool was_recorded_before(const struct model *model, struct version release)
+bool was_recorded_before(const struct model *model, struct version release)
 {
     struct version recorded;
     return version_parse(model->version, &recorded) && version_compare(&recorded, &release) < 0;

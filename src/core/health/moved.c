@@ -25,6 +25,7 @@
 #include "farshore/core/view_gap.h"
 #include "farshore/core/view_topology.h"
 #include "farshore/core/wide.h"
+#include "run_effects.h"
 #include "witness_impl.h"
 
 #define HANDOVER_AGE_MAX_NS (30 * NS_PER_S) /* of a healthy observer's numbers */
@@ -406,7 +407,8 @@ bool moved_is_gated(const struct model *model, uint32_t region)
 static void log_state_change(struct model *model, const struct region_row *row,
                              enum moved_state before)
 {
-    bool is_gated = moved_is_gated(model, (uint32_t)(row - model->regions));
+    bool is_gated = moved_is_gated(model, (uint32_t)(row - model->regions)) &&
+                    !run_effects_are_as_recorded(model);
     bool is_news = before == MOVED_AWAY || before == MOVED_NOTHING;
     switch (row->moved) {
     case MOVED_UNREPORTED:

@@ -5,12 +5,21 @@
  */
 #include "run_effects.h"
 
+#include "death.h"
 #include "farshore/base/text.h"
 
 #define SEEN_NS (12 * NS_PER_S) /* by then every poll has shown a completed run's changes */
 
+bool run_effects_are_as_recorded(const struct model *model)
+{
+    return was_recorded_before(model, (struct version){0, 5, 0});
+}
+
 static bool is_active(const struct model *model, const struct run_row *run)
 {
+    if (run_effects_are_as_recorded(model)) {
+        return false;
+    }
     if (run->state == ACT_DONE) {
         return model_age(model, run->since.mono_ns) < SEEN_NS;
     }

@@ -8,6 +8,9 @@
 
 #include "core/model/model_impl.h"
 
+/* A recording from before version 0.5.0 keeps the lines and severities of its log, which its exports have. */
+bool run_effects_are_as_recorded(const struct model *model);
+
 /* Is a run giving the writes to other streams, or did one a moment ago? */
 bool run_is_changing_writers(const struct model *model);
 

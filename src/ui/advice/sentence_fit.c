@@ -10,7 +10,7 @@
 
 #include "farshore/base/text.h"
 
-#define NAME_COLS_LEAST 14
+#define NAME_COLS_LEAST 20
 
 /* Returns the longest word's offset, and writes it without its punctuation. */
 static size_t find_longest_word(const char *text, char word[SEGMENT_BYTES])

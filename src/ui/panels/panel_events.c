@@ -9,6 +9,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
+#include "ui/advice/sentence_fit.h"
 #include "ui/view/filter.h"
 #include "ui/widgets/screen.h"
 
@@ -72,6 +73,13 @@ static size_t fold(const struct model *model, size_t index, size_t end, char *ou
     return count;
 }
 
+static bool is_of_operator(const struct change_view *change)
+{
+    return change->topic == TOPIC_STEP || strncmp(change->text, "mark", strlen("mark")) == 0 ||
+           strncmp(change->text, "lab fault ", strlen("lab fault ")) == 0 ||
+           strstr(change->text, " is DONE") != NULL;
+}
+
 /* How many of the oldest events only say that the process has started and found nothing wrong. */
 static size_t count_start(const struct model *model)
 {
@@ -85,7 +93,7 @@ static size_t count_start(const struct model *model)
     for (; folded < count; folded++) {
         view_change(model, count - 1 - folded, &change);
         if (change.severity > SEV_INFO || change.at_ns - oldest.at_ns > START_NS ||
-            change.topic == TOPIC_STEP) {
+            is_of_operator(&change)) {
             break;
         }
     }
@@ -111,6 +119,16 @@ static struct line event_begin(const struct area *area, int y, const struct chan
     line_field(&line, role_of_severity(change->severity), 4 + gap,
                change->severity <= SEV_CRIT ? words[change->severity] : "?");
     return line;
+}
+
+/* A long name must not push the new state off the line. */
+static void put_text(struct line *line, const char *text)
+{
+    char fitted[SEGMENT_BYTES];
+
+    text_copy(fitted, sizeof(fitted), text);
+    sentence_fit(&line->area, fitted, line_left(line));
+    line_words(line, ROLE_TEXT, line_left(line), fitted);
 }
 
 static void draw_start(const struct screen *screen, const struct area *area, int y, size_t folded)
@@ -153,7 +171,7 @@ static void events_draw(const struct screen *screen, const struct area *area)
         if (area->rows >= WRAP_ROWS_LEAST && y + 1 < area->rows) {
             y = line_wrapped(area, y, line.at, ROLE_TEXT, text, &line);
         } else {
-            line_words(&line, ROLE_TEXT, line_left(&line), text);
+            put_text(&line, text);
             y++;
         }
     }
@@ -193,7 +211,7 @@ static int log_draw(const struct screen *screen, const struct area *body, int y)
         }
         if (row >= 0 && row < body->rows) {
             struct line line = event_begin(body, row, &change);
-            line_words(&line, ROLE_TEXT, line_left(&line), change.text);
+            put_text(&line, change.text);
         }
         row++;
     }

@@ -53,7 +53,7 @@ static void evidence_draw(const struct screen *screen, const struct area *area)
         return;
     }
     if (list.rows > 1) {
-        (void)evidence_heads_draw(&list, 0);
+        (void)evidence_columns_draw(&evidence, &list, 0);
         list = page_body(&list);
     }
     size_t hidden = evidence_rows_draw(&evidence, &list);

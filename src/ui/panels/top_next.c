@@ -46,19 +46,31 @@ static void drop_clauses(char *text, int cols, bool is_ascii)
     }
 }
 
-/* If not even the first clause fits, its names are shortened. */
-static void fit_first_clause(const struct area *area, char text[SEGMENT_BYTES], int cols)
+/* Can the text's first `length` bytes fit? If that takes shorter names, the text becomes just them. */
+static bool fit_start(const struct area *area, char text[SEGMENT_BYTES], size_t length, int cols)
 {
-    char clause[SEGMENT_BYTES];
-    const char *reason = strstr(text, ": ");
+    char start[SEGMENT_BYTES];
 
-    if (grid_text_cols(text, area->grid->is_ascii) <= cols) {
-        return;
+    text_copy(start, length + 1, text);
+    if (grid_text_cols(start, area->grid->is_ascii) <= cols) {
+        return true;
     }
-    text_copy(clause, reason != NULL ? (size_t)(reason - text) + 1 : sizeof(clause), text);
-    if (grid_text_cols(clause, area->grid->is_ascii) > cols) {
-        sentence_fit(area, clause, cols);
-        text_copy(text, SEGMENT_BYTES, clause);
+    sentence_fit(area, start, cols);
+    if (grid_text_cols(start, area->grid->is_ascii) > cols) {
+        return false;
+    }
+    text_copy(text, SEGMENT_BYTES, start);
+    return true;
+}
+
+/* Shorten long names where that saves the action and its first reason, or else the action. */
+static void fit_names(const struct area *area, char text[SEGMENT_BYTES], int cols)
+{
+    const char *reason = strstr(text, ": ");
+    size_t action = reason != NULL ? (size_t)(reason - text) : strlen(text);
+
+    if (!fit_start(area, text, action + strcspn(text + action, ",;"), cols)) {
+        (void)fit_start(area, text, action, cols);
     }
 }
 
@@ -175,8 +187,8 @@ void top_next_draw(const struct top_facts *facts, const struct area *area, int r
         drop_clauses(step->text, line_left(&line) - arm_cols - 2, is_ascii);
     }
     int gap = segments_fit(parts, PARTS, 4, 2, line_left(&line), is_ascii);
+    fit_names(area, step->text, line_left(&line));
     drop_clauses(step->text, line_left(&line), is_ascii);
-    fit_first_clause(area, step->text, line_left(&line));
     sentence_fit(area, parts[PART_ACTING].text, line_left(&line));
     for (int i = 0; i < PARTS; i++) {
         if (parts[i].text[0] != '\0') {

@@ -83,7 +83,7 @@ static void a_sentence_gives_up_only_as_much_of_a_name_as_it_must(void **state)
         char text[SEGMENT_BYTES];
         text_copy(text, sizeof(text), whole);
         sentence_fit(&area, text, cols);
-        if (cols < 36 || cols >= (int)strlen(whole)) {
+        if (cols < 42 || cols >= (int)strlen(whole)) {
             assert_string_equal(text, whole);
         } else {
             assert_int_equal(grid_text_cols(text, false), cols);

@@ -198,6 +198,15 @@ static void a_healthy_start_is_one_event_and_the_log_has_all(void **state)
     assert_false(shows(-1, "is up, version"));
     look(120, 36, "L");
     assert_true(shows(-1, "is up, version"));
+    look(120, 36, "L");
+    world_destroy(&world);
+    world_init(&world, 3);
+    world_start(&world);
+    world_run(&world, 1);
+    world_put(&world, (struct event){.type = EVT_MARK, .u.mark = {.text = "paged"}});
+    look(120, 36, "");
+    assert_true(shows(-1, "started; the log has"));
+    assert_true(shows(-1, "mark: paged"));
 }
 
 static void a_failover_is_named_and_unprotected(void **state)
