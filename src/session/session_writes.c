@@ -236,7 +236,8 @@ static void tick_writes(void *context, const struct feed_env *env)
             .account_key = view_account_key(model, rows[i].account),
             .stream = rows[i].stream,
             .subject = rows[i].subject,
-            .may_have_mqtt = has_unlisted || mqtt_count_streams(model, rows[i].account) > 0};
+            .may_have_mqtt = has_unlisted ||
+                             (mqtt_streams > 0 && mqtt_count_streams(model, rows[i].account) > 0)};
     }
     write_probe_set(writes->probe, subjects, count);
     log_unprobed(writes, REASON_PARKED);

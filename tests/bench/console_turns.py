@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The longest turn of the console's event loop, in CPU time: during an outage, with the failover's form open, and during the run.
 
-usage: tests/integration/run tests/bench/console_turns.py BUILD_DIR [--streams N] [--names-not-kept]
+usage: tests/integration/run tests/bench/console_turns.py BUILD_DIR [--streams N] [--names-not-kept | --tail-mirrors]
 
 The lab is that of failover_times.py. The shipped program runs in tmux at 200x55, with loop_hold.so before its loop, and is
 driven by keys. A missed target is printed, and is no failure. The benchmark fails if the console calls itself BLIND, takes the
@@ -119,10 +119,13 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=lambda path: Path(path).resolve())
     parser.add_argument("--streams", type=int, default=2002)
-    parser.add_argument("--names-not-kept", action="store_true")
+    kind = parser.add_mutually_exclusive_group()
+    kind.add_argument("--names-not-kept", action="store_true")
+    kind.add_argument("--tail-mirrors", action="store_true")
     options = parser.parse_args()
     row = Row(options.streams, not options.names_not_kept)
-    with outage_of(str(options.build / "bin" / "farshore"), row) as outage:
+    with outage_of(str(options.build / "bin" / "farshore"), Row(options.streams, options.tail_mirrors)) as outage:
+        outage.row = row  # the row above only decides whether the lab gets tail mirrors
         console = Console(outage, options.build)
         try:
             fail_over(console, row)
