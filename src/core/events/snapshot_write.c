@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "farshore/base/number.h"
 #include "source.h"
 
 static void put_number(struct strbuf *out, const struct state_field *field, const char *at)
@@ -38,21 +39,39 @@ static void put_chars(struct strbuf *out, const struct state_field *field, const
     strbuf_put_json(out, text);
 }
 
-/* [breaks, time, sequence, then steps of both]. */
+/* [breaks, time, sequence, then steps of both]. Histories are most of a snapshot, so each is one append. */
 static void put_history(struct strbuf *out, const struct history *history)
 {
+    char text[(2 * HISTORY_SAMPLES + 1) * (NUMBER_TEXT_BYTES + 1)];
+    text[0] = '[';
+    size_t used = 1 + number_print_u64(text + 1, history->breaks);
     int64_t mono_ns = 0;
     uint64_t seq = 0;
-    strbuf_put_char(out, '[');
-    strbuf_put_u64(out, history->breaks);
-    for (uint16_t i = 0; i < history->count; i++) {
+    for (uint16_t i = 0; i < history->count && i < HISTORY_SAMPLES; i++) {
         const struct history_sample *sample = &history->samples[i];
-        strbuf_put_char(out, ',');
-        strbuf_put_i64(out, sample->mono_ns - mono_ns);
-        strbuf_put_char(out, ',');
-        strbuf_put_u64(out, sample->seq - seq);
+        text[used++] = ',';
+        used += number_print_i64(text + used, sample->mono_ns - mono_ns);
+        text[used++] = ',';
+        used += number_print_u64(text + used, sample->seq - seq);
         mono_ns = sample->mono_ns;
         seq = sample->seq;
+    }
+    text[used++] = ']';
+    strbuf_put_bytes(out, text, used);
+}
+
+/* The same for the trends, which are arrays of STATE_NUMBER. */
+static void put_numbers(struct strbuf *out, const uint32_t *numbers, size_t count)
+{
+    char text[512];
+    size_t used = 0;
+    for (size_t i = 0; i < count; i++) {
+        text[used++] = i == 0 ? '[' : ',';
+        used += number_print_u64(text + used, numbers[i]);
+        if (i + 1 == count || used + NUMBER_TEXT_BYTES >= sizeof(text)) {
+            strbuf_put_bytes(out, text, used);
+            used = 0;
+        }
     }
     strbuf_put_char(out, ']');
 }
@@ -70,6 +89,8 @@ static void put_field(struct strbuf *out, const struct state_field *field, const
         put_history(out, (const void *)at);
     } else if (field->count == 1) {
         put_number(out, field, at);
+    } else if (field->kind == STATE_NUMBER) {
+        put_numbers(out, (const void *)at, field->count);
     } else {
         for (size_t i = 0; i < field->count; i++) {
             strbuf_put_char(out, i == 0 ? '[' : ',');

@@ -140,8 +140,11 @@ int64_t state_number(enum state_kind kind, const void *at)
         memcpy(&wide, at, sizeof(wide));
         return wide;
     }
-    memcpy(&number, at, element_bytes[kind]);
-    return kind == STATE_BOOL || kind == STATE_BYTE ? *(const uint8_t *)at : number;
+    if (kind == STATE_BOOL || kind == STATE_BYTE || kind == STATE_CHARS) {
+        return *(const uint8_t *)at;
+    }
+    memcpy(&number, at, sizeof(number));
+    return number;
 }
 
 const char *state_text(const void *at)
