@@ -69,11 +69,6 @@ static struct columns columns_for(const struct area *area, const struct witness_
                             .is_long = is_long};
 }
 
-int evidence_heads_draw(const struct area *area, int y)
-{
-    return evidence_columns_draw(&(struct evidence){.count = 0}, area, y);
-}
-
 int evidence_columns_draw(const struct evidence *evidence, const struct area *area, int y)
 {
     struct columns at = columns_for(area, evidence->witnesses, evidence->count);

@@ -39,7 +39,6 @@ void own_evidence_read(const struct model *model, struct own_evidence *out);
 bool evidence_disagrees(const struct evidence *evidence);
 
 /* The column heads, and one signal in as many rows as its finding needs. Both return the next row. */
-int evidence_heads_draw(const struct area *area, int y);
 int evidence_columns_draw(const struct evidence *evidence, const struct area *area, int y);
 int evidence_signal_draw(const struct witness_view *signals, size_t count, size_t index,
                          const struct area *area, int y);

@@ -91,10 +91,9 @@ static void check_briefs(void)
 {
     const struct fate_options options = fate_as_configured(world.model);
     struct stream_fate full, brief;
-    size_t next = 0, next_brief = 0;
+    size_t next = 0;
     while (fate_next(world.model, &options, &next, &full)) {
-        assert_true(view_next_fate_brief(world.model, &options, &next_brief, &brief));
-        assert_int_equal(next_brief, next);
+        assert_true(view_fate_brief(world.model, next - 1, &options, &brief));
         assert_int_equal(brief.action, full.action);
         assert_int_equal(brief.reasons, full.reasons);
         assert_int_equal(brief.level, full.level);
@@ -102,7 +101,6 @@ static void check_briefs(void)
         assert_true(full.mirror != NULL ||
                     (brief.loss.low == full.loss.low && brief.loss.high == full.loss.high));
     }
-    assert_false(view_next_fate_brief(world.model, &options, &next_brief, &brief));
     for (size_t i = 0; i < view_mirrors(world.model); i++) {
         struct mirror_view view;
         struct mirror_brief mirror;
@@ -110,8 +108,6 @@ static void check_briefs(void)
         view_mirror_brief(world.model, i, &mirror);
         assert_int_equal(mirror.is_healthy, view.state == MIRROR_CAUGHT_UP &&
                                                 !view.is_unprotected && view.holes.number <= 0);
-        assert_int_equal(view_mirror_lag_msgs(world.model, i).number, view.lag_msgs.number);
-        assert_int_equal(view_mirror_lag_msgs(world.model, i).trust, view.lag_msgs.trust);
     }
 }
 

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/snapshot.h"
 #include "farshore/core/view_stream_state.h"
@@ -250,7 +251,15 @@ static void a_snapshot_has_the_history_and_an_older_one_still_has_states(void **
     model = reload(TEXT_PARTS("\"of\":\"stream_state\"", "\"of\":\"trend\""));
     assert_int_equal(state_in(model, "ORDERS").life, LIFE_DOWN);
     assert_int_equal(trend_in(model, TREND_MINUTE).lag.steps[LAST], -1);
-    model_destroy(model);
+    /* It has the last minute of lag in the mirror's row instead. */
+    model->mirrors[0].lag_step = model->mono_ns / STEP_NS;
+    model->mirrors[0].lags[3] = 77;
+    model_destroy(world.model);
+    world.model = model;
+    pass(1);
+    loaded = trend_in(world.model, TREND_MINUTE);
+    assert_int_equal(loaded.lag.steps[LAST], 77);
+    assert_int_not_equal(loaded.ended_at_ns, 0);
 }
 
 static void a_new_stream_in_a_reused_row_inherits_no_history(void **state)
