@@ -14,7 +14,8 @@
 #include "farshore/core/view.h"
 #include "forms_impl.h"
 
-_Static_assert(ACTION_WORDS_BYTES <= ASK_WORDS_BYTES, "the marked streams must fit");
+_Static_assert(sizeof(((struct ask *)NULL)->given) >= (size_t)ACTION_WORDS_BYTES,
+               "the marked streams must fit");
 _Static_assert(ACTION_STREAMS_MOST <= PLAN_STREAMS_MOST, "a plan must take every marked stream");
 
 /* Parse a leading "WORD A,B " in place, if there is one. Returns the remaining text. */

@@ -377,17 +377,38 @@ static void draw_name(const struct line *row, const struct column *column, const
                 name[0] != '\0' ? name : "-", others);
 }
 
-static void draw_rows(const struct listing_kind *kind, const struct screen *screen,
-                      const struct area *area, int y, struct listing *list,
-                      const struct list_window *window)
+static void shorten_states(struct listing_entry *rows, const struct listing_visible *visible,
+                           const struct area *area)
+{
+    int name_cols = name_set_cols(&visible->names, area->grid->is_ascii) +
+                    name_set_cols(&visible->withins, area->grid->is_ascii);
+
+    for (size_t i = 0;
+         area->cols < LAYOUT_WIDE_COLS && name_cols > area->cols / 2 && i < visible->count; i++) {
+        rows[i].state = rows[i].brief_state != NULL ? rows[i].brief_state : rows[i].state;
+    }
+}
+
+static bool is_wider(const char *name, const struct column *column, const struct area *area)
+{
+    return column->cols > 0 && grid_text_cols(name, area->grid->is_ascii) > column->cols;
+}
+
+/* Returns the selected row if its names are cut; else NULL. */
+static const struct listing_entry *draw_rows(const struct listing_kind *kind,
+                                             const struct screen *screen, const struct area *area,
+                                             int y, struct listing *list,
+                                             const struct list_window *window)
 {
     struct listing_visible visible = sort_visible(list, window);
+    const struct listing_entry *cut = NULL;
     struct column at[LISTING_COLUMNS];
 
     memcpy(at, kind->columns, sizeof(at));
     if (!list->has_accounts) {
         at[kind->account_column].head = NULL;
     }
+    shorten_states(&list->entries[window->first], &visible, area);
     place(kind, screen, &visible, area->cols, at);
     columns_draw_heads(at, kind->column_count, area, y++);
     for (size_t i = window->first; i < window->end; i++) {
@@ -404,7 +425,34 @@ static void draw_rows(const struct listing_kind *kind, const struct screen *scre
                         entry->state);
         }
         kind->draw_cells(screen, entry->index, &row, at);
+        if (i == window->selected &&
+            (is_wider(entry->name, &at[kind->name_column], area) ||
+             (entry->stream == NULL && is_wider(entry->within, &at[kind->within_column], area)))) {
+            cut = entry;
+        }
     }
+    return cut;
+}
+
+/* The last line has what the rows lack: hidden rows, or the selected row's whole names. */
+static void draw_footer(const struct listing_kind *kind, const struct area *area,
+                        const struct listing *list, const struct list_window *window,
+                        const struct listing_entry *cut)
+{
+    char text[2 * UI_NAME_BYTES + 8];
+
+    if (list->hidden > 0) {
+        (void)snprintf(text, sizeof(text),
+                       "The filter \"" INTERIM "\" shows %zu more, of a run's temporary copies.",
+                       list->hidden);
+    } else if (cut != NULL) {
+        bool has_within = cut->stream == NULL && cut->within[0] != '\0';
+        (void)snprintf(text, sizeof(text), "%.255s%s%.255s", has_within ? cut->within : "",
+                       has_within ? " > " : "", cut->name);
+    } else {
+        text_copy(text, sizeof(text), kind->note);
+    }
+    list_footer(area, window, list->count, text);
 }
 
 void listing_draw(const struct listing_kind *kind, const struct screen *screen,
@@ -414,12 +462,12 @@ void listing_draw(const struct listing_kind *kind, const struct screen *screen,
     int y = kind->draw_summary != NULL ? kind->draw_summary(screen, area, 1) : 1;
     struct list_window window =
         list_window(list.count, position_of(kind, screen, &list), area->rows - y - 2);
-    char hidden[96];
+    const struct listing_entry *cut = NULL;
 
     FS_ASSERT(window.end <= list.count);
     draw_header(kind, screen, area, &list);
     if (list.count > 0) {
-        draw_rows(kind, screen, area, y, &list, &window);
+        cut = draw_rows(kind, screen, area, y, &list, &window);
     } else {
         bool has_failed = list.slots > 0 && list.entries == NULL;
         (void)line_wrapped(area, y, 1, has_failed ? ROLE_WARN : ROLE_UNKNOWN,
@@ -428,9 +476,6 @@ void listing_draw(const struct listing_kind *kind, const struct screen *screen,
                                           : kind->empty,
                            NULL);
     }
-    (void)snprintf(hidden, sizeof(hidden),
-                   "The filter \"" INTERIM "\" shows %zu more, of a run's temporary copies.",
-                   list.hidden);
-    list_footer(area, &window, list.count, list.hidden > 0 ? hidden : kind->note);
+    draw_footer(kind, area, &list, &window, cut);
     listing_free(&list, screen);
 }

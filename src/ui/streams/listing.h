@@ -21,6 +21,7 @@ struct listing_entry {
     const char *name, *account; /* the account may be "" */
     const char *within;         /* a stream's region, a consumer's stream, or "" */
     const char *state;          /* NULL: the list has none */
+    const char *brief_state;    /* instead, on a narrow screen with long names; NULL: the same */
     enum severity severity;     /* of the state */
     const char *stream;         /* as in struct row_ref */
     bool is_interim; /* of a run's interim copy: listed only if the filter asks for "interim" */

@@ -289,7 +289,7 @@ static void connection_detail(const struct screen *screen, const struct ui_ident
         detail_gone(detail);
         return;
     }
-    const struct connection *row = &table_of(screen)->rows[index];
+    const struct connection *row = &screen->connections->rows[index];
     struct value rtt = value_of(screen, row, row->rtt_ns);
     struct value pending = value_of(screen, row, row->pending_bytes);
     struct value subscriptions = value_of(screen, row, row->subscriptions);

@@ -17,7 +17,9 @@
 #include "stream_detail.h"
 #include "ui/view/nats_command.h"
 
-#define LIST_FRAME_ROWS 3 /* the header, the column heads and the footer */
+#define CONSUMER_COLS_LEAST 16
+#define STREAM_COLS_ENOUGH 34 /* no other column is dropped for more */
+#define LIST_FRAME_ROWS 3     /* the header, the column heads and the footer */
 
 enum {
     COL_ACCOUNT,
@@ -126,6 +128,7 @@ static bool read_entry(const struct screen *screen, size_t index, size_t sort,
         .account = view->account,
         .within = view->stream,
         .state = consumer.state->word,
+        .brief_state = consumer.state == &falling_behind ? "BEHIND" : NULL,
         .severity = consumer.state->severity,
         .is_interim =
             !scope->is_set &&
@@ -147,8 +150,9 @@ static enum theme_role rate_text(char out[VALUE_TEXT_BYTES], const struct value 
     if (rate->trust == TRUST_UNKNOWN) {
         return value_text(out, FORM_RATE, rate);
     }
-    if (size > 0 && tenths < 10) { /* the smallest rate is not shown as none */
-        (void)snprintf(number, sizeof(number), "0.%d", tenths > 0 ? (int)tenths : 1);
+    tenths = size > 0 && tenths == 0 ? 1 : tenths; /* the smallest rate is not shown as none */
+    if (tenths < 100 && tenths % 10 != 0) {
+        (void)snprintf(number, sizeof(number), "%d.%d", (int)(tenths / 10), (int)(tenths % 10));
     } else {
         (void)number_print_short(number, (size + 500) / 1000);
     }
@@ -197,16 +201,20 @@ static void widen(const struct screen *screen, const struct listing_visible *vis
         int cols = grid_text_cols(region.name, screen->root.grid->is_ascii);
         column_widen(&at[COL_REGION], cols, cols, cols);
     }
-    /* Of a consumer's two names, that of its stream is often the longer one. */
-    column_widen(&at[COL_STREAM], at[COL_STREAM].want, screen->root.cols / 4, 0);
-    at[COL_CONSUMER].least = at[COL_CONSUMER].least < screen->root.cols / 4 ? at[COL_CONSUMER].least
-                                                                            : screen->root.cols / 4;
+    /* Many streams share a consumer's name, so that of the stream needs the width more. */
+    int cols = screen->root.cols;
+    int consumer_cols = cols / 5 > CONSUMER_COLS_LEAST ? cols / 5 : CONSUMER_COLS_LEAST;
+    if (!screen->state->scope.is_set && at[COL_CONSUMER].least > consumer_cols) {
+        at[COL_CONSUMER].least = consumer_cols;
+    }
+    column_widen(&at[COL_STREAM], at[COL_STREAM].want,
+                 cols * 3 / 8 < STREAM_COLS_ENOUGH ? cols * 3 / 8 : STREAM_COLS_ENOUGH, 0);
 }
 
 static const struct listing_kind consumers = {
     .page = PAGE_CONSUMERS,
     .title = "CONSUMERS",
-    .note = "Durable consumers of mirrored streams. GROWTH is that of PENDING.",
+    .note = "Only durable consumers of mirrored or promoted streams.",
     .empty = "No durable consumer of a mirrored stream has been reported. Consumers are sampled "
              "with the stream configs, about every 10s.",
     .slots = count_slots,
@@ -220,7 +228,7 @@ static const struct listing_kind consumers = {
             [COL_STATE] = {.head = "STATE"},
             [COL_PENDING] = {.head = "PENDING", .want = 10, .is_right = true},
             [COL_GROWTH] = {.head = "GROWTH", .rank = 3, .least = 8, .is_right = true},
-            [COL_RATE] = {.head = "RATE", .rank = 2, .least = 7, .is_right = true},
+            [COL_RATE] = {.head = "RATE", .rank = 2, .least = 6, .is_right = true},
             [COL_UNACKED] = {.head = "UNACKED", .rank = 5, .is_right = true},
             [COL_REDELIVERED] = {.head = "REDELIVERED", .rank = RANK_EXTRA, .is_right = true},
             [COL_ACK_FLOOR] =

@@ -241,6 +241,17 @@ static void consumers_that_fall_behind_come_first_and_are_coloured(void **state)
     SHOWS("8 of 72");
 }
 
+static void on_a_narrow_screen_the_last_line_has_the_selected_rows_whole_names(void **state)
+{
+    (void)state;
+    ui_resize(ui, 80, 24);
+    (void)press("Cy");
+    (void)press("k");
+    SHOWS(JOINED(" > ", clipboard));
+    SHOWS("BEHIND");
+    SHOWS("RATE");
+}
+
 static void enter_leads_to_the_consumers_then_to_one_and_esc_leads_back(void **state)
 {
     (void)state;
@@ -536,6 +547,7 @@ int main(void)
         TEST(each_list_has_its_own_sort_order),
         TEST(released_keymap_lines_win_over_the_new_keys),
         TEST(consumers_that_fall_behind_come_first_and_are_coloured),
+        TEST(on_a_narrow_screen_the_last_line_has_the_selected_rows_whole_names),
         TEST(enter_leads_to_the_consumers_then_to_one_and_esc_leads_back),
         TEST(the_main_table_has_the_same_keys),
         TEST(the_log_has_a_filter),
