@@ -144,6 +144,7 @@ class Bucket(Case):
         "two observers run, on": "two observers are running, on",
         "the one that began last writes, the other stands by": "the newer one is active, the other is on standby",
         "as another farshore has seen it until now": "taken over from another farshore process",
+        "failover rg2 of root STOPPED": "failover rg1 -> rg2 by root STOPPED",
     }
 
     def test_its_values_give_the_released_events_and_model(self):

@@ -21,7 +21,7 @@ class Abilities(Nowhere):
     def open(self, *arguments, config=None, **options):
         terminal = Terminal([PROGRAM, "--config", config or self.config, *arguments], **options)
         self.addCleanup(terminal.close)
-        self.assertTrue(terminal.read_until(b"quit"), terminal.output[-400:])
+        self.assertTrue(terminal.read_until(b"help"), terminal.output[-400:])  # in the last row
         return terminal
 
     def test_the_first_frame_is_dark_and_a_late_light_report_repaints_it(self):

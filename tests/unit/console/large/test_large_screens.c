@@ -102,6 +102,13 @@ static void shoot(const char *name, const char *keys, const struct ui_form *show
     }
 }
 
+static void shoot_wall(const char *name)
+{
+    is_wall = true;
+    shoot(name, "", NULL);
+    is_wall = false;
+}
+
 /* As the console's worker makes the form. The result is valid until the next call; the caller frees its plan. */
 static struct plan_job *make_form(enum plan_verb verb)
 {
@@ -241,9 +248,7 @@ static void the_outage_has_its_screens(void **state)
     shoot("page-streams-dead", "S", NULL);
     shoot("page-consumers-dead", "C", NULL);
     shoot("page-log", "L", NULL);
-    is_wall = true;
-    shoot("wallboard-dead", "", NULL);
-    is_wall = false;
+    shoot_wall("wallboard-dead");
 }
 
 static void the_verbs_of_an_outage_have_forms(void **state)
@@ -279,6 +284,7 @@ static void the_failed_over_deployment_has_its_screens(void **state)
     large_pass(world, 15);
     shoot_run("form-run-done", false);
     shoot("main-failed-over", "", NULL);
+    shoot_wall("wallboard-failed-over");
     shoot("page-applications", "a", NULL);
     shoot("page-return", ":return\r", NULL);
     shoot_plan("form-failback-blocked", VERB_FAILBACK);
