@@ -82,11 +82,10 @@ static bool awaits_reconcile(const struct situation *now, const struct stream_ro
                              bool has_gates)
 {
     const struct model *model = now->model;
-    uint32_t at = unrecovered_holder(model, row);
-    const struct stream_row *holder = at != ROW_NONE ? &model->streams[at] : NULL;
+    uint32_t holder = unrecovered_holder(model, row);
     struct tail_record record;
-    if (holder != NULL && holder->tail_state == TAIL_AWAITS_FOLDERS) {
-        return !holder->is_home_retired;
+    if (holder != ROW_NONE && model->streams[holder].tail_state == TAIL_AWAITS_FOLDERS) {
+        return !model->streams[holder].is_home_retired;
     }
     if (now->is_reconciled) {
         return false;

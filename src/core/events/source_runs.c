@@ -259,13 +259,28 @@ static bool is_running_approval(const struct evt_step *event)
            step_class_of(event->id).role == STEP_ROLE_AWAITS_APPROVAL;
 }
 
+/* A result that is too long for one line continues on a second, from its first "; ". */
+static void log_step_done(struct model *model, const char *id, const char *text)
+{
+    char first[RUN_OUTCOME_BYTES];
+    const char *rest = run_outcome_split(text, first);
+    if (rest[0] == '\0' || run_effects_are_as_recorded(model) ||
+        strlen(id) + strlen(text) + sizeof("step  is done: ") <= CHANGE_TEXT_BYTES) {
+        NOTE_OF(model, TOPIC_STEP, SEV_INFO, "step ", id, " is done", text[0] != '\0' ? ": " : "",
+                text);
+        return;
+    }
+    NOTE_OF(model, TOPIC_STEP, SEV_INFO, "step ", id, " is done: ", first);
+    NOTE_OF(model, TOPIC_STEP, SEV_INFO, "step ", id, ": ", rest);
+}
+
 static void log_step(struct model *model, const struct evt_step *event)
 {
     const char *id = or_else(event->id, "?");
     const char *text = or_else(event->text, "");
     const char *colon = text[0] != '\0' ? ": " : "";
     if (event->state == ACT_STEP_DONE) {
-        NOTE_OF(model, TOPIC_STEP, SEV_INFO, "step ", id, " is done", colon, text);
+        log_step_done(model, id, text);
     } else if (event->state == ACT_STEP_UNSURE) {
         NOTE_OF(model, TOPIC_STEP, SEV_CRIT, "step ", id, " is UNSURE, and may still take effect",
                 colon, text);

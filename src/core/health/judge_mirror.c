@@ -14,7 +14,9 @@
 #include "core/model/model_impl.h"
 #include "farshore/core/wide.h"
 #include "moved.h"
+#include "run_effects.h"
 #include "shortfall.h"
+#include "stream_life.h"
 #include "witness_impl.h"
 
 #define CONNECTING_NS (10 * NS_PER_S) /* for a new mirror to reach its origin */
@@ -181,7 +183,10 @@ void judge_mirror(struct model *model, uint32_t mirror)
     enum mirror_state before = row->state;
     row->state = state;
     model_begin_since(model, &row->since);
-    CHANGE_OF(model, TOPIC_MIRROR_STATE, severity_of_mirror(state), "mirror ",
-              model->streams[row->stream].stream, "  ", name_of(&names_mirror_state, before),
-              " -> ", name_of(&names_mirror_state, state));
+    /* A move's temporary copy loses contact whenever its origin moves. */
+    bool is_intended =
+        stream_is_move_copy(&model->streams[row->stream]) && run_is_moving_streams(model);
+    CHANGE_OF(model, TOPIC_MIRROR_STATE, is_intended ? SEV_INFO : severity_of_mirror(state),
+              "mirror ", model->streams[row->stream].stream, "  ",
+              name_of(&names_mirror_state, before), " -> ", name_of(&names_mirror_state, state));
 }

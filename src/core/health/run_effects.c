@@ -27,15 +27,24 @@ static bool is_active(const struct model *model, const struct run_row *run)
            (run->is_here || model_age(model, run->received_mono_ns) < RUN_QUIET_NS);
 }
 
-bool run_is_changing_writers(const struct model *model)
+static bool has_active_run(const struct model *model, unsigned traits)
 {
     for (uint32_t i = 0; i < model->run_count; i++) {
-        if ((model->runs[i].traits & RUN_CHANGES_WRITER) != 0 &&
-            is_active(model, &model->runs[i])) {
+        if ((model->runs[i].traits & traits) != 0 && is_active(model, &model->runs[i])) {
             return true;
         }
     }
     return false;
+}
+
+bool run_is_changing_writers(const struct model *model)
+{
+    return has_active_run(model, RUN_CHANGES_WRITER);
+}
+
+bool run_is_moving_streams(const struct model *model)
+{
+    return has_active_run(model, RUN_RELOCATES_STREAMS);
 }
 
 bool run_is_changing_dns(const struct model *model)

@@ -14,7 +14,8 @@ bool run_effects_are_as_recorded(const struct model *model);
 /* Is a run giving the writes to other streams, or did one a moment ago? */
 bool run_is_changing_writers(const struct model *model);
 
-/* The same for DNS records. */
+/* The same for moving streams between regions, and for changing DNS records. */
+bool run_is_moving_streams(const struct model *model);
 bool run_is_changing_dns(const struct model *model);
 
 #endif

@@ -155,11 +155,16 @@ static void draw_unprotected(const struct wall *wall, int half)
 {
     const struct wall_word word = {
         .word = "UNPROTECTED", .brief = "NO COPY", .big = ROLE_BIG_WARN, .plain = ROLE_WARN};
+    const struct wall_failover *failover = &wall->facts.failover;
+    struct area notes = wall_area(wall, BAND_NOTES, half);
     char title[NOTE_BYTES];
+    bool has_room = grid_text_cols(failover->stranded, notes.grid->is_ascii) < notes.cols - 1;
 
-    (void)snprintf(title, sizeof(title), "FAILED OVER TO %.60s, UNPROTECTED",
-                   wall->facts.failover.to);
-    draw_part(wall, half, title, &word, ROLE_WARN, "no other region has a mirror");
+    (void)snprintf(title, sizeof(title), "FAILED OVER TO %.60s, UNPROTECTED", failover->to);
+    draw_part(wall, half, title, &word, ROLE_WARN,
+              failover->stranded[0] == '\0' ? "no other region has a mirror"
+              : has_room                    ? failover->stranded
+                                            : failover->stranded_brief);
 }
 
 static void draw_promotion(const struct wall *wall, int half)

@@ -118,6 +118,39 @@ static void a_run_ends_with_its_whole_outcome(void **state)
     expect_one_line("262 not needed, 3 or more lost", SEV_INFO);
 }
 
+static void a_long_result_of_a_step_continues_on_a_second_line(void **state)
+{
+    struct event event = {
+        .type = EVT_STEP,
+        .u.step = {.run = "1",
+                   .id = "import.KV_CONFIG",
+                   .state = ACT_STEP_DONE,
+                   .text = "KV_CONFIG has 15 of the 30 unreplicated messages that were found: 15 "
+                           "copied now; 15 left out, their subjects have newer messages"}};
+    (void)state;
+    end_run("1", "rg1", NULL);
+    world_post(&world, &event);
+    expect_one_line("that were found: 15 copied now", SEV_INFO);
+    expect_one_line("step import.KV_CONFIG: 15 left out, their subjects have newer messages",
+                    SEV_INFO);
+}
+
+static void the_temporary_copy_of_a_move_stalls_without_an_alarm(void **state)
+{
+    (void)state;
+    streams[EXTRA_MIRROR] = streams[MIRROR];
+    streams[EXTRA_MIRROR].name = "FARSHORE_COPY_rg2_ORDERS";
+    streams[EXTRA_MIRROR].more = ",\"metadata\":{\"farshore.mirror\":\"ORDERS_MIRROR\"}";
+    pass(3);
+    post_run("failback", ACT_RUNNING, no_steps);
+    kill_rg1();
+    struct change_view change = {0};
+    assert_true(find_lines("mirror FARSHORE_COPY_rg2_ORDERS", &change) > 1);
+    assert_int_equal(change.severity, SEV_INFO);
+    assert_true(find_lines("mirror ORDERS_MIRROR", &change) > 1);
+    assert_int_equal(change.severity, SEV_CRIT);
+}
+
 static void a_line_that_is_too_long_ends_after_a_word_and_shows_the_cut(void **state)
 {
     char text[400] = "";
@@ -141,6 +174,8 @@ int main(void)
         TEST(a_mirror_that_a_run_has_created_may_take_some_seconds_to_connect),
         TEST(a_promotion_after_the_run_has_stopped_is_a_warning),
         TEST(a_run_ends_with_its_whole_outcome),
+        TEST(a_long_result_of_a_step_continues_on_a_second_line),
+        TEST(the_temporary_copy_of_a_move_stalls_without_an_alarm),
         TEST(a_line_that_is_too_long_ends_after_a_word_and_shows_the_cut),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -283,6 +283,7 @@ static void after_a_failover_it_says_where_to_and_that_nothing_protects_it(void 
     (void)ui_draw(ui, world.model);
     assert_true(holds(ui, "rg1 (primary) failed over to rg2"));
     assert_true(holds(ui, "FAILED OVER TO rg2, UNPROTECTED"));
+    assert_true(holds(ui, "messages may be stranded in rg1"));
     assert_false(holds(ui, "AT RISK"));
     ui_resize(ui, 50, 12);
     (void)ui_draw(ui, world.model);
