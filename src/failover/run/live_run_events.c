@@ -93,11 +93,11 @@ static void put_journal_step(struct session *session, const char *run, size_t in
 
 /* ---- a run in progress ---- */
 
-static void emit_begin(struct live_run *live, void *context)
+#define STEPS_PER_CALL 2048 /* which take the loop a few milliseconds */
+
+static void emit_run(struct live_run *live)
 {
-    const struct journal_state *logged = live->logged;
     const struct run_header header = header_of(live);
-    (void)context;
     if (live->order.options->reread) { /* the run stays stopped */
         put_run(&header, ACT_STOPPED, 0, "only checking the results of its steps");
     } else {
@@ -110,7 +110,19 @@ static void emit_begin(struct live_run *live, void *context)
                                               .host = live->host,
                                               .run = live->run}});
     }
-    for (size_t i = 0; i < live->judged.step_count; i++) {
+}
+
+/* Post the next steps, and advance *context past them. The first call also posts the run. */
+static void emit_begin(struct live_run *live, void *context)
+{
+    const struct journal_state *logged = live->logged;
+    size_t *next = context;
+    size_t first = *next, left = live->judged.step_count - first;
+    *next += left < STEPS_PER_CALL ? left : STEPS_PER_CALL;
+    if (first == 0) {
+        emit_run(live);
+    }
+    for (size_t i = first; i < *next; i++) {
         if (logged != NULL) {
             put_journal_step(live->order.session, live->run, i, &logged->steps[i]);
         } else {
@@ -118,12 +130,17 @@ static void emit_begin(struct live_run *live, void *context)
                      &(struct evt_step){.state = ACT_STEP_NOT_STARTED});
         }
     }
-    live_run_share(live);
+    if (*next == live->judged.step_count) {
+        live_run_share(live);
+    }
 }
 
 void live_run_emit_begin(struct live_run *live)
 {
-    live_run_on_loop(live, emit_begin, NULL);
+    size_t next = 0;
+    do {
+        live_run_on_loop(live, emit_begin, &next);
+    } while (next < live->judged.step_count);
 }
 
 static void emit_step(struct live_run *live, void *context)
