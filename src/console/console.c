@@ -21,6 +21,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/view_streams.h"
+#include "farshore/net/turn.h"
 #include "farshore/ui/connections.h"
 #include "farshore/ui/message.h"
 
@@ -28,7 +29,6 @@
 #define SLOW_FRAME_NS NS_PER_S /* frame interval if no stream or state changed */
 #define MANY_MIRRORS 1000
 #define KEY_FRAME_NS (15 * NS_PER_MS)
-#define TURN_NS (5 * NS_PER_MS) /* a longer loop iteration defers the frame to the next one */
 
 static void want_draw(struct console *console, bool is_urgent)
 {
@@ -97,13 +97,6 @@ static int64_t frame_due_ns(struct console *console, int64_t now_ns)
     return console->streams_mono_ns + FRAME_NS;
 }
 
-/* True if this loop iteration has already run long, as it can with 10,000 mirrors. Drawing in the
- * same iteration would then delay key input too much. */
-static bool is_turn_long(struct ev_loop *loop)
-{
-    return (ev_time() - ev_now(loop)) * (double)NS_PER_S > (double)TURN_NS;
-}
-
 static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int events)
 {
     struct console *console = prepare->data;
@@ -113,9 +106,7 @@ static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int event
     }
     int64_t now_ns = clock_mono_ns();
     int64_t left_ns = frame_due_ns(console, now_ns) - now_ns;
-    bool is_late = left_ns <= 0 && !console->is_put_off && is_turn_long(loop);
-    console->is_put_off = is_late;
-    if (left_ns <= 0 && !is_late) {
+    if (left_ns <= 0 && !turn_defers(loop, &console->frame_waits)) {
         ev_timer_stop(loop, &console->frame);
         draw_now(console);
         return;

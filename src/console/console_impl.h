@@ -63,7 +63,7 @@ struct console {
     ev_timer frame;
     ev_prepare before_sleep;
     bool wants_draw, is_urgent; /* a redraw is needed; it is urgent (after a key) */
-    bool is_put_off;            /* the frame is deferred to the next loop iteration */
+    unsigned frame_waits;       /* for turn_defers() */
     int64_t drawn_mono_ns;      /* time of the last frame; 0 if none */
     int64_t streams_mono_ns;    /* time of the first undrawn stream change; 0 if none */
     int64_t drawn_second;       /* the UTC second that the last frame showed */

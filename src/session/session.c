@@ -27,6 +27,7 @@
 #include "farshore/base/thread.h"
 #include "farshore/net/bridge.h"
 #include "farshore/net/nats_lib.h"
+#include "farshore/net/turn.h"
 #include "feed.h"
 #include "session/bus/sleep_watch.h"
 #include "session/bus/verdict_events.h"
@@ -59,6 +60,7 @@ struct session {
     void *states[FEEDS];               /* NULL: that feed does not run */
     struct session_recorder *recorder; /* NULL: nothing is recorded */
     struct session_preview preview;
+    unsigned preview_waits; /* for turn_defers() */
     char operator_name[64], host[64];
 };
 
@@ -288,7 +290,6 @@ bool session_record_path(struct session *session, char *out, size_t out_bytes)
 static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
 {
     struct session *session = timer->data;
-    (void)loop;
     (void)events;
     int64_t now_ns = session->bus.clock.mono_ns(session->bus.clock.context);
     int64_t late_ns = now_ns > session->tick_due_ns ? now_ns - session->tick_due_ns : 0;
@@ -302,7 +303,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
             feeds[i]->tick(session->states[i], &session->env);
         }
     }
-    if (session->options.shows_next) {
+    if (session->options.shows_next && !turn_defers(loop, &session->preview_waits)) {
         session_preview_update(&session->preview, session->bridge);
     }
     session->tick_due_ns = late_ns > SESSION_TICK_NS ? now_ns + SESSION_TICK_NS

@@ -12,10 +12,11 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/net/turn.h"
 #include "forms_impl.h"
 
 #define COUNTDOWN_NS (2 * NS_PER_MINUTE) /* a plan's form shows this much of arming's end */
-#define RUN_PAUSE_S 0.1                  /* between two refreshes of a running run's form */
+#define RUN_PAUSE_S 0.2                  /* between two refreshes of a running run's form */
 
 /* ---- open and close ---- */
 
@@ -62,29 +63,32 @@ void forms_dismiss(struct forms *forms, enum severity severity, const char *why)
 
 /* ---- refresh ---- */
 
-static void on_run_pause(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_run_refresh(struct ev_loop *loop, ev_timer *timer, int events)
 {
     struct forms *forms = timer->data;
-    (void)loop;
     (void)events;
-    if (forms->is_run_refresh_due) {
-        forms_refresh(forms);
+    if (turn_defers(loop, &forms->run_waits)) {
+        ev_timer_set(timer, 0., 0.);
+        ev_timer_start(loop, timer);
+    } else if (forms->form == OPEN_FORM_RUN) {
+        run_refresh(forms);
+        forms->host.redraw(forms->host.context);
     }
 }
 
 /* A large run reports hundreds of steps a second, and its form reads all of its steps. */
 static void refresh_run(struct forms *forms)
 {
-    forms->is_run_refresh_due = forms->current.live != NULL && ev_is_active(&forms->run_pause);
-    if (forms->is_run_refresh_due) {
-        return;
-    }
-    run_refresh(forms);
-    forms->host.redraw(forms->host.context);
-    if (forms->current.live != NULL) {
-        ev_timer_init(&forms->run_pause, on_run_pause, RUN_PAUSE_S, 0.);
-        forms->run_pause.data = forms;
-        ev_timer_start(forms->host.loop, &forms->run_pause);
+    ev_timer *timer = &forms->run_refresh;
+
+    if (forms->current.live == NULL) {
+        run_refresh(forms);
+        forms->host.redraw(forms->host.context);
+    } else if (!ev_is_active(timer) && !ev_is_pending(timer)) {
+        ev_timer_init(timer, on_run_refresh, RUN_PAUSE_S, 0.);
+        ev_set_priority(timer, EV_MINPRI); /* after the iteration's other work */
+        timer->data = forms;
+        ev_timer_start(forms->host.loop, timer);
     }
 }
 
@@ -233,7 +237,7 @@ void forms_close(struct forms *forms)
     if (forms != NULL) {
         ev_timer_stop(forms->host.loop, &forms->second);
         run_finish(forms);
-        ev_timer_stop(forms->host.loop, &forms->run_pause);
+        ev_timer_stop(forms->host.loop, &forms->run_refresh);
         planning_finish(forms);
         fact_query_finish(forms);
         tail_query_finish(forms);

@@ -201,9 +201,9 @@ struct forms {
     int64_t made_mono_ns;             /* when the form was opened */
     enum action next;                 /* the form to open after arming; ACTION_NONE if none */
     char next_words[ASK_WORDS_BYTES]; /* its arguments; for ACTION_RUN, the chosen key */
-    ev_timer second, run_pause;
-    bool is_run_refresh_due; /* when run_pause ends */
-    struct ask ask;          /* the request of the plan on screen */
+    ev_timer second, run_refresh;
+    unsigned run_waits; /* for turn_defers() */
+    struct ask ask;     /* the request of the plan on screen */
     enum plan_page page;
     char hash[PLAN_HASH_BYTES];
     char waived[OPTIONS_LIST][GUARD_ID_BYTES]; /* the ids that were typed after "waive" */

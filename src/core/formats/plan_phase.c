@@ -121,7 +121,8 @@ struct step_class step_class_of(const char *id)
     size_t length = id != NULL ? strcspn(id, ".") : 0;
     for (size_t i = 0; length > 0 && i < ARRAY_COUNT(prefixes); i++) {
         const struct step_prefix *prefix = &prefixes[i];
-        if (strncmp(prefix->text, id, length) == 0 && prefix->text[length] == '\0') {
+        if (prefix->text[0] == id[0] && strncmp(prefix->text, id, length) == 0 &&
+            prefix->text[length] == '\0') {
             bool has_dot = id[length] == '.';
             return (struct step_class){prefix->phase, prefix->is_counted,
                                        has_dot ? prefix->role : STEP_ROLE_NONE,
