@@ -155,7 +155,10 @@ static void a_watchers_report_and_listing_are_read(void **state)
     for (struct json_list list = json_list(fixture, "folders.folders"); json_list_object(&list);) {
         assert_int_equal(tail_imports_add_listed(&listed, report.server, list.item, NULL), ST_OK);
     }
-    assert_int_equal(listed.count, 2);
+    if (listed.count != 2) {
+        fail_msg("%zu folders instead of those of JOBS and ORDERS", listed.count);
+        return;
+    }
     assert_string_equal(listed.rows[1].stream, "ORDERS");
     assert_true(json_is_text(fixture, "fetch.stamp", listed.rows[1].stamp));
     assert_int_equal(listed.rows[1].after_seq, MIRRORED);

@@ -51,7 +51,8 @@ class Gates(incident.Incident):
         self.expect_nothing_missing()
         self.open_next("fail back", "FAILBACK of rg1")
         console.wait("type the phrase first")
-        console.wait("waiting for Raft")
+        console.press("C-r")
+        console.wait("waiting[ │\n]+for[ │\n]+Raft")
         self.start("failback")
         console.wait(r"waiting[ │\n]+\d+[ │\n]+s[ │\n]+until")
         console.press("s")  # a run outlives its terminal

@@ -37,20 +37,20 @@ class Pages(unittest.TestCase):
         self.addCleanup(client.close)
         port = client.socket.getsockname()[1]
         terminal.type(b"N")
-        self.wait(terminal, rf"APP rg2-n1 rg2 127\.0\.0\.1:{port} [1-9][0-9.,k]*/s",
+        self.wait(terminal, rf"rg2-n1 rg2 127\.0\.0\.1:{port} [1-9][0-9.,k]*/s",
                   lambda: client.send("PUB unused 1\r\nx\r\n" * 200))
         terminal.type(b"\r")
-        self.wait(terminal, r"connection \d+ on .* messages in")
+        self.wait(terminal, r"connection \d+ on .* account APP .* messages in")
         terminal.type(b"N")
 
     def check_raft(self, lab, terminal):
         """A dead server degrades its groups, and a dead region takes their quorum."""
         terminal.type(b"R")
-        self.wait(terminal, r"AGENTESE APP rg1 OK rg1-n\d 3/3 2 0 current: rg1-n\d, rg1-n\d")
+        self.wait(terminal, r"AGENTESE rg1 OK rg1-n\d 3/3 2 0 current: rg1-n\d, rg1-n\d")
         lab.fault("kill", "rg1-n2")
-        self.wait(terminal, r"AGENTESE APP rg1 DEGRADED rg1-n[13] 2/3 2 0 (no contact|offline): rg1-n2")
+        self.wait(terminal, r"AGENTESE rg1 DEGRADED rg1-n[13] 2/3 2 0 (no contact|offline): rg1-n2")
         lab.fault("kill", "rg1")
-        self.wait(terminal, r"AGENTESE APP rg1 NO QUORUM none 0/3")
+        self.wait(terminal, r"AGENTESE rg1 NO QUORUM none 0/3")
 
     def test_both_pages_show_what_the_servers_report(self):
         """And the recording reproduces every screen but those of the connections."""
