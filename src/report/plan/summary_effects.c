@@ -166,7 +166,7 @@ static void put_effect(const struct summary *summary, enum phase phase, struct s
                     out);
         strbuf_printf(out, " in %s", plan->from);
     } else if (phase == PHASE_COPY || phase == PHASE_IMPORT) {
-        put_counted("recover the stranded messages of ", count_reconciled(summary), "stream", out);
+        put_counted("recover any stranded messages of ", count_reconciled(summary), "stream", out);
     } else if (phase == PHASE_NAMES) {
         put_counted("restore the original name of ", count, "stream", out);
     } else if (phase == PHASE_MOVE && !verb_has(plan->verb, VERB_MOVES_LIVE)) {

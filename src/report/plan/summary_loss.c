@@ -96,7 +96,7 @@ static bool put_unrecovered(const struct plan *plan, struct strbuf *out)
     const struct plan_recovery lost = plan_total_recovery(plan, false);
     const struct plan_recovery waiting = plan_total_recovery(plan, true);
     if (plan_recovery_is_short(&lost)) {
-        strbuf_put(out, "what no tail mirror or file has: ");
+        strbuf_put(out, "from the failover: ");
         plan_recovery_put(&lost, out);
     } else if (lost.is_uncounted) {
         strbuf_put(out, "what the tail mirrors lack, which was not counted");
