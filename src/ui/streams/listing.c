@@ -105,7 +105,7 @@ static void split_at(struct listing_entry *entries, size_t count, size_t nth)
     size_t low = 0;
     size_t high = count;
 
-    while (low < nth && nth < high) {
+    while (low < nth && nth < high && high - low > 1) {
         size_t less = low;
         uint64_t mixed = hash_finish(hash_u64(hash_u64(HASH_SEED, low), high));
         swap(&entries[low + mixed % (high - low)], &entries[high - 1]);
