@@ -10,6 +10,7 @@
 #include "ui/widgets/screen.h"
 
 #define LISTING_COLUMNS 14
+#define LISTING_STREAM_COLS 32 /* of a stream beside another name: no column is dropped for more */
 #define LISTING_BY_NAME "name" /* a sort order that listing.c implements for every list */
 
 /* Sorted by rank, then by key from the largest, then by its names. Texts are borrowed from the model. */

@@ -13,6 +13,7 @@
 #include "ui/view/nats_command.h"
 
 #define SPACIOUS_ROWS 12
+#define SHORT_NAME_COLS 16
 
 enum {
     COL_STATE,
@@ -131,6 +132,16 @@ static int draw_summary(const struct screen *screen, const struct area *area, in
     return y + 1;
 }
 
+/* With long names on a narrow screen, DETAIL gives way to the stream. ENTER still shows it. */
+static void widen(const struct screen *screen, const struct listing_visible *visible,
+                  struct column *at)
+{
+    (void)visible;
+    column_widen(&at[COL_STREAM], at[COL_STREAM].want, LISTING_STREAM_COLS, 0);
+    at[COL_DETAIL].rank =
+        screen->root.cols < LAYOUT_WIDE_COLS && at[COL_STREAM].least > SHORT_NAME_COLS ? 4 : 0;
+}
+
 static const struct listing_kind applications = {
     .page = PAGE_APPLICATIONS,
     .title = "APPLICATIONS",
@@ -154,6 +165,7 @@ static const struct listing_kind applications = {
     .account_column = COL_ACCOUNT,
     .within_column = COL_STREAM,
     .state_column = COL_STATE,
+    .widen = widen,
     .draw_summary = draw_summary,
     .draw_cells = draw_cells,
 };

@@ -18,8 +18,7 @@
 #include "ui/view/nats_command.h"
 
 #define CONSUMER_COLS_LEAST 16
-#define STREAM_COLS_ENOUGH 34 /* no other column is dropped for more */
-#define LIST_FRAME_ROWS 3     /* the header, the column heads and the footer */
+#define LIST_FRAME_ROWS 3 /* the header, the column heads and the footer */
 
 enum {
     COL_ACCOUNT,
@@ -208,7 +207,7 @@ static void widen(const struct screen *screen, const struct listing_visible *vis
         at[COL_CONSUMER].least = consumer_cols;
     }
     column_widen(&at[COL_STREAM], at[COL_STREAM].want,
-                 cols * 3 / 8 < STREAM_COLS_ENOUGH ? cols * 3 / 8 : STREAM_COLS_ENOUGH, 0);
+                 cols * 3 / 8 < LISTING_STREAM_COLS ? cols * 3 / 8 : LISTING_STREAM_COLS, 0);
 }
 
 static const struct listing_kind consumers = {
