@@ -139,6 +139,10 @@ static enum life_state life_shown(const struct row_facts *facts)
     if (stream->is_unprotected && stream->life != LIFE_FENCED && stream->life != LIFE_MISPLACED) {
         return LIFE_UNPROTECTED;
     }
+    if (stream->life == LIFE_DOWN && !facts->fate.is_known && facts->copies == 0 &&
+        stream->successor == NULL) {
+        return LIFE_MOVING; /* a run has replaced it since its state was evaluated */
+    }
     if (stream->life == LIFE_UNPROTECTED || life_states[stream->life].word == NULL) {
         bool is_replaced = stream->successor != NULL && facts->fate.action != FATE_PROMOTE;
         return is_replaced ? LIFE_PROMOTED : LIFE_UNKNOWN;

@@ -222,6 +222,37 @@ static void noise_changes_no_order(void **unused)
     world_destroy(&world);
 }
 
+/* A run can promote a mirror and create the stream again before the model next evaluates its state. */
+static void a_stream_that_was_just_replaced_has_not_lost_its_mirror(void **unused)
+{
+    static struct world world;
+    struct mirror_rows rows;
+
+    (void)unused;
+    mirror_rows_init(&rows, alloc_heap());
+    set_up(&world);
+    world_kill(&world, 0);
+    world_run(&world, 20);
+    world_put(&world, (struct event){.type = EVT_STREAM_CONFIG,
+                                     .u.stream_config = {.server = "rg2-n1",
+                                                         .cluster = "rg2",
+                                                         .account = "APP",
+                                                         .stream = "EVENTS_MIRROR",
+                                                         .subjects = "events.>"}});
+    world_put(&world, (struct event){.type = EVT_STREAM,
+                                     .u.stream = {.server = "rg2-n1",
+                                                  .cluster = "rg2",
+                                                  .account = "APP",
+                                                  .stream = "EVENTS",
+                                                  .is_leader = true,
+                                                  .created_ns = model_at_ns(world.model)}});
+    mirror_rows_update(&rows, world.model, &(struct ui_state){0});
+    assert_int_equal(rows.count, MIRRORS);
+    assert_string_equal(row_of(&rows, "EVENTS")->state, "MOVING");
+    mirror_rows_destroy(&rows);
+    world_destroy(&world);
+}
+
 static void every_stream_has_one_row_throughout_a_failover(void **unused)
 {
     struct large_world *world = large_begin();
@@ -270,6 +301,7 @@ int main(void)
         cmocka_unit_test(a_mirror_that_lacks_messages_is_never_green),
         cmocka_unit_test(after_a_death_the_largest_possible_loss_is_first),
         cmocka_unit_test(noise_changes_no_order),
+        cmocka_unit_test(a_stream_that_was_just_replaced_has_not_lost_its_mirror),
         cmocka_unit_test(every_stream_has_one_row_throughout_a_failover),
     };
 
