@@ -2,7 +2,7 @@
  * name_fit.h - shorten a name so that it still differs from the names beside it.
  *
  * Long names usually share most of their words, so cutting their ends makes them look alike. A fitted
- * name keeps the words in which it differs from the others, then its first and last words, and fills
+ * name keeps its last word and those in which it differs from the others, then its first word, and fills
  * the width exactly: "customer-id…events-de-1".
  */
 #ifndef FARSHORE_CORE_NAME_FIT_H

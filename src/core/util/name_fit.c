@@ -66,7 +66,6 @@ static int word_end(const struct fit *fit, int at)
 static void find_forks(struct fit *fit, const struct name_set *others)
 {
     bool differs_at[CHARS_MOST] = {false};
-    bool has_fork = false;
     int last = fit->count - 1;
 
     for (size_t i = 0; others != NULL && i < others->count; i++) {
@@ -76,7 +75,7 @@ static void find_forks(struct fit *fit, const struct name_set *others)
             same++;
         }
         if (other != NULL && fit->name[same] != other[same]) {
-            differs_at[same] = has_fork = true;
+            differs_at[same] = true;
         }
     }
     for (int i = 0; i <= last; i++) {
@@ -86,7 +85,7 @@ static void find_forks(struct fit *fit, const struct name_set *others)
             fit->is_fork[fork] |= differs_at[byte];
         }
     }
-    fit->is_fork[last] |= !has_fork || differs_at[fit->offset[fit->count]];
+    fit->is_fork[last] |= differs_at[fit->offset[fit->count]];
 }
 
 static bool is_left_out(const struct fit *fit, int at)
@@ -112,25 +111,33 @@ static bool keep(struct fit *fit, int from, int to)
     return true;
 }
 
-/* The words with a fork grow in turns, from their first character and around the fork. */
-static void keep_forked_words(struct fit *fit)
+/* Keep the characters this far from each fork, and from the start of its word. False if none was kept. */
+static bool grow_forked_words(struct fit *fit, int reach)
 {
-    bool is_growing = true;
+    bool has_grown = false;
 
-    for (int reach = 0; is_growing; reach++) {
-        is_growing = false;
-        for (int fork = fit->count - 1; fork >= 0; fork--) {
-            if (!fit->is_fork[fork]) {
-                continue;
-            }
-            int start = word_start(fit, fork), end = word_end(fit, fork);
-            const int next[] = {fork + reach, fork - reach, start + reach - 1};
-            for (size_t i = 0; i < 3; i++) {
-                if (next[i] >= start && next[i] < end && keep(fit, next[i], next[i] + 1)) {
-                    is_growing = true;
-                }
+    for (int fork = fit->count - 1; fork >= 0; fork--) {
+        if (!fit->is_fork[fork]) {
+            continue;
+        }
+        int start = word_start(fit, fork), end = word_end(fit, fork);
+        const int next[] = {fork + reach, fork - reach, start + reach - 1};
+        for (size_t i = 0; i < 3; i++) {
+            if (next[i] >= start && next[i] < end && keep(fit, next[i], next[i] + 1)) {
+                has_grown = true;
             }
         }
+    }
+    return has_grown;
+}
+
+/* The last word joins in late. It is often a version or a number, whose siblings are in another list. */
+static void keep_forked_words(struct fit *fit)
+{
+    (void)grow_forked_words(fit, 0);
+    (void)grow_forked_words(fit, 1);
+    fit->is_fork[fit->count - 1] = true;
+    for (int reach = 0; grow_forked_words(fit, reach); reach++) {
     }
 }
 

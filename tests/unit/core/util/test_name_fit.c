@@ -42,6 +42,7 @@ static void test_the_words_that_differ_stay(void **state)
     (void)state;
     assert_string_equal(fitted(ends, 2, 0, 24), "customer-ide+events-de-1");
     assert_string_equal(fitted(middles, 2, 1, 20), "platform-+refund-+v1");
+    assert_string_equal(fitted(middles, 2, 1, 9), "+refun+v1");
     assert_string_equal(fitted(prefix, 2, 0, 16), "customer-+events");
     assert_string_equal(fitted(prefix, 2, 1, 16), "customer-ide+dlq");
 }
