@@ -392,7 +392,13 @@ static void set_title(const struct plan *plan, struct ui_form *out)
     char *rest = out->title + length;
     size_t room = sizeof(out->title) - (size_t)length;
     const char *to = plan->to != NULL ? plan->to : "?";
+    const char *from = plan->from != NULL ? plan->from : "?";
     const char *many = plan->stream_count == 1 ? "" : "s";
+    uint32_t count = plan_count_phrase_streams(plan);
+    char streams[24] = "";
+    if (plan->lack == NULL) {
+        (void)snprintf(streams, sizeof(streams), "  %u stream%s", count, count == 1 ? "" : "s");
+    }
     if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         (void)snprintf(rest, room, " in %.24s", to);
     } else if (verb_of(plan->verb)->select == NULL) {
@@ -404,16 +410,14 @@ static void set_title(const struct plan *plan, struct ui_form *out)
                        plan->lead_count == 1 ? "" : "s");
     } else if (verb_has(plan->verb, VERB_DEMOTES | VERB_RETIRES) &&
                !verb_has(plan->verb, VERB_RETURNS_HOME)) {
-        (void)snprintf(rest, room, " of %.24s  %u stream%s", plan->from != NULL ? plan->from : "?",
-                       plan->stream_count, many);
+        (void)snprintf(rest, room, " of %.24s%s", from, streams);
     } else if (verb_has(plan->verb, VERB_RETURNS_HOME)) {
-        (void)snprintf(rest, room, " of %.24s from %.24s  %u stream%s",
-                       plan->from != NULL ? plan->from : "?", to, plan->stream_count, many);
+        (void)snprintf(rest, room, " of %.24s from %.24s%s", from, to, streams);
     } else {
         struct strbuf direction;
         strbuf_init(&direction, alloc_heap());
         plan_direction(plan, &direction);
-        (void)snprintf(rest, room, " %.70s  %u stream%s", direction.text, plan->stream_count, many);
+        (void)snprintf(rest, room, " %.70s%s", direction.text, streams);
         strbuf_destroy(&direction);
     }
 }
@@ -461,8 +465,6 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
 
     memset(out, 0, sizeof(*out));
     set_title(plan, out);
-    text_copy(out->label, sizeof(out->label), "Type");
-    text_copy(out->wanted, sizeof(out->wanted), phrase);
     text_copy(out->cancel, sizeof(out->cancel), "Cancel");
     text_copy(out->act, sizeof(out->act), verb_of(plan->verb)->button);
     out->left_ns = -1;
@@ -475,6 +477,8 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
         ui_form_add(out, SEV_CRIT, "STOP", "", -1, plan->lack);
         return;
     }
+    text_copy(out->label, sizeof(out->label), "Type");
+    text_copy(out->wanted, sizeof(out->wanted), phrase);
     if (obstacle != NULL) {
         set_locked(plan, report, obstacle, out);
     }

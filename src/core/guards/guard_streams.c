@@ -453,6 +453,34 @@ static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *st
     }
 }
 
+/* Report redeliveries for a promoted mirror. `again` counts what was acknowledged at the last sample;
+ * a dead origin may have finished any other message of the mirror since. */
+static void find_acknowledged(struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    uint32_t mirror = plan_mirror_row(ctx->model, stream);
+    int64_t stored = mirror != ROW_NONE ? ctx->model->streams[mirror].msgs : 0;
+    bool is_dead = verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES) && !ctx->plan->assumes_death;
+    bool is_range = stored > stream->again && (is_dead || stream->again == 0);
+    int64_t most = is_range ? stored : stream->again;
+    struct ready_number low, high;
+    if (most == 0) {
+        FIND_BY_STREAM(ctx, "acknowledged", stream, GUARD_STOP, stream->origin, " has retention ",
+                       stream->retention, ": whatever its mirror receives before the promotion",
+                       " would be delivered again");
+    } else {
+        bool has_low = is_range && stream->again > 0;
+        FIND_BY_STREAM(ctx, "acknowledged", stream, GUARD_STOP, stream->origin, " has retention ",
+                       stream->retention, ": ",
+                       has_low                                ? ready_print(&low, stream->again)
+                       : is_range || stream->unseen.is_unseen ? "up to "
+                                                              : "about ",
+                       has_low ? "-" : "", ready_print(&high, most),
+                       most == 1 ? " message" : " messages", " would be delivered again");
+    }
+    remedy_retention(ctx);
+    guard_set_risk(ctx, RISK_REDELIVERY, stream->again);
+}
+
 static void check_retention(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -475,13 +503,7 @@ static void check_retention(struct guard_ctx *ctx)
                     plan->verb == VERB_FAILOVER && !plan_keeps_finished_jobs(ctx->model, stream))) {
             find_redelivered(ctx, stream);
         } else {
-            FIND_BY_STREAM(
-                ctx, "acknowledged", stream, GUARD_STOP, stream->origin, " has retention ",
-                stream->retention, stream->unseen.is_unseen ? ": up to " : ": about ",
-                ready_print(&again, stream->again), stream->again == 1 ? " message" : " messages",
-                " would be delivered again");
-            remedy_retention(ctx);
-            guard_set_risk(ctx, RISK_REDELIVERY, stream->again);
+            find_acknowledged(ctx, stream);
         }
     }
     if (unknown > 0) {
@@ -510,8 +532,9 @@ const struct guard guard_retention = {
     .is_about_origins = true,
     .remedy = "Accept the redelivery for each stream with --waive G23:STREAM, or name only the "
               "other streams with --streams.",
-    .console_remedy = "With kept names (^N), far fewer messages come again. Or choose other "
-                      "streams: :{verb} NAME,NAME.",
+    .console_remedy =
+        "With kept names (^N), only those after the ack floor come again. Or choose other "
+        "streams: :{verb} NAME,NAME.",
     .go = "The origin retains acknowledged messages; or, with `keep_names`, its mirror has no "
           "message after the last known ack floor.",
     .not_checked = "A stream's config is unknown.",

@@ -423,10 +423,43 @@ const char *plan_lack_of_news(struct plan_ctx *ctx)
                : JOIN(plan, "no stream list from ", unreported, ": check the connection and retry");
 }
 
+/* Why the plan lacks a chosen stream that exists; NULL if `name` may be a mistake. */
+static const char *explain_existing(struct plan_ctx *ctx, const char *name)
+{
+    struct plan *plan = ctx->plan;
+    const char *clean = plan_keep_clean(plan, name);
+    bool is_in_target = false;
+    for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
+        const struct stream_row *row = &ctx->model->streams[i];
+        bool is_origin = is_of_region(ctx, row);
+        uint32_t copy = is_origin ? copy_of(ctx, row) : ROW_NONE;
+        if (copy != ROW_NONE && strcmp(ctx->model->streams[copy].stream, name) == 0 &&
+            strcmp(row->stream, name) != 0) {
+            return NULL; /* the mirror was named instead of its origin */
+        }
+        if (row->account == NULL || row->mirror != ROW_NONE || row->gone_mono_ns != NEVER ||
+            !fate_is_named(ctx->model, name, row)) {
+            continue;
+        }
+        if (row->region == ctx->to) {
+            is_in_target = true;
+        } else if (is_origin && copy == ROW_NONE && plan->verb == VERB_FAILOVER) {
+            return JOIN(plan, clean, " has no mirror in ", plan->to,
+                        "; to create it there without its messages, add --create-empty, or in the "
+                        "console type :failover create-empty ",
+                        clean);
+        } else if (is_origin && copy == ROW_NONE) {
+            return JOIN(plan, clean, " has no mirror in ", plan->to);
+        }
+    }
+    return is_in_target ? JOIN(plan, clean, " is in ", plan->to, ", not in ", plan->from) : NULL;
+}
+
 static void report_missing(struct plan_ctx *ctx, const char *name)
 {
     struct plan *plan = ctx->plan;
     plan->lack = plan_lack_of_news(ctx);
+    plan->lack = plan->lack != NULL ? plan->lack : explain_existing(ctx, name);
     if (plan->lack != NULL) {
         return;
     }

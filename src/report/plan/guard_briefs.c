@@ -17,7 +17,7 @@ struct brief {
 };
 
 static const struct brief warnings[] = {
-    {"G4", "no-mirror", "no mirror; ALL messages are lost, and writes fail"},
+    {"G4", "no-mirror", "no mirror; writes fail, and ALL messages are left behind"},
     {"G4", "only-sourced", "only sourced; writes fail, and consumers are missing"},
     {"G4", "mirror-unknown", "it is UNKNOWN whether there is a mirror"},
     {"G4", "unknown", "the loss is UNKNOWN"},
@@ -36,7 +36,6 @@ static const struct brief warnings[] = {
     {"G7", "outdated", "outdated config; later changes to it are lost"},
     {"G16", "no-probe", "writes cannot be tested"},
     {"G23", "after-floor", "{n} may be delivered again"},
-    {"G23", "acknowledged", "{n} delivered again"},
     {"G25", "unlisted", "consumers are not known yet, and are not created"},
     {"G25", "unknown-floors", "consumers at unknown positions skip or repeat messages"},
     {"G25", "not-sampled", "consumers may be missing afterwards"},
@@ -55,7 +54,7 @@ static const struct brief warnings[] = {
 
 static const struct brief stops[] = {
     {"G5", "not-fenced", "writes are not blocked yet in the old region"},
-    {"G23", "acknowledged", "{n} would be delivered again"},
+    {"G23", "acknowledged", "acknowledged messages would be delivered again"},
     {"G29", "no-writes", "writes are not accepted yet where DNS would point"},
 };
 

@@ -17,7 +17,7 @@
 #include "plan_estimate.h"
 #include "summary_impl.h"
 
-#define UNPAIRED_NAMES_MOST 3
+#define LISTED_NAMES_MOST 3
 
 void summary_end_row(struct summary *summary, enum summary_kind kind, enum severity severity,
                      const char *label)
@@ -49,6 +49,15 @@ void summary_put_stream(const struct plan *plan, const char *account, const char
         STRBUF_PUT(out, account, "/");
     }
     strbuf_put(out, name);
+}
+
+uint32_t plan_count_phrase_streams(const struct plan *plan)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        count += plan->streams[i].is_uncounted ? 0 : 1;
+    }
+    return count;
 }
 
 void plan_put_range(int64_t low, int64_t high, struct strbuf *out)
@@ -238,25 +247,61 @@ static void add_copy_total(struct summary *summary)
     summary_end_row(summary, SUMMARY_FACT, unknown != NULL ? SEV_UNKNOWN : SEV_INFO, "To copy");
 }
 
-static void add_unpaired(struct summary *summary)
+typedef bool stream_test_fn(const struct plan_stream *stream);
+
+/* Append "A, B, C and 2 more" to an empty text. Returns the number of streams. */
+static uint32_t put_names(const struct plan *plan, stream_test_fn *is_listed, struct strbuf *out)
 {
-    const struct plan *plan = summary->plan;
-    struct strbuf *out = &summary->text;
-    int64_t count = 0;
+    uint32_t count = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].is_unpaired && count++ < UNPAIRED_NAMES_MOST) {
+        if (is_listed(&plan->streams[i]) && count++ < LISTED_NAMES_MOST) {
             summary_separate(", ", out);
             strbuf_put(out, plan->streams[i].name);
         }
     }
-    if (count > UNPAIRED_NAMES_MOST) {
-        strbuf_printf(out, " and %d more", (int)(count - UNPAIRED_NAMES_MOST));
+    if (count > LISTED_NAMES_MOST) {
+        strbuf_printf(out, " and %u more", count - LISTED_NAMES_MOST);
     }
+    return count;
+}
+
+static bool is_included(const struct plan_stream *stream)
+{
+    return stream->is_unpaired && !stream->is_uncounted;
+}
+
+static bool is_additional(const struct plan_stream *stream)
+{
+    return stream->is_unpaired && stream->is_uncounted;
+}
+
+static bool is_left_bucket(const struct plan_stream *stream)
+{
+    return stream->naming.is_left;
+}
+
+static void add_unpaired(struct summary *summary, stream_test_fn *is_listed, const char *label)
+{
+    const struct plan *plan = summary->plan;
+    uint32_t count = put_names(plan, is_listed, &summary->text);
     if (count > 0) {
-        strbuf_printf(out, ", which %s %s", count == 1 ? "has" : "have",
+        strbuf_printf(&summary->text, ", which %s %s", count == 1 ? "has" : "have",
                       verb_has(plan->verb, VERB_RETURNS_HOME) ? "not been failed over"
                                                               : "no mirror yet");
-        summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "Includes");
+        summary_end_row(summary, SUMMARY_FACT, SEV_INFO, label);
+    }
+}
+
+/* The streams that are treated differently from those that the phrase counts. */
+static void add_exceptions(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    add_unpaired(summary, is_included, "Includes");
+    add_unpaired(summary, is_additional,
+                 verb_has(plan->verb, VERB_MOVES_LIVE) ? "Also moves" : "Also");
+    if (put_names(plan, is_left_bucket, &summary->text) > 0) {
+        strbuf_put(&summary->text, ": a bucket moves only with its name");
+        summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "Left out");
     }
 }
 
@@ -284,10 +329,10 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
     summary.phases = &summary.estimate.phases;
     summary_add_stops(&summary);
     summary_add_effects(&summary);
+    add_exceptions(&summary);
     if (plan->tail_count > 0) {
         add_copy_total(&summary);
     }
-    add_unpaired(&summary);
     add_continued(&summary);
     if (!verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         summary_add_loss(&summary);

@@ -42,6 +42,9 @@ bool plan_offers_names(enum plan_verb verb);
 /* True if keep_names can be chosen, and makes a difference to this plan. */
 bool plan_has_names_choice(const struct plan *plan);
 
+/* The number of streams that the confirmation phrase names. */
+uint32_t plan_count_phrase_streams(const struct plan *plan);
+
 /* Append "3-312", "7" or "at least 3". high < 0: unknown. */
 void plan_put_range(int64_t low, int64_t high, struct strbuf *out);
 

@@ -13,7 +13,7 @@
 
 static bool is_moved(const struct plan_stream *stream)
 {
-    return stream->lack == NULL && !stream->naming.is_left;
+    return stream->lack == NULL && !stream->naming.is_left && !stream->is_uncounted;
 }
 
 static uint32_t count_moved(const struct plan *plan)
@@ -77,6 +77,30 @@ static uint32_t count_moving(const struct summary *summary)
     return most > 0 && count > most ? most : count;
 }
 
+static void put_counted(const char *before, uint32_t count, const char *noun, struct strbuf *out)
+{
+    strbuf_put(out, before);
+    if (count > 0) {
+        phase_put_count(count, noun, out);
+    } else { /* an earlier run has done the steps that are counted */
+        STRBUF_PUT(out, noun, "s");
+    }
+}
+
+/* Append "14 of 40 streams" if the phrase counts more streams than `count`. */
+static void put_share(const struct plan *plan, const char *before, uint32_t count,
+                      struct strbuf *out)
+{
+    uint32_t all = plan_count_phrase_streams(plan);
+    if (count > 0 && count < all) {
+        strbuf_put(out, before);
+        plan_put_range(count, count, out);
+        put_counted(" of ", all, "stream", out);
+    } else {
+        put_counted(before, count, "stream", out);
+    }
+}
+
 /* Append "move 5 streams, 4 consumers and 3 DNS records to rg2". */
 static void put_move(const struct summary *summary, struct strbuf *out)
 {
@@ -84,8 +108,7 @@ static void put_move(const struct summary *summary, struct strbuf *out)
     uint32_t accounts = count_accounts(plan);
     uint32_t consumers = summary->phases->objects[PHASE_CONSUMERS];
     uint32_t records = summary->phases->steps[PHASE_DNS] > 0 ? count_records(plan) : 0;
-    strbuf_put(out, "move ");
-    phase_put_count(count_moving(summary), "stream", out);
+    put_share(plan, "move ", count_moving(summary), out);
     if (accounts > 1) {
         strbuf_printf(out, " of %u accounts", accounts);
     }
@@ -121,16 +144,6 @@ static bool is_auxiliary(const struct phases *phases, enum phase phase)
            (phase == PHASE_UNFREEZE && phases->steps[PHASE_FREEZE] > 0);
 }
 
-static void put_counted(const char *before, uint32_t count, const char *noun, struct strbuf *out)
-{
-    strbuf_put(out, before);
-    if (count > 0) {
-        phase_put_count(count, noun, out);
-    } else { /* an earlier run has done the steps that are counted */
-        STRBUF_PUT(out, noun, "s");
-    }
-}
-
 /* A stream may have a step for each source of its messages. */
 static uint32_t count_reconciled(const struct summary *summary)
 {
@@ -162,13 +175,12 @@ static void put_effect(const struct summary *summary, enum phase phase, struct s
         strbuf_printf(out, " to %s", plan_dns_points_to(plan));
         put_restored_records(plan, out);
     } else if (phase == PHASE_FENCE || phase == PHASE_UNFENCE) {
-        put_counted(phase == PHASE_FENCE ? "block writes to " : "allow writes to ", count, "stream",
-                    out);
+        put_share(plan, phase == PHASE_FENCE ? "block writes to " : "allow writes to ", count, out);
         strbuf_printf(out, " in %s", plan->from);
     } else if (phase == PHASE_COPY || phase == PHASE_IMPORT) {
-        put_counted("recover any stranded messages of ", count_reconciled(summary), "stream", out);
+        put_share(plan, "recover any stranded messages in ", count_reconciled(summary), out);
     } else if (phase == PHASE_NAMES) {
-        put_counted("restore the original name of ", count, "stream", out);
+        put_share(plan, "restore the original name of ", count, out);
     } else if (phase == PHASE_MOVE && !verb_has(plan->verb, VERB_MOVES_LIVE)) {
         put_counted("move ", count, "mirror", out);
         strbuf_printf(out, " to %s", plan->from);

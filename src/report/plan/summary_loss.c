@@ -44,20 +44,27 @@ static int64_t count_dropped(const struct plan *plan)
     return messages;
 }
 
+/* A stream without a mirror is never deleted, so its part of the loss is not permanent. */
+static bool is_all_permanent(const struct plan *plan, const struct deleted *deleted)
+{
+    const struct total_loss_view *loss = &plan->loss;
+    return loss->unknown == 0 && !loss->is_unbounded && loss->bare == 0 && loss->high > 0 &&
+           !verb_has(plan->verb, VERB_RECLAIMS) && deleted->unrecoverable >= loss->high;
+}
+
 /* Follows a number of messages. */
 static void put_duration(const struct plan *plan, struct strbuf *out)
 {
     const struct deleted deleted = count_deleted(plan);
-    bool is_total_known = plan->loss.unknown == 0 && !plan->loss.is_unbounded &&
-                          plan->loss.high > 0 && !verb_has(plan->verb, VERB_RECLAIMS);
-    if (is_total_known && deleted.unrecoverable >= plan->loss.high) {
+    if (is_all_permanent(plan, &deleted)) {
         strbuf_put(out, ", all PERMANENTLY");
     } else if (deleted.unrecoverable > 0) {
         strbuf_put(out, ", up to ");
         plan_put_range(deleted.unrecoverable, deleted.unrecoverable, out);
         strbuf_put(out, " of them PERMANENTLY");
     } else if (deleted.unrecoverable < 0) {
-        strbuf_put(out, ", possibly all of them PERMANENTLY");
+        STRBUF_PUT(out, plan->loss.bare > 0 ? ", an UNKNOWN number" : ", possibly all",
+                   " of them PERMANENTLY");
     } else {
         STRBUF_PUT(out, ", recoverable if ", plan->from,
                    deleted.gated == 0 ? " returns" : " restarts with its disks",
@@ -83,11 +90,34 @@ static void put_failover_loss(const struct plan *plan, struct strbuf *out)
         phase_put_count(loss->unknown, "stream", out);
         strbuf_put(out, " is UNKNOWN");
     }
-    if (loss->bare > 0) {
-        strbuf_put(out, "; that includes ");
-        phase_put_count(loss->bare, "stream", out);
-        strbuf_put(out, " without a mirror");
+}
+
+/* The part of a failover's loss that is in streams without a mirror. */
+static void add_left_behind(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    struct strbuf *out = &summary->text;
+    int64_t low = 0, high = 0;
+    bool is_known = true;
+    for (uint32_t i = 0; i < plan->fate_count; i++) {
+        const struct stream_fate *fate = &plan->fates[i];
+        if (fate->action == FATE_LOSE && !fate->is_loss_accepted) {
+            is_known = is_known && fate->loss.is_known && fate->loss.high >= 0;
+            low = wide_add(low, fate->loss.low);
+            high = wide_add(high, fate->loss.high);
+        }
     }
+    strbuf_put(out, "the total includes ");
+    if (is_known && high > 1) {
+        plan_put_range(low, high, out);
+    } else {
+        strbuf_put(out, "all");
+    }
+    strbuf_put(out, " messages of ");
+    phase_put_count(plan->loss.bare, "stream", out);
+    STRBUF_PUT(out, " without a mirror: they stay in ", plan->from,
+               ", and are lost if it never returns");
+    summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "");
 }
 
 /* What a reconcile will not bring back. False, with nothing appended, if there is no such thing. */
@@ -151,15 +181,32 @@ static struct largest find_largest(const struct plan *plan)
     return largest;
 }
 
-static void add_largest(struct summary *summary)
+/* The deleted origin that takes most messages with it. */
+static struct largest find_largest_permanent(const struct plan *plan)
+{
+    struct largest largest = {.of = plan->loss.bare};
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        int64_t lost = stream->naming.is_reclaimed ? plan_naming_lost(&stream->naming) : 0;
+        compare_loss(&largest, stream->account, stream->origin,
+                     &(struct loss_view){.is_known = true, .high = lost});
+    }
+    return largest;
+}
+
+/* If a part of the loss is permanent, only that part is compared. */
+static void add_largest(struct summary *summary, const struct deleted *deleted)
 {
     const struct plan *plan = summary->plan;
-    const struct largest largest = find_largest(plan);
+    bool is_permanent = deleted->unrecoverable != 0 && plan->retirement.loss == NULL;
+    const struct largest largest = is_permanent ? find_largest_permanent(plan) : find_largest(plan);
+    bool has_unknown = is_permanent ? deleted->unrecoverable < 0 : plan->loss.unknown > 0;
     struct strbuf *out = &summary->text;
     if (largest.stream == NULL || largest.of < 2) {
         return;
     }
-    strbuf_put(out, plan->loss.unknown > 0 ? "most known in " : "most in ");
+    STRBUF_PUT(out, has_unknown ? "most known " : "most ",
+               is_permanent && !is_all_permanent(plan, deleted) ? "PERMANENTLY in " : "in ");
     summary_put_stream(plan, largest.account, largest.stream, out);
     strbuf_put(out, largest.is_lower_bound ? ": at least " : ": up to ");
     plan_put_range(largest.messages, largest.messages, out);
@@ -187,6 +234,7 @@ void summary_add_loss(struct summary *summary)
     bool has_loss = verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
                     (loss->low > 0 || loss->high > 0 || loss->unknown > 0 || loss->is_unbounded ||
                      loss->bare > 0);
+    bool has_left_behind = false;
     if (plan->retirement.loss != NULL) {
         has_loss = true;
         strbuf_put(out, plan->retirement.loss);
@@ -198,6 +246,7 @@ void summary_add_loss(struct summary *summary)
         strbuf_put(out, "no messages: they are copied from each old stream before it is deleted");
     } else if (has_loss && !verb_has(plan->verb, VERB_RECLAIMS)) {
         put_failover_loss(plan, out);
+        has_left_behind = loss->bare > 0;
     } else if (deleted.count > 0) {
         has_loss = deleted.unrecoverable != 0;
         strbuf_put(out, "the unreplicated messages");
@@ -222,7 +271,10 @@ void summary_add_loss(struct summary *summary)
     }
     summary_end_row(summary, SUMMARY_FACT, has_loss ? SEV_WARN : SEV_INFO, "You lose");
     if (has_loss) {
-        add_largest(summary);
+        add_largest(summary, &deleted);
+    }
+    if (has_left_behind) {
+        add_left_behind(summary);
     }
 }
 

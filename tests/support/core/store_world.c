@@ -31,6 +31,11 @@ static unsigned server_of(const struct store *store)
     return 3 * (unsigned)store->config.region;
 }
 
+static const char *retention_of(const struct store_config *config)
+{
+    return config->retention != NULL ? config->retention : "limits";
+}
+
 static void put_mirror(const struct store_config *config, struct strbuf *out)
 {
     const char *origin = config->origin->config.name;
@@ -58,10 +63,11 @@ static const char *config_of(const struct store *store)
     strbuf_init(&out, alloc_heap());
     strbuf_printf(
         &out,
-        "{\"name\":\"%s\",\"retention\":\"limits\",\"max_msgs\":%d,\"max_msgs_per_subject\":%d,"
+        "{\"name\":\"%s\",\"retention\":\"%s\",\"max_msgs\":%d,\"max_msgs_per_subject\":%d,"
         "\"max_age\":%lld,\"sealed\":%s,\"placement\":{\"cluster\":\"%s\"}",
-        config->name, config->max_msgs, config->max_per_subject, (long long)config->max_age_ns,
-        store->is_sealed ? "true" : "false", world_region_name(server_of(store)));
+        config->name, retention_of(config), config->max_msgs, config->max_per_subject,
+        (long long)config->max_age_ns, store->is_sealed ? "true" : "false",
+        world_region_name(server_of(store)));
     if (config->origin != NULL) {
         put_mirror(config, &out);
     } else if (!config->has_no_subjects) {
@@ -276,7 +282,7 @@ static void post_store(struct store *store)
                            .subjects = origin == NULL && !config->has_no_subjects ? subjects : NULL,
                            .origin = origin,
                            .external = external,
-                           .retention = "limits",
+                           .retention = retention_of(config),
                            .sources = config->source,
                            .oldest_seq = store->count > 0 ? store->messages[0].seq : 0,
                            .oldest_ts_ns = store->messages[0].at_ns,

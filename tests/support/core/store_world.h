@@ -44,6 +44,7 @@ struct store_config {
     uint64_t start_seq;
     int max_msgs, max_per_subject;
     int64_t max_age_ns;
+    const char *retention; /* NULL: limits. It is only reported; no consumer removes messages */
 };
 
 struct store_message {

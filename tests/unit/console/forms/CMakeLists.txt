@@ -4,3 +4,4 @@ fs_test(run_skips)
 fs_test(form_screens GOLDEN ui SUPPORT core/dns_world core/plan_world core/world ui/frame ui/golden LIBS
         PkgConfig::UTF8PROC)
 fs_test(form_size ONE_THREAD SUPPORT core/dns_world core/large_world core/plan_world core/world)
+fs_test(marked_form ONE_THREAD)

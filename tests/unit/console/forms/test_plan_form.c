@@ -195,7 +195,7 @@ static void every_kind_of_reason_comes_before_hundreds_of_names(void **state)
     rows[601].check = GUARD_NOT_CHECKED;
     const struct ui_form_line *lines = findings_of(rows, 602);
     assert_string_equal(lines[0].text,
-                        "300 streams: no mirror; ALL messages are lost, and writes fail");
+                        "300 streams: no mirror; writes fail, and ALL messages are left behind");
     assert_string_equal(lines[1].text, "a guard: why it refuses (and 299 more like it)");
     assert_string_equal(lines[2].text, "a guard: the last reason");
     assert_string_equal(lines[3].text, "1 warned, 0 passed, 1 unchecked (^G)");
@@ -346,6 +346,29 @@ static void a_nudge_says_who_is_woken(void **state)
     assert_string_equal(form.lines[0].title, "MAILS_DR");
 }
 
+static void the_title_counts_what_the_phrase_counts(void **state)
+{
+    static struct ui_form form;
+    struct plan_stream streams[] = {
+        {.name = "A", .origin = "A", .mirror = "A"},
+        {.name = "B", .origin = "B", .mirror = "B", .is_uncounted = true}};
+    struct plan plan = {.strategy = &strategy_names_kept,
+                        .verb = VERB_SWITCHOVER,
+                        .from = "rg1",
+                        .to = "rg2",
+                        .streams = streams,
+                        .stream_count = 2};
+    (void)state;
+    plan_form(&plan, &(struct guard_report){0}, "switchover rg2 1", PLAN_PAGE_SUMMARY, &form);
+    assert_string_equal(form.title, "SWITCHOVER rg1 -> rg2  1 stream");
+    plan.lack = "why not";
+    plan_form(&plan, &(struct guard_report){0}, "switchover rg2 1", PLAN_PAGE_SUMMARY, &form);
+    assert_string_equal(form.title, "SWITCHOVER rg1 -> rg2");
+    assert_string_equal(form.label, "");
+    assert_string_equal(form.wanted, "");
+    assert_string_not_equal(form.locked, "");
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -365,6 +388,7 @@ int main(void)
         cmocka_unit_test(a_guard_that_does_not_apply_is_not_listed),
         cmocka_unit_test(what_no_plan_can_check_is_not_listed_and_has_not_passed),
         cmocka_unit_test(what_comes_home_is_not_done_already),
+        cmocka_unit_test(the_title_counts_what_the_phrase_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -286,6 +286,32 @@ static void a_filter_that_matches_every_subject_skips_nothing(void **state)
     assert_true(skips("a.>", ""));
 }
 
+static void a_chosen_stream_that_exists_is_not_taken_for_a_typo(void **state)
+{
+    const char *names[] = {"APP/AB"};
+    struct plan_request request = {
+        .verb = VERB_FAILOVER, .from = "rg1", .to = "rg2", .streams = names, .stream_count = 1};
+    (void)state;
+    begin(PLAIN, PLAIN);
+    store_fill(store_create(WITH(.name = "AB")), 30);
+    store_seconds(70);
+    const char *lack = store_plan(&request)->plan->lack;
+    assert_non_null(strstr(lack, "APP/AB has no mirror in rg2; "));
+    assert_non_null(strstr(lack, ":failover create-empty APP/AB"));
+    request.verb = VERB_FENCE;
+    assert_string_equal(store_plan(&request)->plan->lack, "APP/AB has no mirror in rg2");
+    request.from = "rg2";
+    request.to = "rg1";
+    assert_string_equal(store_plan(&request)->plan->lack, "APP/AB is in rg1, not in rg2");
+}
+
+static void a_dead_queue_may_have_finished_every_job_that_its_mirror_has(void **state)
+{
+    (void)state;
+    begin(WITH(.retention = "workqueue"), PLAIN);
+    expect_finding(night(), "G23:A", GUARD_STOP, "up to 30 messages would be delivered again");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, store_end)
@@ -307,6 +333,8 @@ int main(void)
         TEST(an_aggregate_is_left_out),
         TEST(a_deleted_origin_is_left_out),
         cmocka_unit_test(a_filter_that_matches_every_subject_skips_nothing),
+        TEST(a_chosen_stream_that_exists_is_not_taken_for_a_typo),
+        TEST(a_dead_queue_may_have_finished_every_job_that_its_mirror_has),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

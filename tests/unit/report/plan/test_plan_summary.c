@@ -161,7 +161,7 @@ static void an_unknown_loss_is_never_a_number(void **state)
         (struct total_loss_view){.mirrors = 2, .unknown = 1, .bare = 1, .low = 3, .high = 9};
     assert_string_equal(row_of(&plan, NULL, "You lose"),
                         "at least 3 messages, recoverable if rg1 returns; the loss of 1 "
-                        "stream is UNKNOWN; that includes 1 stream without a mirror");
+                        "stream is UNKNOWN");
 }
 
 static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
@@ -193,6 +193,24 @@ static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
     assert_string_equal(row_of(&plan, NULL, "You lose"),
                         "3-312 messages, recoverable if rg1 restarts with its disks");
     assert_non_null(strstr(row_of(&plan, NULL, "You must"), "rg1's frozen or cut-off servers"));
+}
+
+static void append_fact(void *context, const struct summary_row *row)
+{
+    if (row->kind == SUMMARY_FACT) {
+        STRBUF_PUT(context, row->label, "|", row->text, "\n");
+    }
+}
+
+static void expect_facts(const struct plan *plan, const char *part)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    plan_summarize(plan, &(struct guard_report){0}, append_fact, &text);
+    if (strstr(text.text, part) == NULL) {
+        fail_msg("no \"%s\" in:\n%s", part, text.text);
+    }
+    strbuf_destroy(&text);
 }
 
 static void append_if_alive(void *context, const struct summary_row *row)
@@ -273,6 +291,64 @@ static void a_guard_passes_only_if_all_of_its_findings_do(void **state)
     assert_string_equal(row_of(&plan, &report, "Checks"), "1 warned, 2 passed, 1 unchecked");
 }
 
+static void a_stream_without_a_mirror_is_no_part_of_the_permanent_loss(void **state)
+{
+    struct plan_stream streams[] = {
+        {.origin = "JOBS", .naming = {.is_reclaimed = true, .unrecoverable = 17}},
+        {.origin = "ORDERS", .naming = {.is_reclaimed = true, .unrecoverable = 2}}};
+    struct stream_fate fates[] = {
+        {.stream = "DEBUG", .action = FATE_LOSE, .loss = {.is_known = true, .low = 77, .high = 79}},
+        {.stream = "JOBS", .action = FATE_PROMOTE, .loss = {.is_known = true, .high = 17}},
+        {.stream = "ORDERS", .action = FATE_PROMOTE, .loss = {.is_known = true, .high = 40}}};
+    const struct plan plan = {.strategy = &strategy_names_kept,
+                              .verb = VERB_FAILOVER,
+                              .from = "rg1",
+                              .to = "rg2",
+                              .streams = streams,
+                              .stream_count = 2,
+                              .fates = fates,
+                              .fate_count = 3,
+                              .loss = {.mirrors = 2, .bare = 1, .low = 77, .high = 136}};
+    (void)state;
+    expect_facts(&plan, "You lose|77-136 messages, up to 19 of them PERMANENTLY\n"
+                        "|most PERMANENTLY in JOBS: up to 17\n"
+                        "|the total includes 77-79 messages of 1 stream without a mirror: they "
+                        "stay in rg1, and are lost if it never returns\n");
+    streams[0].naming.unrecoverable = -1;
+    fates[0].loss.is_known = false;
+    expect_facts(&plan, "You lose|77-136 messages, an UNKNOWN number of them PERMANENTLY\n"
+                        "|most known PERMANENTLY in ORDERS: up to 2\n"
+                        "|the total includes all messages of 1 stream");
+}
+
+static void counts_of_streams_add_up_to_that_of_the_phrase(void **state)
+{
+    struct plan_step steps[] = {{.id = "promote.A"}, {.id = "move.B"}};
+    struct plan_stream streams[] = {
+        {.name = "A", .origin = "A", .mirror = "A"},
+        {.name = "B", .origin = "B", .mirror = "B", .naming = {.is_left = true}}};
+    struct plan plan = {.strategy = &strategy_names_not_kept,
+                        .verb = VERB_FAILOVER,
+                        .from = "rg1",
+                        .to = "rg2",
+                        .streams = streams,
+                        .stream_count = 2,
+                        .steps = steps,
+                        .step_count = 1};
+    (void)state;
+    expect_facts(&plan, "This will|move 1 of 2 streams to rg2");
+    expect_facts(&plan, "Left out|B: a bucket moves only with its name\n");
+    streams[1].naming.is_left = false;
+    streams[1].is_unpaired = streams[1].is_uncounted = true;
+    plan.verb = VERB_SWITCHOVER;
+    plan.step_count = 2;
+    expect_facts(&plan, "This will|move 1 stream to rg2");
+    expect_facts(&plan, "Also moves|B, which has no mirror yet\n");
+    streams[1].is_uncounted = false;
+    expect_facts(&plan, "This will|move 2 streams to rg2");
+    expect_facts(&plan, "Includes|B, which has no mirror yet\n");
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -286,6 +362,8 @@ int main(void)
         cmocka_unit_test(it_says_what_a_region_does_that_is_only_cut_off),
         cmocka_unit_test(an_origin_that_is_reconciled_first_loses_nothing),
         cmocka_unit_test(a_guard_passes_only_if_all_of_its_findings_do),
+        cmocka_unit_test(a_stream_without_a_mirror_is_no_part_of_the_permanent_loss),
+        cmocka_unit_test(counts_of_streams_add_up_to_that_of_the_phrase),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
