@@ -129,6 +129,15 @@ static void a_failover_fits_at_every_size(void **state)
                   "\"_FENCED.AGENTESE.>\""));
 }
 
+static void a_form_without_a_plan_has_only_the_reason(void **state)
+{
+    (void)state;
+    make_plan(true, true);
+    plan->lack = "APP/AUDIT has no mirror in rg2";
+    fill_plan_form(PLAN_PAGE_SUMMARY);
+    shoot("no-plan", 80, 24, IN_VIEW("has no mirror in rg2", "there is no plan", "Cancel"));
+}
+
 static void a_failover_that_keeps_names_says_what_is_deleted(void **state)
 {
     (void)state;
@@ -241,6 +250,7 @@ int main(void)
         cmocka_unit_test_teardown(a_failover_fits_at_every_size, end),
         cmocka_unit_test_teardown(a_failover_that_keeps_names_says_what_is_deleted, end),
         cmocka_unit_test_teardown(a_failover_of_a_large_stream_says_what_waits_for_its_copy, end),
+        cmocka_unit_test_teardown(a_form_without_a_plan_has_only_the_reason, end),
         cmocka_unit_test_teardown(a_refused_failover_says_what_to_do, end),
         cmocka_unit_test_teardown(progress_has_a_line_for_each_phase, end),
         cmocka_unit_test_teardown(a_step_that_failed_is_shown_in_full, end),
