@@ -14,6 +14,7 @@
 #include "farshore/base/text.h"
 #include "farshore/net/turn.h"
 #include "forms_impl.h"
+#include "marked_form.h"
 
 #define COUNTDOWN_NS (2 * NS_PER_MINUTE) /* a plan's form shows this much of arming's end */
 #define RUN_PAUSE_S 0.2                  /* between two refreshes of a running run's form */
@@ -181,6 +182,7 @@ static void confirm_plan(struct forms *forms, const char *phrase)
 {
     if (planning_fill(forms)) {
         run_confirmed(forms, phrase);
+        marked_form_release(forms);
     } else {
         forms_refresh(forms);
         ui_show_message(forms->host.ui, SEV_WARN, "nothing was done: the form is out of date");

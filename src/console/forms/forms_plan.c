@@ -18,6 +18,7 @@
 #include "farshore/core/model_copy.h"
 #include "farshore/net/worker.h"
 #include "forms_impl.h"
+#include "marked_form.h"
 #include "report/plan/plan_summary.h"
 
 /* ---- the form ---- */
@@ -55,6 +56,7 @@ bool planning_fill(struct forms *forms)
 
     if (forms->planning.has_pages) {
         forms->shown = forms->planning.pages[forms->page];
+        marked_form_explain(&forms->ask, &forms->shown);
     } else {
         fill_placeholder(forms);
     }
