@@ -440,13 +440,16 @@ static void draw_footer(const struct listing_kind *kind, const struct area *area
                         const struct listing_entry *cut)
 {
     char text[2 * UI_NAME_BYTES + 8];
+    int range_cols = list_range_text(text, sizeof(text), window, list->count);
+    int free_cols = area->cols - range_cols - (int)strlen(" > ") - 1;
 
     if (list->hidden > 0) {
         (void)snprintf(text, sizeof(text),
                        "The filter \"" INTERIM "\" shows %zu more, of a run's temporary copies.",
                        list->hidden);
     } else if (cut != NULL) {
-        bool has_within = cut->stream == NULL && cut->within[0] != '\0';
+        bool has_within = cut->stream == NULL && cut->within[0] != '\0' &&
+                          (int)(strlen(cut->within) + strlen(cut->name)) <= free_cols;
         (void)snprintf(text, sizeof(text), "%.255s%s%.255s", has_within ? cut->within : "",
                        has_within ? " > " : "", cut->name);
     } else {

@@ -6,8 +6,11 @@
 #include <stdio.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_applications.h"
+#include "farshore/core/view_stream_state.h"
+#include "farshore/core/view_streams.h"
 #include "listing.h"
 #include "stream_detail.h"
 #include "ui/view/nats_command.h"
@@ -200,6 +203,20 @@ static void applications_draw(const struct screen *screen, const struct area *ar
 
 LISTING_DEFINE_HOOKS(applications)
 
+/* Without names kept, the stream's consumers are now on its promoted mirror. */
+static const char *current_name(const struct model *model, const struct application_view *view)
+{
+    struct stream_state_view stream;
+
+    for (size_t i = 0; i < view_stream_slots(model); i++) {
+        if (view_stream_state(model, i, &stream) && stream.successor != NULL &&
+            text_equal(stream.account, view->account) && text_equal(stream.stream, view->stream)) {
+            return stream.successor;
+        }
+    }
+    return view->stream;
+}
+
 /* The nats CLI cannot select connections by name, so a client's command lists all of its account. */
 static void applications_command(const struct screen *screen, size_t row, struct strbuf *out)
 {
@@ -214,9 +231,10 @@ static void applications_command(const struct screen *screen, size_t row, struct
     view_applications(screen->model, &move);
     const char *domain = nats_domain_of(screen->model, move.to);
     if (view.kind == APPLICATION_CONSUMER) {
-        nats_command(out, domain, "consumer info", TEXT_PARTS(view.stream, view.name));
+        nats_command(out, domain, "consumer info",
+                     TEXT_PARTS(current_name(screen->model, &view), view.name));
     } else if (view.kind == APPLICATION_EDGE_COPY) {
-        nats_command(out, domain, "stream info", TEXT_PARTS(view.stream));
+        nats_command(out, domain, "stream info", TEXT_PARTS(current_name(screen->model, &view)));
     } else if (view.kind == APPLICATION_EDGE) {
         strbuf_put(out, "nats server request leafnodes");
     } else {

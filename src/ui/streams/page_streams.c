@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/core/view_coverage.h"
 #include "farshore/core/view_raft.h"
 #include "farshore/core/view_stream_state.h"
 #include "farshore/core/view_streams.h"
@@ -142,6 +143,21 @@ static size_t count_slots(const struct screen *screen)
     return view_stream_slots(screen->model);
 }
 
+/* The largest comes first. Among equally healthy streams, those of applications precede farshore's own. */
+static int64_t sort_key(const struct stream_view *view, size_t sort)
+{
+    switch (sort) {
+    case BY_MESSAGES:
+        return view->msgs.number;
+    case BY_BYTES:
+        return view->bytes.number;
+    case BY_CONSUMERS:
+        return view->consumers.number;
+    default:
+        return sort == BY_TROUBLE && !coverage_is_own(view->stream) ? 1 : 0;
+    }
+}
+
 static bool read_entry(const struct screen *screen, size_t index, size_t sort,
                        struct listing_entry *out)
 {
@@ -153,10 +169,7 @@ static bool read_entry(const struct screen *screen, size_t index, size_t sort,
     }
     *out = (struct listing_entry){
         .rank = sort == BY_TROUBLE ? (int)stream.health : 0,
-        .key = sort == BY_MESSAGES    ? view->msgs.number
-               : sort == BY_BYTES     ? view->bytes.number
-               : sort == BY_CONSUMERS ? view->consumers.number
-                                      : 0,
+        .key = sort_key(view, sort),
         .name = view->stream,
         .account = view->account,
         .within = view->region,

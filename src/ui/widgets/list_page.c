@@ -3,6 +3,8 @@
  */
 #include "list_page.h"
 
+#include <stdio.h>
+
 #include <string.h>
 
 struct list_window list_window(size_t count, size_t selected, int rows)
@@ -81,6 +83,14 @@ void list_summary(struct line *line, const struct screen *screen, size_t count, 
     header_filter(line, screen);
 }
 
+int list_range_text(char *out, size_t bytes, const struct list_window *window, size_t count)
+{
+    out[0] = '\0';
+    return window->end - window->first < count
+               ? snprintf(out, bytes, "%zu-%zu of %zu.  ", window->first + 1, window->end, count)
+               : 0;
+}
+
 void list_footer(const struct area *area, const struct list_window *window, size_t count,
                  const char *note)
 {
@@ -89,8 +99,8 @@ void list_footer(const struct area *area, const struct list_window *window, size
     if (area->rows < 4) {
         return;
     }
-    if (window->end - window->first < count) {
-        line_printf(&line, ROLE_TEXT, "%zu-%zu of %zu.  ", window->first + 1, window->end, count);
-    }
+    char range[80];
+    (void)list_range_text(range, sizeof(range), window, count);
+    line_put(&line, ROLE_TEXT, range);
     line_words(&line, ROLE_DIM, line_left(&line), note);
 }

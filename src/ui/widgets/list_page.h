@@ -30,6 +30,9 @@ bool list_sort_find(enum ui_page page, const char *name, size_t *sort);
 void list_summary(struct line *line, const struct screen *screen, size_t count, size_t all,
                   const char *order);
 
+/* Write how the last line begins, such as "1-17 of 72.  ", and return its length. */
+int list_range_text(char *out, size_t bytes, const struct list_window *window, size_t count);
+
 /* The last line of the area: which rows are visible, and a note. */
 void list_footer(const struct area *area, const struct list_window *window, size_t count,
                  const char *note);

@@ -11,6 +11,7 @@
 #include "farshore/ui/ui.h"
 #include "support/core/applications_world.h"
 #include "support/ui/golden.h"
+#include "ui/widgets/screen.h"
 
 static void draw(int cols, int rows, const char *keys, struct strbuf *out)
 {
@@ -76,6 +77,37 @@ static void edges_and_their_copies_have_kinds_of_their_own(void **state)
     expect("a/copies\r\r", "Its retries", true);
 }
 
+static void expect_command(const char *wanted)
+{
+    const struct ui_state state = {.page = PAGE_APPLICATIONS};
+    const struct mirror_rows mirrors = {.alloc = alloc_heap()};
+    const struct screen screen = {.model = world.model, .state = &state, .mirrors = &mirrors};
+    struct strbuf command;
+    strbuf_init(&command, alloc_heap());
+    for (size_t row = 0; row < panel_by_id(PANEL_APPLICATIONS)->count(&screen); row++) {
+        panel_by_id(PANEL_APPLICATIONS)->command(&screen, row, &command);
+        strbuf_put_char(&command, '\n');
+    }
+    if (strstr(command.text, wanted) == NULL) {
+        fail_msg("no \"%s\" in:\n%s", wanted, command.text);
+    }
+    strbuf_destroy(&command);
+}
+
+static void a_consumers_command_names_the_stream_that_has_it_now(void **state)
+{
+    (void)state;
+    pass_with_clients(2);
+    kill_rg1();
+    post_move("failover", 10, "rg1", "rg2", ACT_RUNNING);
+    promote_mirror(2);
+    post_move("failover", 10, "rg1", "rg2", ACT_DONE);
+    pass_with_clients(2);
+    expect_command("nats consumer info ORDERS_MIRROR billing\n");
+    reclaim_name(2);
+    expect_command("nats consumer info ORDERS billing\n");
+}
+
 static void before_a_move_the_page_explains_itself(void **state)
 {
     (void)state;
@@ -109,6 +141,7 @@ int main(void)
         TEST(the_return_page_cuts_no_command_off),
         TEST(missing_ones_come_first),
         TEST(edges_and_their_copies_have_kinds_of_their_own),
+        TEST(a_consumers_command_names_the_stream_that_has_it_now),
         TEST(before_a_move_the_page_explains_itself),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

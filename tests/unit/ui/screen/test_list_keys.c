@@ -250,6 +250,18 @@ static void on_a_narrow_screen_the_last_line_has_the_selected_rows_whole_names(v
     SHOWS(JOINED(" > ", clipboard));
     SHOWS("BEHIND");
     SHOWS("RATE");
+    ui_resize(ui, 64, 24); /* too narrow for both names */
+    (void)press("k");
+    SHOWS(JOINED(".  ", clipboard));
+}
+
+static void the_streams_of_applications_precede_farshores_own(void **state)
+{
+    (void)state;
+    (void)press("S");
+    LACKS("FARSHORE_");
+    (void)press("/aws-eu-west-1 CUSTOMER\r");
+    LACKS("FARSHORE_");
 }
 
 static void enter_leads_to_the_consumers_then_to_one_and_esc_leads_back(void **state)
@@ -548,6 +560,7 @@ int main(void)
         TEST(released_keymap_lines_win_over_the_new_keys),
         TEST(consumers_that_fall_behind_come_first_and_are_coloured),
         TEST(on_a_narrow_screen_the_last_line_has_the_selected_rows_whole_names),
+        TEST(the_streams_of_applications_precede_farshores_own),
         TEST(enter_leads_to_the_consumers_then_to_one_and_esc_leads_back),
         TEST(the_main_table_has_the_same_keys),
         TEST(the_log_has_a_filter),
