@@ -88,7 +88,7 @@ void view_alarms(const struct model *model, struct alarms_view *out);
 /* One line that names the stream, and ends with the count of `more` alarms of its kind. */
 void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uint32_t more);
 
-/* The alarms of one kind in few words, "UNPROTECTED ORDERS +2"; "" when there is none. */
+/* The alarms of one kind in few words, "UNPROTECTED ORDERS and 2 more streams"; "" if none. */
 void alarms_print_brief(char out[ALARM_TEXT_BYTES], const struct alarms_view *alarms,
                         enum alarm_kind kind);
 

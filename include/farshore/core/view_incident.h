@@ -44,6 +44,7 @@ struct stage_view {
     int64_t objective_ns; /* objectives.stream_rto or api_rto; 0 none */
     bool is_late;         /* it took, or is taking, longer than that */
     bool is_running;      /* the run that completes it is in progress */
+    bool has_loss;        /* a partial reconcile: the rest is lost, so no run can complete it */
 };
 
 struct incident_view {

@@ -9,11 +9,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/reconcile/copy_tally.h"
 #include "executor.h"
 #include "farshore/base/text.h"
+#include "farshore/core/name_fit.h"
 #include "farshore/core/tail_record.h"
 
 #define NAMES_BYTES 90  /* for the names of other streams; the rest are only counted */
+#define NAME_CHARS 56   /* of a stream that a remark names */
 #define CAUSE_BYTES 150 /* the minimum space for the cause */
 
 /* The lanes that the line is about. */
@@ -135,27 +138,104 @@ static void put_other_failures(const struct executor *exec, const struct summary
     }
 }
 
-static void put_unrecovered(const struct executor *exec, struct strbuf *out)
+/* The streams that one remark is about. */
+struct stream_group {
+    const struct plan_step *first; /* a COPY step */
+    size_t count;
+};
+
+static void group_add(struct stream_group *group, const struct plan_step *step)
 {
-    size_t in_file = 0, kept = 0, short_streams = 0;
-    for (size_t i = 0; i < exec->graph.lane_count; i++) {
-        const struct step_value *values = exec->lanes[i].values;
-        bool is_kept = step_values_have(values, STEP_REFUSED_KEPT);
-        kept += is_kept ? 1 : 0;
-        in_file += !is_kept && step_values_have(values, STEP_REFUSED) ? 1 : 0;
-        short_streams += step_values_have(values, STEP_UNRECOVERED) ? 1 : 0;
+    group->first = group->count++ == 0 ? step : group->first;
+}
+
+/* "ORDERS and 2 more" */
+static void put_group(const struct stream_group *group, struct strbuf *out)
+{
+    char name[NAME_FIT_BYTES], fitted[NAME_FIT_BYTES];
+    size_t length = 0;
+    const char *label = run_stream_of(group->first->id, &length);
+    text_copy(name, label != NULL && length < sizeof(name) ? length + 1 : sizeof(name),
+              label != NULL ? label : group->first->id);
+    strbuf_put(out, name_fit(name, NULL, NAME_CHARS, "…", fitted));
+    if (group->count > 1) {
+        strbuf_printf(out, " and %zu more", group->count - 1);
     }
-    if (short_streams > 0) {
-        strbuf_printf(out, "; %zu STREAM%s NOT FULLY RECONCILED: see the copy step%s",
-                      short_streams, short_streams == 1 ? " IS" : "S ARE",
-                      short_streams == 1 ? "" : "s");
+}
+
+/* What a COPY step has left missing. */
+enum shortfall {
+    SHORT_UNREAD,
+    SHORT_LOST,
+    SHORT_UNSURE,
+    SHORTFALLS,
+};
+
+static void put_shortfalls(const struct executor *exec, struct strbuf *out)
+{
+    static const char *const words[SHORTFALLS][2] = {
+        [SHORT_UNREAD] = {"reconcile ", " with the folders that were not read"},
+        [SHORT_LOST] = {"messages of ",
+                        " are lost for good, because no tail mirror or folder has them"},
+        [SHORT_UNSURE] = {"messages of ", " may be lost"},
+    };
+    struct stream_group groups[SHORTFALLS] = {0};
+    size_t all = 0, last_lane = RUN_NONE;
+    for (size_t i = 0; i < exec->options->step_count; i++) {
+        size_t lane = exec->graph.nodes[i].lane;
+        const struct plan_step *step = &exec->options->steps[i];
+        if (step->kind != DO_COPY || lane == last_lane) {
+            continue;
+        }
+        const struct step_ctx ctx = {.step = step, .values = &exec->lanes[lane].values};
+        struct copy_tally tally;
+        if (step_own_value(&ctx, STEP_UNRECOVERED) != NULL) {
+            (void)copy_tally_read(step_own_value(&ctx, STEP_TALLY), &tally);
+            group_add(&groups[tally.has_unread ? SHORT_UNREAD
+                              : tally.lost > 0 ? SHORT_LOST
+                                               : SHORT_UNSURE],
+                      step);
+            last_lane = lane;
+            all++;
+        }
     }
-    if (in_file > 0) {
+    if (all > 0) {
+        strbuf_printf(out, "; %zu STREAM%s NOT FULLY RECONCILED", all, all == 1 ? " IS" : "S ARE");
+    }
+    const char *joint = ": ";
+    for (enum shortfall kind = 0; kind < SHORTFALLS; kind++) {
+        if (groups[kind].count > 0) {
+            STRBUF_PUT(out, joint, words[kind][0]);
+            put_group(&groups[kind], out);
+            strbuf_put(out, words[kind][1]);
+            joint = ", and ";
+        }
+    }
+}
+
+static void put_refused(const struct executor *exec, struct strbuf *out)
+{
+    struct stream_group in_file = {0};
+    size_t kept = 0, last_lane = RUN_NONE;
+    for (size_t i = 0; i < exec->options->step_count; i++) {
+        size_t lane = exec->graph.nodes[i].lane;
+        if (exec->options->steps[i].kind != DO_COPY || lane == last_lane) {
+            continue;
+        }
+        last_lane = lane;
+        if (step_values_have(exec->lanes[lane].values, STEP_REFUSED_KEPT)) {
+            kept++;
+        } else if (step_values_have(exec->lanes[lane].values, STEP_REFUSED)) {
+            group_add(&in_file, &exec->options->steps[i]);
+        }
+    }
+    if (in_file.count > 0) {
         strbuf_printf(
             out,
             "; %zu STREAM%s REFUSED UNREPLICATED MESSAGES, now only in a file on this machine: "
-            "see the copy step%s",
-            in_file, in_file == 1 ? "" : "S", in_file == 1 ? "" : "s");
+            "see the copy step of ",
+            in_file.count, in_file.count == 1 ? "" : "S");
+        put_group(&in_file, out);
     }
     if (kept > 0) {
         strbuf_printf(
@@ -186,7 +266,8 @@ static void put_others(const struct executor *exec, const struct summary *summar
         strbuf_put(out, "; CONSUMERS AND GETS OF THE STREAMS BEING COPIED ARE DOWN UNTIL A RESUME");
     }
     put_other_failures(exec, summary, out);
-    put_unrecovered(exec, out);
+    put_refused(exec, out);
+    put_shortfalls(exec, out);
     if (done > 0 && exec->failed_lanes > 0 && exec->postponed.count == 0) {
         strbuf_printf(out, "; %zu other stream%s done", done, done == 1 ? " is" : "s are");
     }
@@ -247,7 +328,8 @@ void run_report_done(const struct executor *exec)
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
     run_put_outcome(exec, &text);
-    put_unrecovered(exec, &text);
+    put_refused(exec, &text);
+    put_shortfalls(exec, &text);
     run_kube_put_notes(exec, NULL, &text);
     text_copy(exec->report->text, sizeof(exec->report->text), text.text);
     strbuf_destroy(&text);

@@ -221,7 +221,9 @@ static void follow_protection(const struct stage_ctx *ctx)
                !(has_ended || is_done(ctx->row, STAGE_BACK))) {
         set_stage(ctx->row, STAGE_PROTECTED, STAGE_PENDING, 0);
     } else {
-        bool has_gaps = now->coverage.bare > 0 || now->alarms.counts[ALARM_UNPROTECTED] > 0;
+        /* A completed run has mirrored all its streams, so one without a mirror was never failed over. */
+        bool has_gaps =
+            (!has_ended && now->coverage.bare > 0) || now->alarms.counts[ALARM_UNPROTECTED] > 0;
         set_stage(ctx->row, STAGE_PROTECTED, has_gaps ? STAGE_PARTIAL : STAGE_DONE,
                   has_ended ? run.since_at_ns : ctx->seen_at_ns);
     }

@@ -16,14 +16,31 @@
 #include "farshore/core/view_return.h"
 #include "farshore/core/wide.h"
 
-/* Add the shared figure that a present or former mirror has. False if it has none for this outage. */
+#define SKEW_NS (5 * NS_PER_S) /* between the clocks of servers and consoles */
+
+/* The region's return withdraws its record. That changes nothing for a stream that had moved by then. */
+static bool is_of_this_outage(const struct model *model, const struct region_row *home,
+                              const struct shared_loss *shared, int64_t moved_at_ns)
+{
+    const struct incident_row *incident = incident_shown(model);
+    if (!home->outage.is_withdrawn) {
+        return shared->died_at_ns == home->outage.died_at_ns;
+    }
+    return incident != NULL && moved_at_ns > 0 && moved_at_ns < home->outage.died_at_ns &&
+           wide_add(shared->died_at_ns, SKEW_NS) > incident->began_at_ns;
+}
+
+/*
+ * Add the shared figure that a present or former mirror has. False if it has none for this outage.
+ * moved_at_ns is when its stream was failed over; 0 if it was not, or if that is unknown.
+ */
 static bool add_shared(const struct model *model, uint32_t region, const struct stream_row *mirror,
-                       struct message_range *sum)
+                       int64_t moved_at_ns, struct message_range *sum)
 {
     const struct region_row *home = &model->regions[region];
     const struct shared_loss *shared = &mirror->shared;
-    if (shared->died_at_ns == 0 || shared->died_at_ns != home->outage.died_at_ns ||
-        shared->region != region || shared->low < 0 || shared->high < shared->low) {
+    if (shared->died_at_ns == 0 || shared->region != region || shared->low < 0 ||
+        shared->high < shared->low || !is_of_this_outage(model, home, shared, moved_at_ns)) {
         return false;
     }
     /* A region that was only silent may have accepted writes for much longer. */
@@ -33,13 +50,56 @@ static bool add_shared(const struct model *model, uint32_t region, const struct 
     return true;
 }
 
-bool unreconciled_at_outage(const struct model *model, uint32_t region, struct message_range *out)
+/* The same for a stream that has taken the name of its deleted origin. */
+static bool add_shared_of_mirrors(const struct model *model, uint32_t region,
+                                  const struct stream_row *row, struct message_range *sum)
+{
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        if (add_shared(model, region, &model->streams[model->mirrors[m].stream], row->created_ns,
+                       sum)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The figures of the streams that were failed over before this time. */
+static struct message_range count_moved_before(const struct model *model, uint32_t region,
+                                               int64_t at_ns)
+{
+    struct message_range sum = {0};
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->stream == NULL) {
+            continue;
+        }
+        uint32_t promoted = moved_successor_of(model, row);
+        if (moved_former_region(model, row) == region) {
+            if (row->created_ns > 0 && row->created_ns < at_ns) {
+                (void)add_shared_of_mirrors(model, region, row, &sum);
+            }
+        } else if (promoted != ROW_NONE && row->successor_at_ns > 0 &&
+                   row->successor_at_ns < at_ns) {
+            (void)add_shared(model, region, &model->streams[promoted], 0, &sum);
+        }
+    }
+    return sum;
+}
+
+bool unreconciled_at_risk(const struct model *model, uint32_t region, int64_t run_at_ns,
+                          struct message_range *out)
 {
     bool is_known = false;
     *out = (struct message_range){0};
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        is_known = (row->stream != NULL && add_shared(model, region, row, out)) || is_known;
+        is_known = (row->stream != NULL && add_shared(model, region, row, 0, out)) || is_known;
+    }
+    if (is_known && run_at_ns > 0) {
+        const struct message_range earlier =
+            count_moved_before(model, region, wide_add(run_at_ns, -SKEW_NS));
+        out->low = wide_minus(out->low, earlier.low);
+        out->high = out->high < 0 ? -1 : wide_minus(out->high, earlier.high);
     }
     return is_known;
 }
@@ -59,7 +119,8 @@ static void add_fenced(const struct model *model, uint32_t region, struct messag
         } else if (view.tail >= 0 && view.strays >= 0) {
             int64_t count = wide_add(view.tail, view.strays);
             message_range_add(sum, count, count);
-        } else if (!add_shared(model, region, &model->streams[promoted], sum)) {
+        } else if (!add_shared(model, region, &model->streams[promoted], row->successor_at_ns,
+                               sum)) {
             message_range_add(
                 sum, view.successor_seq > 0 ? wide_minus(view.last_seq, view.successor_seq) : 0,
                 -1);
@@ -101,11 +162,8 @@ static void add_deleted(const struct situation *now, uint32_t region, const stru
 {
     const struct model *model = now->model;
     struct tail_record record;
-    for (uint32_t m = row->first_mirror; m != ROW_NONE && !now->is_reconciled;
-         m = model->mirrors[m].sibling) {
-        if (add_shared(model, region, &model->streams[model->mirrors[m].stream], sum)) {
-            return;
-        }
+    if (!now->is_reconciled && add_shared_of_mirrors(model, region, row, sum)) {
+        return;
     }
     bool has_record = unrecovered_read_record(model, row, &record);
     message_range_add(sum, has_record ? wide_signed(tail_record_missing(&record)) : 0, -1);

@@ -10,7 +10,8 @@
 /* Of the streams that were failed over from this region. What is lost for good is not counted. */
 struct message_range unreconciled_count(const struct situation *now, uint32_t region);
 
-/* What the region's outage put at risk, whichever streams a run has promoted since. False if unknown. */
-bool unreconciled_at_outage(const struct model *model, uint32_t region, struct message_range *out);
+/* What was still at risk when a run began, whichever streams it has promoted since. False if unknown. */
+bool unreconciled_at_risk(const struct model *model, uint32_t region, int64_t run_at_ns,
+                          struct message_range *out);
 
 #endif

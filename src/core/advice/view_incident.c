@@ -7,6 +7,7 @@
  */
 #include "farshore/core/view_incident.h"
 
+#include "core/health/unrecovered.h"
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
@@ -25,7 +26,7 @@ static enum stage_state state_of(const struct incident_row *row, enum stage stag
 static bool is_awaited(const struct stage_view *stage)
 {
     return stage->state == STAGE_PENDING || stage->state == STAGE_STOPPED ||
-           stage->state == STAGE_PARTIAL;
+           (stage->state == STAGE_PARTIAL && !stage->has_loss);
 }
 
 /* The first stage that is awaited after the last one that is done. */
@@ -84,6 +85,8 @@ bool view_incident(const struct model *model, struct incident_view *out)
     for (enum stage i = 0; i < STAGES; i++) {
         struct stage_view *stage = &out->stages[i];
         stage->state = state_of(row, i);
+        stage->has_loss = i == STAGE_RECONCILED && stage->state == STAGE_PARTIAL &&
+                          unrecovered_is_lost_since(model, row->began_at_ns);
         stage->after_ns =
             stage->state == STAGE_DONE ? incident_after_ns(row, row->stages[i].at_ns) : -1;
         bool is_open = is_awaited(stage) && !out->is_over;
@@ -134,6 +137,7 @@ void incident_print_stage(char out[STAGE_TEXT_BYTES], const struct incident_view
              stage == STAGE_PROTECTED && incident->is_by_demote ? "demote" : names[stage],
              view->is_running      ? " running"
              : view->after_ns >= 0 ? " "
+             : view->has_loss      ? " with loss"
                                    : suffixes[view->state]);
     if (view->after_ns >= 0) {
         /* The verdict comes after whole seconds, so cutting off its fraction would vary between screens. */

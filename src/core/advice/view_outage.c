@@ -43,8 +43,10 @@ static void read_outage(const struct model *model, const struct situation *now,
     }
 }
 
-static void read_moving(const struct model *model, struct outage_view *out)
+/* Returns when the failover in progress began; 0 if there is none. */
+static int64_t read_moving(const struct model *model, struct outage_view *out)
 {
+    int64_t begun_at_ns = 0;
     struct run_view runs[RUN_PLACES];
     view_runs(model, runs);
     for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
@@ -54,14 +56,16 @@ static void read_moving(const struct model *model, struct outage_view *out)
         }
         if ((run->traits & RUN_FAILS_OVER) != 0) {
             out->failing_over_to = run->to;
+            begun_at_ns = run->since_at_ns;
         } else if ((run->traits & RUN_RETURNS_HOME) != 0) {
             out->failing_back_to = run->to;
         }
     }
+    return begun_at_ns;
 }
 
 /* Only in an incident: a switchover leaves the same traces for a moment, and no message. */
-static void read_stranded(const struct model *model, const struct situation *now,
+static void read_stranded(const struct model *model, const struct situation *now, int64_t run_at_ns,
                           struct outage_view *out)
 {
     const struct incident_row *incident = incident_shown(model);
@@ -73,7 +77,7 @@ static void read_stranded(const struct model *model, const struct situation *now
     }
     if (out->failing_over_to == NULL) {
         out->stranded = unreconciled_count(now, region);
-    } else if (!unreconciled_at_outage(model, region, &out->stranded)) {
+    } else if (!unreconciled_at_risk(model, region, run_at_ns, &out->stranded)) {
         return;
     }
     out->stranded_in = out->stranded.high != 0 ? now->regions[region].name : NULL;
@@ -122,7 +126,7 @@ void view_situation(const struct model *model, struct step_view *step, struct al
     *outage = (struct outage_view){.concern = now.concern};
     if (step->kind != STEP_NOTHING) {
         read_outage(model, &now, outage);
-        read_moving(model, outage);
-        read_stranded(model, &now, outage);
+        int64_t run_at_ns = read_moving(model, outage);
+        read_stranded(model, &now, run_at_ns, outage);
     }
 }

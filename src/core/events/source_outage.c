@@ -4,6 +4,7 @@
  * Rules: all numbers are untrusted. Whether a record applies is decided on each use.
  * See:   include/farshore/core/outage_record.h
  */
+#include "core/health/death.h"
 #include "farshore/core/wide.h"
 #include "source.h"
 
@@ -20,7 +21,10 @@ static void apply_outage(struct model *model, const struct event *any)
     row->died_mono_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS);
     row->fence_ns = wide_clamp(event->fence_ns, -INTERVAL_MAX_NS, INTERVAL_MAX_NS);
     row->is_withdrawn = event->is_withdrawn;
-    row->is_exact = event->is_exact;
+    /* After the return, this still decides whether the stranded messages have an upper bound. */
+    if (!event->is_withdrawn || was_recorded_before(model, (struct version){0, 5, 0})) {
+        row->is_exact = event->is_exact;
+    }
 }
 
 static void note_contact(struct region_outage *outage, int64_t contact_ns)

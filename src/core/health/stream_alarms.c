@@ -653,7 +653,10 @@ void alarms_print_brief(char out[ALARM_TEXT_BYTES], const struct alarms_view *al
     LINE_ADD(out, ALARM_TEXT_BYTES, alarm_label(alarm->kind), " ", alarm->stream,
              alarm->consumer != NULL ? "/" : NULL, alarm->consumer);
     if (alarms->counts[alarm->kind] > 1) {
-        LINE_ADD(out, ALARM_TEXT_BYTES, " +");
-        line_count(out, ALARM_TEXT_BYTES, (int64_t)alarms->counts[alarm->kind] - 1);
+        int64_t more = (int64_t)alarms->counts[alarm->kind] - 1;
+        LINE_ADD(out, ALARM_TEXT_BYTES, " and ");
+        line_count(out, ALARM_TEXT_BYTES, more);
+        LINE_ADD(out, ALARM_TEXT_BYTES, " more ", is_of_consumer(kind) ? "consumer" : "stream",
+                 more == 1 ? "" : "s");
     }
 }

@@ -69,16 +69,38 @@ bool unrecovered_has_unread(const struct model *model)
     return false;
 }
 
+static bool is_unrecovered_since(const struct stream_row *row, int64_t at_ns)
+{
+    return row->stream != NULL && (row->created_ns <= 0 || row->created_ns >= at_ns) &&
+           (is_open(row) || (row->gone_mono_ns == NEVER && tail_is_refused_name(row->stream)));
+}
+
 bool unrecovered_since(const struct model *model, int64_t at_ns)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
-        const struct stream_row *row = &model->streams[i];
-        if (row->stream != NULL && (row->created_ns <= 0 || row->created_ns >= at_ns) &&
-            (is_open(row) || (row->gone_mono_ns == NEVER && tail_is_refused_name(row->stream)))) {
+        if (is_unrecovered_since(&model->streams[i], at_ns)) {
             return true;
         }
     }
     return false;
+}
+
+bool unrecovered_is_lost_since(const struct model *model, int64_t at_ns)
+{
+    bool has_missing = false;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        struct tail_record record;
+        if (!is_unrecovered_since(row, at_ns)) {
+            continue;
+        }
+        if (row->tail_state != TAIL_SHORT || !read_record(row, &record) ||
+            !(record.is_reconciled || record.is_imported)) {
+            return false;
+        }
+        has_missing = has_missing || tail_record_missing(&record) > 0;
+    }
+    return has_missing;
 }
 
 void unrecovered_add_unread(const struct model *model, uint32_t region,

@@ -23,6 +23,9 @@ bool unrecovered_has_unread(const struct model *model);
 /* True if a failover or reconcile since this UTC time has left messages unrecovered, or may have. */
 bool unrecovered_since(const struct model *model, int64_t at_ns);
 
+/* True if messages are known to be missing since then, and a reconcile has read every source of them. */
+bool unrecovered_is_lost_since(const struct model *model, int64_t at_ns);
+
 /*
  * Append "the folders of a, b were not read", with the region's servers, to a line. Exports name no
  * server, so after one the text only counts the replicas.

@@ -5,16 +5,20 @@
  */
 #include "farshore/core/view_applications.h"
 
+#include <string.h>
+
 #include "core/health/applications.h"
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/name_fit.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/wide.h"
 
 #define WORKING_RECENT_NS (60 * NS_PER_MINUTE)
 #define MOVE_RECENT_NS (24 * WORKING_RECENT_NS)
-#define NAME_BYTES 64
+#define NAME_CHARS 72 /* of a client, or of a stream and its consumer */
+#define NAMED_MOST 8
 
 static const char *const kind_words[] = {
     [APPLICATION_CLIENT] = "client",
@@ -177,17 +181,33 @@ static void add_edges(char *out, const struct applications_view *view)
     }
 }
 
+/* A name that is too long keeps the words in which it differs from the others. */
+static void add_name(const struct application_view *all, size_t count, size_t index, char *out)
+{
+    const struct application_view *one = &all[index];
+    char name[NAME_FIT_BYTES];
+    int64_t chars = NAME_CHARS;
+    if (!one->is_connection && one->stream != NULL) {
+        int64_t own = wide_clamp(wide_signed(strlen(one->name)), 0, NAME_CHARS / 2);
+        ADD(name_fit(one->stream, &NAME_SET(all, count, stream), (int)(chars - own), "…", name),
+            "/");
+        chars -= wide_clamp(wide_signed(strlen(one->stream)), 0, chars - own);
+    }
+    ADD(name_fit(one->name, &NAME_SET(all, count, name), (int)chars, "…", name));
+}
+
 static void add_missing(const struct model *model, int64_t missing, int64_t names, char *out)
 {
-    struct application_view one;
+    struct application_view all[NAMED_MOST];
     int64_t named = 0;
-    for (size_t at = 0; named < names && named < missing &&
-                        view_application_next(model, &at, &one) && one.state == APPLICATION_MISSING;
-         named++) {
-        char name[NAME_BYTES] = "";
-        LINE_ADD(name, sizeof(name), one.is_connection ? "" : one.stream,
-                 one.is_connection ? "" : "/", one.name);
-        ADD(named == 0 ? "; missing: " : ", ", name);
+    for (size_t at = 0; named < names && named < missing && named < NAMED_MOST &&
+                        view_application_next(model, &at, &all[named]) &&
+                        all[named].state == APPLICATION_MISSING;) {
+        named++;
+    }
+    for (size_t i = 0; i < (size_t)named; i++) {
+        ADD(i == 0 ? "; missing: " : ", ");
+        add_name(all, (size_t)named, i, out);
     }
     add_count(out, named > 0 ? " and " : "; ", missing - named, named > 0 ? " more" : " missing");
 }

@@ -22,10 +22,12 @@
 #include "ui/widgets/screen.h"
 
 #define PARTS_MOST 16
+#define NAME_BRIEF_COLS 18
 #define OTHERS_MOST 3
 #define GAP 5
 #define GAP_LEAST 2
 #define MARGIN_COLS_LEAST 24
+#define UNIT_COLS_LEAST 44 /* below this, a range of thousands fits only without its unit */
 
 /* Higher ranks are dropped first. */
 enum rank {
@@ -42,6 +44,7 @@ enum rank {
 };
 
 struct headline {
+    const struct area *area;
     enum severity severity;
     struct segment parts[PARTS_MOST];
     int count;
@@ -180,18 +183,49 @@ static bool is_harm(enum alarm_kind kind)
     return alarm_is_of_return(kind) || severity_of_alarm(kind) == SEV_CRIT;
 }
 
-/* Each kind has its own remedy, so the worst one must not hide the others. */
-static void add_harm(const struct alarms_view *alarms, struct headline *out)
+/* Alarms of one kind, and no other trouble: even the brief form names a stream. */
+static void add_only_harm(const struct alarms_view *alarms, enum alarm_kind kind,
+                          struct headline *out)
 {
+    char text[ALARM_TEXT_BYTES], name[NAME_FIT_BYTES];
+    struct alarms_view shortened = *alarms;
+
+    alarms_print_brief(text, alarms, kind);
+    struct segment *part = add(out, severity_of_alarm(kind), RANK_STAYS, "%s", text);
+    shortened.first[kind].stream =
+        name_in_cols(out->area, alarms->first[kind].stream, NULL, NAME_BRIEF_COLS, name);
+    alarms_print_brief(text, &shortened, kind);
+    segment_set_brief(part, RANK_OTHER, text);
+    if (kind == ALARM_UNSURE) { /* its name does not explain it, and NEXT is about the failback */
+        segment_set_brief(add(out, SEV_OK, RANK_SIGNALS,
+                              "writes during the return may be missing: see its details"),
+                          RANK_BRIEF, "see its details");
+    }
+}
+
+/* Each kind has its own remedy, so the worst one must not hide the others. */
+static void add_harm(const struct top_facts *facts, struct headline *out)
+{
+    const struct alarms_view *alarms = &facts->alarms;
     char text[ALARM_TEXT_BYTES];
+    int kinds = 0;
+
     for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
-        if (alarms->counts[kind] > 0 && is_harm(kind)) {
-            enum severity severity = severity_of_alarm(kind);
-            alarms_print_brief(text, alarms, kind);
-            segment_set_brief(
-                add(out, severity, severity == SEV_CRIT ? RANK_URGENT : RANK_LOSS, "%s", text),
-                kind == alarms->worst ? RANK_OTHER : RANK_DETAIL, alarm_label(kind));
+        kinds += alarms->counts[kind] > 0 && is_harm(kind) ? 1 : 0;
+    }
+    for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
+        enum severity severity = severity_of_alarm(kind);
+        if (alarms->counts[kind] == 0 || !is_harm(kind)) {
+            continue;
         }
+        if (kinds == 1 && out->count == 0 && facts->mirrors == 0) {
+            add_only_harm(alarms, kind, out);
+            return;
+        }
+        alarms_print_brief(text, alarms, kind);
+        segment_set_brief(
+            add(out, severity, severity == SEV_CRIT ? RANK_URGENT : RANK_LOSS, "%s", text),
+            kind == alarms->worst ? RANK_OTHER : RANK_DETAIL, alarm_label(kind));
     }
 }
 
@@ -205,7 +239,7 @@ static void add_failover(const struct outage_view *outage, struct headline *out)
     } else if (outage->failed_over_to != NULL) {
         char brief[SEGMENT_BYTES];
         (void)snprintf(brief, sizeof(brief), "%sfailed over%s", outage->is_partial ? "partly " : "",
-                       outage->is_unprotected ? ", unprotected" : "");
+                       outage->is_unprotected && !outage->is_partial ? ", unprotected" : "");
         segment_set_brief(add(out, outage->is_unprotected ? SEV_WARN : SEV_OK, RANK_LOSS,
                               "%sfailed over to %s%s", outage->is_partial ? "partly " : "",
                               outage->failed_over_to,
@@ -220,9 +254,34 @@ static void add_stranded(const struct outage_view *outage, struct headline *out)
 
     if (outage->stranded_in != NULL) {
         outage_print_stranded(text, outage, false);
-        struct segment *part = add(out, SEV_WARN, RANK_URGENT, "%s", text);
+        struct segment *part =
+            add(out, SEV_WARN,
+                outage->is_partial && outage->failing_over_to == NULL ? RANK_LOSS : RANK_URGENT,
+                "%s", text);
         outage_print_stranded(text, outage, true);
         segment_set_brief(part, RANK_SIGNALS, text);
+    }
+}
+
+/* After a partial failover, this outranks all that is about the streams which have moved. */
+static void add_at_risk(const struct top_facts *facts, struct headline *out)
+{
+    struct total_loss_view loss = facts->loss;
+    bool is_partial = facts->outage.is_partial;
+    char text[160];
+
+    loss.bare = is_partial ? 0 : loss.bare;
+    (void)total_loss_text(&loss, text, sizeof(text));
+    struct segment *part = add(out, SEV_OK, is_partial ? RANK_URGENT : RANK_LOSS, "%s", text);
+    total_loss_brief(&loss, text, sizeof(text));
+    char *unit = strstr(text, " msgs");
+    if (unit != NULL && out->area->cols < UNIT_COLS_LEAST) {
+        memmove(unit, unit + strlen(" msgs"), strlen(unit + strlen(" msgs")) + 1);
+    }
+    segment_set_brief(part, strlen(part->text) > 40 ? RANK_DETAIL : RANK_SIGNALS, text);
+    if (is_partial && facts->loss.bare > 0) {
+        (void)add(out, SEV_OK, RANK_LOSS, "%u stream%s unmirrored", facts->loss.bare,
+                  facts->loss.bare == 1 ? "" : "s");
     }
 }
 
@@ -230,13 +289,12 @@ static void add_stranded(const struct outage_view *outage, struct headline *out)
 static void add_impact(const struct top_facts *facts, struct headline *out)
 {
     const struct outage_view *outage = &facts->outage;
-    char text[160];
 
     if (facts->meta.has_quorum == TRI_NO) {
         segment_set_brief(add(out, SEV_CRIT, RANK_URGENT, "JetStream has NO QUORUM"), RANK_BRIEF,
                           "NO QUORUM");
     }
-    add_harm(&facts->alarms, out);
+    add_harm(facts, out);
     uint32_t unfinished = facts->alarms.counts[ALARM_UNFINISHED];
     if (unfinished > 0) {
         segment_set_brief(add(out, SEV_CRIT, RANK_IMPACT, "%u stream%s UNFINISHED", unfinished,
@@ -253,10 +311,7 @@ static void add_impact(const struct top_facts *facts, struct headline *out)
     add_stranded(outage, out);
     /* During a failover, the figure above covers the promoted streams and all others. */
     if (facts->has_loss && (outage->failing_over_to == NULL || outage->stranded_in == NULL)) {
-        (void)total_loss_text(&facts->loss, text, sizeof(text));
-        struct segment *part = add(out, SEV_OK, RANK_LOSS, "%s", text);
-        total_loss_brief(&facts->loss, text, sizeof(text));
-        segment_set_brief(part, strlen(part->text) > 40 ? RANK_DETAIL : RANK_SIGNALS, text);
+        add_at_risk(facts, out);
     }
 }
 
@@ -364,7 +419,7 @@ static enum theme_role headline_role(enum severity severity)
 
 void top_verdict_draw(const struct top_facts *facts, const struct area *area, int row)
 {
-    struct headline headline = {.severity = SEV_OK};
+    struct headline headline = {.area = area, .severity = SEV_OK};
     struct line line = line_begin(area, row);
 
     compose(facts, &headline);

@@ -9,6 +9,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_alarms.h"
 #include "farshore/core/view_streams.h"
 
 #include "spark.h"
@@ -282,6 +283,25 @@ static void put_state(struct detail *detail, const struct row_view *view)
     detail_wrapped(detail, "steps in the run", role, progress);
 }
 
+/* What a region's return has done to the stream or its consumers, which its state may not show. */
+static void put_harm(struct detail *detail, const struct model *model, const struct mirror_row *row)
+{
+    char text[ALARM_TEXT_BYTES];
+    struct alarm_view alarm;
+    enum alarm_kind shown = ALARM_KINDS;
+
+    for (size_t at = 0; view_alarm(model, &at, &alarm);) {
+        if (alarm.kind != shown && alarm_is_of_return(alarm.kind) &&
+            text_equal(alarm.stream, row->stream) && text_equal(alarm.account, row->account)) {
+            shown = alarm.kind;
+            alarm_print(text, &alarm, 0);
+            detail_wrapped(detail, alarm_label(alarm.kind),
+                           role_of_severity(severity_of_alarm(alarm.kind)), text);
+            detail_wrapped(detail, "what to do", ROLE_TEXT, alarm_remedy(&alarm));
+        }
+    }
+}
+
 void stream_detail(const struct screen *screen, const struct ui_identity *identity,
                    struct detail *detail)
 {
@@ -297,6 +317,7 @@ void stream_detail(const struct screen *screen, const struct ui_identity *identi
     row_view_read(rows, screen->model, position, &view);
     const struct mirror_row *row = view.row;
     put_state(detail, &view);
+    put_harm(detail, screen->model, row);
     if (row->note == NULL) {
         put_loss(detail,
                  row->kind == ROW_OF_MIRROR ? "loss if promoted"

@@ -211,6 +211,12 @@ void countdown_text(const struct verdict_view *verdict, char *out, size_t out_by
     }
 }
 
+/* "1,102", but "12.3k". */
+static size_t print_brief_count(char *out, int64_t count)
+{
+    return count < 10000 ? number_print_grouped(out, count) : number_print_short(out, count);
+}
+
 /* Gaps inside a mirror are lost too, even if it is caught up. */
 static void put_holes(const struct total_loss_view *loss, char *out, size_t out_bytes)
 {
@@ -218,7 +224,7 @@ static void put_holes(const struct total_loss_view *loss, char *out, size_t out_
     size_t length = strlen(out);
 
     if (loss->holes > 0) {
-        (void)number_print_short(number, loss->holes);
+        (void)print_brief_count(number, loss->holes);
         (void)snprintf(out + length, out_bytes - length, ", %s in mirror gaps", number);
     }
 }
@@ -289,7 +295,7 @@ void total_loss_brief(const struct total_loss_view *loss, char *out, size_t out_
         (void)snprintf(whole, sizeof(whole), ", %u stream%s unmirrored", loss->bare,
                        loss->bare == 1 ? "" : "s");
     }
-    range_text(loss->low, loss->unknown > 0 ? -1 : loss->high, number_print_short, range);
+    range_text(loss->low, loss->unknown > 0 ? -1 : loss->high, print_brief_count, range);
     if (loss->unknown >= loss->mirrors) {
         (void)snprintf(out, out_bytes, "at risk: UNKNOWN%s", whole);
     } else if (loss->unknown > 0) {

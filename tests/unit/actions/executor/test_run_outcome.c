@@ -6,6 +6,7 @@
 #include "actions/executor/executor.h"
 #include "actions/reconcile/copy_tally.h"
 #include "farshore/base/array.h"
+#include "farshore/core/run_outcome.h"
 
 #define COPY(of_id, of_stream)                                                                     \
     .kind = DO_COPY, .id = (of_id), .account = "APP", .stream = (of_stream)
@@ -99,9 +100,55 @@ static void a_failback_mentions_messages_only_if_it_has_news_of_them(void **stat
            "2 streams failed back, 1 message recovered, 4 refused, 0 lost");
 }
 
+static void expect_remarks(struct plan_recovery of_a, struct plan_recovery of_b,
+                           const char *expected)
+{
+    const struct copying_state states[] = {{.recovery = of_a}, {.recovery = of_b}};
+    const struct run_options options = {.steps = steps + 1, .step_count = ARRAY_COUNT(states)};
+    struct run_report report = {0};
+    struct executor exec;
+    struct strbuf text;
+    char outcome[RUN_OUTCOME_BYTES];
+    strbuf_init(&text, alloc_heap());
+    assert_true(executor_begin(&exec, &options, &report));
+    for (size_t i = 0; i < ARRAY_COUNT(states); i++) {
+        const struct copy_tally tally = copy_tally_of(&states[i]);
+        const struct plan_step *step = &options.steps[i];
+        copy_tally_put(&tally, &text);
+        assert_true(step_values_add(executor_values_of(&exec, i), step, STEP_TALLY, text.text));
+        if (plan_recovery_is_short(&states[i].recovery)) {
+            assert_true(
+                step_values_add(executor_values_of(&exec, i), step, STEP_UNRECOVERED, "true"));
+        }
+        strbuf_reset(&text);
+    }
+    run_report_done(&exec);
+    assert_string_equal(run_outcome_split(report.text, outcome), expected);
+    strbuf_destroy(&text);
+    executor_end(&exec);
+}
+
+static void a_stream_that_is_not_fully_reconciled_is_named_with_what_is_left(void **state)
+{
+    const struct plan_recovery whole = {0}, lost = {.missing = 17}, open = {.is_open = true};
+    const struct plan_recovery unread = {.missing = 17, .awaits_import = true};
+    (void)state;
+    expect_remarks(whole, whole, "");
+    expect_remarks(whole, lost,
+                   "1 STREAM IS NOT FULLY RECONCILED: messages of B are lost for good, because "
+                   "no tail mirror or folder has them");
+    expect_remarks(unread, unread,
+                   "2 STREAMS ARE NOT FULLY RECONCILED: reconcile A and 1 more with the folders "
+                   "that were not read");
+    expect_remarks(open, unread,
+                   "2 STREAMS ARE NOT FULLY RECONCILED: reconcile B with the folders that were "
+                   "not read, and messages of A may be lost");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_stream_that_is_not_fully_reconciled_is_named_with_what_is_left),
         cmocka_unit_test(a_message_in_both_the_folders_and_the_tail_mirror_counts_once),
         cmocka_unit_test(nothing_is_called_0_lost_while_a_message_may_be_missing),
         cmocka_unit_test(a_step_of_an_older_version_makes_the_count_unknown),

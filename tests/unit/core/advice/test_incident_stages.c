@@ -8,6 +8,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/handover.h"
+#include "farshore/core/view_coverage.h"
 #include "farshore/core/view_incident.h"
 #include "support/core/names_world.h"
 
@@ -324,6 +325,31 @@ static void a_reconcile_that_has_not_read_every_replica_is_asked_for_again(void 
     assert_non_null(strstr(line(), "reconcile T"));
 }
 
+static void a_reconcile_with_messages_lost_for_good_is_not_next_again(void **state)
+{
+    (void)state;
+    fail_over();
+    bring_rg1_back();
+    reconcile_to(AT_HOME(",\\\"imported\\\":true,\\\"lost_at_least\\\":17"));
+    assert_string_equal(line(),
+                        "detected T,failover T,apps ?,return T,reconcile with loss,[failback]");
+}
+
+static void a_stream_that_never_had_a_mirror_does_not_make_the_last_stage_partial(void **state)
+{
+    struct coverage_view coverage;
+    (void)state;
+    fail_over();
+    bring_rg1_back();
+    streams[EXTRA] = (struct replicas){
+        .name = "DEBUG", .servers = RG2, .leader = 4, .created_ns = 1, .subjects = "debug.>"};
+    pass(120);
+    demote();
+    view_coverage(world.model, &coverage);
+    assert_int_equal(coverage.bare, 1);
+    assert_non_null(strstr(line(), "demote T"));
+}
+
 static void a_waived_import_ends_the_advice_and_can_follow_later(void **state)
 {
     (void)state;
@@ -341,6 +367,8 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
     const struct CMUnitTest tests[] = {
+        TEST(a_reconcile_with_messages_lost_for_good_is_not_next_again),
+        TEST(a_stream_that_never_had_a_mirror_does_not_make_the_last_stage_partial),
         cmocka_unit_test_setup_teardown(
             a_reconcile_that_has_not_read_every_replica_is_asked_for_again, names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_waived_import_ends_the_advice_and_can_follow_later,

@@ -100,6 +100,57 @@ static void the_figure_at_risk_stays_until_the_reconcile(void **state)
     expect("");
 }
 
+static void withdraw_record(void)
+{
+    struct event event = {
+        .type = EVT_OUTAGE,
+        .u.outage = {.region = "rg1", .died_at_ns = world.at_ns, .is_withdrawn = true}};
+    world_post(&world, &event);
+}
+
+static void the_range_outlasts_the_record_that_the_return_withdraws(void **state)
+{
+    (void)state;
+    add_gates();
+    kill_with_record();
+    fail_over(AT_HOME(GATES));
+    bring_rg1_back();
+    withdraw_record();
+    expect("25-60 messages stranded in rg1");
+}
+
+static void a_record_that_was_withdrawn_before_the_failover_does_not_count(void **state)
+{
+    (void)state;
+    add_gates();
+    kill_with_record();
+    withdraw_record();
+    fail_over(AT_HOME(GATES));
+    expect("30 or more messages stranded in rg1");
+}
+
+static void a_second_run_does_not_risk_the_streams_of_the_first(void **state)
+{
+    (void)state;
+    add_gates();
+    kill_with_record();
+    fail_over(AT_HOME(GATES));
+    pass(10);
+    post_run("promote", ACT_RUNNING, no_steps);
+    assert_string_equal(outage().failing_over_to, "rg2");
+    expect("");
+}
+
+static void a_second_run_does_not_risk_a_promoted_mirror(void **state)
+{
+    (void)state;
+    kill_with_record();
+    promote_mirror(10);
+    post_run("promote", ACT_RUNNING, no_steps);
+    assert_string_equal(outage().failing_over_to, "rg2");
+    expect("");
+}
+
 static void a_process_without_the_record_has_a_lower_bound(void **state)
 {
     (void)state;
@@ -169,6 +220,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_figure_at_risk_stays_until_the_reconcile),
+        TEST(the_range_outlasts_the_record_that_the_return_withdraws),
+        TEST(a_record_that_was_withdrawn_before_the_failover_does_not_count),
+        TEST(a_second_run_does_not_risk_the_streams_of_the_first),
+        TEST(a_second_run_does_not_risk_a_promoted_mirror),
         TEST(a_process_without_the_record_has_a_lower_bound),
         TEST(what_a_reconcile_could_not_read_stays),
         TEST(messages_that_nothing_can_recover_are_not_stranded),

@@ -50,6 +50,22 @@ static void move_live(const char *verb, unsigned minute, unsigned servers, int l
     pass_with_clients(2);
 }
 
+static void a_long_name_keeps_its_end_and_shows_where_it_is_cut(void **state)
+{
+    char text[APPLICATIONS_TEXT_BYTES];
+    (void)state;
+    streams[ORIGIN].consumer =
+        "customer-identity-verification-events-fraud-scoring-pipeline-worker-pool-blue";
+    pass_with_clients(120);
+    kill_rg1();
+    fail_over_to_rg2();
+    pass_with_clients(4);
+    (void)view_applications_text(world.model, 4, text);
+    assert_non_null(strstr(text, "ORDERS/customer-"));
+    assert_non_null(strstr(text, "…"));
+    assert_non_null(strstr(text, "-blue"));
+}
+
 static void those_that_have_not_returned_are_named(void **state)
 {
     (void)state;
@@ -374,6 +390,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(those_that_have_not_returned_are_named),
+        TEST(a_long_name_keeps_its_end_and_shows_where_it_is_cut),
         TEST(without_a_baseline_it_is_unknown),
         TEST(the_baseline_reaches_a_process_that_starts_in_the_outage),
         TEST(a_process_that_starts_after_the_move_has_the_same_times),

@@ -274,14 +274,54 @@ static void loss_is_shown_only_in_doubt_and_the_quorum_always(void **state)
     assert_non_null(strstr(verdict_line(&views.top, 120), "NO QUORUM"));
     assert_non_null(strstr(verdict_line(&views.top, 40), "NO QUORUM"));
     assert_non_null(strstr(verdict_line(&views.top, 200), "2 of 12 mirrors UNKNOWN"));
-    assert_non_null(strstr(verdict_line(&views.top, 70), "at risk: 1204+ msgs, 2 UNKNOWN"));
+    assert_non_null(strstr(verdict_line(&views.top, 70), "at risk: 1,204+ msgs, 2 UNKNOWN"));
     situation_make(SITUATION_DOWN_WITH_DISSENT, &views);
     assert_non_null(strstr(verdict_line(&views.top, 120), "at risk: 1,204-1,814 messages +320/s"));
     assert_non_null(strstr(verdict_line(&views.top, 80), "at risk: 1,204-1,814 messages +320/s"));
-    assert_non_null(strstr(verdict_line(&views.top, 40), "at risk: 1204-1814 msgs"));
+    assert_non_null(strstr(verdict_line(&views.top, 40), "at risk: 1,204-1,814"));
     assert_non_null(strstr(quorum_line(&views.top, 80), "no further server may fail"));
     assert_null(strstr(next_line(&views.top, 200), "would lose")); /* the headline has it */
     assert_non_null(strstr(next_line(&views.top, 40), "fail over to rg2"));
+}
+
+static void a_partial_failover_keeps_what_is_still_at_risk(void **state)
+{
+    static struct situation_views views;
+
+    (void)state;
+    situation_make(SITUATION_DOWN_WITH_DISSENT, &views);
+    views.top.outage = (struct outage_view){.failing = 39,
+                                            .failed_over_to = "rg2",
+                                            .is_partial = true,
+                                            .is_unprotected = true,
+                                            .stranded_in = "rg1",
+                                            .stranded = {13, 36}};
+    views.top.loss = (struct total_loss_view){.mirrors = 38, .bare = 1, .low = 618, .high = 1102};
+    assert_non_null(strstr(verdict_line(&views.top, 80),
+                           "partly failed over   13-36 stranded   at risk: 618-1,102 msgs"));
+    assert_non_null(strstr(verdict_line(&views.top, 120), "1 stream unmirrored"));
+    assert_non_null(strstr(verdict_line(&views.top, 45), "at risk: 618-1,102 msgs"));
+}
+
+static void an_alarm_of_the_return_names_a_stream_and_counts_the_others(void **state)
+{
+    static struct top_facts facts = {
+        .own_link = VERDICT_OK,
+        .regions = 3,
+        .outage = {.failed_over_to = "ridge", .is_unprotected = true},
+        .alarms = {.counts = {[ALARM_UNSURE] = 19},
+                   .first = {[ALARM_UNSURE] = {.kind = ALARM_UNSURE,
+                                               .stream = "customer-notification-email-jobs"}},
+                   .all = 19,
+                   .worst = ALARM_UNSURE}};
+
+    (void)state;
+    assert_non_null(strstr(verdict_line(&facts, 120),
+                           "WRITES UNKNOWN customer-notification-email-jobs and 18 more streams"));
+    assert_non_null(strstr(verdict_line(&facts, 120), "see its details"));
+    assert_non_null(strstr(verdict_line(&facts, 80), "jobs and 18 more streams"));
+    assert_non_null(strstr(verdict_line(&facts, 80), "failed over"));
+    assert_non_null(strstr(verdict_line(&facts, 30), "WRITES UNKNOWN"));
 }
 
 static void a_step_that_is_cut_short_keeps_its_key_and_the_first_thing_to_do(void **state)
@@ -385,6 +425,8 @@ int main(void)
         cmocka_unit_test(loss_is_never_zero_when_it_is_unknown),
         cmocka_unit_test(streams_lost_whole_are_said_whatever_is_known_of_the_rest),
         cmocka_unit_test(loss_is_shown_only_in_doubt_and_the_quorum_always),
+        cmocka_unit_test(a_partial_failover_keeps_what_is_still_at_risk),
+        cmocka_unit_test(an_alarm_of_the_return_names_a_stream_and_counts_the_others),
         cmocka_unit_test(a_step_that_is_cut_short_keeps_its_key_and_the_first_thing_to_do),
         cmocka_unit_test(a_finding_is_wrapped_and_never_cut),
         cmocka_unit_test(who_disagrees_stays_when_rows_are_few),
