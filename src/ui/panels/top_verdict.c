@@ -27,7 +27,6 @@
 #define GAP 5
 #define GAP_LEAST 2
 #define MARGIN_COLS_LEAST 24
-#define UNIT_COLS_LEAST 44 /* below this, a range of thousands fits only without its unit */
 
 /* Higher ranks are dropped first. */
 enum rank {
@@ -273,11 +272,7 @@ static void add_at_risk(const struct top_facts *facts, struct headline *out)
     loss.bare = is_partial ? 0 : loss.bare;
     (void)total_loss_text(&loss, text, sizeof(text));
     struct segment *part = add(out, SEV_OK, is_partial ? RANK_URGENT : RANK_LOSS, "%s", text);
-    total_loss_brief(&loss, text, sizeof(text));
-    char *unit = strstr(text, " msgs");
-    if (unit != NULL && out->area->cols < UNIT_COLS_LEAST) {
-        memmove(unit, unit + strlen(" msgs"), strlen(unit + strlen(" msgs")) + 1);
-    }
+    total_loss_brief(&loss, out->area->cols, text, sizeof(text));
     segment_set_brief(part, strlen(part->text) > 40 ? RANK_DETAIL : RANK_SIGNALS, text);
     if (is_partial && facts->loss.bare > 0) {
         (void)add(out, SEV_OK, RANK_LOSS, "%u stream%s unmirrored", facts->loss.bare,

@@ -252,7 +252,7 @@ static void draw_words(const struct wall *wall)
     }
     if (is_known(facts)) {
         (void)total_loss_text(&facts->loss, text, sizeof(text));
-        total_loss_brief(&facts->loss, brief, sizeof(brief));
+        total_loss_brief(&facts->loss, area.cols, brief, sizeof(brief));
     } else {
         unknown_note(facts, brief);
         (void)snprintf(text, sizeof(text), "loss %.120s", brief);

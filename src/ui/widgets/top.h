@@ -102,8 +102,9 @@ void top_replay_title(const struct ui_replay *replay, const char *then, char *ou
 /* "at risk: 1,204-1,814 messages +320/s" or "at risk: UNKNOWN (2 of 2 mirrors)"; the role. */
 enum theme_role total_loss_text(const struct total_loss_view *loss, char *out, size_t out_bytes);
 
-/* The short form: "at risk: 12.0k-18.1k msgs", "at risk: 12.0k+ msgs", "at risk: UNKNOWN". */
-void total_loss_brief(const struct total_loss_view *loss, char *out, size_t out_bytes);
+/* The short form: "at risk: 12.0k-18.1k msgs", "at risk: 12.0k+ msgs", "at risk: UNKNOWN".
+ * On a narrow screen of `cols` columns, it has no unit. */
+void total_loss_brief(const struct total_loss_view *loss, int cols, char *out, size_t out_bytes);
 
 /* The observer's state: "3s", "SILENT 2m", "none", "?". Returns the role. */
 enum theme_role observer_text(const struct model *model, char *out, size_t out_bytes);

@@ -15,6 +15,8 @@
 
 #include "screen.h"
 
+#define UNIT_COLS_LEAST 44 /* below this, a range of thousands fits only without its unit */
+
 size_t worst_region(const struct model *model)
 {
     enum severity worst = SEV_INFO; /* a retired region is no trouble */
@@ -286,8 +288,9 @@ enum theme_role total_loss_text(const struct total_loss_view *loss, char *out, s
     return loss->unknown > 0 ? ROLE_UNKNOWN : ROLE_TITLE;
 }
 
-void total_loss_brief(const struct total_loss_view *loss, char *out, size_t out_bytes)
+void total_loss_brief(const struct total_loss_view *loss, int cols, char *out, size_t out_bytes)
 {
+    const char *unit = cols >= UNIT_COLS_LEAST ? " msgs" : "";
     char range[2 * NUMBER_TEXT_BYTES];
     char whole[96] = "";
 
@@ -299,10 +302,10 @@ void total_loss_brief(const struct total_loss_view *loss, char *out, size_t out_
     if (loss->unknown >= loss->mirrors) {
         (void)snprintf(out, out_bytes, "at risk: UNKNOWN%s", whole);
     } else if (loss->unknown > 0) {
-        (void)snprintf(out, out_bytes, "at risk: %s msgs, %u UNKNOWN%s", range, loss->unknown,
+        (void)snprintf(out, out_bytes, "at risk: %s%s, %u UNKNOWN%s", range, unit, loss->unknown,
                        whole);
     } else {
-        (void)snprintf(out, out_bytes, "at risk: %s msgs%s%s", range,
+        (void)snprintf(out, out_bytes, "at risk: %s%s%s%s", range, unit,
                        loss->is_own_estimate ? OWN_ESTIMATE : "", whole);
     }
 }

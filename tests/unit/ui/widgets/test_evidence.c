@@ -252,7 +252,7 @@ static void streams_lost_whole_are_said_whatever_is_known_of_the_rest(void **sta
 
     (void)total_loss_text(&loss, text, sizeof(text));
     assert_string_equal(text, "at risk: UNKNOWN (2 of 2 mirrors), 1 stream has no mirror");
-    total_loss_brief(&loss, text, sizeof(text));
+    total_loss_brief(&loss, 80, text, sizeof(text));
     assert_string_equal(text, "at risk: UNKNOWN, 1 stream unmirrored");
     loss = (struct total_loss_view){.mirrors = 2, .low = 3, .high = 9, .bare = 4};
     (void)total_loss_text(&loss, text, sizeof(text));
