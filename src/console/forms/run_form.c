@@ -383,7 +383,9 @@ static void add_applications(const struct model *model, const struct run_view *r
     char text[APPLICATIONS_TEXT_BYTES];
     view_applications(model, &view);
     if (view.has_move && text_equal(view.run, run->run)) {
-        enum severity severity = view_applications_text(model, MISSING_NAMED, text);
+        /* A stopped run needs the rows for its cause and its choices. */
+        int64_t names = run->state == ACT_DONE ? MISSING_NAMED : 0;
+        enum severity severity = view_applications_text(model, names, text);
         ui_form_add(out, severity, "Apps", "", -1, text);
     }
 }

@@ -109,6 +109,23 @@ static void add_unreplicated(const struct plan *plan, char *out)
     }
 }
 
+/* A deleted origin without a tail mirror or a folder has no step, so a reconcile's counts leave it out. */
+static void add_partial_reconcile(const struct plan *plan, char *out)
+{
+    int64_t read = 0;
+    int64_t all = count_objects(plan, PHASE_OTHER);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_recovery *recovery = &plan->streams[i].recovery;
+        read += recovery->reads_folders || recovery->reads_tail_mirror ? 1 : 0;
+    }
+    if (read > 0 && read < all) {
+        line_count(out, RUN_OUTCOME_BYTES, read);
+        ADD(" of ");
+        add_count(out, all, "stream",
+                  "reconciled (the others have no tail mirror or folder to read)");
+    }
+}
+
 void plan_outcome_print(const struct plan *plan, char out[RUN_OUTCOME_BYTES])
 {
     const char *noun = results[plan->verb].noun;
@@ -119,6 +136,9 @@ void plan_outcome_print(const struct plan *plan, char out[RUN_OUTCOME_BYTES])
     if (plan_is_only_dns(plan)) {
         ADD("DNS points to ", plan_dns_points_to(plan));
         return;
+    }
+    if (plan->verb == VERB_RECONCILE) {
+        add_partial_reconcile(plan, out);
     }
     if (noun == NULL) {
         ADD(results[plan->verb].result);

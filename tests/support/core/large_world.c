@@ -628,3 +628,13 @@ void large_run_until(struct large_world *world, const struct plan *plan, uint32_
     }
     large_pass(world, 1);
 }
+
+void large_stop_run(struct large_world *world, const char *phrase)
+{
+    post_step(world, world->steps_done, ACT_STEP_NOT_STARTED);
+    POST(world, EVT_RUN, run, .run = RUN, .verb = "failover", .from = LARGE_PRIMARY,
+         .to = LARGE_STANDBY, .operator_name = "ana", .host = "bastion-2", .state = ACT_STOPPED,
+         .is_here = true, .steps = world->run->step_count, .reason = "INC-1042", .sentence = phrase,
+         .text = "stopped by the operator");
+    large_pass(world, 5);
+}

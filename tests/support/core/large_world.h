@@ -103,4 +103,7 @@ struct plan *large_plan(struct large_world *world, enum plan_verb verb);
  */
 void large_run_until(struct large_world *world, const struct plan *plan, uint32_t steps);
 
+/* The run that this phrase confirmed stops before its current step. */
+void large_stop_run(struct large_world *world, const char *phrase);
+
 #endif

@@ -257,6 +257,10 @@ static void the_verbs_of_an_outage_have_forms(void **state)
     shoot_plan("form-fence", VERB_FENCE);
     shoot_plan("form-promote", VERB_PROMOTE);
     shoot_plan("form-flip", VERB_FLIP);
+    shoot_plan("form-unfence", VERB_UNFENCE);
+    shoot_plan("form-rescue", VERB_RESCUE);
+    shoot_plan("form-offline", VERB_OFFLINE);
+    shoot_plan("form-scale-without-kubernetes", VERB_SCALE);
     const struct plan_job *job = make_form(VERB_FAILOVER);
     failover = job->plan;
     shoot("form-failover", "", &job->pages[PLAN_PAGE_SUMMARY]);
@@ -287,6 +291,7 @@ static void the_failed_over_deployment_has_its_screens(void **state)
     shoot_wall("wallboard-failed-over");
     shoot("page-applications", "a", NULL);
     shoot("page-return", ":return\r", NULL);
+    shoot_plan("form-retire", VERB_RETIRE);
     shoot_plan("form-failback-blocked", VERB_FAILBACK);
 }
 
@@ -298,6 +303,34 @@ static void the_returned_region_has_its_screens(void **state)
     shoot_plan("form-reconcile", VERB_RECONCILE);
     shoot_plan("form-demote", VERB_DEMOTE);
     shoot_plan("form-failback", VERB_FAILBACK);
+}
+
+/* A second incident, whose failover stops before the streams take their names back. */
+static void a_stopped_run_has_its_forms(void **state)
+{
+    static struct ui_form form;
+    struct run_view run;
+    (void)state;
+
+    plan_destroy(failover);
+    large_end(world);
+    world = large_begin();
+    large_kill(world);
+    const struct plan_job *job = make_form(VERB_FAILOVER);
+    failover = job->plan;
+    uint32_t first = 0;
+    while (!step_kind_has(failover->steps[first].kind, STEP_DELETES_ORIGIN)) {
+        first++;
+    }
+    large_run_until(world, failover, first);
+    large_stop_run(world, job->pages[PLAN_PAGE_SUMMARY].wanted);
+    shoot_run("form-run-stopped", false);
+    assert_true(run_form(world->model, RUN_HERE, false, &form));
+    assert_true(view_run(world->model, RUN_HERE, &run));
+    run_form_confirm(&run, RUN_KEY_CONTINUE, "", &form);
+    assert_in_range(strlen(form.wanted), 1, PHRASE_MOST);
+    shoot("form-run-continue", "", &form);
+    shoot_plan("form-reclaim", VERB_RECLAIM);
 }
 
 static int begin(void **state)
@@ -327,6 +360,7 @@ int main(void)
         cmocka_unit_test(the_run_has_its_screens),
         cmocka_unit_test(the_failed_over_deployment_has_its_screens),
         cmocka_unit_test(the_returned_region_has_its_screens),
+        cmocka_unit_test(a_stopped_run_has_its_forms),
     };
     return cmocka_run_group_tests(tests, begin, end);
 }

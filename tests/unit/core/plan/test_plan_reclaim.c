@@ -563,6 +563,20 @@ static void the_outcome_calls_messages_stranded_only_if_a_reconcile_can_copy_the
     expect_outcome("1 mirror promoted", "stranded in rg1, 0 lost");
 }
 
+static void a_reconciles_outcome_says_that_it_reads_only_some_streams(void **state)
+{
+    struct plan_stream streams[2] = {{.recovery.reads_tail_mirror = true}};
+    const struct plan reconcile = {.verb = VERB_RECONCILE, .streams = streams, .stream_count = 2};
+    char outcome[RUN_OUTCOME_BYTES];
+    (void)state;
+    plan_outcome_print(&reconcile, outcome);
+    assert_string_equal(
+        outcome, "1 of 2 streams reconciled (the others have no tail mirror or folder to read)");
+    streams[1].recovery.reads_folders = true;
+    plan_outcome_print(&reconcile, outcome);
+    assert_string_equal(outcome, ""); /* the run counts the streams itself */
+}
+
 static void a_tail_mirror_is_still_held_where_there_are_gates(void **state)
 {
     (void)state;
@@ -1126,6 +1140,7 @@ int main(void)
         TEST(the_swap_goes_on_when_the_region_returns),
         TEST(the_outcome_calls_messages_stranded_only_if_a_reconcile_can_copy_them),
         TEST(gates_need_no_tail_mirror_and_no_waiver),
+        TEST(a_reconciles_outcome_says_that_it_reads_only_some_streams),
         TEST(a_tail_mirror_is_still_held_where_there_are_gates),
         TEST(gates_cover_neither_memory_nor_a_server_without_one),
     };
