@@ -44,7 +44,7 @@ static const struct shown_state life_states[LIFE_STATES] = {
     [LIFE_MISPLACED]   = {"MISPLACED",   SEV_CRIT, RANK_BROKEN,      NULL},
     [LIFE_TWO_WRITERS] = {"SPLIT BRAIN", SEV_CRIT, RANK_BROKEN,      "failed over"},
     [LIFE_NAME_TAKEN]  = {"NAME TAKEN",  SEV_CRIT, RANK_BROKEN,      "failed over"},
-    [LIFE_CLOSED]      = {"CLOSED",      SEV_CRIT, RANK_BROKEN,      "takes no writes"},
+    [LIFE_CLOSED]      = {"CLOSED",      SEV_CRIT, RANK_BROKEN,      "accepts no writes"},
     [LIFE_ORPHANED]    = {"ORPHANED",    SEV_WARN, RANK_CHANGES,     NULL},
     [LIFE_DELETED]     = {"DELETED",     SEV_WARN, RANK_CHANGES,     "no copy is left"},
 };

@@ -103,7 +103,7 @@ def play(name, server):
                 say.wait("and lists streams, not tail mirrors", lambda: re.search(r"and \d+ more", board.screen()) and
                          "FARSHORE_TAIL" not in board.screen(), 20)
                 return
-            say.wait("and why there is no mirror", lambda: "The mirrors in rg2 were promoted" in board.screen(), 20)
+            say.wait("and the state of each stream", lambda: re.search(r"AGENTESE +PROMOTED", board.screen()), 20)
 
 
 def main():
