@@ -105,7 +105,8 @@ def check_commands(options, lab, config, screens, watched):
     for name in ("first", "second"):
         screens.open_failover(name)
         say.wait(f"the {name} console's form has the plan's loss", lambda name=name: screens.numbers(name, IN_FORM) == range_of(plan), 5)
-        say.check(screens.numbers(name, AGAIN) == numbers(again), f"and its redeliveries: {screens.numbers(name, AGAIN)}, {numbers(again)}")
+        screens.tmux("send-keys", "-t", name, "C-g")  # a redelivery loses nothing, so its note is among the checks
+        say.wait(f"and its redeliveries: {numbers(again)}", lambda name=name: screens.numbers(name, AGAIN) == numbers(again), 5)
     say.check(report(options.farshore, config, "plan", "failover")["hash"] == plan["hash"], "the plan's hash is stable")
 
 
