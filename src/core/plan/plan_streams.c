@@ -445,9 +445,8 @@ static const char *explain_existing(struct plan_ctx *ctx, const char *name)
             is_in_target = true;
         } else if (is_origin && copy == ROW_NONE && plan->verb == VERB_FAILOVER) {
             return JOIN(plan, clean, " has no mirror in ", plan->to,
-                        "; to create it there without its messages, add --create-empty, or in the "
-                        "console type :failover create-empty ",
-                        clean);
+                        "; to create it there without its messages, add --create-empty, ",
+                        "or in the console type :failover create-empty ", clean);
         } else if (is_origin && copy == ROW_NONE) {
             return JOIN(plan, clean, " has no mirror in ", plan->to);
         }

@@ -126,6 +126,7 @@ def main():
         check("a new process has the tags from the observer", plan["streams"][0]["tail_mirror"] == "gate", plan["streams"])
         check("G33 needs no waiver", "G33" not in plan["confirm"], plan["confirm"])
         check("the plan counts on the gates", "restarts with its disks" in (text := site.farshore("plan", "failover").stdout), text)
+        text = site.farshore("plan", "failover", "--verbose").stdout
         check("and that self-fencing is off", "no self-fencing" in text and plan["self_fence_ms"] is None, text)
         done = site.farshore(*site.run_words("failover", plan))
         check("the failover ends with the gates", done.returncode == 0 and "through their gates" in done.stdout, done)
