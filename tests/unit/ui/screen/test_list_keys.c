@@ -436,8 +436,8 @@ static void a_recording_reproduces_filters_sorts_marks_and_a_streams_consumers(v
     (void)state;
     assert_int_equal(ui_create(&(struct ui_options){0}, &again, NULL), ST_OK);
     strbuf_init(&saved, alloc_heap());
-    const char *steps[] = {"cc", "Ss/payments\r*", ESC, "ss", "s", "\r", "s/e\r", "\r", ESC, ESC,
-                           ESC};
+    const char *steps[] = {"cc", "Ss/payments\r*", ESC,  "ss",          "s",
+                           "\r", "s/e\r",          "\r", "\x1b\x1b\x1b"};
     for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
         (void)press(steps[i]);
         strbuf_reset(&saved);
