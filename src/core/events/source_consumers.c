@@ -50,7 +50,7 @@ static bool is_outdated(const struct model *model, const struct stream_row *stre
 
 /*
  * How many messages it has delivered; -1 unknown. Recordings of 0.4.0 and before have that number only
- * until the first acknowledgement. The stream's sequence stands in for it, unless a filter skips some.
+ * until the first acknowledgement. The stream's sequence is used instead, unless a filter skips some.
  */
 static int64_t count_delivered(const struct consumer_row *row, const struct evt_consumer *event)
 {

@@ -175,7 +175,7 @@ static void write_kept(const struct fit *fit, const char *more, char out[NAME_FI
 const char *name_fit(const char *name, const struct name_set *others, int chars, const char *more,
                      char out[NAME_FIT_BYTES])
 {
-    struct fit fit = {.spare = chars - 1}; /* one mark stands for the whole name at first */
+    struct fit fit = {.spare = chars - 1}; /* at first, one mark replaces the whole name */
 
     split_characters(&fit, name);
     if (chars <= 0 || fit.count <= chars) {

@@ -149,7 +149,7 @@ bool list_open_consumers(struct ui *ui)
     if (state->has_detail || !read_selected(ui, &screen, &row, &ref) || ref.stream == NULL) {
         return false;
     }
-    /* A row of the main table stands for both the origin and its promoted mirror. */
+    /* A row of the main table represents both the origin and its promoted mirror. */
     const char *stream = ref.name;
     if (!has_consumers(ui->model, ref.account, stream)) {
         stream = ref.stream;

@@ -1,5 +1,5 @@
 /*
- * panel_mirrors.c - the panel of streams: its title, which rows are visible, and what a row stands for.
+ * panel_mirrors.c - the panel of streams: its title, which rows are visible, and each row's stream.
  *
  * How:   the worst rows come first. Rows that do not fit are folded, healthy ones first, and the last
  *        row counts them.
@@ -123,7 +123,7 @@ static struct folded count_folded(const struct mirror_rows *rows, const size_t *
     return folded;
 }
 
-/* "all LAST KNOWN", "77 PROMOTED, 110 REMIRRORING". False, and nothing, if that would not tell the trouble. */
+/* "all LAST KNOWN", "77 PROMOTED, 110 REMIRRORING". Draws nothing and is false if that hides a fault. */
 static bool put_states(struct line *line, const struct folded *folded)
 {
     size_t named = 0;

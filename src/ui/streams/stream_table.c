@@ -144,7 +144,7 @@ static void widen_for_names(struct table *table, int cols)
     table->at[COL_LOSS].least = clamp(LOSS_COLS + left, LOSS_COLS, table->at[COL_LOSS].least);
 }
 
-/* True if only its account tells one of the visible rows from another row. */
+/* True if a visible row differs from another row only by its account. */
 static bool needs_account(const struct table *table)
 {
     const struct mirror_rows *rows = table->screen->mirrors;

@@ -6,8 +6,8 @@
  *   settlement     a part of any of the row's texts
  *   !customer      rows that do not match
  *   PAY/orders     a part of the account, and a part of another text
- *   state:ok       the start of a word of the state; "-" and "_" stand for a blank
- *   settle*nl      "*" and ".*" stand for any text
+ *   state:ok       the start of a word of the state; "-" and "_" match a blank
+ *   settle*nl      "*" and ".*" match any text
  *   stalled|behind either one
  *
  * Every text is a valid filter, because it is applied while it is being typed.

@@ -39,7 +39,7 @@ struct shrink_step {
 
 #define ROW_NAME_BYTES (2 * UI_NAME_BYTES)
 
-/* What a row stands for. The pointers are borrowed from the model, and may be NULL. */
+/* The object that a row shows. The pointers are borrowed from the model, and may be NULL. */
 struct row_ref {
     char name[ROW_NAME_BYTES]; /* whole */
     const char *account;
