@@ -4,7 +4,7 @@
 peers:      CPU, threads and private memory at 40 mirrors (or --mirrors), beside nats-top and `nats server watch` from the PATH
 recording:  the growth of the recording on the default lab
 
-A missed target is printed and is no failure. The server is the last of FARSHORE_NATS_SERVERS. full_size.py measures 10,000 mirrors.
+A missed target is printed and is no failure. The server is FARSHORE_NATS_SERVER. full_size.py measures 10,000 mirrors.
 """
 import argparse
 import contextlib

@@ -3,7 +3,7 @@
 
 The lab has 30 streams with three replicas and three pull consumers each. Its regions are 80 ms apart, the operator is 150 ms from each,
 and the observer and the applications are in the standby. A missed target is printed and is no failure. The server is the last of
-FARSHORE_NATS_SERVERS.
+FARSHORE_NATS_SERVER.
 """
 import argparse
 import asyncio

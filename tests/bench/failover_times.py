@@ -2,7 +2,7 @@
 """The time of a failover, by farshore and by the script in floor.py, each on a fresh lab whose primary is DOWN.
 
 A missed target is printed and is no failure. The benchmark fails if a stream is not failed over after a run. The server is the last of
-FARSHORE_NATS_SERVERS.
+FARSHORE_NATS_SERVER.
 """
 import argparse
 import asyncio

@@ -6,7 +6,7 @@ usage: flip_times.py FARSHORE [--rounds N] [--providers NAME,...]
 By hand a name is led to rg2, `farshore run flip` leads it home, and again. Every server is asked for it all the time. PowerDNS and
 BIND are real; Route 53 and Cloudflare are doubles before them (flip_clouds.py). It prints
 a table in milliseconds, median and worst, counted from when the request leaves; `before` is what the command did until then. The server
-is the last of FARSHORE_NATS_SERVERS. Nothing is judged.
+is FARSHORE_NATS_SERVER. Nothing is judged.
 """
 import argparse
 import datetime

@@ -129,7 +129,7 @@ def main():
     program = os.path.join(options.build, "bin", "farshore")
     tools = os.path.join(options.build, "tests", "bench")
     if options.nats_server:
-        os.environ["FS_NATS_SERVER"] = options.nats_server
+        os.environ["FARSHORE_NATS_SERVER"] = options.nats_server
     beside = Servers()
     port = free_ports(1)[0]
     say = Say("full size")

@@ -6,7 +6,7 @@ usage: large_origin.py FARSHORE [--messages N] [--tail N]
 AGENTESE of a lab gets N messages (10^6). It is switched over and back; then its region is cut off with a tail, dies, its streams fail
 over, it returns, is reconciled, and fails back. For each run a table has its seconds, the most memory that farshore and a server had
 meanwhile, how long no write was taken, and the longest answer of the meta group to a new consumer. Messages are counted at the end. The
-server is the last of FARSHORE_NATS_SERVERS. Nothing is judged by time.
+server is FARSHORE_NATS_SERVER. Nothing is judged by time.
 """
 import argparse
 import json

@@ -3,7 +3,7 @@
 
 Both work on one lab of small streams with three replicas, each with a mirror and a tail mirror. The script has no guards, lock or
 journal, does not renew the tail mirrors, and moves a mirror together with its origin. A missed target is printed and is no failure.
-The benchmark fails if a stream, a message or a consumer is not in its place afterwards. The server is the last of FARSHORE_NATS_SERVERS.
+The benchmark fails if a stream, a message or a consumer is not in its place afterwards. The server is FARSHORE_NATS_SERVER.
 """
 import argparse
 import asyncio

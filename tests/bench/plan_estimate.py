@@ -4,7 +4,7 @@
 ORDERS has the given size, a nats.go publisher and a Consume loop. The other streams are empty, and have pull consumers without clients.
 All keep their names. For each run, one table has the estimated and the actual seconds since the first step, and another the seconds of
 each kind of step, from which the built-in rates in src/core/plan/estimate_rates.c are set. Each run uses the journals of the runs
-before it, unless --built-in is given. The server is the last of FARSHORE_NATS_SERVERS.
+before it, unless --built-in is given. The server is FARSHORE_NATS_SERVER.
 """
 import argparse
 import collections

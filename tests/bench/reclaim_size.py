@@ -175,10 +175,10 @@ def main():
     size.add_argument("--keys", type=int, help="measure a bucket with so many keys instead")
     parser.add_argument("--replicas", type=int, choices=(1, 2, 3), default=3, help="also the number of servers in each region")
     parser.add_argument("--far", action="store_true", help="the regions are 80 ms apart, and the operator is 150 ms away")
-    parser.add_argument("--server", help="a nats-server program (default: the last of FARSHORE_NATS_SERVERS)")
+    parser.add_argument("--server", help="a nats-server program (default: FARSHORE_NATS_SERVER)")
     args = parser.parse_args()
     if args.server:
-        os.environ["FS_NATS_SERVER"] = args.server
+        os.environ["FARSHORE_NATS_SERVER"] = args.server
     sys.exit(0 if measure(args) else 1)
 
 

@@ -3,7 +3,7 @@
 
 Every stream and a bucket have unreplicated messages, most of them in one stream, and an application keeps writing a key of the bucket.
 The floor is a script on the operator's machine that copies all tail mirrors side by side to a spare stream. It compares nothing, and has
-no lock, guard or journal. The server is the last of FARSHORE_NATS_SERVERS.
+no lock, guard or journal. The server is FARSHORE_NATS_SERVER.
 """
 import argparse
 import contextlib

@@ -2,7 +2,7 @@
 """How long a failover takes to leave the largest default gap in a watched bucket, and the smallest in an idle one.
 
 Both have three replicas. The watched one gets 100,000 values while the standby is down. No write follows the failover, so `align` has to
-carry each gap into the copy. The server is the last of FARSHORE_NATS_SERVERS.
+carry each gap into the copy. The server is FARSHORE_NATS_SERVER.
 """
 import argparse
 import importlib.util

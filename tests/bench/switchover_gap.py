@@ -3,7 +3,7 @@
 
 ORDERS (three replicas) is moved to the standby and back under a nats.go publisher, which sends a message 100 ms after the last
 one's ack and gives a request up after 2 s. A switchover's gap is the longest time between two acks, less that pause. Afterwards the
-stream must have every acknowledged message. The server is the last of FARSHORE_NATS_SERVERS.
+stream must have every acknowledged message. The server is FARSHORE_NATS_SERVER.
 """
 import argparse
 import itertools

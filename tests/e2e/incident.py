@@ -82,7 +82,7 @@ class Incident(unittest.TestCase):
     lab_options = ("--keep-names",)
 
     def setUp(self):
-        servers = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
+        servers = os.environ.get("FARSHORE_NATS_SERVER", "").split()
         if not servers or shutil.which("tmux") is None:
             print("SKIPPED ALL: no nats-server, or no tmux")
             self.skipTest("no nats-server, or no tmux")

@@ -77,7 +77,7 @@ class Acting(unittest.TestCase):
     """One lab whose first region is gone."""
 
     def setUp(self):
-        servers = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
+        servers = os.environ.get("FARSHORE_NATS_SERVER", "").split()
         if not servers:
             print("SKIPPED ALL: no nats-server")
             self.skipTest("no nats-server")

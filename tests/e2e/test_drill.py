@@ -15,7 +15,7 @@ import parts
 import released
 
 PROGRAM = os.environ["FARSHORE"]
-SERVERS = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
+SERVERS = os.environ.get("FARSHORE_NATS_SERVER", "").split()
 DNS_SERVERS = os.environ.get("FARSHORE_DNS_SERVERS", "")
 PHASES = ["kill", "verdict", "failover", "dns", "verify", "return", "reconcile", "failback", "count"]
 KINDS = ["publisher", "consumer", "work_queue", "kv", "object_store"]

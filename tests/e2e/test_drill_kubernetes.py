@@ -13,7 +13,7 @@ from test_drill import PHASES, processes_of
 
 Json = dict[str, Any]
 PROGRAM = os.environ["FARSHORE"]
-SERVERS = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
+SERVERS = os.environ.get("FARSHORE_NATS_SERVER", "").split()
 HAS_PROGRAMS = bool(os.environ.get("FARSHORE_KUBERNETES") and os.environ.get("FARSHORE_DNS_SERVERS"))
 needs_programs = unittest.skipUnless(HAS_PROGRAMS, "needs FARSHORE_KUBERNETES and FARSHORE_DNS_SERVERS")
 

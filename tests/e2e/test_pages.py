@@ -54,7 +54,7 @@ class Pages(unittest.TestCase):
 
     def test_both_pages_show_what_the_servers_report(self):
         """And the recording reproduces every screen but those of the connections."""
-        servers = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
+        servers = os.environ.get("FARSHORE_NATS_SERVER", "").split()
         if not servers:
             print("SKIPPED ALL: no nats-server")
             self.skipTest("no nats-server")

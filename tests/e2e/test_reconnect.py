@@ -26,7 +26,7 @@ class Reconnect(unittest.TestCase):
     """One block of ports, dead at first."""
 
     def setUp(self):
-        server = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
+        server = os.environ.get("FARSHORE_NATS_SERVER", "").split()
         if not server:
             print("SKIPPED ALL: no nats-server")
             self.skipTest("no nats-server")

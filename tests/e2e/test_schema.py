@@ -117,7 +117,7 @@ class Schema(unittest.TestCase):
 
     def test_lab(self) -> None:
         """The configuration of a lab, and the one that `config init` discovers from it, are valid."""
-        if not os.environ.get("FARSHORE_NATS_SERVERS", "").split():
+        if not os.environ.get("FARSHORE_NATS_SERVER", "").split():
             parts.skip("no nats-server")
         folder = str(self.path.parent / "lab")
         self.addCleanup(labs.run_lab, PROGRAM, folder, "down")

@@ -10,21 +10,22 @@ import pathlib
 import re
 import signal
 import subprocess
+import sys
+import threading
 import time
 from collections.abc import Callable
 
+from delays import Delays
+
 PASS, FLAKY, FAIL, SKIP = "PASS", "FLAKY", "FAIL", "SKIP"
-CPU, LAB = "cpu", "lab"  # the pools: jobs that compute, and jobs that mostly wait for servers
-WHOLE_POOL = 1000
 EXIT_GRACE_S = 20  # how long after a job its processes may take to exit; a fence watchdog may first await a reply
 SECOND_LOOK_S = 0.02
 
 SANITIZER_REPORT = re.compile(r"ERROR: [A-Z][a-z]+Sanitizer|WARNING: ThreadSanitizer|runtime error: ")
-RETRIED_BY_ITSELF = re.compile(r"^FLAKY (.*)", re.M)  # printed by in_time() in labs.py
-LAB_STARTED = re.compile(r"^LAB STARTED", re.M)  # both are printed by starting_lab() in servers.py
-LAB_NOT_STARTED = re.compile(r"^LAB NOT STARTED: (.*)", re.M)
-FAILED_CHECK = re.compile(r"^([\d:]+ )?FAIL", re.M)
 SANITIZER_OPTIONS = ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")
+REAPER = [sys.executable, "-I", "-S", str(pathlib.Path(__file__).with_name("reaper.py"))]
+
+delays = Delays()
 
 
 @dataclasses.dataclass
@@ -36,12 +37,11 @@ class Job:
     timeout_s: float = 3600
     skip_code: int | None = None
     skip_pattern: str | None = None  # in its output
-    pool: str = CPU
-    slots: int = 1
-    is_busy: bool = False  # such jobs get at most half of their pool, and others may overtake them
-    phase: int = 0  # starts only when all jobs of earlier phases have ended
-    rank: tuple = (0,)  # the lowest starts first
-    may_retry: bool = False
+    weight: float = 1  # the cores that are set aside for it
+    is_lab: bool = False  # it starts servers
+    is_idle: bool = False  # its command runs under scripts/idle
+    after: tuple[str, ...] = ()  # it starts when the jobs of these names have ended
+    rank: tuple = (0,)  # of the jobs that fit, the lowest starts first
     is_quiet: bool = False  # print nothing when it passes
     then: Callable[[], list["Job"]] | None = None  # the jobs that can run once it has passed
 
@@ -52,7 +52,8 @@ class Result:
     reason: str = ""
     seconds: float = 0
     log: pathlib.Path | None = None
-    is_untested: bool = False  # it failed before it had a lab, which says nothing about the product
+    cpu_s: float = 0
+    delay_s: float = 0  # its worst scheduling delay
 
 
 def marked(prefix):
@@ -99,33 +100,33 @@ def describe(pid):
 def environment(job, mark, reports):
     """Sanitizers write to files: tests discard the standard error of many processes, such as observers and keepers."""
     env = {**os.environ, **job.env, "FARSHORE_TEST_RUN": mark}
-    if job.pool == LAB:
+    if job.is_lab:
         env.update({name: f"{env[name]}:log_path='{reports}'" for name in SANITIZER_OPTIONS if name in env})
     return env
 
 
 def execute(job, env, log):
-    """The exit code, or None after a timeout."""
+    """The exit code, or None after a timeout, and the CPU seconds."""
     with log.open("wb") as out:
         try:
-            process = subprocess.Popen(job.command, cwd=job.cwd, env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
-                                       start_new_session=True)
+            process = subprocess.Popen([*REAPER * job.is_lab, *job.command], cwd=job.cwd, env=env, stdin=subprocess.DEVNULL,
+                                       stdout=out, stderr=out, start_new_session=True)
         except OSError as error:
             out.write(f"cannot start {job.command[0]}: {error}\n".encode())
-            return 127
-    try:
-        return process.wait(job.timeout_s)
-    except subprocess.TimeoutExpired:
-        os.killpg(process.pid, signal.SIGKILL)
-        process.wait()
-        return None
+            return 127, 0
+    timed_out = threading.Event()
 
-
-def why_untested(output):
-    """Why the job's first lab did not start. None if any lab has started, or a check had failed before."""
-    found = LAB_NOT_STARTED.search(output)
-    is_untested = found and not LAB_STARTED.search(output) and not FAILED_CHECK.search(output, 0, found.start())
-    return found.group(1)[:200] if is_untested else None
+    def stop():
+        timed_out.set()
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
+    timer = threading.Timer(job.timeout_s, stop)
+    timer.daemon = True
+    timer.start()
+    _, status, usage = os.wait4(process.pid, 0)
+    timer.cancel()
+    process.returncode = os.waitstatus_to_exitcode(status)
+    return None if timed_out.is_set() else process.returncode, usage.ru_utime + usage.ru_stime
 
 
 def judge(job, code, output, left):
@@ -134,22 +135,20 @@ def judge(job, code, output, left):
     if code is None:
         return Result(FAIL, f"timed out after {job.timeout_s:g} s")
     if code not in (0, job.skip_code):
-        if not left and (why := why_untested(output)) is not None:
-            return Result(FAIL, f"its lab did not start: {why}", is_untested=True)
         return Result(FAIL, f"exit code {code}")
     if left:
         return Result(FAIL, "left running: " + "; ".join(left))
     if code == job.skip_code or (job.skip_pattern and re.search(job.skip_pattern, output, re.M)):
         return Result(SKIP, output.strip().rpartition("\n")[2])
-    if retried := RETRIED_BY_ITSELF.search(output):
-        return Result(FLAKY, retried.group(1)[:200])
     return Result(PASS)
 
 
 def run(job, mark, log):
     """Run a job to its end. The mark must not be a prefix of another job's."""
     started, reports = time.monotonic(), log.with_suffix(".sanitizer")
-    code = execute(job, environment(job, mark, reports), log)
+    delays.begin(mark)
+    code, cpu_s = execute(job, environment(job, mark, reports), log)
+    delay_s = delays.end(mark)
     left = [describe(pid) for pid in wait_until_gone(mark, 0 if code is None else EXIT_GRACE_S)]
     if left:
         end_marked(mark)
@@ -158,4 +157,4 @@ def run(job, mark, log):
             out.write(report.read_bytes())
             report.unlink()
     result = judge(job, code, log.read_text(errors="replace"), left)
-    return dataclasses.replace(result, seconds=time.monotonic() - started, log=log)
+    return dataclasses.replace(result, seconds=time.monotonic() - started, log=log, cpu_s=cpu_s, delay_s=delay_s)

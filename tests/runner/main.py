@@ -2,16 +2,16 @@
 
   --quick     the release build, its unit and golden tests, and the main journey with real servers: set-up, the loss of a
               region, the failover, the return and the failback. Under 10 minutes on 2 cores, from an empty cache.
-  default     all unit, golden and lint tests, in the release build and under ASan; the fuzz seeds; the linters;
-              and a selection of the tests with real servers. CI runs this tier: at most 30 minutes on 2 cores.
-  --extended  also: every test with servers once, the unit tests under TSan, the clang build, cppcheck, clang-tidy's
-              analyzer, and 4 s of fuzzing for each target.
-  --full      also: every row of every matrix with every server, with its time limits enforced; every test with servers
-              under both sanitizers; and 60 s of fuzzing for each target. Takes hours.
+  default     also the unit tests under ASan and UBSan, the linters, a whole incident on nats-server 2.15 and on 2.12, and a
+              selection of the other tests with servers. CI runs this tier: at most 30 minutes.
+  --extended  also every other test with nats-servers, DNS servers or an API server, incidents on each supported version of
+              nats-server, ThreadSanitizer, and 4 s of fuzzing for each target. At most 2 hours.
+  --full      the checklist before a release. Also clang-tidy's analyzer on all files, the static programs, the image, real
+              Kubernetes operators, bare Debian systems, and 60 s of fuzzing for each target. Takes hours.
 
-A failure is final. Only a test whose first lab did not start is tried once more, at the end and alone. A test that
-fails, and passes with --resume on the same source, is FLAKY. A server that cannot be installed is a SKIP. With CI=true,
-both are failures. Logs and results.tsv are in build/test-logs/TIER.
+Jobs start as far as their CPU weights fit the cores. Each result has the job's CPU time and its worst scheduling delay.
+A failure is final. A test that fails, and passes with --resume on the same source, is FLAKY. A server that cannot be
+installed is a SKIP. With CI=true, both are failures. Logs and results.tsv are in build/test-logs/TIER.
 """
 import argparse
 import hashlib
@@ -22,7 +22,8 @@ import subprocess
 import sys
 import time
 
-from jobs import CPU, FAIL, LAB, Result
+import costs
+from jobs import FAIL, SKIP, Result
 from results import Results
 from scheduler import Scheduler
 from tiers import CORES, DEFAULT, EXTENDED, FULL, LABELS, QUICK, ROOT, Tier, labels_of
@@ -36,16 +37,16 @@ def parse_options():
     for name in (QUICK, EXTENDED, FULL):
         tier.add_argument(f"--{name}", dest="tier", action="store_const", const=name, default=DEFAULT, help="see above")
     parser.add_argument("--resume", action="store_true", help="skip what passed in the last run of this tier")
-    parser.add_argument("--jobs", type=int, metavar="N", help="labs at a time (default: 2 a core; with --full, cores + 1)")
+    parser.add_argument("--jobs", type=float, default=CORES, metavar="CORES",
+                        help="the cores that tests may fill, such as 0.5 on a busy machine (default: all)")
+    parser.add_argument("--save-costs", action="store_true", help="write the times of the jobs that passed to tests/runner/costs.tsv")
     parser.add_argument("--label", action="append", choices=LABELS, help="only this kind of test; may be repeated")
     parser.add_argument("--only", action="append", metavar="PATTERN",
                         help="only tests whose name contains this shell pattern; may be repeated. "
                              "One that starts with a build, as in 'asan*return', builds only that one")
     options = parser.parse_args()
-    if options.jobs is None:
-        options.jobs = CORES + 1 if options.tier == FULL else 2 * CORES
-    if options.jobs < 1:
-        parser.error("--jobs must be at least 1")
+    if options.jobs <= 0:
+        parser.error("--jobs must be above 0")
     if absent := sorted(set(options.label or ()) - set(labels_of(options.tier))):
         parser.error(f"the {options.tier} tier has no tests with the label {absent[0]}; remove --{options.tier}")
     return options
@@ -78,18 +79,20 @@ def main():
     logs.mkdir(parents=True, exist_ok=True)
     started = time.monotonic()
     results = Results(logs, source_state(), options.resume)
-    scheduler = Scheduler(results, logs, {CPU: CORES, LAB: options.jobs})
+    scheduler = Scheduler(results, logs, options.jobs)
     tier = Tier(options.tier, options.label or LABELS, options.only, logs)
     try:
-        scheduler.run(tier.set_up())
-        scheduler.run(tier.first_jobs())
+        scheduler.run(tier.set_up() + tier.first_jobs())
     except KeyboardInterrupt:
         print("\ninterrupted; add --resume to continue")
         return 130
     if options.only and not any(tier.is_wanted(name) for name in results.verdicts):
         results.add("--only", Result(FAIL, f"no test of the {options.tier} tier matches"))
     results.repeat_failures()
-    print(f"\n{options.tier} tier: {time.monotonic() - started:.0f} s")
+    if options.save_costs:
+        is_whole = options.tier in (EXTENDED, FULL) and not any((options.resume, options.label, options.only, results.count(FAIL, SKIP)))
+        costs.save({name: (result.seconds, result.cpu_s) for name, result in results.passed.items() if name in tier.tests}, is_whole)
+    print(f"\n{options.tier} tier: {time.monotonic() - started:.0f} s, CPU {sum(os.times()[:4]):.0f} s")
     return 0 if results.summarize() else 1
 
 

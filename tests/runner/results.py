@@ -20,6 +20,7 @@ def print_log(log, most=30):
 class Results:
     """results.tsv gets a line as each job ends, so an interruption loses only the jobs that were running.
 
+    Its columns are the verdict, the name, the seconds, the CPU seconds, the worst scheduling delay, the source and the reason.
     `source` identifies the state of the source tree. It tells a fix from a test that passed on its second try.
     """
 
@@ -27,14 +28,14 @@ class Results:
         self.path, self.source = folder / "results.tsv", source
         self.verdicts = {}  # name: (verdict, reason), of this run
         self.earlier = self.read() if is_resumed and self.path.exists() else {}
-        self.untested = set()  # the jobs whose only failure was a lab that did not start
+        self.passed = {}  # name: Result, of the jobs that passed in this run
         self.failed_logs = {}
         self.reused = self.outdated = 0
 
     def read(self):
         """name: (verdict, source, reason) of each job's last line."""
         rows = (line.split("\t") for line in self.path.read_text(encoding="utf-8", errors="replace").splitlines())
-        return {row[1]: (row[0], row[3], row[4]) for row in rows if len(row) == 5}
+        return {row[1]: (row[0], row[5], row[6]) for row in rows if len(row) == 7}
 
     def reuse(self, name):
         """Count a job that passed in the run that is resumed. False if it has to run."""
@@ -49,17 +50,18 @@ class Results:
     def add(self, name, result, is_quiet=False):
         verdict, source, reason = self.earlier.get(name, (PASS, "", ""))
         if result.verdict == PASS and (verdict, source) == (FAIL, self.source):
-            result = dataclasses.replace(result, verdict=PASS if name in self.untested else FLAKY,
-                                         reason=f"passed on its second try; the first: {reason}")
-        if result.is_untested and (verdict, source) != (FAIL, self.source):
-            self.untested.add(name)
+            result = dataclasses.replace(result, verdict=FLAKY, reason=f"passed on its second try; the first: {reason}")
+        if result.verdict == PASS:
+            self.passed[name] = result
         reason = " ".join(result.reason.split())
         self.verdicts[name] = result.verdict, reason
         self.earlier[name] = result.verdict, self.source, reason
         with self.path.open("a", encoding="utf-8") as file:
-            file.write(f"{result.verdict}\t{name}\t{result.seconds:.1f}\t{self.source}\t{reason}\n")
+            file.write(f"{result.verdict}\t{name}\t{result.seconds:.1f}\t{result.cpu_s:.1f}\t{result.delay_s:.2f}\t"
+                       f"{self.source}\t{reason}\n")
         if result.verdict != PASS or not is_quiet:
-            print(f"{result.verdict:5} {name} ({result.seconds:.0f} s){': ' if reason else ''}{reason}", flush=True)
+            figures = f"{result.seconds:.0f} s, CPU {result.cpu_s:.0f} s, delay {result.delay_s:.1f} s"
+            print(f"{result.verdict:5} {name} ({figures}){': ' if reason else ''}{reason}", flush=True)
         if result.verdict == FAIL and result.log:
             self.failed_logs[name] = result.log
             print_log(result.log)

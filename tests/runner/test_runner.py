@@ -202,7 +202,7 @@ class Tiers(Case):
 
     def parts(self, *patterns, tier=DEFAULT, **properties):
         tier = Tier(tier, LABELS, None, self.folder)
-        tier.servers["FARSHORE_NATS_SERVERS"] = "old new"
+        tier.servers["FARSHORE_NATS_SERVER"] = "old new"
         script = ("import parts\nfor job in parts.select([('kill', 'old'), ('kill', 'new'), ('kill', 'new')], lambda *job: job):"
                   " print(*job, file=open('started', 'a'))")
         properties.update(LABELS=["parts", "heavy=*-oldest"], WORKING_DIRECTORY=self.folder,
@@ -248,7 +248,7 @@ class Tiers(Case):
     def test_a_missing_server_is_skipped_but_fails_in_ci(self):
         for ci, line in (("", "0 passed, 0 failed, 1 skipped"), ("true", "0 passed, 1 failed, 0 skipped")):
             with mock.patch.dict(os.environ, CI=ci):
-                job = Tier(DEFAULT, LABELS, None, self.folder).find_server("server", "FARSHORE_NATS_SERVERS", "sh", "-c", "exit 3")
+                job = Tier(DEFAULT, LABELS, None, self.folder).find_server("server", "FARSHORE_NATS_SERVER", "sh", "-c", "exit 3")
             self.assertEqual(self.summary(job)[-1], line)
 
 

@@ -5,7 +5,6 @@ tests/integration/CMakeLists.txt explains how a test with servers chooses its ti
 """
 import fnmatch
 import json
-import math
 import os
 import pathlib
 import platform
@@ -13,15 +12,27 @@ import shutil
 import subprocess
 import sys
 
-from jobs import CPU, LAB, WHOLE_POOL, Job
+import costs
+from jobs import Job
 
 TIERS = QUICK, DEFAULT, EXTENDED, FULL = "quick", "default", "extended", "full"  # each includes those before it
 LABELS = ("unit", "lint", "golden", "integration", "e2e", "fuzz", "static")
 QUICK_LABELS = ("unit", "golden", "integration", "e2e")
 SERVER_LABELS = {"integration", "e2e"}
 PRESETS = ("release", "asan", "tsan")
-CTEST_PROPERTIES = {"COST", "ENVIRONMENT", "LABELS", "SKIP_REGULAR_EXPRESSION", "SKIP_RETURN_CODE", "TIMEOUT", "WORKING_DIRECTORY"}
-BUSY_S = 90  # the long labs have workloads: side by side, their servers miss pings, and guards warn
+CTEST_PROPERTIES = {"ENVIRONMENT", "LABELS", "SKIP_REGULAR_EXPRESSION", "SKIP_RETURN_CODE", "TIMEOUT", "WORKING_DIRECTORY"}
+NEWEST = "2.15"
+# The versions of nats-server that each tier adds, and the argument of scripts/servers that fetches each. docs/SERVERS.md names them.
+NATS_SERVERS = {DEFAULT: {NEWEST: NEWEST, "2.12": "2.12"}, EXTENDED: {"2.14": "2.14", "2.11": "2.11", "2.10": "2.10", "2.9": "debian"}}
+# The other programs that each tier adds: the variable that tests read, and the command that prints its value.
+PROGRAMS = {
+    QUICK: {"FARSHORE_DNS_SERVERS": ["scripts/dns-servers"]},
+    DEFAULT: {"FARSHORE_KUBERNETES": ["scripts/kubernetes"]},
+    EXTENDED: {"FARSHORE_MOTO": ["scripts/moto"], "FARSHORE_PROMTOOL": ["scripts/promtool"], "FARSHORE_NSC": ["scripts/nsc"],
+               "FARSHORE_CLIENTS": ["scripts/clients"]},
+    FULL: {"FARSHORE_OPERATORS": ["scripts/operators", "all"]},
+}
+STATIC_PROGRAMS = {"FARSHORE_STATIC": "amd64", "FARSHORE_STATIC_ARM64": "arm64"}
 CORES = len(os.sched_getaffinity(0))
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -53,36 +64,40 @@ def ctest_tests(preset):
             for test in json.loads(done.stdout)["tests"]]
 
 
+def list_parts(job):
+    """The names of a test's parts, and all that it printed. A test that is skipped has one part, without a name."""
+    done = subprocess.run(job.command, cwd=job.cwd, env={**os.environ, **job.env, "FARSHORE_TEST_PART": "?"},
+                          stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    return {0: done.stdout.split(), job.skip_code: [""]}.get(done.returncode, []), done.stdout + done.stderr
+
+
 def labels_of(tier):
     """The kinds of tests that a tier has."""
     return QUICK_LABELS if tier == QUICK else LABELS
 
 
-def part_patterns(tier, preset, labels):
-    """Which parts of a test with servers run in a tier, by its labels TIER=PRESET and TIER=PRESET:PATTERN."""
-    if tier == FULL:
-        return ["*"]
+def up_to(tier):
+    return TIERS[:TIERS.index(tier) + 1]
+
+
+def places(tier, labels):
+    """(build, version, pattern of parts) of each label TIER=BUILD[:PATTERN][@VERSION] that applies to the tier."""
     found = []
-    for label in labels:
-        label_tier, _, value = label.partition("=")
-        label_preset, _, pattern = value.partition(":")
-        if label_tier in TIERS[:TIERS.index(tier) + 1] and label_preset == preset:
-            found.append(pattern or "*")
+    for label_tier, _, value in (label.partition("=") for label in labels):
+        if label_tier in up_to(tier):
+            rest, _, version = value.partition("@")
+            preset, _, pattern = rest.partition(":")
+            found.append((preset, version or NEWEST, pattern or "*"))
     return found
-
-
-def is_heavy(part, labels):
-    """Does the part match a label heavy=PATTERN?"""
-    return any(fnmatch.fnmatchcase(part, label.removeprefix("heavy=")) for label in labels if label.startswith("heavy="))
 
 
 def runs_without_servers(tier, preset, labels):
     """Does a unit, golden or lint test run in this build? All of them run in the release build."""
     if preset == "release":
         return True
-    if "lint" in labels or (tier == DEFAULT and (preset == "tsan" or "slow-asan" in labels)):
+    if "lint" in labels or (tier == DEFAULT and "slow-asan" in labels):
         return False
-    return tier == FULL or f"not-{preset}" not in labels
+    return f"not-{preset}" not in labels
 
 
 class Tier:
@@ -90,12 +105,12 @@ class Tier:
 
     def __init__(self, name, labels, only, logs):
         self.name, self.labels, self.only, self.logs = name, set(labels) & set(labels_of(name)), only, logs
-        self.presets = ("release",) if name == QUICK else PRESETS
+        self.presets = {QUICK: PRESETS[:1], DEFAULT: PRESETS[:2]}.get(name, PRESETS)
         self.has_labs = bool(self.labels & SERVER_LABELS)
-        self.servers = dict.fromkeys(("FARSHORE_NATS_SERVERS", "FARSHORE_DNS_SERVERS", "FARSHORE_KUBERNETES", "FARSHORE_MOTO",
-                                      "FARSHORE_PROMTOOL", "FARSHORE_NSC", "FARSHORE_OPERATORS", "FARSHORE_CLIENTS",
-                                      "FARSHORE_STATIC", "FARSHORE_STATIC_ARM64"), "")
-        self.idle = [str(ROOT / "scripts/idle")] if self.has_labs else []  # labs must not wait for a compiler
+        self.paths = {}  # of what was found, by the version of a nats-server, or by a program's variable
+        self.searches = []  # the names of the jobs that find them
+        self.tests = set()  # the names of the jobs that CMake lists
+        self.costs = costs.read()
         self.without_aslr = without_aslr()
 
     def is_wanted(self, name):
@@ -106,73 +121,74 @@ class Tier:
         others = tuple(set(PRESETS) - {preset})
         return not self.only or not all(pattern.startswith(others) for pattern in self.only)
 
-    # --- before the builds ---
+    def background(self, name, command, weight=CORES, **more):
+        """Labs must not wait for a compiler or a linter."""
+        idle = [str(ROOT / "scripts/idle")] if self.has_labs else []
+        return Job(name, [*idle, *command], timeout_s=4 * 3600, weight=weight, is_idle=self.has_labs, after=("packages",), **more)
+
+    # --- beside the first build ---
 
     def set_up(self):
-        packages = {QUICK: "quick", DEFAULT: "test"}.get(self.name, "extended")
-        found = [Job("packages", ["scripts/deps", packages], rank=(0,), slots=WHOLE_POOL, then=list)]
+        found = []
         if self.has_labs:
-            found += [self.find_server(f"nats-server {kind}", "FARSHORE_NATS_SERVERS", "scripts/servers", kind)
-                      for kind in (("lab",) if self.name == QUICK else ("debian", "newest"))]
-            found.append(self.find_server("DNS servers", "FARSHORE_DNS_SERVERS", "scripts/dns-servers"))
-        if self.has_labs and self.name != QUICK:
-            found.append(self.find_server("Kubernetes", "FARSHORE_KUBERNETES", "scripts/kubernetes"))
-            if self.name != DEFAULT:
-                found.append(self.find_server("moto", "FARSHORE_MOTO", "scripts/moto"))
-                found.append(self.find_server("promtool", "FARSHORE_PROMTOOL", "scripts/promtool"))
-                found.append(self.find_server("nsc", "FARSHORE_NSC", "scripts/nsc"))
-                found.append(self.find_server("client libraries", "FARSHORE_CLIENTS", "scripts/clients"))
-            if self.name == FULL:
-                found.append(self.find_server("operators", "FARSHORE_OPERATORS", "scripts/operators", "all"))
-        return found
+            versions = {version: word for tier in up_to(self.name) for version, word in NATS_SERVERS.get(tier, {}).items()}
+            found += [self.search(f"nats-server {version}", version, ["scripts/servers", word])
+                      for version, word in (versions or {NEWEST: "lab"}).items()]
+            found += [self.search(command[0].removeprefix("scripts/"), variable, command)
+                      for tier in up_to(self.name) for variable, command in PROGRAMS[tier].items()]
+        self.searches = [job.name for job in found]
+        return [Job("packages", ["scripts/deps", {DEFAULT: "test"}.get(self.name, self.name)], then=list), *found]
 
-    def find_server(self, name, variable, *command, rank=1, then=list):
-        """The command prints a path, or exits with 3 if the server cannot be had: a skip, but in CI a failure."""
+    def search(self, name, key, command):
+        """The command prints a path, or exits with 3 if the program cannot be had: a skip, but in CI a failure."""
         path = self.logs / (name.replace(" ", "-") + ".path")
 
         def remember():
-            self.servers[variable] = f"{self.servers[variable]} {path.read_text().strip()}".strip()
-            return then()
-        return Job(name, ["sh", "-c", '"$@" >"$0"', str(path), *command], rank=(rank,), slots=WHOLE_POOL, then=remember,
+            self.paths[key] = path.read_text().strip()
+            return []
+        return Job(name, ["sh", "-c", '"$@" >"$0"', str(path), *command], after=("packages",), rank=(-1,), then=remember,
                    timeout_s=4 * 3600, skip_code=None if os.environ.get("CI") == "true" else 3)
 
     # --- builds ---
 
-    def build(self, preset, target, rank, then=list):
+    def build(self, preset, target, rank, then):
         """Warnings are errors, so a build is a test too."""
         script = 'cmake --preset "$0" -DFS_WERROR=ON -DFS_TESTS=ON && cmake --build --preset "$0" --target "$1" -j "$2"'
-        return Job(f"build {preset} {target}", [*self.idle, "sh", "-c", script, preset, target, str(CORES)],
-                   timeout_s=4 * 3600, slots=WHOLE_POOL, rank=(rank,), then=then)
+        return self.background(f"build {preset} {target}", ["sh", "-c", script, preset, target, str(CORES)], rank=(rank,), then=then)
 
     def first_jobs(self):
         """The programs that labs need are built first, so that everything else runs while labs wait."""
         found = []
         for preset in filter(self.needs_build, self.presets):
             if self.has_labs:
-                found.append(self.build(preset, "lab_programs", -3, lambda preset=preset: self.lab_tests(preset)))
+                found.append(self.build(preset, "lab_programs", -4, lambda preset=preset: self.await_searches(preset)))
             if any(runs_without_servers(self.name, preset, [label]) for label in self.labels & {"unit", "golden", "lint"}):
-                found.append(self.build(preset, "all", -2, lambda preset=preset: self.other_tests(preset)))
-        if self.name != DEFAULT and "static" in self.labels and self.is_wanted("build clang all"):
-            found.append(self.build("clang", "all", -1))
-        if self.name != DEFAULT and "fuzz" in self.labels and self.needs_build("fuzz"):
-            found.append(self.build("fuzz", "fuzz", 1, self.fuzz_targets))
+                found.append(self.build(preset, "all", -3, lambda preset=preset: self.other_tests(preset)))
+        if self.name in (EXTENDED, FULL) and "fuzz" in self.labels and self.needs_build("fuzz"):
+            found.append(self.build("fuzz", "fuzz", -2, self.fuzz_targets))
         return found + [job for job in self.static_checks() if self.is_wanted(job.name)]
 
     # --- tests that CMake lists ---
 
-    def test(self, preset, name, command, properties, pool, part=None, **more):
-        name = " ".join(filter(None, (preset, name, part)))
+    def test(self, preset, name, command, properties, part="", version=None):
+        """A test with a version is a lab. Labs start first, and the longest jobs before the others."""
+        name = " ".join(filter(None, (preset, name, part, version not in (None, NEWEST) and f"on {version}")))
         if unknown := set(properties) - CTEST_PROPERTIES:
             return failure(name, f"tests/runner/tiers.py does not support the test properties {sorted(unknown)}")
         if not command:
             return failure(name, "its program was not built")
-        cut = "sanitizer" if preset != "release" else "full" if self.name == FULL else "fast"
-        env = {**self.servers, **sanitizer_settings(), "FARSHORE_TEST_CUT": cut, "FARSHORE_TEST_PART": part or "",
+        variables = [*(variable for programs in PROGRAMS.values() for variable in programs), *STATIC_PROGRAMS]
+        env = {**{variable: self.paths.get(variable, "") for variable in variables}, **sanitizer_settings(),
+               "FARSHORE_NATS_SERVER": self.paths.get(version, ""), "FARSHORE_TEST_PART": part,
+               "FARSHORE_TEST_SLOWER": "1" if preset == "release" else "3",
                **dict(entry.split("=", 1) for entry in properties.get("ENVIRONMENT", []))}
-        idle = self.idle if pool == CPU else []
-        return Job(name, [*idle, *self.without_aslr, *command], properties["WORKING_DIRECTORY"], env,
-                   timeout_s=properties.get("TIMEOUT", 1500) * (4 if idle else 1), skip_code=properties.get("SKIP_RETURN_CODE"),
-                   skip_pattern="|".join(properties.get("SKIP_REGULAR_EXPRESSION", [])), pool=pool, **more)
+        seconds, cpu_s = self.costs.get(name, costs.NEW_LAB if version else (1, 1))
+        is_alone = f"rest={FULL}" in properties.get("LABELS", [])  # operators, emulators and compilers take the whole machine
+        self.tests.add(name)
+        return Job(name, [*self.without_aslr, *command], properties["WORKING_DIRECTORY"], env, timeout_s=properties.get("TIMEOUT", 1500),
+                   skip_code=properties.get("SKIP_RETURN_CODE"), skip_pattern="|".join(properties.get("SKIP_REGULAR_EXPRESSION", [])),
+                   weight=CORES if is_alone else costs.weight(seconds, cpu_s), is_lab=bool(version), is_quiet=not version,
+                   rank=(0 if version else 1, -seconds))
 
     def other_tests(self, preset):
         """A test without one of the known labels counts as a unit test, so that it cannot be left out."""
@@ -181,73 +197,71 @@ class Tier:
             labels = properties.get("LABELS", [])
             kinds = set(labels) & set(LABELS) or {"unit"}
             if kinds & self.labels and not kinds & SERVER_LABELS and runs_without_servers(self.name, preset, labels):
-                found.append(self.test(preset, name, command, properties, CPU, is_quiet=True, rank=(0, -properties.get("TIMEOUT", 0))))
+                found.append(self.test(preset, name, command, properties))
         return [job for job in found if self.is_wanted(job.name)]
+
+    def await_searches(self, preset):
+        return [Job(f"list the labs of {preset}", ["true"], weight=0, after=tuple(self.searches), rank=(-1,), is_quiet=True,
+                    then=lambda: self.lab_tests(preset))]
 
     def lab_tests(self, preset):
         """The static programs take many minutes to build, so only the tests that run them wait for them."""
-        def static(arch, variable, then):
-            return [self.find_server(f"static {arch}", variable, *self.idle, "scripts/static", arch, rank=-2, then=then)]
-
         def static_tests():
             return self.wanted_parts(preset, needs_static=True)
 
         found = self.wanted_parts(preset, needs_static=False)
         if static_tests():
-            found += static("amd64", "FARSHORE_STATIC", lambda: static("arm64", "FARSHORE_STATIC_ARM64", static_tests))
+            builds = [self.search(f"static {arch}", variable, ["scripts/idle", "scripts/static", arch])
+                      for variable, arch in STATIC_PROGRAMS.items()]
+            found += [*builds, Job("list the labs of the static programs", ["true"], weight=0, is_quiet=True,
+                                   after=tuple(job.name for job in builds), then=static_tests)]
         return found
 
     def wanted_parts(self, preset, needs_static):
         found = []
         for name, command, properties in ctest_tests(preset):
             labels = properties.get("LABELS", [])
-            patterns = part_patterns(self.name, preset, labels)
-            if patterns and set(labels) & self.labels & SERVER_LABELS and ("needs-static" in labels) == needs_static:
-                found += self.parts(preset, name, command, properties, patterns)
+            if set(labels) & self.labels & SERVER_LABELS and ("needs-static" in labels) == needs_static:
+                found += self.parts(preset, name, command, properties)
         return [job for job in found if self.is_wanted(job.name)]
 
-    def parts(self, preset, name, command, properties, patterns):
-        """A job for each part of a test (support/parts.py). The full tier starts with one part of every test,
-        and ends with the heavy parts, one at a time."""
-        whole = self.test(preset, name, command, properties, LAB, may_retry=True, rank=(0, -properties.get("COST", 0)),
-                          is_busy=self.name == DEFAULT and properties.get("COST", 0) >= BUSY_S)
-        if "parts" not in properties["LABELS"] or not self.servers["FARSHORE_NATS_SERVERS"]:
-            return [whole]
-        done = subprocess.run(whole.command, cwd=whole.cwd, env={**os.environ, **whole.env, "FARSHORE_TEST_PART": "?"},
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True)
-        if done.returncode == whole.skip_code:
-            return [whole]
-        parts = [part for part in done.stdout.split() if any(fnmatch.fnmatchcase(part, pattern) for pattern in patterns)]
-        if done.returncode != 0 or not parts:
-            return [failure(whole.name, f"no part matches {patterns}; the test lists:\n{done.stdout}{done.stderr}")]
-        found = []
-        for number, part in enumerate(parts):
-            is_alone = self.name == FULL and is_heavy(part, properties["LABELS"])
-            turn = math.inf if is_alone else number if self.name == FULL else 0
-            found.append(self.test(preset, name, command, properties, LAB, part, may_retry=True, rank=(turn, whole.rank[1]),
-                                   slots=WHOLE_POOL if is_alone else 1, is_busy=whole.is_busy and not is_alone))
+    def parts(self, preset, name, command, properties):
+        """A job for each part of a test (support/parts.py) and each version that it runs on in this build.
+
+        The label rest=TIER adds the parts that no place names for the newest server. They run in the release build."""
+        labels, found = properties["LABELS"], []
+        named = places(self.name, labels)
+        has_rest = preset == "release" and any(f"rest={tier}" in labels for tier in up_to(self.name))
+        for version in sorted({version for build, version, _ in named if build == preset} | ({NEWEST} if has_rest else set())):
+            whole = self.test(preset, name, command, properties, version=version)
+            if version not in {known for tier in up_to(self.name) for known in NATS_SERVERS.get(tier, (NEWEST,))}:
+                found.append(failure(whole.name, f"the {self.name} tier fetches no nats-server {version}"))
+                continue
+            listed, complaint = list_parts(whole) if "parts" in labels else ([""], "")
+            matches = {place: fnmatch.filter(listed, place[2]) or [""] * (listed == [""]) for place in named if place[1] == version}
+            if not listed or not all(matches.values()):
+                found.append(failure(whole.name, f"a pattern of {list(matches)} matches no part; the test lists:\n{complaint}"))
+                continue
+            for part in listed:
+                builds = {build for (build, _, _), parts in matches.items() if part in parts}
+                if preset in builds or (has_rest and version == NEWEST and not builds):
+                    found.append(self.test(preset, name, command, properties, part, version))
         return found
 
     # --- the rest ---
 
     def static_checks(self):
-        """The linters have wall-clock limits, so the long tiers run them after the labs, which leave little idle time."""
-        found, phase = [], int(self.name != DEFAULT)
+        found = []
         if "static" in self.labels:
-            tools = ["tidy", "format", "shell", "ruff"]
-            tools += ["cppcheck"] if self.name != DEFAULT else []
-            tools += ["vet"] if any(any(folder.rglob("*.go")) for folder in ROOT.glob("*/") if folder.name != "build") else []
-            options = {DEFAULT: dict.fromkeys(tools, ["--quick"]), FULL: {"vet": ["--all"]}}.get(self.name, {})
-            found += [Job(f"lint {tool}", [*self.idle, "scripts/lint", *options.get(tool, []), tool], skip_pattern="^skip ",
-                          timeout_s=4 * 3600, phase=phase, rank=(-1,),
-                          slots=WHOLE_POOL if tool in ("tidy", "cppcheck") else 1) for tool in tools]
+            options = {"tidy": ["--quick", "--unreleased"]} if self.name != FULL else {"vet": ["--all"]}
+            found += [self.background(f"lint {tool}", ["scripts/lint", *options.get(tool, []), tool], CORES if tool == "tidy" else 1,
+                                      skip_pattern="^skip ", rank=(-1,)) for tool in ("tidy", "format", "shell", "ruff", "vet")]
         if "unit" in self.labels:
-            found.append(Job("test runner", [sys.executable, "-B", "tests/runner/test_runner.py"], rank=(-1,)))
+            found.append(Job("test runner", [sys.executable, "-B", "tests/runner/test_runner.py"], after=("packages",), rank=(1,)))
         return found
 
     def fuzz_targets(self):
-        """libFuzzer stops by the wall clock, so it runs after the labs, when it gets whole cores."""
         seconds = "60" if self.name == FULL else "4"
         targets = [path.stem.removeprefix("fuzz_") for path in sorted(ROOT.glob("tests/fuzz/fuzz_*.c"))]
-        return [Job(f"fuzz {target}", ["scripts/fuzz", seconds, target], phase=1, rank=(2,), is_quiet=True)
+        return [Job(f"fuzz {target}", ["scripts/fuzz", seconds, target], rank=(2,), is_quiet=True)
                 for target in targets if self.is_wanted(f"fuzz {target}")]

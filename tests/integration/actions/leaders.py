@@ -3,7 +3,7 @@
 
 usage: leaders.py FARSHORE
 
-For each server of FARSHORE_NATS_SERVERS a lab. `farshore run leader` moves the meta leader into each region and back, by
+For each server of FARSHORE_NATS_SERVER a lab. `farshore run leader` moves the meta leader into each region and back, by
 the servers' own word, and sends nothing when it is there already. Then region 1 is killed and returns after 60 s (the fast
 cut: 20 s): its mirrors in region 2 sleep until their servers retry. `farshore run nudge` must wake them all, and its end must
 be true: each mirror hears its origin. The full cut first plays the same without a nudge, for the time that it saves.

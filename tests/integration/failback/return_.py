@@ -3,7 +3,7 @@
 
 usage: return_.py FARSHORE
 
-For each server of FARSHORE_NATS_SERVERS a lab under load, in operator mode with TLS and two accounts. Region 1 is killed,
+For each server of FARSHORE_NATS_SERVER a lab under load, in operator mode with TLS and two accounts. Region 1 is killed,
 `farshore run failover` promotes its mirrors, and `farshore run return` brings it back, each server once alone and then all. It is
 killed on its way and run again. Nothing may have been written to the old streams since, by their messages' own times, while the
 publishers went on; and each acknowledged message must be in the stream that acknowledged it. returns.py lets all of them return

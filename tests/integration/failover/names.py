@@ -4,7 +4,7 @@
 usage: names.py FARSHORE STOP_AT
 
 Every run is started by passing the command that `farshore plan` prints through /bin/sh. The oldest server of
-FARSHORE_NATS_SERVERS goes through a failover (before 2.12 by the restore recipe). The newest also goes through the
+FARSHORE_NATS_SERVER goes through a failover (before 2.12 by the restore recipe). The newest also goes through the
 region's return, a failback and a switchover, unless it is a 2.9, which garbles the ack subjects of a name with "%".
 """
 import ast
@@ -226,7 +226,7 @@ def fail_back(deployment):
 
 def play(server, is_whole):
     print("--  ", os.path.basename(server), flush=True)
-    os.environ["FS_NATS_SERVER"] = server
+    os.environ["FARSHORE_NATS_SERVER"] = server
     with SuperCluster(accounts=(RD, OPS), has_tls=False) as cluster:
         deployment = Deployment(cluster)
         for pair in (*PAIRS, SOURCED, UNFENCED, *UNSENDABLE):

@@ -3,7 +3,7 @@
 
 usage: returns.py FARSHORE
 
-For each server of FARSHORE_NATS_SERVERS a lab under load, in operator mode with TLS and two accounts. Region 1 is killed,
+For each server of FARSHORE_NATS_SERVER a lab under load, in operator mode with TLS and two accounts. Region 1 is killed,
 `farshore run failover` promotes its mirrors in two batches, and all its nodes return at once. A console that watches must raise
 the alarm within 3 s of the first sign of life, tell each server's own view, and count what was written to the old streams since,
 exactly as the messages' own times say. The keepers that the runs left behind, one of them ended and started again, end once all

@@ -8,7 +8,7 @@ FIELD is one of faults.Schedule, such as topology=domains, story=switchover or f
 East crashes, unless outage=both_ways, one_way, flapping, frozen or any isolates it; self_fence=yes and encrypted=yes go with those.
 distance=far or any delays the links, large=yes adds streams that are bridged, and fault=killed_in_copy kills the run during their copy.
 In a crash or a switchover, tenants create and delete streams throughout. tenants=no turns them off, and tenants.py explains a list.
-FS_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
+FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
 
     workload.py, app/  the applications and their ledger     responder.py  the operator
     sites.py           the topologies                        audit.py      the auditor, which audit_test.py tests

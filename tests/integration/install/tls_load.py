@@ -196,7 +196,7 @@ class Proxied(Deployment):
 
 def copy(program):
     """Before nats-server 2.12, a failover downloads a snapshot of the mirror, and uploads it again."""
-    os.environ["FS_NATS_SERVER"] = [*os.environ.get("FARSHORE_NATS_SERVERS", "").split(), ""][0]
+    os.environ["FARSHORE_NATS_SERVER"] = [*os.environ.get("FARSHORE_NATS_SERVER", "").split(), ""][0]
     if server_version() >= (2, 12):
         skip("the oldest nats-server promotes a mirror without a snapshot")
     keeps_names = server_version() >= (2, 10)

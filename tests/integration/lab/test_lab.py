@@ -3,7 +3,7 @@
 
 usage: test_lab.py PROGRAM... [--nats-server PATH] [--only NAME]
 
-Without --nats-server it runs for every server of FARSHORE_NATS_SERVERS; FARSHORE_TEST_CUT=fast leaves out
+Without --nats-server it runs for every server of FARSHORE_NATS_SERVER; FARSHORE_TEST_CUT=fast leaves out
 what tests/integration/monitoring/matrix.py sees too, and with older servers what is not up to them; sanitizer keeps a few with the
 newest server.
 
@@ -811,7 +811,7 @@ def main():
         else:
             PROGRAM.append(word)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    given = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
+    given = os.environ.get("FARSHORE_NATS_SERVER", "").split()
     if os.environ.get("FARSHORE_TEST_CUT") == "sanitizer":
         given = given[-1:]
     servers = [SERVER] if SERVER or not given else given

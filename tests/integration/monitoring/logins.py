@@ -6,7 +6,7 @@ usage: logins.py FARSHORE
 Token, nkey, user and password, creds of an operator's account (JWT), TLS with an own CA and with a
 client's certificate, contexts of the nats CLI. A refusal shows its reason and never a secret, and `config check`
 passes exactly what does not fail on this side. For every
-server of FARSHORE_NATS_SERVERS; the test makes its own keys with openssl.
+server of FARSHORE_NATS_SERVER; the test makes its own keys with openssl.
 """
 import base64
 import concurrent.futures

@@ -4,7 +4,7 @@
 usage: matrix.py FARSHORE [GROUP...]
 
 Each group has a lab of its own, two at a time. With FARSHORE_TEST_CUT=fast a group has the oldest server of
-FARSHORE_NATS_SERVERS, as situations.py makes the like with the newest; those of single nodes, which it does not
+FARSHORE_NATS_SERVER, as situations.py makes the like with the newest; those of single nodes, which it does not
 make, have the newest. With sanitizer only the newest server, without the rows under load and those of single nodes;
 with full everything with every server, three times.
 """

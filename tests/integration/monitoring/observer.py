@@ -3,7 +3,7 @@
 
 usage: observer.py FARSHORE
 
-For each server of FARSHORE_NATS_SERVERS a lab with its observer. Region 1 is killed; once the observer calls it
+For each server of FARSHORE_NATS_SERVER a lab with its observer. Region 1 is killed; once the observer calls it
 DOWN, a fresh `status --watch` must say so in its first line, with a loss that holds the truth (the highest
 acknowledged sequence of the workload against the mirror's own), the origin's configuration, and the ages of all
 that. Then two observers, none, and a standby that is away; in the fast cut with the newest server alone.

@@ -3,7 +3,7 @@
 
 usage: told.py FARSHORE
 
-For each server of FARSHORE_NATS_SERVERS a lab. Region 1 dies, one process fails it over, slowed down so that others can
+For each server of FARSHORE_NATS_SERVER a lab. Region 1 dies, one process fails it over, slowed down so that others can
 watch: `status --watch` and a wallboard, which has no login but `view`, must show the run, its operator and its steps;
 a second run is refused and names the first; who starts afterwards is told how it ended. The journal's copy in
 FARSHORE_JOURNAL must be the file, byte for byte, also of a run that was killed and went on. Without that stream a run goes

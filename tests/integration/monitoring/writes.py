@@ -3,7 +3,7 @@
 
 usage: writes.py FARSHORE WRITE_WATCH
 
-A lab without a workload a server of FARSHORE_NATS_SERVERS, side by side; FARSHORE_TEST_CUT=full probes longer, and
+A lab without a workload a server of FARSHORE_NATS_SERVER, side by side; FARSHORE_TEST_CUT=full probes longer, and
 has each server do all of it. What is stored and delivered is asked of the servers' monitor ports.
 """
 import concurrent.futures

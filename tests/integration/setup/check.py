@@ -3,7 +3,7 @@
 
 usage: check.py FARSHORE
 
-For every server of FARSHORE_NATS_SERVERS a lab of 3+3+1 and one of 3+3, all side by side. Each row makes
+For every server of FARSHORE_NATS_SERVER a lab of 3+3+1 and one of 3+3, all side by side. Each row makes
 one thing wrong, reads `check --json`, and looks that this check says so, that the exit code is the
 documented one and that nothing else turned. What could not be asked must never be GO.
 FARSHORE_TEST_CUT=fast makes all of it wrong with the newest server, and what is up to the server with the others;

@@ -20,7 +20,7 @@ import time
 import urllib.error
 import urllib.request
 
-from servers import starting_lab
+from servers import server_path, starting_lab
 
 CUT = os.environ.get("FARSHORE_TEST_CUT", "fast")
 SLOWER = int(os.environ.get("FARSHORE_TEST_SLOWER", "3" if CUT == "sanitizer" else "1"))  # on a busy machine
@@ -47,12 +47,7 @@ def patience(limit_s):
 
 
 def nats_servers():
-    """The servers to test; ends the test as skipped without one. A sanitizer sees only the newest."""
-    servers = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
-    if not servers:
-        print("no nats-server: FARSHORE_NATS_SERVERS is empty")
-        sys.exit(77)
-    return servers[-1:] if CUT == "sanitizer" else servers
+    return [server_path()]
 
 
 def is_alive(pid):

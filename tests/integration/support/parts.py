@@ -1,7 +1,7 @@
-"""Long tests are lists of parts, one lab each, so that scripts/test can run, retry and resume them one by one.
+"""Long tests are lists of parts, one lab each, so that scripts/test can run and resume them one by one.
 
 FARSHORE_TEST_PART chooses: unset or empty runs every part, a name runs that part, and "?" prints the names.
-A test that calls select() has the keyword PARTS in tests/integration/CMakeLists.txt.
+A test that calls select() has the keyword PARTS in its fs_lab_test().
 """
 import collections
 import os
@@ -10,10 +10,7 @@ import unittest
 
 
 def word(value):
-    """A function by its name; the first and last nats-server as "oldest" and "newest", which survive a new release."""
-    servers = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
-    if value in servers:
-        return "newest" if value == servers[-1] else "oldest" if value == servers[0] else os.path.basename(value)
+    """A function by its name."""
     return "-".join(str(getattr(value, "__name__", value)).replace(",", "").split())
 
 
@@ -21,7 +18,8 @@ def select(jobs, describe=lambda *job: job):
     """The jobs to run now. A job is a tuple or a single value; describe(*job) gives the words of its name."""
     named, seen = {}, collections.Counter()
     for job in jobs:
-        name = "-".join(word(value) for value in describe(*(job if isinstance(job, tuple) else (job,))))
+        name = "-".join(word(value) for value in describe(*(job if isinstance(job, tuple) else (job,)))
+                        if value != os.environ.get("FARSHORE_NATS_SERVER")) or "all"
         seen[name] += 1
         named[name if seen[name] == 1 else f"{name}-{seen[name]}"] = job
     wanted = os.environ.get("FARSHORE_TEST_PART")

@@ -20,8 +20,7 @@ import nkeys
 
 def server_path():
     """The nats-server to test with; ends the test as skipped without one."""
-    given = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
-    path = os.environ.get("FS_NATS_SERVER") or (given[-1] if given else None) or shutil.which("nats-server") or "/usr/sbin/nats-server"
+    path = os.environ.get("FARSHORE_NATS_SERVER", shutil.which("nats-server") or "/usr/sbin/nats-server")
     if not os.path.exists(path):
         print("no nats-server: skipped")
         sys.exit(77)

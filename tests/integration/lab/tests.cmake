@@ -1,0 +1,6 @@
+fs_lab_test(lab test_lab.py RUNS farshore lab PARTS)
+fs_lab_test(lab_gate test_gate.py RUNS farshore)
+fs_lab_test(lab_apps test_apps.py RUNS farshore PARTS)
+fs_lab_test(lab_domains test_domains.py RUNS farshore PARTS)
+fs_lab_test(lab_domain_drills test_domain_drills.py RUNS farshore PARTS DEFAULT release:quick)
+fs_lab_test(lab_kubernetes test_kubernetes.py RUNS farshore PARTS DEFAULT release:region release:script)

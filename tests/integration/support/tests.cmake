@@ -1,0 +1,1 @@
+fs_script_test(harness_rules rules_test.py)
