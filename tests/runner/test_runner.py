@@ -1,32 +1,31 @@
-"""The test runner's own logic: verdicts, retries, --resume, clean-up and the choice of tests. Jobs are small shell scripts."""
+"""The test runner: verdicts, measurements, admission, --resume, clean-up and the choice of tests. Jobs are small shell scripts."""
 import contextlib
 import io
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
 import unittest
 from unittest import mock
 
+import costs
 import jobs
-from jobs import CPU, LAB, Job
+from jobs import Job
 from results import Results
 from scheduler import Scheduler
-from tiers import DEFAULT, EXTENDED, FULL, LABELS, QUICK, ROOT, TIERS, Tier, part_patterns, runs_without_servers
+from tiers import DEFAULT, EXTENDED, FULL, LABELS, NATS_SERVERS, QUICK, ROOT, TIERS, Tier, runs_without_servers
 
 FAILS_ONCE = "test -e tried || { touch tried; exit 1; }"
 LEAVES_A_PROCESS = "setsid -f sh -c 'touch left; sleep 600; exit'; until test -e left; do sleep 0.05; done"
-NO_LAB = "echo LAB NOT STARTED: a port is taken"
-
-
-def fails_once_after(script):
-    return f"test -e tried || {{ touch tried; {script}; exit 1; }}"
+SPINS = "import time\nwhile time.process_time() < {}: pass"
 
 
 class Case(unittest.TestCase):
     def setUp(self):
         self.enterContext(mock.patch.dict(os.environ, CI=""))
+        self.enterContext(mock.patch("scheduler.LAB_SPACING_S", 0))
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="farshore-runner-")))
 
     def job(self, name, script="true", **more):
@@ -39,10 +38,10 @@ class Case(unittest.TestCase):
         path.unlink(missing_ok=True)
         return names
 
-    def summary(self, *new, resume=False, source="a", labs=2):
+    def summary(self, *new, resume=False, source="a", cores=1):
         """Run jobs; the lines of the summary."""
         results = Results(self.folder, source, resume)
-        self.scheduler = Scheduler(results, self.folder, {CPU: 1, LAB: labs})
+        self.scheduler = Scheduler(results, self.folder, cores)
         with contextlib.redirect_stdout(io.StringIO()):
             self.scheduler.run(new)
         with contextlib.redirect_stdout(io.StringIO()) as out:
@@ -69,7 +68,7 @@ class Verdicts(Case):
 
     @mock.patch("jobs.EXIT_GRACE_S", 0.2)
     def test_a_process_left_running_fails_and_is_ended(self):
-        lines = self.summary(self.job("leak", LEAVES_A_PROCESS, may_retry=True))
+        lines = self.summary(self.job("leak", LEAVES_A_PROCESS))
         self.assertRegex(lines[0], "^FAIL  leak: left running: .*sleep 600")
         self.assertEqual(self.started(), ["leak"])
         self.assertEqual(jobs.marked(self.scheduler.mark), [])
@@ -78,9 +77,9 @@ class Verdicts(Case):
         with mock.patch("jobs.marked", side_effect=[[], [7]]):
             self.assertEqual(jobs.wait_until_gone("mark", 0), [7])
 
-    def test_a_sanitizer_report_of_any_process_fails_without_a_retry(self):
+    def test_a_sanitizer_report_of_any_process_fails(self):
         script = 'eval "path=${ASAN_OPTIONS##*log_path=}"; echo "ERROR: LeakSanitizer: leak" >"$path.123"'
-        lines = self.summary(self.job("leak", script, pool=LAB, env={"ASAN_OPTIONS": ""}, may_retry=True))
+        lines = self.summary(self.job("leak", script, is_lab=True, env={"ASAN_OPTIONS": ""}))
         self.assertEqual(lines[0], "FAIL  leak: a sanitizer reported an error")
         self.assertEqual(self.started(), ["leak"])
 
@@ -89,49 +88,33 @@ class Verdicts(Case):
         self.assertEqual(self.started(), ["good", "bad", "test"])
 
 
-class Retries(Case):
-    def check_is_final(self, script):
-        (self.folder / "tried").unlink(missing_ok=True)
-        lines = self.summary(self.job("lab", fails_once_after(script), may_retry=True))
-        self.assertEqual(lines[-1], "0 passed, 1 failed, 0 skipped")
-        self.assertEqual(self.started(), ["lab"])
+class Measurements(Case):
+    def measure(self, script):
+        return jobs.run(self.job("lab", script, is_lab=True), f"{os.getpid()}-measured.", self.folder / "log")
 
-    def test_a_failure_is_final(self):
-        self.check_is_final("echo LAB STARTED; echo FAIL 3 messages are missing")
-        self.check_is_final("true")
+    def test_a_daemon_counts_towards_the_cpu_time_of_its_lab(self):
+        result = self.measure(f"setsid -f sh -c 'echo $$ >pid.new; mv pid.new pid; exec {sys.executable} -c \"{SPINS.format(0.5)}\"'; "
+                              "until test -e pid; do sleep 0.05; done; while test -e /proc/$(cat pid); do sleep 0.05; done")
+        self.assertEqual(result.verdict, "PASS")
+        self.assertGreaterEqual(result.cpu_s, 0.5)
 
-    def test_a_timeout_is_final(self):
-        self.summary(self.job("lab", NO_LAB + "; sleep 600", may_retry=True, timeout_s=0.3))
-        self.assertEqual(self.started(), ["lab"])
+    def test_a_lab_keeps_its_exit_code(self):
+        self.assertEqual([self.measure(script).reason for script in ("exit 5", "kill -9 $$")], ["exit code 5", "exit code 137"])
 
-    def test_a_lab_that_did_not_start_is_tried_again_at_the_end_also_in_ci(self):
-        os.environ["CI"] = "true"
-        lines = self.summary(self.job("lab", fails_once_after(NO_LAB), may_retry=True), self.job("other"))
-        self.assertEqual(lines, ["2 passed, 0 failed, 0 skipped"])
-        self.assertEqual(self.started(), ["lab", "other", "lab"])
+    def test_threads_that_share_a_core_have_a_delay(self):
+        spin = f"taskset -c {min(os.sched_getaffinity(0))} {sys.executable} -c '{SPINS.format(0.7)}'"
+        self.assertGreater(self.measure(f"{spin} & {spin} & {spin}; wait").delay_s, 0.1)
 
-    def test_a_lab_that_did_not_start_hides_no_other_failure(self):
-        self.check_is_final("echo LAB STARTED; " + NO_LAB)
-        self.check_is_final(NO_LAB + "; echo LAB STARTED")
-        self.check_is_final("echo 12:00:00 FAIL the lock has two holders; " + NO_LAB)
+    def test_saved_costs_keep_other_jobs_unless_all_have_run(self):
+        path = self.folder / "costs.tsv"
+        costs.save({"old": (60, 6), "short": (1, 1)}, True, path)
+        costs.save({"new": (100, 50)}, False, path)
+        self.assertEqual(costs.read(path), {"old": (60, 6), "new": (100, 50)})
+        costs.save({"new": (90, 40)}, True, path)
+        self.assertEqual(costs.read(path), {"new": (90, 40)})
 
-    def test_the_harness_reports_its_labs_as_the_runner_expects(self):
-        def first_try(body):
-            script = f"from servers import starting_lab\nwith starting_lab():\n    {body}\nraise SystemExit('an audit failed')"
-            job = Job("lab", [sys.executable, "-B", "-c", script], env={"PYTHONPATH": f"{ROOT}/tests/integration/support"})
-            return jobs.run(job, f"{os.getpid()}-harness.", self.folder / "log")
-        self.assertEqual(first_try("raise SystemExit('no port')").reason, "its lab did not start: no port")
-        self.assertFalse(first_try("pass").is_untested)
-
-    def test_there_is_no_third_try(self):
-        self.assertEqual(self.summary(self.job("lab", NO_LAB + "; false", may_retry=True))[-1], "0 passed, 1 failed, 0 skipped")
-        self.assertEqual(self.started(), ["lab", "lab"])
-
-    def test_a_retry_within_a_test_is_flaky_and_fails_in_ci(self):
-        for ci, last in (("", "1 passed, 0 failed, 0 skipped"), ("true", "0 passed, 1 failed, 0 skipped")):
-            os.environ["CI"] = ci
-            self.assertEqual(self.summary(self.job("lab", "echo FLAKY row kill")), ["FLAKY lab: row kill", last])
-            self.assertEqual(self.succeeded, not ci)
+    def test_a_weight_leaves_room_for_bursts(self):
+        self.assertEqual([costs.weight(100, cpu_s) for cpu_s in (1, 50, 95, 150)], [0.15, 0.65, 1, 1.5])
 
 
 class Resume(Case):
@@ -153,7 +136,7 @@ class Resume(Case):
             raise KeyboardInterrupt
         first = self.job("first", "until test -e sleeping; do sleep 0.05; done")
         with self.assertRaises(KeyboardInterrupt):
-            self.summary(first, self.job("stop", then=interrupt), self.job("long", LEAVES_A_PROCESS + "; touch sleeping", pool=LAB))
+            self.summary(first, self.job("stop", then=interrupt), self.job("long", LEAVES_A_PROCESS + "; touch sleeping", weight=0))
         self.assertEqual(jobs.marked(self.scheduler.mark), [])
         self.scheduler.ended.get(timeout=60)  # its thread no longer uses the folder
         self.started()
@@ -172,96 +155,110 @@ class Resume(Case):
                          ["1 results are from the resumed run, 1 of them from before the source changed", "2 passed, 0 failed, 0 skipped"])
 
 
-class Pools(Case):
-    def test_labs_run_side_by_side(self):
-        pair = [self.job(name, f"touch {name}; until test -e {other}; do sleep 0.05; done", pool=LAB, timeout_s=60)
-                for name, other in ("ab", "ba")]
+class Admission(Case):
+    ALONE = "mkdir lock && sleep 0.2 && rmdir lock"
+
+    def meeting(self, name, other, **more):
+        return self.job(name, f"touch {name}; until test -e {other}; do sleep 0.05; done", timeout_s=60, **more)
+
+    def test_jobs_whose_weights_fit_run_side_by_side(self):
+        pair = [self.meeting(name, other, weight=0.5, is_lab=True) for name, other in ("ab", "ba")]
         self.assertEqual(self.summary(*pair), ["2 passed, 0 failed, 0 skipped"])
 
-    def test_no_more_labs_run_than_asked_for(self):
-        pair = [self.job(name, "mkdir lock && sleep 0.2 && rmdir lock", pool=LAB) for name in "ab"]
-        self.assertEqual(self.summary(*pair, labs=1), ["2 passed, 0 failed, 0 skipped"])
+    def test_heavier_jobs_run_one_after_the_other_even_if_one_exceeds_the_machine(self):
+        self.assertEqual(self.summary(*(self.job(str(weight), self.ALONE, weight=weight) for weight in (0.6, 0.5, 3))),
+                         ["3 passed, 0 failed, 0 skipped"])
 
-    def test_busy_labs_get_half_of_the_pool_and_others_overtake_them(self):
-        script = "mkdir lock && until test -e light; do sleep 0.05; done && rmdir lock"
-        busy = [self.job(name, script, pool=LAB, is_busy=True, timeout_s=60) for name in "ab"]
-        self.assertEqual(self.summary(*busy, self.job("c", "sleep 0.2; touch light", pool=LAB)), ["3 passed, 0 failed, 0 skipped"])
+    def test_a_light_job_overtakes_one_that_does_not_fit(self):
+        self.summary(self.meeting("a", "c", weight=0.7), self.job("b", weight=0.7), self.meeting("c", "a", weight=0.2))
+        self.assertEqual((self.succeeded, self.started()[-1]), (True, "b"))
+
+    def test_a_compiler_takes_no_room_from_a_lab(self):
+        self.assertEqual(self.summary(self.meeting("a", "b", is_idle=True), self.meeting("b", "a")), ["2 passed, 0 failed, 0 skipped"])
+
+    def test_room_is_kept_for_a_lab_that_waits_for_its_start(self):
+        with mock.patch("scheduler.LAB_SPACING_S", 0.5):
+            self.summary(self.job("a", is_lab=True, weight=0.5), self.job("b", is_lab=True), self.job("c", weight=0.6))
+        self.assertEqual(self.started(), ["a", "b", "c"])
+
+    def test_a_job_waits_for_those_that_it_names_even_if_they_fail(self):
+        self.summary(self.job("lab", "test -e found", weight=0, after=("search",)), self.job("search", "sleep 0.2; touch found; false"))
+        self.assertEqual(self.started(), ["search", "lab"])
 
 
 class Tiers(Case):
-    def test_each_tier_includes_the_one_before(self):
-        labels = ["integration", "quick=release:main", "default=asan:idle-*", "extended=release"]
-        found = [[part_patterns(tier, preset, labels) for preset in ("release", "asan", "tsan")] for tier in TIERS]
-        self.assertEqual(found, [[["main"], [], []], [["main"], ["idle-*"], []], [["main", "*"], ["idle-*"], []], [["*"]] * 3])
-
     def test_every_unit_test_runs_in_the_release_build_of_every_tier(self):
         labels = ["unit", "slow-asan", "not-tsan"]
         found = [[runs_without_servers(tier, preset, labels) for preset in ("release", "asan", "tsan")]
-                 for tier in (DEFAULT, EXTENDED, FULL)]
-        self.assertEqual(found, [[True, False, False], [True, True, False], [True, True, True]])
+                 for tier in (DEFAULT, EXTENDED)]
+        self.assertEqual(found, [[True, False, False], [True, True, False]])
 
-    def parts(self, *patterns, tier=DEFAULT, **properties):
+    def parts(self, *labels, tier=DEFAULT, preset="release", **properties):
         tier = Tier(tier, LABELS, None, self.folder)
-        tier.servers["FARSHORE_NATS_SERVER"] = "old new"
-        script = ("import parts\nfor job in parts.select([('kill', 'old'), ('kill', 'new'), ('kill', 'new')], lambda *job: job):"
-                  " print(*job, file=open('started', 'a'))")
-        properties.update(LABELS=["parts", "heavy=*-oldest"], WORKING_DIRECTORY=self.folder,
+        tier.paths = {"2.15": "new", "2.12": "old"}
+        script = ("import os, parts\nfor part in parts.select(['main', 'kill', 'idle']):"
+                  " print(part, os.environ['FARSHORE_NATS_SERVER'], file=open('started', 'a'))")
+        properties.update(LABELS=["parts", *labels], WORKING_DIRECTORY=self.folder,
                           ENVIRONMENT=[f"PYTHONPATH={ROOT}/tests/integration/support"])
-        return tier.parts("release", "test", [sys.executable, "-B", "-c", script], properties, patterns)
+        return tier.parts(preset, "test", [sys.executable, "-B", "-c", script], properties)
 
-    def test_a_part_is_a_job_that_runs_only_itself(self):
-        found = self.parts("*-newest*")
-        self.assertEqual([job.name for job in found], ["release test kill-newest", "release test kill-newest-2"])
-        self.summary(found[1])
-        self.assertEqual(self.started(), ["kill", "new"])
+    def test_each_tier_includes_the_one_before_and_runs_a_part_once_for_each_server(self):
+        labels = "quick=release:main", "default=asan:k*", "extended=release:main@2.10", "rest=extended"
+        found = [[job.name for preset in ("release", "asan") for job in self.parts(*labels, tier=tier, preset=preset)] for tier in TIERS]
+        everything = ["release test main on 2.10", "release test main", "release test idle", "asan test kill"]
+        self.assertEqual(found, [["release test main"], ["release test main", "asan test kill"], everything, everything])
 
-    def test_the_full_tier_runs_a_heavy_part_last_and_alone(self):
-        found = sorted(self.parts("*", tier=FULL), key=lambda job: job.rank)
-        self.assertEqual([(job.name.split()[-1], job.slots) for job in found],
-                         [("kill-newest", 1), ("kill-newest-2", 1), ("kill-oldest", jobs.WHOLE_POOL)])
-        self.assertEqual({job.slots for job in self.parts("*")}, {1})
+    def test_a_part_is_a_job_that_runs_only_itself_on_its_server(self):
+        self.summary(*self.parts("default=release:kill@2.12"))
+        self.assertEqual(self.started(), ["kill", "old"])
 
-    def test_a_pattern_without_a_part_fails(self):
-        self.assertEqual(self.summary(*self.parts("renamed-*"))[-1], "0 passed, 1 failed, 0 skipped")
+    def test_the_checklist_runs_only_in_the_full_tier_and_alone(self):
+        self.assertEqual(self.parts("rest=full", tier=EXTENDED), [])
+        self.assertEqual({job.weight for job in self.parts("rest=full", tier=FULL)}, {len(os.sched_getaffinity(0))})
 
-    def test_a_test_property_that_would_be_ignored_fails(self):
-        self.assertEqual(self.summary(*self.parts("*", WILL_FAIL=True))[-1], "0 passed, 1 failed, 0 skipped")
+    def test_a_declaration_that_would_be_ignored_fails(self):
+        for found in (self.parts("default=release:renamed-*"), self.parts("default=release@2.10"),
+                      self.parts("default=release:main", WILL_FAIL=True)):
+            self.assertEqual(self.summary(*found)[-1], "0 passed, 1 failed, 0 skipped")
+
+    def test_the_manual_claims_the_versions_that_the_tiers_run(self):
+        rows = re.findall(r"^\| (\d\.\d+) \| `scripts/test( --extended)?`", (ROOT / "docs/SERVERS.md").read_text(), re.M)
+        self.assertEqual({version: EXTENDED if option else DEFAULT for version, option in rows},
+                         {version: tier for tier, versions in NATS_SERVERS.items() for version in versions})
 
     def test_only_the_tests_of_the_static_programs_wait_for_their_build(self):
-        tests = [(name, ["true"], {"LABELS": ["integration", "extended=release", *more], "WORKING_DIRECTORY": "."})
+        tests = [(name, ["true"], {"LABELS": ["integration", "rest=full", *more], "WORKING_DIRECTORY": "."})
                  for name, more in (("plain", []), ("image", ["needs-static"]))]
         for arch in ("amd64", "arm64"):
             (self.folder / f"static-{arch}.path").write_text(f"out/{arch}\n")
-        tier = Tier(EXTENDED, LABELS, None, self.folder)
-        self.assertEqual([job.name for job in tier.set_up() if "static" in job.name], [])
         with mock.patch("tiers.ctest_tests", return_value=tests):
-            plain, amd64 = tier.lab_tests("release")
-            [image] = amd64.then()[0].then()
-            selected = Tier(EXTENDED, LABELS, ["plain"], self.folder).lab_tests("release")
+            plain, *builds, listing = Tier(FULL, LABELS, None, self.folder).lab_tests("release")
+            [image] = [job for earlier in (*builds, listing) for job in earlier.then()]
+            selected = Tier(FULL, LABELS, ["plain"], self.folder).lab_tests("release")
+        self.assertEqual(listing.after, ("static amd64", "static arm64"))
         self.assertEqual([job.name for job in (plain, image, *selected)], ["release plain", "release image", "release plain"])
         self.assertEqual((image.env["FARSHORE_STATIC"], image.env["FARSHORE_STATIC_ARM64"]), ("out/amd64", "out/arm64"))
-
-    def test_checks_with_a_wall_clock_limit_follow_the_labs_of_the_extended_tier(self):
-        tier = Tier(EXTENDED, ["static", "fuzz", "integration"], None, self.folder)
-        self.assertEqual({job.phase for job in tier.static_checks() + tier.fuzz_targets()}, {1})
 
     def test_a_missing_server_is_skipped_but_fails_in_ci(self):
         for ci, line in (("", "0 passed, 0 failed, 1 skipped"), ("true", "0 passed, 1 failed, 0 skipped")):
             with mock.patch.dict(os.environ, CI=ci):
-                job = Tier(DEFAULT, LABELS, None, self.folder).find_server("server", "FARSHORE_NATS_SERVER", "sh", "-c", "exit 3")
+                job = Tier(DEFAULT, LABELS, None, self.folder).search("server", "2.15", ["sh", "-c", "exit 3"])
             self.assertEqual(self.summary(job)[-1], line)
 
 
 class Quick(Case):
-    CTESTS = {"unit": ["unit"], "golden": ["golden"], "lint": ["lint"], "journey": ["e2e", "quick=release", "extended=release"],
+    CTESTS = {"unit": ["unit"], "golden": ["golden"], "lint": ["lint"], "journey": ["e2e", "quick=release", "rest=extended"],
               "other": ["integration", "default=release", "default=asan"]}
 
     def planned(self, labels=LABELS, only=None):
         """The commands of the set-up, and the names of the jobs after it."""
         tier = Tier(QUICK, labels, only, self.folder)
         tests = [(name, ["true"], {"LABELS": labels, "WORKING_DIRECTORY": "."}) for name, labels in self.CTESTS.items()]
+
+        def walk(found):
+            return [name for job in found for name in (job.name, *walk((job.then or list)()))]
         with mock.patch("tiers.ctest_tests", return_value=tests):
-            names = [job.name for first in tier.first_jobs() for job in (first, *(first.then or list)())]
+            names = [name for name in walk(tier.first_jobs()) if not name.startswith("list ")]
         return [" ".join(job.command[4:] or job.command) for job in tier.set_up()], names
 
     def test_it_has_one_build_one_nats_server_and_no_linter(self):

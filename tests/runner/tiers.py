@@ -137,7 +137,7 @@ class Tier:
             found += [self.search(command[0].removeprefix("scripts/"), variable, command)
                       for tier in up_to(self.name) for variable, command in PROGRAMS[tier].items()]
         self.searches = [job.name for job in found]
-        return [Job("packages", ["scripts/deps", {DEFAULT: "test"}.get(self.name, self.name)], then=list), *found]
+        return [Job("packages", ["scripts/deps", self.name if self.name in (QUICK, FULL) else "test"], then=list), *found]
 
     def search(self, name, key, command):
         """The command prints a path, or exits with 3 if the program cannot be had: a skip, but in CI a failure."""
