@@ -3,13 +3,6 @@ add_library(fs_test_flags INTERFACE)
 target_include_directories(fs_test_flags INTERFACE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
 target_link_libraries(fs_test_flags INTERFACE fs_flags PkgConfig::CMOCKA)
 
-# Each build links some 500 test programs, and gold takes about half the time. The shipped programs keep the default linker.
-include(CheckLinkerFlag)
-check_linker_flag(C -fuse-ld=gold FS_HAS_GOLD)
-if(FS_HAS_GOLD)
-    target_link_options(fs_test_flags INTERFACE -fuse-ld=gold)
-endif()
-
 file(GLOB_RECURSE sources RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *.c)
 # golden.c is compiled with each test's folder of goldens.
 list(REMOVE_ITEM sources ui/golden.c record/world.c)

@@ -64,7 +64,7 @@ function(fs_test stem)
     if(NOT T_TIMEOUT)
         set(T_TIMEOUT 60)
     endif()
-    math(EXPR T_TIMEOUT "5 * ${T_TIMEOUT}") # they may share the machine with labs
+    math(EXPR T_TIMEOUT "5 * ${T_TIMEOUT}") # they share the machine with labs
     add_test(NAME ${name} COMMAND ${name} ${T_ARGS})
     set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${T_TIMEOUT} SKIP_RETURN_CODE 77)
 endfunction()

@@ -558,7 +558,6 @@ static bool is_help(const char *arg)
 
 static int run_subcommand(const struct subcommand *subcommand, int argc, char **argv)
 {
-    /* cppcheck-suppress nullPointer ; _Generic does not evaluate its operand */
     static const struct option_spec help_option[] = {{"--help", NULL, NULL, ARG(is_help)}, {0}};
     struct args args = {.operand_count = 0};
     struct option_set sets[] = {{.table = help_option, .values = &args},

@@ -40,7 +40,7 @@ def skip(reason: str) -> NoReturn:
 
 def require(*programs: str) -> None:
     if missing := [program for program in programs if not shutil.which(program)]:
-        skip(f"{' and '.join(missing)} not found; run scripts/deps extended")
+        skip(f"{' and '.join(missing)} not found; run scripts/deps full")
 
 
 def static_folder(arch: str = NATIVE) -> pathlib.Path:
