@@ -12,9 +12,10 @@ import time
 import unittest
 
 import labs
-from servers import Client
+from servers import Client, server_path
 
 PROGRAM = os.environ["FARSHORE"]
+SERVER = server_path()
 KEY_S = 0.04  # between two keys of a person
 TIME = r"\d+:\d\d"
 RECOVERED = r"\d streams reconciled, [1-9][\d,]* messages? recovered, ([\d,]+ not needed, )?0 lost"
@@ -82,14 +83,13 @@ class Incident(unittest.TestCase):
     lab_options = ("--keep-names",)
 
     def setUp(self):
-        servers = os.environ.get("FARSHORE_NATS_SERVER", "").split()
-        if not servers or shutil.which("tmux") is None:
-            print("SKIPPED ALL: no nats-server, or no tmux")
-            self.skipTest("no nats-server, or no tmux")
+        if shutil.which("tmux") is None:
+            print("SKIPPED ALL: no tmux")
+            self.skipTest("no tmux")
         self.say = labs.Say("journey")
         self.folder = tempfile.mkdtemp(prefix="farshore-journey-")
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
-        self.lab = labs.Lab(PROGRAM, servers[-1], self.say, *self.lab_options, "--rate", "20", has_observer=True, has_dns=True)
+        self.lab = labs.Lab(PROGRAM, SERVER, self.say, *self.lab_options, "--rate", "20", has_observer=True, has_dns=True)
         self.addCleanup(self.lab.__exit__, None, None, None)
         self.prepare_streams()
         self.console = self.open("console")

@@ -23,12 +23,12 @@ import unittest
 
 from terminal import Terminal
 import labs
-from servers import Client
+from servers import Client, server_path
 
 PROGRAM = os.environ["FARSHORE"]
+SERVER = server_path()
 KEY_S = 0.07  # between two keys of a person
-IS_FULL = labs.CUT == "full"
-WILD_KEYS = 1000000 if IS_FULL else 10000
+WILD_KEYS = 10000
 READY = rb"type the phrase first"
 TYPE = rb"Type (failover rg2 \d(?: [a-zA-Z0-9,:-]+)*)"
 CHANGES = ("CREATE", "UPDATE", "DELETE", "RESTORE", "PURGE", "SNAPSHOT", "REMOVE", "STEPDOWN", "RESCUE")
@@ -77,13 +77,8 @@ class Acting(unittest.TestCase):
     """One lab whose first region is gone."""
 
     def setUp(self):
-        servers = os.environ.get("FARSHORE_NATS_SERVER", "").split()
-        if not servers:
-            print("SKIPPED ALL: no nats-server")
-            self.skipTest("no nats-server")
         self.begun = time.monotonic()
-        self.lab = labs.Lab(PROGRAM, servers[-1], labs.Say("acting"), "--streams", "1" if IS_FULL else "0",
-                            has_observer=True)
+        self.lab = labs.Lab(PROGRAM, SERVER, labs.Say("acting"), "--streams", "1", has_observer=True)
         self.lab.__enter__()
         self.addCleanup(self.lab.__exit__, None, None, None)
         self.state = tempfile.mkdtemp(prefix="farshore-acting-")
@@ -395,9 +390,8 @@ class Acting(unittest.TestCase):
         self.check_kill()
         self.check_moved("AGENTESE", "EVENTS")
         self.say("a run whose process is killed")
-        if IS_FULL:
-            self.check_stop_and_leave()
-            self.say("a run that is stopped, and one that is left")
+        self.check_stop_and_leave()
+        self.say("a run that is stopped, and one that is left")
         self.check_give_up()
         self.say("a run that is given up")
 

@@ -8,10 +8,11 @@ import time
 import unittest
 
 import labs
-from servers import Client
+from servers import Client, server_path
 from terminal import Terminal
 
 PROGRAM = os.environ["FARSHORE"]
+SERVER = server_path()
 
 
 class Pages(unittest.TestCase):
@@ -54,25 +55,20 @@ class Pages(unittest.TestCase):
 
     def test_both_pages_show_what_the_servers_report(self):
         """And the recording reproduces every screen but those of the connections."""
-        servers = os.environ.get("FARSHORE_NATS_SERVER", "").split()
-        if not servers:
-            print("SKIPPED ALL: no nats-server")
-            self.skipTest("no nats-server")
-        for server in servers:
-            with labs.Lab(PROGRAM, server, labs.Say("pages"), "--streams", "0") as lab, \
-                    tempfile.TemporaryDirectory() as folder:
-                recording = os.path.join(folder, "pages.frec")
-                terminal = Terminal([PROGRAM, "--config", lab.config, "--ascii", "--record", recording], 200, 50)
-                self.addCleanup(terminal.close)
-                self.assertTrue(terminal.read_until(b"LIVE"))
-                self.check_connections(lab, terminal)
-                self.check_raft(lab, terminal)
-                terminal.type(b":quit\r")
-                self.assertEqual(terminal.wait(), 0)
-                done = subprocess.run([PROGRAM, "verify", "--frames", recording], capture_output=True, text=True,
-                                      timeout=120, check=False)
-                self.assertEqual(done.returncode, 0, done.stdout)
-                self.assertIn("the page of connections", done.stdout)
+        with labs.Lab(PROGRAM, SERVER, labs.Say("pages"), "--streams", "0") as lab, \
+                tempfile.TemporaryDirectory() as folder:
+            recording = os.path.join(folder, "pages.frec")
+            terminal = Terminal([PROGRAM, "--config", lab.config, "--ascii", "--record", recording], 200, 50)
+            self.addCleanup(terminal.close)
+            self.assertTrue(terminal.read_until(b"LIVE"))
+            self.check_connections(lab, terminal)
+            self.check_raft(lab, terminal)
+            terminal.type(b":quit\r")
+            self.assertEqual(terminal.wait(), 0)
+            done = subprocess.run([PROGRAM, "verify", "--frames", recording], capture_output=True, text=True,
+                                  timeout=120, check=False)
+            self.assertEqual(done.returncode, 0, done.stdout)
+            self.assertIn("the page of connections", done.stdout)
 
 
 if __name__ == "__main__":

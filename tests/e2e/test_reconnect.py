@@ -12,10 +12,12 @@ import tempfile
 import time
 import unittest
 
+from servers import server_path
 from terminal import Terminal
 import labs
 
 PROGRAM = os.environ["FARSHORE"]
+SERVER = server_path()
 WAN_CLIENT = 5  # of a node's eight ports, the one that the console reaches through the proxy
 NODE_PORTS = 8
 REGIONS = (("rg1", "primary", range(0, 3)), ("rg2", "standby", range(3, 6)),
@@ -26,11 +28,6 @@ class Reconnect(unittest.TestCase):
     """One block of ports, dead at first."""
 
     def setUp(self):
-        server = os.environ.get("FARSHORE_NATS_SERVER", "").split()
-        if not server:
-            print("SKIPPED ALL: no nats-server")
-            self.skipTest("no nats-server")
-        self.server = server[-1]
         self.folder = tempfile.mkdtemp(prefix="farshore-reconnect-")
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
         self.base = labs.blocks.take()
@@ -49,7 +46,7 @@ class Reconnect(unittest.TestCase):
 
     def up(self):
         self.addCleanup(self.lab, "down")
-        self.lab("up", "--no-dns", "--nats-server", self.server, "--base-port", str(self.base))
+        self.lab("up", "--no-dns", "--nats-server", SERVER, "--base-port", str(self.base))
 
     def status(self):
         """One look's exit code."""

@@ -117,12 +117,12 @@ class Schema(unittest.TestCase):
 
     def test_lab(self) -> None:
         """The configuration of a lab, and the one that `config init` discovers from it, are valid."""
-        if not os.environ.get("FARSHORE_NATS_SERVER", "").split():
+        if not (server := os.environ.get("FARSHORE_NATS_SERVER")):
             parts.skip("no nats-server")
         folder = str(self.path.parent / "lab")
         self.addCleanup(labs.run_lab, PROGRAM, folder, "down")
         dns = [] if os.environ.get("FARSHORE_DNS_SERVERS") else ["--no-dns"]
-        labs.run_lab(PROGRAM, folder, "up", "--nats-server", labs.nats_servers()[-1], "--base-port", str(labs.blocks.take()),
+        labs.run_lab(PROGRAM, folder, "up", "--nats-server", server, "--base-port", str(labs.blocks.take()),
                      "--rate", "0", "--no-observer", *dns)
         done = run("env", f"XDG_CONFIG_HOME={folder}", PROGRAM, "--config", str(self.path), "config", "init",
                    "--context", "sys-rg2", "--context", "app-rg2")

@@ -19,7 +19,7 @@ import failover_stops
 import plays
 from failover_loss import come_back
 from failover_scene import Run
-from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART
 from labs import Watch, verdict
 
 API, NATS = "api.corp.test.", "nats.corp.test."
@@ -120,7 +120,7 @@ def nobody_goes_where_mirrors_are(scene, names):
 
 def moves_along(scene, verb, *way):
     """Streams first, then their users."""
-    plan = scene.wait_plan(verb, *way, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
+    plan = scene.wait_plan(verb, *way, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART)
     without = scene.plan(verb, *way, "--without-dns")
     scene.say.check(any(step["id"] == "flip.main" for step in plan["steps"])
                     and not any(step["id"] == "flip.main" for step in without["steps"]), "%s takes the names along" % verb)

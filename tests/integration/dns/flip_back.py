@@ -20,7 +20,7 @@ from typing import Any
 import dns_servers
 import plays
 from failover_scene import Run, Scene
-from guards import AFTER_KILLED_RUN, BEFORE_MOVE
+from guards import AFTER_KILLED_RUN, AFTER_RESTART
 
 DOUBLES = pathlib.Path(__file__).resolve().parents[2] / "doubles"
 sys.path.insert(0, str(DOUBLES))
@@ -118,7 +118,7 @@ class World:
         scene.config = self.configs[place]
         scene.environment["XDG_STATE_HOME"] = str(self.folder / machine)
         words = words or ("flip", "--to", "rg1")
-        plan = scene.wait_plan(*words, waive=["G13", "G18", "G30", "G31"], retry_on=BEFORE_MOVE + AFTER_KILLED_RUN)
+        plan = scene.wait_plan(*words, waive=["G13", "G18", "G30", "G31"], retry_on=AFTER_RESTART + AFTER_KILLED_RUN)
         said = {row["name"]: row.get("restore", {"run": None, "warning": False, "text": ""}) for row in plan["dns"]}
         return [*words, "--confirm", plan["confirm"], "--hash", plan["hash"], *scene.waivers(plan)], said
 

@@ -10,7 +10,7 @@ import sys
 import dns_servers
 import plays
 from failover_scene import Run, Scene
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from guards import AFTER_LOSS, AFTER_RESTART
 
 API, HOME, AWAY = "api.corp.test.", "192.0.2.10", "198.51.100.10"
 STEP = f"flip.main.{API}A"
@@ -63,7 +63,7 @@ def play(scene: Scene) -> None:
         def run(title: str, *words: str) -> None:
             server.change(API, "A", [HOME], 30)
             (folder / "swaps").write_text("")
-            plan = scene.wait_plan(*words, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
+            plan = scene.wait_plan(*words, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART)
             scene.say.check(any(step["id"] == STEP for step in plan["steps"]), f"{title}: the plan flips the record")
             code, last = Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan)).end(240)
             scene.say.check(code == 0 and server.ask(API).values == {AWAY}, f"{title}: {last['text']}")

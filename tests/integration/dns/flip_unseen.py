@@ -13,7 +13,6 @@ import sys
 import dns_servers
 import plays
 from failover_scene import Run, Scene
-from guards import BEFORE_MOVE
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "doubles"))
 import cloudflare
@@ -47,7 +46,7 @@ def switch_over(scene: Scene, server: dns_servers.PowerDNS, weighted: route53.Ro
     found = {}
 
     def has_owner() -> bool:
-        found["plan"] = scene.wait_plan("switchover", waive=["G18", "G30", "G32"], retry_on=BEFORE_MOVE)
+        found["plan"] = scene.wait_plan("switchover", waive=["G18", "G30", "G32"])
         return any(row["id"] == "G18" and row["state"] == "WARN" and "owner prod-rg1" in row["text"]
                    for row in found["plan"]["guards"])
 

@@ -10,7 +10,7 @@ import kube
 import plays
 from failover_loss import come_back
 from failover_scene import Run, Scene
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from guards import AFTER_LOSS, AFTER_RESTART
 
 Json = dict[str, Any]
 PLANNED = {"api": 3, "web": 2, "worker": 4, "cache": 2}
@@ -42,7 +42,7 @@ def dns_regions(scene: Scene) -> set[str]:
 
 def start(scene: Scene, *words: str, **stop: Any) -> Run:
     """G33: this lab has no tail mirrors, and even an idle origin may have taken a last write."""
-    plan = scene.wait_plan(*words, limit_s=90, waive=["G13", "G33:*", "G39"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
+    plan = scene.wait_plan(*words, limit_s=90, waive=["G13", "G33:*", "G39"], retry_on=AFTER_LOSS + AFTER_RESTART)
     return Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan), **stop)
 
 

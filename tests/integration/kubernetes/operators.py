@@ -18,8 +18,9 @@ from typing import Any
 import kube
 import parts
 from failover_scene import Run, Scene, version_of
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
-from labs import Failure, Lab, Say, Watch, is_alive, nats_servers, verdict
+from guards import AFTER_LOSS, AFTER_RESTART
+from labs import Failure, Lab, Say, Watch, is_alive, verdict
+from servers import server_path
 
 Json = dict[str, Any]
 FARSHORE, MODE = sys.argv[1:3]
@@ -65,7 +66,7 @@ def versions(scene: Scene, *words: str) -> list[tuple[int | None, int | None]]:
 def run(scene: Scene, *words: str) -> Json:
     """Plan and run a verb; the last line of the run."""
     plan = scene.wait_plan(*words, waive=["G13", "G23:*", "G37:*", "G39", "G42", "G43", "G48"],
-                           retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
+                           retry_on=AFTER_LOSS + AFTER_RESTART)
     attempt = Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan))
     code, last = attempt.end(300)
     scene.say.check(code == 0 and last["result"] == "DONE", f"run {' '.join(words)}: {last} {attempt.steps()}")
@@ -299,7 +300,7 @@ OPTIONS = {velero: ["--velero"], secrets: ["--secrets"], cluster_secrets: ["--se
 
 def main() -> None:
     chosen = parts.select([secrets] if MODE == "stand-in" else list(OPTIONS))
-    server = nats_servers()[-1]
+    server = server_path()
     kube.program("kubectl")
     if MODE == "stand-in":
         check_missing_operators(server)

@@ -15,8 +15,9 @@ import kube
 import parts
 from failover_scene import Run, Scene
 from guards import AFTER_KILLED_RUN
-from labs import Say, moment, nats_servers
+from labs import Say, moment
 from scenario import Scenario
+from servers import server_path
 
 Json = dict[str, Any]
 INTENT = '"kind":"intent"'
@@ -271,7 +272,7 @@ def main() -> None:
     cases: list[Callable[[Site], None]] = parts.select([faults, crashes, not_ready, operators])
     kube.program(kube.API)
     for case in cases:
-        with Scenario(os.path.abspath(sys.argv[1]), nats_servers()[-1]) as scenario, Site(scenario, Say(case.__name__)) as site:
+        with Scenario(os.path.abspath(sys.argv[1]), server_path()) as scenario, Site(scenario, Say(case.__name__)) as site:
             case(site)
             site.west.end()
 

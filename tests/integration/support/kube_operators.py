@@ -19,9 +19,9 @@ import kube
 import parts
 from failover_loss import come_back
 from failover_scene import Run, Scene, version_of
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
-from labs import Failure, Lab, Sampler, Say, nats_servers
-from servers import die_with_parent
+from guards import AFTER_LOSS, AFTER_RESTART
+from labs import Failure, Lab, Sampler, Say
+from servers import die_with_parent, server_path
 
 Json = dict[str, Any]
 PRIMARY, STANDBY = REGIONS = ("rg1", "rg2")
@@ -192,7 +192,7 @@ class Site(Scene):
 
     def start(self, *words: str, **stop: Any) -> Run:
         plan = self.wait_plan(*words, limit_s=90, waive=["G13", "G39", "G42", "G44", "G45"],
-                              retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
+                              retry_on=AFTER_LOSS + AFTER_RESTART)
         self.say("--", f"`run {words[0]}` waives: {' '.join(self.waivers(plan)[1::2]) or 'nothing'}")
         return Run(self, *words, "--confirm", plan["confirm"], *self.waivers(plan), **stop)
 
@@ -255,7 +255,7 @@ def main(plays: list[Callable[[Site], None]], find_operators: Callable[[], Any] 
     """The arguments of the test are FARSHORE [STOP_AT]. find_operators() skips the test before a lab starts."""
     chosen = parts.select(plays)
     farshore, stop_at = [*map(os.path.abspath, sys.argv[1:]), None][:2]
-    server = nats_servers()[-1]
+    server = server_path()
     kube.program(kube.API)
     find_operators()
     for play in chosen:

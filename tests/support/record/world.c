@@ -195,8 +195,11 @@ void world_path(struct world *world, size_t index, char path[WORLD_PATH_BYTES])
 
 bool world_is_short(void)
 {
-    const char *cut = getenv("FARSHORE_TEST_CUT");
-    return cut != NULL && strcmp(cut, "sanitizer") == 0;
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+    return true;
+#else
+    return false;
+#endif
 }
 
 char *read_whole_file(const char *path, size_t *bytes)

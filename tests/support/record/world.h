@@ -67,7 +67,7 @@ struct recording_handler heard_handler(struct received *heard);
 /* Open, read every frame; the recording's own problems go to the log as "problem: …;". */
 void heard_all(struct received *heard, const char *path);
 
-/* FARSHORE_TEST_CUT=sanitizer: all of a kind, and few of each. */
+/* Under a sanitizer, tests try each kind of case, but only a few of each. */
 bool world_is_short(void);
 
 /* A whole file in memory. */

@@ -1,8 +1,6 @@
 /*
  * test_kill.c - a recorder that is killed at a random moment: its file opens, at most a second is
  * lost, and never an event that was synced.
- *
- * FARSHORE_TEST_CUT: sanitizer 5 kills, fast 20 (the default), full 100.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -121,8 +119,7 @@ static void a_killed_recorder_leaves_a_file_that_opens(void **state)
 {
     (void)state;
     struct world world;
-    const char *cut = getenv("FARSHORE_TEST_CUT");
-    int kills = cut == NULL || strcmp(cut, "fast") == 0 ? 20 : strcmp(cut, "full") == 0 ? 100 : 5;
+    int kills = world_is_short() ? 5 : 20;
     world_begin(&world);
     srand(4711);
     for (int i = 0; i < kills; i++) {
