@@ -404,6 +404,14 @@ void step_text_link(const struct step_region *region, struct step_view *out)
 
 void step_text_asleep(const struct step_region *region, struct step_view *out)
 {
+    if (region->is_nudge_futile) {
+        out->kind = STEP_WAIT;
+        step_say(out, "wait for mirror ");
+        step_say_names(out, region->asleep_name, region->asleep);
+        step_say(out, " to reconnect: a mirror in back-off retries within about a minute");
+        step_cost(out, "a nudge needs a mirror with several replicas, and an origin with a leader");
+        return;
+    }
     step_say(out, "reconnect mirror ");
     step_say_names(out, region->asleep_name, region->asleep);
     out->plan = "nudge";

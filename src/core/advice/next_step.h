@@ -76,6 +76,7 @@ struct step_region {
     /* Mirrors of its streams. unreported: UNKNOWN for a while. late: over the lag limit. */
     uint32_t asleep, stalled, unreported, late;
     const char *asleep_name, *stalled_name, *unreported_name, *late_name;
+    bool is_nudge_futile; /* it would help none of those that are asleep */
     struct stream_count
         broken; /* mirrors of its streams without a quorum; the rest is about the first */
     const char *broken_server;

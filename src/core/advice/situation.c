@@ -14,6 +14,7 @@
 #include "core/health/witness_impl.h"
 #include "core/health/writers.h"
 #include "core/model/model_impl.h"
+#include "core/plan/plan_leader.h"
 #include "core/util/versions.h"
 #include "core/views/saved_config.h"
 #include "farshore/base/text.h"
@@ -208,6 +209,22 @@ static void count_broken(const struct stream_row *mirror, const struct stream_ro
     }
 }
 
+/* A mirror that a nudge can help comes first. Only the origin's leader shows that the origin is back:
+ * followers and the observer's saved state still list a stream that was just deleted. */
+static void count_asleep(const struct model *model, const struct mirror_row *mirror,
+                         struct step_region *region)
+{
+    bool is_first = region->asleep++ == 0;
+    if (!is_first && !region->is_nudge_futile) {
+        return;
+    }
+    region->is_nudge_futile =
+        !is_led(&model->streams[mirror->origin]) || plan_obstacle_of_nudge(model, mirror) != NULL;
+    if (is_first || !region->is_nudge_futile) {
+        region->asleep_name = model->streams[mirror->stream].stream;
+    }
+}
+
 /* Keep the first deleted origin, and the first mirror that needs an operator. */
 static void note_problem(const struct model *model, const struct mirror_row *mirror,
                          const struct step_region *region, struct situation *out)
@@ -277,7 +294,7 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
         }
     }
     if (mirror->state == MIRROR_ASLEEP) {
-        region->asleep_name = region->asleep++ == 0 ? stream->stream : region->asleep_name;
+        count_asleep(model, mirror, region);
     } else if (mirror->state == MIRROR_STALLED || is_mirror_unreported(model, mirror)) {
         region->stalled_name = region->stalled++ == 0 ? stream->stream : region->stalled_name;
     } else if (mirror->state == MIRROR_UNKNOWN && is_leaderless(model, stream) && is_led(origin)) {

@@ -12,8 +12,11 @@
  *        back-off get steps.
  * See:   plan.c; docs/OPERATIONS.md "Nudge and leader"; tests/unit/core/plan/test_plan_leader.c
  */
+#include "plan_leader.h"
+
 #include <string.h>
 
+#include "core/health/stream_life.h"
 #include "core/health/stream_quorum.h"
 #include "core/util/store.h"
 #include "farshore/core/stream_ref.h"
@@ -30,8 +33,11 @@ static bool is_idle(const struct mirror_row *mirror)
     return mirror->state == MIRROR_ASLEEP || mirror->state == MIRROR_STALLED;
 }
 
-static const char *note_of(const struct model *model, const struct mirror_row *mirror)
+const char *plan_obstacle_of_nudge(const struct model *model, const struct mirror_row *mirror)
 {
+    if (stream_is_deleted(&model->streams[mirror->origin])) {
+        return "a nudge cannot help: the mirror's origin was deleted";
+    }
     switch (mirror->state) {
     case MIRROR_CAUGHT_UP:
     case MIRROR_BEHIND:
@@ -66,7 +72,7 @@ static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
         .origin = plan_keep(plan, ctx->model->streams[mirror->origin].stream),
         .mirror = plan_keep(plan, row->stream),
         .loss = {.sample_age_ns = -1, .high = -1, .rpo_ns = -1},
-        .note = note_of(ctx->model, mirror),
+        .note = plan_obstacle_of_nudge(ctx->model, mirror),
         .config_age_ns = -1};
     stream->successor = stream->mirror;
     if (row->region != ROW_NONE) {
@@ -78,31 +84,41 @@ static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
     stream->note = stream->note != NULL ? stream->note : plan_obstacle_of_login(ctx, row->account);
 }
 
-/* Add the region's requested mirrors to the plan. Returns how many of them are idle. */
-static uint32_t take_mirrors_in(struct plan_ctx *ctx, uint32_t region)
+/* What a region's mirrors need, in ascending order. */
+enum need {
+    NEED_NOTHING,
+    NEED_TIME, /* some are idle, and a nudge cannot help them */
+    NEED_NUDGE,
+};
+
+/* Add the region's requested mirrors to the plan. */
+static enum need take_mirrors_in(struct plan_ctx *ctx, uint32_t region)
 {
     const struct model *model = ctx->model;
-    uint32_t idle = 0;
+    enum need need = NEED_NOTHING;
     for (uint32_t i = 0; i < model->shown_count; i++) {
         const struct mirror_row *mirror = &model->mirrors[model->shown[i]];
         const struct stream_row *row = &model->streams[mirror->stream];
         if (row->region == region && row->gone_mono_ns == NEVER && row->account != NULL &&
             (plan_is_asked(ctx, row) || plan_is_asked(ctx, &model->streams[mirror->origin]))) {
             add_mirror(ctx, mirror);
-            idle += is_idle(mirror) ? 1 : 0;
+            if (need != NEED_NUDGE && is_idle(mirror)) {
+                need = plan_obstacle_of_nudge(model, mirror) == NULL ? NEED_NUDGE : NEED_TIME;
+            }
         }
     }
-    return idle;
+    return need;
 }
 
-/* Use the mirrors in `to`, unless no region was named and only `from` has idle mirrors. */
+/* Use the mirrors in `to`, unless no region was named and those in `from` need more. */
 static void take_region(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     bool is_named = ctx->request->from != NULL || ctx->request->to != NULL;
-    if (take_mirrors_in(ctx, ctx->to) == 0 && !is_named) {
+    enum need need = take_mirrors_in(ctx, ctx->to);
+    if (need != NEED_NUDGE && !is_named) {
         uint32_t count = plan->stream_count;
-        if (take_mirrors_in(ctx, ctx->from) > 0) {
+        if (take_mirrors_in(ctx, ctx->from) > need) {
             const char *from = plan->from;
             memmove(plan->streams, plan->streams + count,
                     (plan->stream_count - count) * sizeof(*plan->streams));

@@ -134,6 +134,53 @@ static void a_failback_that_cannot_run_gives_way_to_a_demote(void **state)
     expect_command(checked_step(), "plan failback");
 }
 
+static void return_to_a_mirror_in_back_off(void)
+{
+    kill_rg1();
+    streams[MIRROR].is_backing_off = true;
+    start_rg1();
+    pass(20);
+    expect_command(checked_step(), "plan nudge");
+}
+
+/* Followers list a deleted stream a little longer than its leader. `farshore plan` starts later,
+ * and would find no origin. */
+static void no_nudge_is_named_for_an_origin_that_its_leader_does_not_report(void **state)
+{
+    (void)state;
+    return_to_a_mirror_in_back_off();
+    streams[ORIGIN].servers = 0x06;
+    pass(5);
+    expect_command(checked_step(), "");
+    streams[ORIGIN].name = NULL;
+    for (int second = 0; second < 20; second++) {
+        pass(1);
+        expect_command(step(), "");
+    }
+    CONTAINS(step().text, "ORDERS was deleted");
+}
+
+/* Large deployments have no preview. */
+static void no_nudge_is_named_for_a_mirror_with_one_replica(void **state)
+{
+    (void)state;
+    return_to_a_mirror_in_back_off();
+    struct event event = {.type = EVT_STREAM_CONFIG,
+                          .u.stream_config = {.server = world_server_name(3),
+                                              .cluster = "rg2",
+                                              .account = "APP",
+                                              .stream = "ORDERS_MIRROR",
+                                              .origin = "ORDERS",
+                                              .retention = "limits",
+                                              .replicas = 1,
+                                              .raw = "{\"num_replicas\":1}"}};
+    world_post(&world, &event);
+    struct step_view view = step();
+    expect_command(view, "");
+    assert_int_equal(view.kind, STEP_WAIT);
+    CONTAINS(view.text, "wait for mirror ORDERS_MIRROR to reconnect");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
 
 int main(void)
@@ -144,6 +191,8 @@ int main(void)
         TEST(a_stop_whose_waiver_the_plan_prints_is_no_obstacle),
         TEST(a_config_that_the_plan_would_query_is_no_obstacle),
         TEST(a_failback_that_cannot_run_gives_way_to_a_demote),
+        TEST(no_nudge_is_named_for_an_origin_that_its_leader_does_not_report),
+        TEST(no_nudge_is_named_for_a_mirror_with_one_replica),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -137,6 +137,15 @@ static void without_a_region_it_goes_where_mirrors_sleep(void **state)
     assert_string_equal(plan->lack,
                         "nothing to nudge: every mirror in rg2 is connected to its origin");
     plan_destroy(plan);
+
+    /* A mirror in rg2 that no nudge can help does not hide it. */
+    plan_world_config("EVENTS_MIRROR", "rg2-n1", "EVENTS", NULL,
+                      "{\"name\":\"EVENTS_MIRROR\",\"num_replicas\":1}");
+    hear("EVENTS_MIRROR", "EVENTS", 30 * NS_PER_S);
+    plan = make(VERB_NUDGE, NULL, NULL);
+    assert_null(plan->lack);
+    assert_string_equal(sentence(plan), "nudge rg1 1");
+    plan_destroy(plan);
 }
 
 static void the_meta_leader_goes_to_a_region_without_streams(void **state)

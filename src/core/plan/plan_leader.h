@@ -1,0 +1,12 @@
+/*
+ * plan_leader.h - which mirrors a nudge can help. NEXT and the plan use the same rule.
+ */
+#ifndef FARSHORE_CORE_PLAN_LEADER_H
+#define FARSHORE_CORE_PLAN_LEADER_H
+
+#include "core/model/model_impl.h"
+
+/* Why `plan nudge` has no steps for the mirror, as a static text; NULL if it has. */
+const char *plan_obstacle_of_nudge(const struct model *model, const struct mirror_row *mirror);
+
+#endif
