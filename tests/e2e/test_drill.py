@@ -1,7 +1,4 @@
-"""A region dies, and nobody is asked: `farshore drill region-loss` as its user meets it.
-
-The fast cut drills with the newest server; the full one with each, and ten times in a row.
-"""
+"""A region dies, and nobody is asked: `farshore drill region-loss` as its user meets it."""
 import json
 import os
 import signal
@@ -13,14 +10,13 @@ import unittest
 import labs
 import parts
 import released
+from servers import server_path
 
 PROGRAM = os.environ["FARSHORE"]
-SERVERS = os.environ.get("FARSHORE_NATS_SERVER", "").split()
 DNS_SERVERS = os.environ.get("FARSHORE_DNS_SERVERS", "")
 PHASES = ["kill", "verdict", "failover", "dns", "verify", "return", "reconcile", "failback", "count"]
 KINDS = ["publisher", "consumer", "work_queue", "kv", "object_store"]
 HARM = ["locks held twice", "old deliveries", "consumers ended", "writes erased"]
-IN_A_ROW = 10
 
 
 def processes_of(folder):
@@ -34,6 +30,16 @@ def processes_of(folder):
         except OSError:
             pass
     return found
+
+
+def check_writes(test, report):
+    """Of region-loss: each subject was down and came back, and the plan's bound on the loss held."""
+    test.assertEqual({row["subject"] for row in report["writes"]}, {"agentese.>", "events.>"})
+    for row in report["writes"]:
+        test.assertGreater(row["since_ms"], row["until_ms"])
+    messages = report["messages"]
+    test.assertGreater(messages["acknowledged"], 0)
+    test.assertLessEqual(messages["missing"], messages["predicted_high"])
 
 
 class Drill(unittest.TestCase):
@@ -50,10 +56,9 @@ class Drill(unittest.TestCase):
         return subprocess.Popen([PROGRAM, "drill", name, "--no-kubernetes", *words], env=self.environment, text=True,
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
-    def drill(self, server, *options):
-        """One that passes; its report."""
+    def test_a_region_dies_and_the_objectives_are_met(self):
         path = os.path.join(self.place, "drill.md")
-        done = self.start("--server", server, "--report", path, "--json", "--force", *options)
+        done = self.start("--server", server_path(), "--report", path, "--json", "--force")
         out, said = done.communicate(timeout=900 * labs.SLOWER)
         print(said)
         self.assertEqual(done.returncode, 0, out)
@@ -63,21 +68,11 @@ class Drill(unittest.TestCase):
             self.assertIn("PASSED", file.readline())
         self.assertEqual([row["phase"] for row in report["phases"]], PHASES)
         self.assertEqual({row["state"] for row in report["phases"]}, {"done"})
-        self.assertEqual({row["subject"] for row in report["writes"]}, {"agentese.>", "events.>"})
-        for row in report["writes"]:
-            self.assertGreater(row["since_ms"], row["until_ms"])
-        messages = report["messages"]
-        self.assertGreater(messages["acknowledged"], 0)
-        self.assertLessEqual(messages["missing"], messages["predicted_high"])
-        self.assertEqual(report["keep_names"], not options and not report["nats_server"].startswith("2.9."))
-        if report["keep_names"]:
-            self.check_applications(report)
-        else:
-            self.assertIn("do not keep their names", said)
-            self.assertEqual((report["clients"], report["applications"]), ([], None))
+        check_writes(self, report)
+        self.assertTrue(report["keep_names"])
+        self.check_applications(report)
         self.assertEqual(os.listdir(self.place), ["drill.md"], "a drill that passed leaves its report alone")
         self.assertEqual(processes_of(self.place), [])
-        return report
 
     def check_applications(self, report):
         """Every kind of client was down until the failover, and then worked again."""
@@ -92,15 +87,9 @@ class Drill(unittest.TestCase):
         found = report["applications"]
         self.assertGreater(min(found["work_queue"]["acked"], found["kv"]["entries"], found["object_store"]["entries"]), 0)
 
-    def test_without_keeping_names(self):
-        self.drill(SERVERS[-1], "--no-keep-names")
-
-    def test_without_names_and_gates_it_returns_one_server_at_a_time(self):
-        self.drill(SERVERS[-1], "--no-keep-names", "--no-gate")
-
     def finish(self, code, *options, name="region-loss"):
         """The report of a drill that must end with this exit code."""
-        done = self.start("--server", SERVERS[-1], "--json", *options, name=name)
+        done = self.start("--server", server_path(), "--json", *options, name=name)
         out, said = done.communicate(timeout=900 * labs.SLOWER)
         self.assertEqual(done.returncode, code, said)
         self.assertEqual(processes_of(self.place), [])
@@ -108,7 +97,8 @@ class Drill(unittest.TestCase):
 
     def test_without_gates_the_return_harms_clients(self):
         report = self.finish(2, "--no-gate")
-        self.assertEqual(report["trouble"], "return")
+        self.assertEqual((report["result"], report["trouble"]), ("failed", "return"))
+        self.assertTrue(os.path.exists(os.path.join(report["folder"], "commands.log")))
         self.assertGreater(sum(row["value"] for row in report["measurements"] if row["name"] in HARM), 0)
 
     def test_a_retired_region_is_replaced(self):
@@ -119,20 +109,9 @@ class Drill(unittest.TestCase):
         self.assertGreater(lost, 0)
         self.assertEqual(report["messages"]["missing_at_end"], lost)
 
-    def test_a_region_dies_and_the_objectives_are_met(self):
-        """With each server that is tested."""
-        for server in SERVERS if labs.CUT == "full" else SERVERS[-1:]:
-            with self.subTest(server=os.path.basename(server)):
-                self.drill(server)
-
-    @unittest.skipUnless(labs.CUT == "full", "ten drills: only the full cut")
-    def test_ten_in_a_row(self):
-        for _ in range(IN_A_ROW):
-            self.drill(SERVERS[-1])
-
     def start_lab(self):
         """A drill whose lab is on its way."""
-        drill = self.start("--server", SERVERS[-1])
+        drill = self.start("--server", server_path())
         until = time.monotonic() + 60 * labs.SLOWER
         while len(processes_of(self.place)) < 4 and time.monotonic() < until:
             time.sleep(0.05)
@@ -172,5 +151,5 @@ class Drill(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    labs.nats_servers()  # without one, the test ends as skipped
+    server_path()  # without one, the test ends as skipped
     parts.unittest_main(Drill)

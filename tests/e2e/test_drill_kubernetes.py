@@ -9,11 +9,11 @@ from typing import Any
 import labs
 import parts
 import released
-from test_drill import PHASES, processes_of
+from servers import server_path
+from test_drill import PHASES, check_writes, processes_of
 
 Json = dict[str, Any]
 PROGRAM = os.environ["FARSHORE"]
-SERVERS = os.environ.get("FARSHORE_NATS_SERVER", "").split()
 HAS_PROGRAMS = bool(os.environ.get("FARSHORE_KUBERNETES") and os.environ.get("FARSHORE_DNS_SERVERS"))
 needs_programs = unittest.skipUnless(HAS_PROGRAMS, "needs FARSHORE_KUBERNETES and FARSHORE_DNS_SERVERS")
 
@@ -35,9 +35,10 @@ class KubernetesDrill(unittest.TestCase):
     def start(self, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
         environment = {name: value for name, value in os.environ.items() if name != "FARSHORE_CONFIG"}
         environment.update(variables, TMPDIR=self.folder, XDG_CONFIG_HOME=self.folder)
-        done = subprocess.run([PROGRAM, "drill", *words, "--server", SERVERS[-1], "--json"], env=environment,
+        done = subprocess.run([PROGRAM, "drill", *words, "--server", server_path(), "--json"], env=environment,
                               text=True, capture_output=True, timeout=900 * labs.SLOWER, check=False)
         print(done.stderr)
+        self.log = done.stderr
         self.assertEqual(processes_of(self.folder), [])
         return done
 
@@ -57,40 +58,34 @@ class KubernetesDrill(unittest.TestCase):
 
     @needs_programs
     def test_secret_rotation_passes(self) -> None:
-        report = self.drill(0, "secret-rotation")
+        report = self.drill(0, "secret-rotation", "--objective", "secret_stale=4m")
         controller = self.check_versions(report)
         if os.environ.get("FARSHORE_OPERATORS"):
             self.assertEqual(controller, "external-secrets")
         self.assertEqual("stand-in" in report["conclusion"], controller == "stand-in")
         self.assertGreater(measurements(report)["verify", "stale during the run"]["value"], 0)
+        for name in ("stale before the run", "stale during the run"):
+            self.assertEqual(measurements(report)["verify", name]["objective"], 240_000)
 
     @needs_programs
-    def test_secret_rotation_misses_an_impossible_objective(self) -> None:
-        report = self.drill(2, "secret-rotation", "--objective", "secret_stale=1ms", FARSHORE_OPERATORS="")
-        self.assertEqual(self.check_versions(report), "stand-in")
-        self.assertIn("stand-in", report["conclusion"])
-        self.assertEqual(missed(report), {("verify", "stale before the run"), ("verify", "stale during the run")})
+    def test_region_loss_includes_the_pods_and_misses_an_impossible_objective(self) -> None:
+        """Without DNS, clients write before the pods are Ready, so the pods may decide the API RTO.
 
-    @needs_programs
-    def test_region_loss_includes_the_pods_by_default(self) -> None:
-        report = self.drill(0, "region-loss")
+        Without names and gates, the region returns one server at a time.
+        """
+        report = self.drill(2, "region-loss", "--no-keep-names", "--no-gate", "--objective", "api_rto=1ms", FARSHORE_DNS_SERVERS="")
         released.check_output("drill", report)
         found = measurements(report)
         self.assertEqual([row["phase"] for row in report["phases"]], PHASES)
         for phase in ("failover", "return", "failback"):
             self.assertGreater(found[phase, "pods Ready"]["value"], 0)
         self.assertGreater(found["failover", "pods Ready"]["value"], found["verdict", "DOWN"]["value"])
-        self.assertGreaterEqual(found["verify", "API RTO"]["value"], found["failover", "pods Ready"]["value"])
-
-    @needs_programs
-    def test_region_loss_misses_an_impossible_objective(self) -> None:
-        """Without DNS, clients write before the pods are Ready, so the pods may decide the API RTO."""
-        report = self.drill(2, "region-loss", "--kubernetes", "--no-keep-names", "--objective", "api_rto=1ms",
-                            FARSHORE_DNS_SERVERS="")
-        found = measurements(report)
         self.assertEqual(missed(report), {("failover", "pods Ready"), ("verify", "API RTO"), ("failback", "pods Ready")})
         writes_ms = max(row["since_ms"] for row in report["writes"] if row["phase"] == "failover")
         self.assertEqual(found["verify", "API RTO"]["value"], max(writes_ms, found["failover", "pods Ready"]["value"]))
+        check_writes(self, report)
+        self.assertEqual((report["keep_names"], report["clients"], report["applications"]), (False, [], None))
+        self.assertIn("do not keep their names", self.log)
 
     def test_they_cannot_run_without_the_programs(self) -> None:
         for words, code, hint in ((["secret-rotation"], 3, "scripts/kubernetes"),
@@ -105,5 +100,5 @@ class KubernetesDrill(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    labs.nats_servers()  # without one, the test ends as skipped
+    server_path()  # without one, the test ends as skipped
     parts.unittest_main(KubernetesDrill)

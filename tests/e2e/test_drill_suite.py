@@ -8,10 +8,11 @@ from pathlib import Path
 
 import labs
 import parts
-from test_drill import PROGRAM, SERVERS, processes_of
+from servers import server_path
+from test_drill import PROGRAM, processes_of
 
 OLD_REPORT = Path(__file__).parent.parent / "fuzz/corpus/drill_baseline/release-0.1.0"
-REFUSED = ("cut", "verdict", "writes", "refuse", "heal", "count")  # the phases of split-brain that need no watchers
+PHASES = ("cut", "verdict", "writes", "refuse", "heal", "count", "isolate", "failover", "reconnect", "reconcile")
 
 
 class Suite(unittest.TestCase):
@@ -30,11 +31,14 @@ class Suite(unittest.TestCase):
         return done
 
     def test_split_brain_passes(self) -> None:
-        path = self.place / "drill.md"
-        report = json.loads(self.drill(0, "split-brain", "--server", SERVERS[-1], "--report", path, "--json").stdout)
+        path, earlier = self.place / "drill.md", self.place / "earlier.json"
+        earlier.write_text(json.dumps({"scenario": "all", "drills": [{
+            "scenario": "split-brain", "passed": True, "phases": [], "nats_server": "2.0.0", "rate_per_s": 100,
+            "measurements": [{"phase": "heal", "name": "worst RPO", "unit": "ms", "value": 0}]}]}), encoding="utf-8")
+        report = json.loads(self.drill(0, "split-brain", "--server", server_path(), "--objective", "rpo=4m", "--compare", earlier,
+                                       "--report", path, "--json").stdout)
         self.assertEqual((report["scenario"], report["result"], report["killed"]), ("split-brain", "passed", None))
-        self.assertEqual([(row["phase"], row["state"]) for row in report["phases"]],
-                         [(name, "done") for name in (*REFUSED, "isolate", "failover", "reconnect", "reconcile")])
+        self.assertEqual([(row["phase"], row["state"]) for row in report["phases"]], [(name, "done") for name in PHASES])
         self.assertGreater(report["messages"]["missing"], 200, "the isolated primary went on acknowledging writes")
         self.assertEqual(report["messages"]["missing_at_end"], 0)
         values = {row["name"]: row["value"] for row in report["measurements"]}
@@ -45,20 +49,8 @@ class Suite(unittest.TestCase):
         refusals = [row["attempt"] for row in report["tables"][0]["rows"] if row["guard"] == "G1"]
         self.assertEqual(refusals, ["failover", "with --assert-death"])
         self.assertTrue(path.read_text(encoding="utf-8").startswith("# Drill: split brain: PASSED\n"))
-        self.assertEqual(list(self.place.iterdir()), [path])
-
-    def test_split_brain_fails_an_objective_that_it_cannot_meet(self) -> None:
-        earlier = self.place / "earlier.json"
-        earlier.write_text(json.dumps({"scenario": "all", "drills": [{
-            "scenario": "split-brain", "passed": True, "phases": [], "nats_server": "2.0.0", "rate_per_s": 100,
-            "measurements": [{"phase": "heal", "name": "worst RPO", "unit": "ms", "value": 0}]}]}), encoding="utf-8")
-        report = json.loads(self.drill(2, "split-brain", "--server", SERVERS[-1], "--objective", "rpo=1s", "--no-gate",
-                                       "--compare", earlier, "--json").stdout)
-        self.assertEqual((report["result"], report["trouble"]), ("failed", "heal"))
-        self.assertEqual([(row["phase"], row["state"]) for row in report["phases"]], [(name, "done") for name in REFUSED])
-        self.assertEqual([(row["name"], row["objective"]) for row in report["measurements"] if not row["met"]],
-                         [("worst RPO", 1000)])
-        self.assertTrue(Path(report["folder"], "commands.log").exists())
+        self.assertEqual(set(self.place.iterdir()), {path, earlier})
+        self.assertEqual([row["objective"] for row in report["measurements"] if row["name"] == "worst RPO"], [240_000])
         comparison = report["comparison"]
         self.assertEqual([(row["name"], row["change"]) for row in comparison["measurements"] if row["before"] is not None],
                          [("worst RPO", "worse")])
@@ -98,5 +90,5 @@ class Suite(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    labs.nats_servers()  # without one, the test ends as skipped
+    server_path()  # without one, the test ends as skipped
     parts.unittest_main(Suite)

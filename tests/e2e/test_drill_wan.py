@@ -1,4 +1,4 @@
-"""`farshore drill mirror-lag` and `latency-spike` on the newest server: they pass, and they can fail."""
+"""`farshore drill mirror-lag` and `latency-spike` pass. tests/unit/drill/test_drill_wan.c has the measurements that fail them."""
 import json
 import os
 import subprocess
@@ -8,6 +8,7 @@ from typing import Any
 
 import labs
 import parts
+from servers import server_path
 
 PROGRAM = os.environ["FARSHORE"]
 
@@ -17,22 +18,22 @@ def rows_of(report: dict[str, Any], key: str) -> list[dict[str, Any]]:
 
 
 class WanDrills(unittest.TestCase):
-    def drill(self, name: str, code: int, *options: str) -> tuple[dict[str, Any], str]:
-        """The JSON and the Markdown report of a drill that must exit with this code."""
+    def drill(self, name: str, *options: str) -> tuple[dict[str, Any], str]:
+        """The JSON and the Markdown report of a drill that must pass."""
         with tempfile.TemporaryDirectory(prefix="farshore-e2e-") as folder:
             environment = {key: value for key, value in os.environ.items() if key != "FARSHORE_CONFIG"}
             environment.update(TMPDIR=folder, XDG_CONFIG_HOME=folder)
             path = os.path.join(folder, "drill.md")
-            command = [PROGRAM, "drill", name, "--server", labs.nats_servers()[-1], "--report", path, "--json"]
+            command = [PROGRAM, "drill", name, "--server", server_path(), "--report", path, "--json"]
             done = subprocess.run([*command, *options], env=environment, text=True, capture_output=True,
                                   timeout=900 * labs.SLOWER, check=False)
             print(done.stderr)
-            self.assertEqual(done.returncode, code, done.stdout)
+            self.assertEqual(done.returncode, 0, done.stdout)
             with open(path, encoding="utf-8") as file:
                 return json.loads(done.stdout), file.read()
 
     def test_mirror_lag_names_the_rate_that_breaks_the_rpo(self) -> None:
-        report, markdown = self.drill("mirror-lag", 0)
+        report, markdown = self.drill("mirror-lag")
         rows = rows_of(report, "rates")
         self.assertEqual([(row["link"], row["requested_per_s"]) for row in rows],
                          [("free", 100), ("free", 400), ("free", 1600),
@@ -50,14 +51,9 @@ class WanDrills(unittest.TestCase):
             self.assertIn(f"breaks at {row['value']:,}/s", texts[row["phase"]])
         self.assertEqual(report["messages"]["missing_at_end"], 0)
 
-    def test_mirror_lag_fails_with_an_unachievable_objective(self) -> None:
-        report, markdown = self.drill("mirror-lag", 2, "--objective", "rpo=1ms")
-        self.assertEqual((report["result"], report["trouble"]), ("failed", "free"))
-        self.assertIn("broke at 100/s (measured)", report["conclusion"])
-        self.assertIn("FAILED", markdown)
-
     def test_latency_spike_has_no_false_down(self) -> None:
-        report, markdown = self.drill("latency-spike", 0)
+        report, markdown = self.drill("latency-spike", "--objective", "rpo=4m")
+        self.assertIn(("100ms", 240_000), [(row["phase"], row["objective"]) for row in report["measurements"]])
         held, reported = rows_of(report, "held"), rows_of(report, "reported")
         self.assertEqual([row["latency_ms"] for row in held], [100, 500, 1000, 2000])
         for row in reported:
@@ -67,12 +63,7 @@ class WanDrills(unittest.TestCase):
         self.assertIn("DOWN in none of", markdown)
         self.assertEqual(report["messages"]["missing_at_end"], 0)
 
-    def test_latency_spike_fails_with_an_unachievable_objective(self) -> None:
-        report, markdown = self.drill("latency-spike", 2, "--objective", "rpo=1ms")
-        self.assertEqual((report["result"], report["trouble"]), ("failed", "100ms"))
-        self.assertIn("FAILED", markdown)
-
 
 if __name__ == "__main__":
-    labs.nats_servers()  # without one, the test ends as skipped
+    server_path()  # without one, the test ends as skipped
     parts.unittest_main(WanDrills)

@@ -1,21 +1,25 @@
 #!/usr/bin/env python3
 """Applications create and delete streams before and during an outage. Each part runs in both topologies.
 
+This checks what plans, runs and `check` report about them. The tenants of ../incident have such streams under load.
+
 Usage: changing.py FARSHORE
 """
 import concurrent.futures
 import json
 import os
+import re
 import sys
 import time
 
 import parts
 from failover import is_fenced, take
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from guards import AFTER_LOSS, AFTER_RESTART
 from leaf_deployment import ORIGINS, Deployment, Domains, check, other_of, require_domains, server_version
 from operator_mode import retry, write_private
 
 WAIVED = ["G13", "G60", "G63"]
+RECREATED = "was deleted and created again"
 NEW = {"TENANT": ({"subjects": ["tenant.>"]}, "tenant.a"),
        "MAIL": ({"subjects": ["mail.>"], "retention": "workqueue"}, "mail.a"),
        "NEWS": ({"subjects": ["news.>"], "retention": "interest"}, "news.a"),
@@ -71,7 +75,7 @@ def check_moved(site, names, region):
 
 
 def findings(plan, guard):
-    return "; ".join(f"{row['state']} {row['text']}" for row in plan["guards"] if row["id"].partition(":")[0] == guard)
+    return "\n".join(f"{row['state']} {row['text']}" for row in plan["guards"] if row["id"].partition(":")[0] == guard)
 
 
 def coverage(site):
@@ -79,18 +83,13 @@ def coverage(site):
 
 
 def wait_for_next(site, text):
-    check(f"NEXT says: {text}", retry("NEXT", lambda: text in site.json("status")["next"]["text"], 40))
-
-
-def fail_over(site):
-    site.lose("east")
-    site.finish("failover", waive=[*WAIVED, "G4"], retry_on=AFTER_LOSS)
+    check(f"NEXT says: {text}", retry("NEXT", lambda: text in site.json("status")["next"]["text"]))
 
 
 def bring_back(site, fenced=("ORDERS",)):
     if isinstance(site, Domains):
         site.bring_back("east")
-        retry("the fences", lambda: all(is_fenced(site, name) for name in fenced), 30)
+        retry("the fences", lambda: all(is_fenced(site, name) for name in fenced))
     else:
         site.forget_meta_state("east")
         site.start("east")
@@ -98,42 +97,89 @@ def bring_back(site, fenced=("ORDERS",)):
 
 def move(site, verb, *options, waive=()):
     """G11: the phrase counts the streams, and a region that has just returned is still erasing some."""
-    return site.finish(verb, *options, waive=[*WAIVED, *waive], retry_on=(*AFTER_RESTART, *BEFORE_MOVE, "G11"))
+    return site.finish(verb, *options, waive=[*WAIVED, *waive], retry_on=(*AFTER_RESTART, "G11"))
 
 
-def created_in_outage(site):
-    """The standby's own streams stay."""
-    fail_over(site)
-    names = create_all(site, "west")
+def change_before_outage(site):
+    """EARLY is deleted. RENEWED is created again, so its mirror has the old messages, and skips the new one. TWICE gets no mirror."""
+    for name in ("EARLY", "RENEWED"):
+        site.ask("STREAM.DELETE." + name, region="east")
+        check(f"check names the mirror that {name} has left",
+              retry("check", lambda name=name: f"{name} is left out: it was deleted" in str(coverage(site))))
+    create(site, "east", "RENEWED")
+    site.publish("renewed.a", [7], "east")
+    time.sleep(12)  # the observer saves every 10 s
+    if not site.suffix:
+        plan = site.json("plan", "switchover")
+        check("no switchover promotes the old mirror", "STOP RENEWED " + RECREATED in findings(plan, "G27"), plan["guards"])
+    create(site, "east", "TWICE")
+    site.publish("twice.a", [1, 2], "east")
+
+
+def change_in_outage(site):
+    """GONE is deleted, and AGAIN is created again. LOCAL cannot leave west. A super-cluster still knows TWICE, and creates no second."""
+    for name in ("GONE", "AGAIN"):
+        site.ask("STREAM.DELETE." + name)
+    time.sleep(3)  # creation times within 2 s count as one
+    create(site, "west", "AGAIN")
+    site.publish("again.a", [7])
     create(site, "west", "LOCAL", **({"placement": {"cluster": "west"}} if site.suffix else {"allow_msg_counter": True}))
-    bring_back(site)
-    plan = site.plan("failback", retry_on=AFTER_RESTART + BEFORE_MOVE)
-    check("the plan names what stays", "LOCAL stays in west" in findings(plan, "G7"), plan["guards"])
-    if site.suffix:
-        check("the phrase is as without the new streams", plan["confirm"].startswith("failback east 1"), plan["confirm"])
+    site.request("$JS.API.STREAM.CREATE.TWICE", {"name": "TWICE", "subjects": ["twice.>"]})
+    if not site.suffix:
+        site.publish("twice.a", [7, 8, 9])
+
+
+def prepare_failback(site):
+    if site.suffix:  # the failover has given the deleted stream a mirror in west
+        retry("the STOP for the old mirror",
+              lambda: "STOP AGAIN " + RECREATED in findings({"guards": [], **site.json("plan", "failback")}, "G27"))
+        site.ask("STREAM.DELETE.AGAIN" + site.suffix)
     else:
-        check("a stranded stream needs a waiver", "G7" in plan["confirm"], plan["confirm"])
+        plan = site.plan("failback", retry_on=AFTER_RESTART)
+        check("the plan names the namesake", "WARN TWICE stays in west" in findings(plan, "G7"), plan["guards"])
+        move(site, "fence", "--from", "east", "--streams", "TWICE")
+    move(site, "reconcile")
+    plan = site.plan("failback", retry_on=AFTER_RESTART)
+    found = findings(plan, "G7")
+    check("the plan names what stays", "LOCAL stays in west" in found, found)
+    if site.suffix:
+        check("the phrase counts no new stream", plan["confirm"].startswith("failback east 2"), plan["confirm"])
+    else:
+        check("the plan counts what it deletes", any("GONE" in row and "with its 2 messages" in row for row in found.split("\n")), found)
+        check("only stranded and deleted streams need a waiver",
+              "G7" in plan["confirm"] and not re.search("WARN .*(EARLY|RENEWED|TWICE)", found), found)
+
+
+def outage(site):
+    change_before_outage(site)
+    site.lose("east")
+    plan = site.plan("failover", retry_on=AFTER_LOSS)
+    check("the failover of the old mirror needs a waiver", "WARN RENEWED " + RECREATED in findings(plan, "G4"), plan["guards"])
+    check("the plan counts what it deletes", not site.suffix or "up to 1 acknowledged" in findings(plan, "G33"), plan["guards"])
+    site.finish("failover", waive=[*WAIVED, "G4", "G33", "G33:RENEWED"], retry_on=AFTER_LOSS)
+    check("the mirror of a deleted stream is not promoted", "mirror" in site.info("EARLY" + site.suffix)["config"])
+    change_in_outage(site)
+    names = create_all(site, "west")
+    bring_back(site, fenced=("ORDERS", "GONE"))
+    prepare_failback(site)
     result = move(site, "failback", waive=[] if site.suffix else ["G7"])
     check("the run names a stream that is out of reach", ("LOCAL" in result.get("remedy", "")) == (not site.suffix), result)
     check_moved(site, movable(site, names), "east")
+    for name in ("ORDERS", "AGAIN"):
+        check_pair(site, name, "east")
+    stored = {name: sorted(site.payloads(name, "east")) for name in ("AGAIN", "RENEWED", "TWICE")}
+    check("a stream that was created again in the outage has only its new message", stored["AGAIN"] == ["7"], stored)
+    check("across domains, the message that the old mirror skipped is recovered", site.suffix or "7" in stored["RENEWED"], stored)
+    check("a stream that was created in both regions has all messages", stored["TWICE"] == list("12" if site.suffix else "12789"), stored)
     check("LOCAL has stayed", "LOCAL" in names_in(site, "west") - names_in(site, "east"))
     check("check finds that it has no mirror", "LOCAL" in str(row := coverage(site)) and "setup --mirrors" in row["remedy"], row)
+    check("the deleted streams stay deleted",
+          not {"EARLY", "GONE"} & names_in(site, "east") and "seq" not in site.request("gone.a", 3, "east"))
+    create(site, "east", "GONE")  # nothing holds its name or its subjects
 
 
-def demoted(site):
-    fail_over(site)
-    names = create_all(site, "west")
-    bring_back(site)
-    move(site, "demote")
-    check_moved(site, names, "west")
-    if not site.suffix:
-        reply = site.request("$JS.API.STREAM.UPDATE.TENANT", {"name": "TENANT", "subjects": ["tenant.>"]}, "east")
-        check("no application can promote the new mirror", reply.get("error", {}).get("err_code") == 10065, reply)
-
-
-def switched(site):
-    """A stream that appears during the run is named, and the advised command moves it."""
-    names = create_all(site, "east")
+def create_during_switchover(site, region, name):
+    """Returns the result of the run, which a custom step holds until the stream exists."""
     started, awaited = os.path.join(site.dir, "started"), os.path.join(site.dir, "created")
     step = {"name": "pause", "phase": "before-fence", "undo": "nothing",
             "command": ["sh", "-c", 'touch "$0"; until [ -e "$1" ]; do sleep 0.1; done', started, awaited]}
@@ -141,111 +187,44 @@ def switched(site):
         write_private(site.config + ".new", json.dumps({**json.load(file), "switchover": {"steps": [step]}}))
     os.replace(site.config + ".new", site.config)
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        running = pool.submit(move, site, "switchover")
+        running = pool.submit(move, site, "switchover", "--to", other_of(region))
         retry("the run", lambda: running.done() or os.path.exists(started), 120)
-        create(site, "east", "LATE")
+        create(site, region, name)
         write_private(awaited, "")
-        run = running.result()
-    check("the run names the late stream", "switchover --from east --streams SHOP/LATE" in run.get("remedy", ""), run)
-    check_moved(site, movable(site, names), "west")
-    if not site.suffix:
-        wait_for_next(site, "move LATE out of east")
-    move(site, "switchover", "--from", "east", "--streams", "LATE")
-    check_pair(site, "LATE", "west")
+        return running.result()
 
 
-def delete_origin(site):
-    site.ask("STREAM.DELETE.GONE", region="east")
-    check("check names the leftover", retry("check", lambda: "GONE is left out: it was deleted" in str(coverage(site)), 30))
-
-
-def deleted_before(site):
-    delete_origin(site)
-    time.sleep(12)  # the observer saves every 10 s
-    fail_over(site)
-    check("the mirror is still a mirror", "mirror" in site.info("GONE" + site.suffix)["config"])
-    bring_back(site)
-    move(site, "failback")
-    check_pair(site, "ORDERS", "east")
-    check("the stream stays deleted", "GONE" not in names_in(site, "east"))
-
-
-def deleted_in_outage(site):
-    fail_over(site)
-    site.ask("STREAM.DELETE.GONE")
-    bring_back(site, fenced=("ORDERS", "GONE"))
-    move(site, "reconcile")
-    plan = site.plan("failback", retry_on=AFTER_RESTART + BEFORE_MOVE)
-    check("the plan counts what it deletes", site.suffix or "with its 2 messages" in findings(plan, "G7"), plan["guards"])
-    move(site, "failback", waive=[] if site.suffix else ["G7"])
-    check_pair(site, "ORDERS", "east")
-    check("the stream stays deleted", "GONE" not in names_in(site, "east") and "seq" not in site.request("gone.a", 3, "east"))
-    create(site, "east", "GONE")  # nothing holds its name or its subjects
-
-
-def recreated_in_outage(site):
-    fail_over(site)
-    site.ask("STREAM.DELETE.GONE")
-    time.sleep(3)  # creation times within 2 s count as one
-    create(site, "west", "GONE")
-    site.publish("gone.a", [7])
-    bring_back(site)
-    if site.suffix:  # the failover has given the deleted stream a mirror in west
-        retry("the STOP for the old mirror", lambda: "STOP GONE was deleted and created again" in findings(
-            {"guards": [], **site.json("plan", "failback")}, "G27"), 60)
-        site.ask("STREAM.DELETE.GONE" + site.suffix)
-    move(site, "failback", waive=[] if site.suffix else ["G7"])
-    check_pair(site, "GONE", "east")
-    check("it has only the new message", site.payloads("GONE", "east") == ["7"], site.payloads("GONE", "east"))
-
-
-def recreated_before(site):
-    """The mirror has the old stream's messages, and skips the new one."""
-    delete_origin(site)
-    create(site, "east", "GONE")
-    site.publish("gone.a", [7], "east")
-    time.sleep(12)
-    if not site.suffix:
-        plan = site.json("plan", "switchover")
-        check("no switchover promotes that mirror", "STOP GONE was deleted and created again" in findings(plan, "G27"), plan["guards"])
+def moves(site):
+    """`demote` mirrors the streams of the outage. A stream that appears during a switchover is named, and the advised command moves it."""
     site.lose("east")
-    plan = site.plan("failover", retry_on=AFTER_LOSS)
-    check("a failover needs a waiver", "WARN GONE was deleted and created again" in findings(plan, "G4"), plan["guards"])
-    check("and counts what it deletes", not site.suffix or "up to 1 acknowledged" in findings(plan, "G33"), plan["guards"])
-    site.finish("failover", waive=[*WAIVED, "G4", "G33", "G33:GONE"], retry_on=AFTER_LOSS)
+    site.finish("failover", waive=WAIVED, retry_on=AFTER_LOSS)
+    names = create_all(site, "west")
     bring_back(site)
-    move(site, "failback")
-    check("across domains, the new message is recovered", site.suffix or "7" in site.payloads("GONE", "east"))
+    move(site, "demote")
+    for name in names:
+        check_pair(site, name, "west")
+    if not site.suffix:
+        reply = site.request("$JS.API.STREAM.UPDATE.TENANT", {"name": "TENANT", "subjects": ["tenant.>"]}, "east")
+        check("no application can promote the new mirror", reply.get("error", {}).get("err_code") == 10065, reply)
+    run = create_during_switchover(site, "west", "LATE")
+    check("the run names the late stream", "switchover --from west --streams SHOP/LATE" in run.get("remedy", ""), run)
+    check_moved(site, movable(site, names), "east")
+    if not site.suffix:
+        wait_for_next(site, "move LATE out of west")
+    move(site, "switchover", "--from", "west", "--streams", "LATE")
+    check_pair(site, "LATE", "east")
 
 
-def created_twice(site):
-    """A super-cluster still knows the dead stream, and so creates no second one."""
-    create(site, "east", "TENANT")
-    site.publish("tenant.a", [1, 2], "east")
-    fail_over(site)
-    site.request("$JS.API.STREAM.CREATE.TENANT", {"name": "TENANT", "subjects": ["tenant.>"]})
-    later = [] if site.suffix else ["7", "8", "9"]
-    site.publish("tenant.a", map(int, later))
-    bring_back(site)
-    if later:
-        plan = site.plan("failback", retry_on=AFTER_RESTART + BEFORE_MOVE)
-        check("the plan names the namesake", "WARN TENANT stays in west" in findings(plan, "G7"), plan["guards"])
-        move(site, "fence", "--from", "east", "--streams", "TENANT")
-    move(site, "failback")
-    check("it has all messages", sorted(site.payloads("TENANT", "east")) == ["1", "2", *later], site.payloads("TENANT", "east"))
-
-
-SCENES = {created_in_outage: (), demoted: (), switched: (), deleted_before: ("GONE",), deleted_in_outage: ("GONE",),
-          recreated_in_outage: ("GONE",), recreated_before: ("GONE",), created_twice: ()}
+SCENES = {outage: ("ORDERS", "EARLY", "RENEWED", "GONE", "AGAIN"), moves: ("ORDERS",)}
 
 if __name__ == "__main__":
     chosen = parts.select([(scene, kind) for scene in SCENES for kind in (Domains, Deployment)],
                           lambda scene, kind: (scene, "domains" if kind is Domains else "super"))
     require_domains()
     for scene, kind in chosen:
-        with kind(sys.argv[1], origins=plain("ORDERS", *SCENES[scene])) as deployed:
-            deployed.publish("orders.a", [1], "east")
-            deployed.publish("gone.a", [1, 2] * len(SCENES[scene]), "east")
+        with kind(sys.argv[1], origins=plain(*SCENES[scene])) as deployed:
+            for origin in deployed.origins:
+                deployed.publish(origin.lower() + ".a", [1, 2], "east")
             deployed.wait_until_mirrored()
             deployed.wait_until_observed()
             scene(deployed)

@@ -12,7 +12,6 @@ import sys
 from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, require_domains  # isort: skip (it puts keep_names on the path)
 
 import parts
-from guards import BEFORE_MOVE
 from operator_mode import retry, write_private
 from repair import count, findings, lack, texts
 
@@ -58,7 +57,7 @@ def same_names(farshore):
         site.publish("ring", [6], "east")
         retry("the updated mirror's next message", lambda: texts(site, "RING") == [5, 6])
 
-        site.finish("switchover", waive=["G63"], retry_on=BEFORE_MOVE)
+        site.finish("switchover", waive=["G63"])
         site.ask("STREAM.MSG.DELETE.EVENTS", {"seq": 2})
         check("after a switchover, check names the mirror in east", "/EVENTS: " in (found := findings(site, "copies")), found)
         before = describe(site, "west", origins)

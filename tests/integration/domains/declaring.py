@@ -1,18 +1,19 @@
 #!/usr/bin/env python3
-"""Applications declare their streams and consumers before, during and after runs across JetStream domains.
+"""Applications declare their streams and consumers before and after runs across JetStream domains.
 
-Usage: declaring.py FARSHORE [servers=N]
+The incidents in ../incident have pods that declare them during the runs too.
+
+Usage: declaring.py FARSHORE
 """
 import contextlib
 import itertools
-import json
 import sys
 import threading
 
 import parts
-from failback import add_front_steps, bring_back_east, check_roles, fail_over_with_tail, repeats
+from failback import add_front_steps, bring_back_east, check_roles, repeats
 from failover import config_of, set_subjects, stop_watchdogs, take
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from guards import AFTER_LOSS, AFTER_RESTART
 from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, require_domains, server_version
 from operator_mode import retry
 
@@ -23,8 +24,8 @@ STREAMS = {"ORDERS": ORIGINS["ORDERS"], "KV_PREFS": ORIGINS["KV_PREFS"], "OBJ_FI
 CONSUMERS = {("ORDERS", "worker"): {}, ("MAIL", "sender"): {}, ("NEWS", "ARCHIVE"): {}}
 SUBJECTS = {"ORDERS": "orders.x", "MAIL": "mail", "NEWS": "news.x"}
 MOVE_WAIVERS = ["G13", "G37:*", "G63"]
-NAMED = ("--streams", ",".join(STREAMS))  # so that no run waits a minute for the pods to leave their region
-NO_STREAM, OVERLAP = 10059, 10065
+OVERLAP = 10065
+FIRST_ORDER = 100
 
 
 def declared(site, name):
@@ -35,42 +36,37 @@ def code_of(response):
     return (response or {"error": {"err_code": -1}}).get("error", {}).get("err_code", 0)
 
 
-class Pod(threading.Thread):
-    """Restarts for ever in one region. It declares as nats.go does, and publishes an order whenever it may."""
-
-    def __init__(self, site, region):
-        super().__init__(daemon=True)
-        self.site, self.region, self.is_over = site, region, threading.Event()
-        self.acknowledged, self.numbers = [], itertools.count()
-        self.start()
-
-    def start_once(self, client):
-        codes = {}
-        for name in self.site.origins:
-            config = declared(self.site, name)
-            if code_of(client.request("$JS.API.STREAM.UPDATE." + name, config)) in (0, NO_STREAM):
-                codes[name] = code_of(client.request("$JS.API.STREAM.CREATE." + name, config))
-        for stream, name in CONSUMERS:
-            client.request(f"$JS.API.CONSUMER.CREATE.{stream}.{name}",
-                           {"stream_name": stream, "config": {"durable_name": name, "ack_policy": "explicit"}})
-        order = [self.region, next(self.numbers)]
-        if codes.get("ORDERS") == 0 and code_of(client.request("orders.pod", order)) == 0:
-            self.acknowledged.append(json.dumps(order))
-
-    def run(self):
-        while not self.is_over.wait(.1):
-            with contextlib.suppress(OSError, EOFError), contextlib.closing(self.site.client(ACCOUNT, self.region)) as client:
-                while not self.is_over.wait(.1):
-                    self.start_once(client)
-
-    def stop(self):
-        self.is_over.set()
-        self.join()
+def declare_consumers(site, region, consumers):
+    """As a pod that starts there does, even on a mirror."""
+    for stream, name in consumers:
+        config = {"durable_name": name, "ack_policy": "explicit"}
+        site.ask(f"CONSUMER.CREATE.{stream}.{name}", {"stream_name": stream, "config": config}, region)
 
 
-def open_site(farshore, **layout):
+@contextlib.contextmanager
+def writing_orders(site, region):
+    """Meanwhile, a client publishes the orders from FIRST_ORDER on. Yields the list of those that were acknowledged."""
+    acknowledged, is_over = [], threading.Event()
+
+    def write():
+        with contextlib.suppress(OSError), contextlib.closing(site.client(ACCOUNT, region)) as client:
+            for number in itertools.count(FIRST_ORDER):
+                if code_of(client.request("orders.x", number)) == 0:
+                    acknowledged.append(number)
+                if is_over.wait(.1):
+                    return
+
+    writer = threading.Thread(target=write, daemon=True)
+    writer.start()
+    retry("an order in " + region, lambda: acknowledged)
+    yield acknowledged
+    is_over.set()
+    writer.join()
+
+
+def open_site(farshore):
     """setup creates the mirrors. Each consumer has acknowledged the first of three messages."""
-    site = add_front_steps(Domains(farshore, origins=STREAMS, consumers=CONSUMERS, suffix=None, **layout))
+    site = add_front_steps(Domains(farshore, origins=STREAMS, consumers=CONSUMERS, suffix=None))
     site.suffix = ""
     if server_version() < (2, 15):  # where setup mirrors no work queue
         site.add_mirror("west", "MAIL", "MAIL", STREAMS["MAIL"])
@@ -96,56 +92,35 @@ def check_next(site, region, number):
     check(f"each consumer continues with message {number} in {region}", all(got == [number] for got in delivered.values()), delivered)
 
 
-def create_again(farshore, **layout):
-    """No update repairs a config here. The mirror of ORDERS has a consumer of its own, which must stay in west."""
-    with open_site(farshore, **layout) as site:
-        local = {"stream_name": "ORDERS", "config": {"durable_name": "local", "ack_policy": "explicit"}}
-        site.ask("CONSUMER.DURABLE.CREATE.ORDERS.local", local)
-        for region in ("west", "east"):
-            site.finish("switchover", waive=MOVE_WAIVERS, retry_on=BEFORE_MOVE)
-            check_creates(site, region)
-        consumers = [site.ask("CONSUMER.NAMES.ORDERS", region=region)["consumers"] for region in ("east", "west")]
-        check("the mirror's own consumer has stayed with it", "local" not in consumers[0] and "local" in consumers[1], consumers)
-        site.wait_until_mirrored()
-        site.lose("east")
-        site.finish("failover", waive=["G13", "G23:*", "G60"], retry_on=AFTER_LOSS)
-        check_creates(site, "west")
-        bring_back_east(site)
-        site.finish("failback", waive=MOVE_WAIVERS, retry_on=AFTER_RESTART + BEFORE_MOVE)
-        check_creates(site, "east")
-
-
-def declare_throughout(farshore, **layout):
-    with open_site(farshore, **layout) as site:
+def create(farshore):
+    """No update repairs a config here, so each run must leave what a plain create accepts."""
+    with open_site(farshore) as site:
         update = site.request("$JS.API.STREAM.UPDATE.NEWS", declared(site, "NEWS"))
         check("an update does not promote a mirror", code_of(update) == OVERLAP, update)
         check("the reserved subject stores nothing", "error" in site.request("mail"))
-        pods = [Pod(site, region) for region in ("east", "west")]
-        retry("the pod's first order", lambda: pods[0].acknowledged)
-        fail_over_with_tail(site, lambda: [site.publish(subject, [4], "east") for subject in SUBJECTS.values()])
+        declare_consumers(site, "west", CONSUMERS)
+        site.lose("east")
+        site.finish("failover", waive=["G23:*", "G60"], retry_on=AFTER_LOSS)
+        check_creates(site, "west")
         check_next(site, "west", 2)
-        retry("an order in west", lambda: pods[1].acknowledged)
-        stop_watchdogs(site)
-        before = len(pods[0].acknowledged)
-        site.bring_back("east")
-        retry("orders in the unfenced old stream", lambda: len(pods[0].acknowledged) > before + 2)
-        site.finish("failback", *NAMED, waive=MOVE_WAIVERS, retry_on=AFTER_RESTART + BEFORE_MOVE)
+        bring_back_east(site)
+        site.finish("failback", waive=MOVE_WAIVERS, retry_on=AFTER_RESTART)
+        check_creates(site, "east")
         check_roles(site, "east")
-        check_next(site, "east", 3)
-        site.finish("switchover", *NAMED, waive=MOVE_WAIVERS, retry_on=BEFORE_MOVE)
+        declare_consumers(site, "west", [*CONSUMERS, ("ORDERS", "local")])
+        site.finish("switchover", waive=MOVE_WAIVERS)
+        check_creates(site, "west")
+        check_next(site, "west", 3)
         check_roles(site, "west")
-        for pod in pods:
-            pod.stop()
-        stored = site.payloads("ORDERS")
-        lost = {order for pod in pods for order in pod.acknowledged} - set(stored)
-        check("no order is lost or stored twice", not lost and not repeats(stored), (lost, repeats(stored)))
-        queues = {name: site.payloads(name) for name in ("MAIL", "NEWS")}
-        check("the queues have only the message that was not replicated", queues == {"MAIL": ["4"], "NEWS": ["4"]}, queues)
+        site.finish("switchover", waive=MOVE_WAIVERS)
+        check_creates(site, "east")
+        consumers = [site.ask("CONSUMER.NAMES.ORDERS", region=region)["consumers"] for region in ("east", "west")]
+        check("the mirror's own consumer has stayed with it", "local" not in consumers[0] and "local" in consumers[1], consumers)
 
 
-def promote_first(farshore, **layout):
+def unreserved(farshore):
     """Nothing is reserved, so a pod promotes each mirror as east dies. The servers then empty the interest stream."""
-    with open_site(farshore, **layout) as site:
+    with open_site(farshore) as site:
         site.stall_link()
         for subject in SUBJECTS.values():
             site.publish(subject, [4], "east")
@@ -163,16 +138,19 @@ def promote_first(farshore, **layout):
         stop_watchdogs(site)
         set_subjects(site, "MAIL", "east")  # which replaces its metadata
         site.publish("mail", [6], "east")
-        site.finish("failback", waive=MOVE_WAIVERS, retry_on=AFTER_RESTART + BEFORE_MOVE)
+        set_subjects(site, "ORDERS", "east")
+        with writing_orders(site, "east") as acknowledged:
+            site.finish("failback", waive=MOVE_WAIVERS, retry_on=AFTER_RESTART)
         check_roles(site, "east")
-        stored = {name: site.payloads(name, "east") for name in SUBJECTS}
+        orders = [int(text) for text in site.payloads("ORDERS", "east")]
+        check("no order that the unfenced old stream took is lost or stored twice",
+              set(acknowledged) <= set(orders) and not repeats(orders), (acknowledged, orders))
+        stored = {name: [text for text in site.payloads(name, "east") if int(text) < FIRST_ORDER] for name in SUBJECTS}
         check("nothing is lost or stored twice", stored == {"ORDERS": list("12354"), "MAIL": list("46"), "NEWS": list("234")}, stored)
 
 
-PARTS = {"create": create_again, "pods": declare_throughout, "unreserved": promote_first}
-
 if __name__ == "__main__":
-    chosen = parts.select(list(PARTS))
+    chosen = parts.select([create, unreserved])
     require_domains()
     for part in chosen:
-        PARTS[part](sys.argv[1], **{key: int(value) for key, value in (word.split("=") for word in sys.argv[2:])})
+        part(sys.argv[1])

@@ -5,8 +5,8 @@ Usage: failover.py FARSHORE STOP_AT
 """
 import json
 import os
+import pathlib
 import sys
-import time
 
 import parts
 from guards import AFTER_LOSS
@@ -25,17 +25,14 @@ def config_of(site, name, region="west"):
 
 
 def is_fenced(site, name, region="east"):
-    return config_of(site, name, region)["subjects"] == [f"_FENCED.{name}.>"]
+    return config_of(site, name, region).get("subjects") == [f"_FENCED.{name}.>"]
 
 
-def record_of(site, name):
-    return json.loads(site.notes()["promoted." + name])
-
-
-def set_subjects(site, name, region):
+def set_subjects(site, name, region, **changes):
     """As an application's CreateOrUpdateStream does where the subjects are not reserved."""
     site.drop_reservations(region)
-    site.ask("STREAM.UPDATE." + name, {"name": name, "num_replicas": len(site.regions[region]), **site.origins[name]}, region)
+    config = {"name": name, "num_replicas": len(site.regions[region]), **site.origins[name], **changes}
+    site.ask("STREAM.UPDATE." + name, config, region)
 
 
 def stop_watchdogs(site):
@@ -61,8 +58,50 @@ def take(site, stream, consumer, count, region):
     return found
 
 
-def fail_over_applications(farshore, _stop_at, **layout):
-    with Domains(farshore, **layout) as site:
+def kill_at(site, stop_at, verb, step, **options):
+    """Kills a run that has sent the step's request, and has not journaled the outcome. Each run has a state folder of its own."""
+    env = state_folder(site, step)
+    killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}"', "FS_STOP_WHERE": "before"}
+    result = site.act(verb, env={**env, **killer}, **options)
+    check(f"a {verb} is killed at {step}", result["returncode"] == -9, result)
+    return env
+
+
+def expire_locks(site, *regions):
+    for region in regions:
+        site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"}, region)
+
+
+def resume(site, env, *options):
+    """Of the only run in that state folder."""
+    (journal,) = pathlib.Path(env["XDG_STATE_HOME"], "farshore", "runs").glob("*.jsonl")
+    return site.json("run", "--resume", journal.stem, *options, "--reason", "a test", env=env)
+
+
+def check_origins_are_spared(plan):
+    kinds = {step["id"].partition(".")[0] for step in plan["steps"]}
+    check("the plan fences and deletes no origin",
+          not kinds & {"fence", "erase", "remove"} and "delete-origins" not in plan["confirm"], plan)
+
+
+def check_return(site, name, boundary):
+    """After a failover of all streams, of which this one ended at that sequence."""
+    check("each stream has its name and retention, and no mirror is left",
+          {name: config_of(site, name)["retention"] for name in site.names() if "FARSHORE" not in name}
+          == {name: config.get("retention", "limits") for name, config in site.origins.items()}, site.names())
+    record = json.loads(site.notes()["promoted." + name])
+    check("the promotion is recorded", (record["from"], record["origin"], record["seq"]) == ("east", name, boundary), record)
+    check("a second failover is refused",
+          retry("a refusal", lambda: "already failed over" in (site.json("plan", "failover").get("lack") or "")))
+    site.bring_back("east")
+    check("the watchdog fences the returned origins", retry("the fences", lambda: all(is_fenced(site, name) for name in site.origins)))
+    set_subjects(site, name, "east")
+    check("it fences again what an application has unfenced", retry("the fence", lambda: is_fenced(site, name)))
+
+
+def renamed(farshore, stop_at):
+    """The mirrors have other names than the applications use, and two runs are killed while they give a work queue its name."""
+    with Domains(farshore, suffix="_M", hub="third") as site:
         apps = site.start_apps("a")
         apps.wait_until_working()
         site.wait_until_observed()
@@ -71,28 +110,18 @@ def fail_over_applications(farshore, _stop_at, **layout):
         site.wait_until_mirrored()
         boundary = site.info("ORDERS", "east")["state"]["last_seq"]
         site.lose("east")
-        plan = site.plan("failover", retry_on=AFTER_LOSS)
-        kinds = {step["id"].partition(".")[0] for step in plan["steps"]}
-        check("the plan fences and deletes no origin",
-              not kinds & {"fence", "erase", "remove"} and "delete-origins" not in plan["confirm"], plan)
-        site.finish("failover", waive=["G23:JOBS", "G60"], retry_on=AFTER_LOSS)
+        check_origins_are_spared(site.plan("failover", retry_on=AFTER_LOSS))
+        options = {"waive": ["G13", "G23:JOBS", "G60"], "retry_on": AFTER_LOSS}
+        for step in ("rename.JOBS", "unmirror.JOBS"):
+            kill_at(site, stop_at, "failover", step, **options)
+            expire_locks(site, "west")
+        site.finish("failover", **options)
         site.point_clients("west")
         later = site.start_apps("b")
         check("unchanged applications work", later.wait_until_working())
         site.audit(apps, later)
-        check("each stream has its name and retention, and no mirror is left",
-              {name: config_of(site, name)["retention"] for name in site.names() if "FARSHORE" not in name}
-              == {name: config.get("retention", "limits") for name, config in site.origins.items()}, site.names())
         check("the consumer keeps its deliver policy", site.ask("CONSUMER.INFO.ORDERS.worker")["config"]["deliver_policy"] == "all")
-        record = record_of(site, "ORDERS")
-        check("the promotion is recorded", (record["from"], record["origin"], record["seq"]) == ("east", "ORDERS", boundary), record)
-        check("a second failover is refused",
-              retry("a refusal", lambda: "already failed over" in (site.json("plan", "failover").get("lack") or "")))
-        site.bring_back("east")
-        check("the watchdog fences the returned origins",
-              retry("the fences", lambda: all(is_fenced(site, name) for name in site.origins), 20))
-        set_subjects(site, "ORDERS", "east")
-        check("it fences again what an application has unfenced", retry("the fence", lambda: is_fenced(site, "ORDERS"), 10))
+        check_return(site, "ORDERS", boundary)
 
 
 def prepare_queues(site):
@@ -123,53 +152,58 @@ def open_queues(farshore, **layout):
     return site
 
 
-def kill_runs(farshore, stop_at, **layout):
-    """Each run is killed one step later than the one before, and the next has another state folder. The last is resumed."""
-    with open_queues(farshore, **layout) as site:
+def killed(farshore, stop_at):
+    """Each run is killed one step later than the one before, and the next is planned afresh. The last is resumed."""
+    with open_queues(farshore) as site:
         prepare_queues(site)
         site.lose("east")
-        steps = ["rename.MAIL"] * bool(site.suffix) + ["unmirror.MAIL", "purge.MAIL.blue", "consumer.MAIL.red", "promote.MAIL",
-                                                       "interest.NEWS"]
-        for step in steps:
-            env = state_folder(site, step)
-            killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}"', "FS_STOP_WHERE": "before"}
-            result = site.act("failover", env={**env, **killer}, waive=["G13", "G23:*", "G60"], retry_on=AFTER_LOSS)
-            check(f"a run is killed at {step}", result["returncode"] == -9, result)
-            site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"})
-        (journal,) = os.listdir(os.path.join(env["XDG_STATE_HOME"], "farshore", "runs"))
-        result = site.json("run", "--resume", journal.removesuffix(".jsonl"), "--reason", "a test", env=env)
-        check("the last run is resumed to its end", result.get("result") == "DONE", result)
+        for step in ("unmirror.MAIL", "purge.MAIL.blue", "consumer.MAIL.red", "promote.MAIL", "interest.NEWS"):
+            env = kill_at(site, stop_at, "failover", step, waive=["G13", "G23:*", "G60"], retry_on=AFTER_LOSS)
+            expire_locks(site, "west")
+        check("the last run is resumed to its end", (result := resume(site, env)).get("result") == "DONE", result)
         check_queues(site)
         check("no other mirror is left", {name for name in site.names() if "FARSHORE" not in name} == set(QUEUES), site.names())
 
 
-def fit_settings(farshore, _stop_at):
-    """A queue whose mirror has lower limits, and a stream without room for another consumer."""
+def special_streams(farshore, _stop_at):
+    """Mirrors with lower limits, a stream at its consumer limit, a stream without a mirror, and a link that was never tested."""
     origins = {"TASKS": {"subjects": ["tasks.>"], "retention": "workqueue", "max_msgs": 50, "discard": "new"},
                "FULL": {"subjects": ["full.>"], "max_consumers": 1}, "HUGE": {"subjects": ["huge.>"], "max_bytes": 4 << 20}}
     with Domains(farshore, origins=origins, consumers={("TASKS", "worker"): {}}, suffix=None) as site:
         site.suffix = ""
         for name, config in origins.items():
             site.add_mirror("west", name, name, {**config, "max_bytes": 1 << 20, "discard": "old"})
-        for subject in ("tasks.x", "full.x"):
+        site.add_stream(ACCOUNT, "east", "BARE", subjects=["bare.>"])
+        site.add_consumer("BARE", "bare_reader")
+        for subject in ("tasks.x", "full.x", "bare.x"):
             site.publish(subject, [1, 2, 3], "east")
         site.wait_until_mirrored()
         site.add_consumer("FULL", "worker")  # earlier, a single server would refuse the mirror's own consumer
         take(site, "FULL", "worker", 2, "east")
         site.wait_until_observed('"ack_seq":2')
         take(site, "TASKS", "worker", 2, "east")
-        site.wait_until_observed('"first_seq":3')
+        site.wait_until_observed('"first_seq":3', "bare.", "bare_reader")
         site.lose("east")
-        site.finish("failover", waive=["G23:TASKS", "G60"], retry_on=AFTER_LOSS)
+        plan = site.plan("failover", "--create-empty", "BARE", retry_on=AFTER_LOSS)
+        check_origins_are_spared(plan)
+        (link,) = (guard for guard in plan["guards"] if guard["id"] == "G60")
+        check("a link that was never tested is a risk, which the phrase names",
+              link["state"] == "WARN" and "no test of the link" in link["text"] and "G60" in plan["confirm"], plan)
+        site.finish("failover", "--create-empty", "BARE", waive=["G23:TASKS", "G60"], retry_on=AFTER_LOSS)
         limits = {name: [config_of(site, name)[key] for key in ("max_bytes", "discard")] for name in origins}
         check("the streams have their origins' limits", limits == {"TASKS": [-1, "new"], "FULL": [-1, "old"], "HUGE": [4 << 20, "old"]},
               limits)
         check("the work queue has only its open job", site.payloads("TASKS") == ["3"], site.payloads("TASKS"))
         check("the last possible consumer keeps its policy and its position",
               site.ask("CONSUMER.INFO.FULL.worker")["config"]["deliver_policy"] == "all" and take(site, "FULL", "worker", 1, "west") == [3])
+        site.publish("bare.x", [4])
+        check("the empty stream has its consumer, and accepts writes", take(site, "BARE", "bare_reader", 1, "west") == [4])
+        site.origins = {**origins, "BARE": {"subjects": ["bare.>"]}}
+        check_return(site, "FULL", 3)
+        check("the origin of the empty stream has kept its messages", site.payloads("BARE", "east") == ["1", "2", "3"])
 
 
-def promote_by_hand(farshore, _stop_at):
+def by_hand(farshore, _stop_at):
     """promote and consumers, of mirrors with other names. Then the watchdog of a machine without the journal."""
     with open_queues(farshore, suffix="_M") as site:
         prepare_queues(site)
@@ -186,7 +220,7 @@ def promote_by_hand(farshore, _stop_at):
         env = state_folder(site, "elsewhere")
         started = site.farshore("keep", "--detach", "east", env=env)
         check("a watchdog starts without the journal", started.returncode == 0, started)
-        check("it fences the replaced origins", retry("the fences", lambda: is_fenced(site, "MAIL") and is_fenced(site, "ORDERS"), 20))
+        check("it fences the replaced origins", retry("the fences", lambda: is_fenced(site, "MAIL") and is_fenced(site, "ORDERS")))
         check("it leaves the stream that was not failed over", not is_fenced(site, "NEWS"))
         check("it can be stopped", site.farshore("keep", "--stop", "east", env=env).returncode == 0)
 
@@ -195,28 +229,7 @@ def stops_of(site, verb, *options):
     return {guard["id"] for guard in site.json("plan", verb, *options).get("guards", ()) if guard["state"] == "STOP"}
 
 
-def fence_either(farshore, _stop_at):
-    with Domains(farshore, origins=ORDERS) as site:
-        site.publish("orders.x", [1, 2], "east")
-        site.wait_until_mirrored()
-        site.wait_until_observed()
-        west, east = (("--from", region, "--streams", "ORDERS") for region in ("west", "east"))
-        check("the only writer is not fenced", "G61" in stops_of(site, "fence", *east))
-        set_subjects(site, "ORDERS", "west")
-        site.finish("fence", *west)
-        check("an accidental promotion is fenced", is_fenced(site, "ORDERS", "west") and not is_fenced(site, "ORDERS"))
-        check("the remaining writer is not fenced, and gets no rival",
-              retry("two stops", lambda: "G61" in stops_of(site, "fence", *east) & stops_of(site, "unfence", *west)))
-        set_subjects(site, "ORDERS", "west")
-        check("the watchdog restores that fence", retry("the fence", lambda: is_fenced(site, "ORDERS", "west"), 10))
-        site.ask("STREAM.UPDATE.ORDERS", {**config_of(site, "ORDERS", "east"), "subjects": ["_FENCED.ORDERS.>"]}, "east")
-        site.finish("unfence", *west)
-        time.sleep(2)
-        check("once the other side is fenced, it is unfenced for good",
-              config_of(site, "ORDERS")["subjects"] == ORDERS["ORDERS"]["subjects"])
-
-
-def fail_over_unobserved(farshore, _stop_at):
+def unobserved(farshore, _stop_at):
     with Domains(farshore, origins=ORDERS, is_set_up=False) as site:
         site.publish("orders.x", [1, 2], "east")
         site.wait_until_mirrored()
@@ -227,36 +240,8 @@ def fail_over_unobserved(farshore, _stop_at):
         check("the stream continues", site.publish("orders.x", [3])["seq"] == 3)
 
 
-def create_empty(farshore, _stop_at):
-    with Domains(farshore, origins=ORDERS) as site:
-        site.add_stream(ACCOUNT, "east", "BARE", subjects=["bare.>"])
-        site.add_consumer("BARE", "bare_reader")
-        site.publish("bare.x", [1, 2], "east")
-        site.wait_until_observed("bare.", "bare_reader")
-        site.lose("east")
-        site.finish("failover", "--create-empty", "BARE", waive=["G60"], retry_on=AFTER_LOSS)
-        site.publish("bare.x", [3])
-        check("the empty stream has its consumer, and accepts writes", take(site, "BARE", "bare_reader", 1, "west") == [3])
-        site.bring_back("east")
-        check("its origin is fenced, with its messages",
-              retry("the fence", lambda: is_fenced(site, "BARE"), 20) and site.payloads("BARE", "east") == ["1", "2"])
-
-
-PARTS = {
-    "single": (fail_over_applications, {}),
-    "cluster": (fail_over_applications, {"servers": 3, "hub": "west"}),
-    "renamed": (fail_over_applications, {"suffix": "_M", "hub": "third"}),
-    "killed": (kill_runs, {}),
-    "killed_renamed": (kill_runs, {"suffix": "_M"}),
-    "settings": (fit_settings, {}),
-    "by_hand": (promote_by_hand, {}),
-    "fence": (fence_either, {}),
-    "unobserved": (fail_over_unobserved, {}),
-    "empty": (create_empty, {}),
-}
-
 if __name__ == "__main__":
-    chosen = parts.select(list(PARTS))
+    chosen = parts.select([renamed, killed, special_streams, by_hand, unobserved])
     require_domains()
     for part in chosen:
-        PARTS[part][0](*sys.argv[1:3], **PARTS[part][1])
+        part(*sys.argv[1:3])

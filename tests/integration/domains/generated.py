@@ -29,6 +29,7 @@ class DomainLab(Domains, Lab):
     """Only `setup` creates mirrors, so a stream that it leaves out has none."""
 
     def __init__(self, farshore):
+        require_domains()
         super().__init__(farshore, servers=3, origins={"PLAIN": {"subjects": ["plain.>"], "num_replicas": 1}})
         self.refusals = []
 
@@ -109,6 +110,5 @@ class DomainTrial(matrix.Trial):
 
 
 if __name__ == "__main__":
-    require_domains()
     EXCUSES.update({kind: EXCUSES.get(kind, ()) + excuses for kind, excuses in IN_PLACE.items()})
     matrix.main(DomainLab, DomainTrial)

@@ -13,6 +13,7 @@ import sys
 import threading
 
 import parts
+from failover import state_folder, stop_watchdogs
 from guards import AFTER_LOSS, AFTER_RESTART
 from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, other_of, require_domains
 from operator_mode import retry, write_private
@@ -39,10 +40,6 @@ def finding(plan):
     return next(guard for guard in plan["guards"] if guard["id"] == "G65")
 
 
-def state_folder(site, name):
-    return {"XDG_STATE_HOME": os.path.join(site.dir, name)}
-
-
 @contextlib.contextmanager
 def configured(site, settings):
     usual = site.config
@@ -61,8 +58,7 @@ def only_reaching(site, region):
     settings["regions"][REGIONS.index(far)]["nats"]["urls"] = [f"tls://127.0.0.1:{relay.port}"]
     with contextlib.closing(relay), configured(site, settings):
         yield
-        for pid in site.keepers():
-            os.kill(pid, 9)
+        stop_watchdogs(site)
 
 
 def observer(farshore, _stop_at):
@@ -103,8 +99,7 @@ def killed(farshore, stop_at):
         check("the stream continues", site.publish("orders.x", [3])["seq"] == 3)
         lock = read_lock(site, "west")
         check("the lock is released, and marked", not lock["is_held"] and lock["alone"]["run"] == run, lock)
-        for pid in site.keepers():
-            os.kill(pid, 9)
+        stop_watchdogs(site)
         site.bring_back("east")
         check("runs on one side only need no waiver", finding(site.plan("fence", retry_on=AFTER_RESTART))["state"] == "GO")
         run = site.finish("fence", retry_on=AFTER_RESTART)["run"]
@@ -147,7 +142,7 @@ def partition(farshore, _stop_at):
         check("the waiver acknowledges them", finding(site.json("plan", "unfence", *east))["state"] == "GO")
 
 
-def gate(farshore, _stop_at, servers=1):
+def check_gate(farshore, servers):
     """A stopped server whose origin has a newer namesake in the other domain."""
     with Domains(farshore, servers=servers, origins=ORDERS, is_set_up=False) as site:
         site.publish("orders.x", [1, 2], "east")
@@ -170,12 +165,13 @@ def gate(farshore, _stop_at, servers=1):
               and sorted(path for path in store.rglob("*") if "set-aside" not in path.parts) == before, done)
 
 
-def gate_in_cluster(farshore, stop_at):
-    gate(farshore, stop_at, servers=2)
+def gate(farshore, _stop_at):
+    for servers in (1, 2):
+        check_gate(farshore, servers)
 
 
 if __name__ == "__main__":
-    chosen = parts.select([observer, killed, partition, gate, gate_in_cluster])
+    chosen = parts.select([observer, killed, partition, gate])
     require_domains()
     for part in chosen:
         part(*sys.argv[1:3])

@@ -14,7 +14,8 @@ import time
 import parts
 from leaf_deployment import ACCOUNT, DOMAINS, ORIGINS, PAIRS, REPLICATION, Domains, check, other_of, require_domains, server_version
 from operator_mode import Certificates, retry, write_context, write_private
-from servers import Client, Servers, free_ports, wait_for_port
+from readiness import is_healthy, read_checks
+from servers import Client, Servers, die_with_parent, free_ports, wait_for_port
 
 from deployment import Apps, build_apps  # isort: skip  # leaf_deployment puts its folder on the path
 
@@ -51,12 +52,12 @@ def check_mirrors(site):
         check(f"{name} mirrors its namesake through the domain's API", config["mirror"]["name"] == name and not config.get("subjects")
               and config["mirror"]["external"]["api"] == "$JS.EAST.API" and not config.get("placement"), config)
     site.publish("events.x", [1], "east")
-    retry("the interest stream's mirror keeps a message", lambda: site.info("EVENTS")["state"]["messages"] == 1, 20)
-    retry("the mirror of a stream that starts late", lambda: site.payloads("ORDERS") == ["4", "5"], 20)
+    retry("the interest stream's mirror keeps a message", lambda: site.info("EVENTS")["state"]["messages"] == 1)
+    retry("the mirror of a stream that starts late", lambda: site.payloads("ORDERS") == ["4", "5"])
     check("the mirror has its origin's replicas", site.info("ORDERS")["config"]["num_replicas"] == 2)
     if has_queue:
         site.publish("jobs.x", [1], "east")
-        retry("the job in the mirror", lambda: site.info("JOBS")["state"]["messages"] == 1, 20)
+        retry("the job in the mirror", lambda: site.info("JOBS")["state"]["messages"] == 1)
         check("a work queue's mirror is a work queue, and leaves the job in the origin",
               site.info("JOBS")["config"]["retention"] == "workqueue" and site.info("JOBS", "east")["state"]["messages"] == 1)
 
@@ -72,6 +73,18 @@ def check_users(site):
     check("setup users asks for a region", code == 64 and "--region east or --region west" in said, said)
     code, said = run(site, "setup", "users", "--region", "west")
     check("the standby's users may publish to the subjects of the primary's streams", code == 0 and "'orders.>'" in said, said)
+
+
+def check_nudge(site):
+    leader = site.info("ORDERS", "east")["cluster"]["leader"]
+    site.stall_link()
+    site.publish("orders.x", [6], "east")
+    plan = site.plan("nudge", "--streams", "ORDERS")
+    check("the nudge goes to the standby's stream", plan["to"] == "west", plan)
+    result = site.json(*site.run_words("nudge", plan, "--streams", "ORDERS"))
+    check("a mirror that cannot reach its origin is not taken for connected", result.get("result") not in (None, "DONE"), result)
+    check("the origin keeps its leader", site.info("ORDERS", "east")["cluster"]["leader"] == leader)
+    site.heal_link()
 
 
 def mirrors():
@@ -90,6 +103,7 @@ def mirrors():
         check("a second setup finds nothing to do", code == 0 and "\ncreated" not in said and "have a mirror" in said, said)
         check_refusals(site)
         check_users(site)
+        check_nudge(site)
         site.drop_reservations()
         site.ask("STREAM.UPDATE.ORDERS", {"name": "ORDERS", "num_replicas": 2, **ORIGINS["ORDERS"]})
         code, said = run(site, "setup", "--mirrors", "--yes")
@@ -111,20 +125,6 @@ def faults():
         code, said = run(site, "setup", "--mirrors", "--yes")
         check("a link that does not carry the messages is named", code == 2 and "setup link" in said and "not tried" in said, said)
         check("no mirror stays that cannot follow its origin", names_in(site, "west") == BUCKETS, names_in(site, "west"))
-
-
-def nudge():
-    with Domains(FARSHORE, servers=2, origins=ORDERS) as site:
-        site.publish("orders.x", [1], "east")
-        site.wait_until_mirrored()
-        leader = site.info("ORDERS", "east")["cluster"]["leader"]
-        site.stall_link()
-        site.publish("orders.x", [2], "east")
-        plan = site.plan("nudge")
-        check("the nudge goes to the standby's stream", plan["to"] == "west", plan)
-        result = site.json(*site.run_words("nudge", plan))
-        check("a mirror that cannot reach its origin is not taken for connected", result.get("result") not in (None, "DONE"), result)
-        check("the origin keeps its leader", site.info("ORDERS", "east")["cluster"]["leader"] == leader)
 
 
 # ---- servers with what farshore prints ----
@@ -244,7 +244,7 @@ def check_replication(site):
         client.close()
         site.ask(other_of(region), "STREAM.CREATE." + name,
                  {"name": name, "mirror": {"name": name, "external": {"api": f"$JS.{DOMAINS[region]}.API"}}})
-        retry(f"the mirror of {name}", lambda region=region, name=name: site.count(other_of(region), name) == 80, 25)
+        retry(f"the mirror of {name}", lambda region=region, name=name: site.count(other_of(region), name) == 80)
         check(f"40 MB are mirrored from {region}", True)
         for place in (other_of(region), region):
             site.ask(place, "STREAM.DELETE." + name)
@@ -282,7 +282,7 @@ def check_fence(site):
             site.ask(place, "CONSUMER.CREATE.BOTH.w", consumer)
         acks = {place: pull(site.client(place), "$JS.API") for place in DOMAINS}
         taps[site.regions.index(region)].send(f"PUB {acks[region]} 4\r\n+ACK\r\n")
-        retry("the ack", lambda region=region: site.ask(region, "CONSUMER.INFO.BOTH.w")["ack_floor"]["stream_seq"] == 1, 10)
+        retry("the ack", lambda region=region: site.ask(region, "CONSUMER.INFO.BOTH.w")["ack_floor"]["stream_seq"] == 1)
         time.sleep(0.5)
         check(f"no ack crosses from {region}", site.ask(other_of(region), "CONSUMER.INFO.BOTH.w")["ack_floor"]["stream_seq"] == 0)
     for region in DOMAINS:
@@ -316,11 +316,28 @@ def check_discovery(site):
     check("the mirrors prove the roles", code == 0 and regions == pair and "warning" not in said, said)
     words = [word for name in ("sys-east", "app-east", "sys-west", "app-west") for word in ("--context", name)]
     retry("status without a file", lambda: [region["verdict"] for region in json.loads(site.farshore(*words, "status", "--json").stdout)
-                                            ["regions"]] == ["OK", "OK"], 40)
+                                            ["regions"]] == ["OK", "OK"])
+
+
+def check_readiness(site):
+    observer = subprocess.Popen([FARSHORE, "--config", site.config, "observe"], env=site.env, stdout=subprocess.DEVNULL,
+                                preexec_fn=die_with_parent)
+    retry("every check to be GO", lambda: is_healthy(site))
+    check(f"{site.hub} is the hub: check exits with 0", site.farshore("check").returncode == 0)
+    client = site.client("west")
+    check("reserved subjects make the users' permissions irrelevant", read_checks(site)["updaters"]["check"] == "CHECKED")
+    observer.kill()
+    observer.wait()
+    site.ask("west", "STREAM.DELETE." + PAIRS, {})
+    if not site.has_nsc:
+        row = read_checks(site)["updaters"]
+        check("a user whose permissions are not reported is named, with the permission",
+              row["check"] != "CHECKED" and "app in WEST" in row["evidence"] and "STREAM.UPDATE" in row["remedy"], row)
+    client.close()
 
 
 def check_denial(site):
-    site.ask("west", "STREAM.DELETE." + PAIRS, {})  # so that only the permission protects the mirror
+    """Without the reservations, only the permission protects the mirror."""
     for prefix in ("$JS.API", "$JS.WEST.API", "$JS.EAST.API"):
         client = site.client("west", "limited")
         body = json.dumps({"name": "ORDERS", **ORIGINS["ORDERS"]})
@@ -357,6 +374,7 @@ def printed(hub, has_nsc):
     check_replication(site)
     check_fence(site)
     check_discovery(site)
+    check_readiness(site)
     check_denial(site)
     if has_nsc:
         check_applications(site)
@@ -369,9 +387,8 @@ def printed(hub, has_nsc):
           code == 0 and regions == [("EAST", "primary", "EAST"), ("WEST", "standby", "WEST")] and "plan failover" in said, said)
 
 
-PARTS = {"mirrors": mirrors, "faults": faults, "nudge": nudge,
-         **{f"{form}_{hub}": lambda hub=hub, form=form: printed(hub, form == "nsc") for form in ("config", "nsc")
-            for hub in ("east", "west", "third")}}
+PARTS = {"mirrors": mirrors, "faults": faults, "config_east": lambda: printed("east", has_nsc=False),
+         "config_west": lambda: printed("west", has_nsc=False), "nsc_third": lambda: printed("third", has_nsc=True)}
 
 if __name__ == "__main__":
     chosen = parts.select(list(PARTS))

@@ -1,14 +1,8 @@
-#!/usr/bin/env python3
-"""A JetStream domain that is only cut off never reads DOWN, and one whose servers are gone does.
-
-Usage: verdict.py FARSHORE
-"""
+"""A JetStream domain that is only cut off never reads DOWN, and one whose servers are gone does. readiness.py runs this for each hub."""
 import signal
-import sys
 import time
 
-import parts
-from leaf_deployment import ORIGINS, Domains, check, require_domains
+from leaf_deployment import check
 from operator_mode import retry
 
 HOLDS_S = 14  # over three holds
@@ -24,6 +18,7 @@ def watch(site):
     while time.monotonic() < until:
         verdicts = read_verdicts(site)
         seen |= set(verdicts.values())
+        time.sleep(1)
     return seen, verdicts["east"]
 
 
@@ -37,24 +32,17 @@ def signal_east(site, number):
         site.servers.running[name].send_signal(number)
 
 
-def play(farshore, hub):
-    with Domains(farshore, hub=hub, origins={"ORDERS": ORIGINS["ORDERS"]}) as site:
-        site.start_apps("a").wait_until_working()
-        retry("two healthy regions", lambda: set(read_verdicts(site).values()) == {"OK"})
-        site.stall_link()
-        seen, last = watch(site)
-        check(f"{hub} is the hub: a stalled link is never DOWN, and ends as {last}", "DOWN" not in seen and last != "OK", seen)
-        check("the primary still accepts writes, and a failover is refused", site.publish("orders.x", [1], "east") and is_refused(site))
-        signal_east(site, signal.SIGSTOP)
-        seen, last = watch(site)
-        check("a region that is silent from here too is only SUSPECT", "DOWN" not in seen and last == "SUSPECT", seen)
-        check("NEXT says what to confirm", "confirm from outside the link" in site.json("status")["next"]["text"] and is_refused(site))
-        site.kill("east")
-        check("it is DOWN once its ports refuse connections", retry("DOWN", lambda: read_verdicts(site)["east"] == "DOWN", 40))
-
-
-if __name__ == "__main__":
-    hubs = parts.select(["east", "west", "third"])
-    require_domains()
-    for each in hubs:
-        play(sys.argv[1], each)
+def check_verdicts(site):
+    """It ends with east killed."""
+    site.start_apps("a", ["publish:orders.new"]).wait_until_working()
+    retry("two healthy regions", lambda: set(read_verdicts(site).values()) == {"OK"})
+    site.stall_link()
+    seen, last = watch(site)
+    check(f"{site.hub} is the hub: a stalled link is never DOWN, and ends as {last}", "DOWN" not in seen and last != "OK", seen)
+    check("the primary still accepts writes, and a failover is refused", site.publish("orders.x", [1], "east") and is_refused(site))
+    signal_east(site, signal.SIGSTOP)
+    seen, last = watch(site)
+    check("a region that is silent from here too is only SUSPECT", "DOWN" not in seen and last == "SUSPECT", seen)
+    check("NEXT says what to confirm", "confirm from outside the link" in site.json("status")["next"]["text"] and is_refused(site))
+    site.kill("east")
+    check("it is DOWN once its ports refuse connections", retry("DOWN", lambda: read_verdicts(site)["east"] == "DOWN"))

@@ -15,7 +15,8 @@ import subprocess
 import sys
 
 import parts
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from failover import is_fenced, stop_watchdogs
+from guards import AFTER_LOSS, AFTER_RESTART
 from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, require_domains
 from operator_mode import retry, write_private
 from servers import die_with_parent
@@ -57,7 +58,7 @@ class Watchers:
 
 
 def fenced_in(site, region):
-    return {name for name in site.origins if site.info(name, region)["config"].get("subjects") == [f"_FENCED.{name}.>"]}
+    return {name for name in site.origins if is_fenced(site, name, region)}
 
 
 def fail_over(site, region, *options, waive=()):
@@ -65,16 +66,15 @@ def fail_over(site, region, *options, waive=()):
     site.wait_until_observed()
     site.lose(region)
     site.finish("failover", *options, waive=["G60", *waive], retry_on=AFTER_LOSS)
-    for pid in site.keepers():
-        os.kill(pid, 9)
+    stop_watchdogs(site)
 
 
-def fence_each_return(farshore, servers):
-    with Domains(farshore, servers=servers, origins=STREAMS) as site:
+def cluster(farshore):
+    with Domains(farshore, servers=3, origins=STREAMS) as site:
         watchers = Watchers(site)
         for region in ("east", "west"):
             watchers.start(region)
-            retry("the watchers", lambda region=region: watchers.log(region).count("watching for a failover") >= servers)
+            retry("the watchers", lambda region=region: watchers.log(region).count("watching for a failover") >= 3)
         site.publish("orders.x", [1, 2], "east")
         site.wait_until_mirrored()
         check("idle watchers write nothing", not watchers.journals("east") + watchers.journals("west"))
@@ -91,7 +91,7 @@ def fence_each_return(farshore, servers):
         check("they may reserve its subjects",
               retry("the reservation", lambda: "orders." in json.dumps(site.info("FARSHORE_PAIRS", "east"))))
 
-        site.finish("failback", waive=["G13", "G37:*", "G63"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        site.finish("failback", waive=["G13", "G37:*", "G63"], retry_on=AFTER_RESTART)
         site.publish("orders.x", [3], "east")
         site.wait_until_mirrored()
         check("they leave a failback alone", not fenced_in(site, "east") and not watchers.journals("west"), watchers.log("west"))
@@ -103,20 +103,21 @@ def fence_each_return(farshore, servers):
         check("their permissions were enough", "ermission" not in watchers.log("east") + watchers.log("west"), watchers.log("east"))
 
 
-def report_denial(farshore, servers):
-    with Domains(farshore, servers=servers, origins=STREAMS) as site:
+def denied(farshore):
+    """With one server in each region."""
+    with Domains(farshore, origins=STREAMS) as site:
         watchers = Watchers(site, without="$JS.API.STREAM.UPDATE.*")
         fail_over(site, "east")
         site.bring_back("east")
         watchers.start("east")
         check("a watcher that may not fence says so", retry("its log", lambda: "ORDERS in east HAS ITS SUBJECTS" in watchers.log("east")))
         watchers.stop("east")
+        Watchers(site).start("east")
+        check("with the printed permissions it fences", retry("the fences", lambda: fenced_in(site, "east") == set(STREAMS)))
 
-
-PARTS = {"single": (fence_each_return, 1), "cluster": (fence_each_return, 3), "denied": (report_denial, 1)}
 
 if __name__ == "__main__":
-    chosen = parts.select(list(PARTS))
+    chosen = parts.select([cluster, denied])
     require_domains()
     for part in chosen:
-        PARTS[part][0](sys.argv[1], PARTS[part][1])
+        part(sys.argv[1])

@@ -9,8 +9,7 @@ import os
 import signal
 import subprocess
 import sys
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -101,7 +100,6 @@ def outcome(step: str) -> str:
 
 
 def passes_and_is_reported(site: Scenario) -> None:
-    deploy(site)
     before, first = assets(site), site.json("check")
     never = next(row for row in first["checks"] if row["id"] == "rehearsal")
     check("check says that it was never rehearsed, without a warning",
@@ -124,9 +122,6 @@ def passes_and_is_reported(site: Scenario) -> None:
 
 
 def keeps_names(site: Scenario) -> None:
-    if "-2.9." in site.servers.path:
-        print("servers before 2.10 cannot keep names")
-        return
     deploy(site, {"east": 3, "west": 3, "arbiter": 1})
     site.configure(failover={"keep_names": True})
     before = assets(site)
@@ -137,10 +132,6 @@ def keeps_names(site: Scenario) -> None:
 
 
 def without_the_system_account(site: Scenario) -> None:
-    if "-2.9." in site.servers.path:
-        print("servers before 2.10 need the system account")
-        return
-    deploy(site)
     site.configure(nats={"view": None, "operator": {"app": login("app")}}, no_system_account=True)
     before = assets(site)
     check_passes(site, "without the system account")
@@ -148,7 +139,6 @@ def without_the_system_account(site: Scenario) -> None:
 
 
 def fails_on_loss_and_on_a_missed_objective(site: Scenario) -> None:
-    deploy(site)
     before, east = assets(site), site.client("east")
     with held(site, outcome("mirror." + MIRROR)) as child:
         east.must("$JS.API.STREAM.MSG.DELETE." + STREAM, {"seq": 3})
@@ -161,7 +151,6 @@ def fails_on_loss_and_on_a_missed_objective(site: Scenario) -> None:
 
 
 def refuses(site: Scenario) -> None:
-    deploy(site)
     east = site.client("east")
 
     def check_refused(what: str, text: str, *words: str) -> None:
@@ -181,7 +170,6 @@ def refuses(site: Scenario) -> None:
 
 
 def is_invisible_and_ends_on_a_signal(site: Scenario) -> None:
-    deploy(site)
     observer = site.observe()
     before, healthy = assets(site), site.json("check")["exit_code"]
     with held(site, outcome("verify." + STREAM)) as child:
@@ -201,7 +189,6 @@ def is_invisible_and_ends_on_a_signal(site: Scenario) -> None:
 
 
 def cleans_up_when_its_parent_is_killed(site: Scenario) -> None:
-    deploy(site)
     before = assets(site)
     with held(site, outcome("fence." + STREAM)) as parent:
         parent.kill()
@@ -212,26 +199,22 @@ def cleans_up_when_its_parent_is_killed(site: Scenario) -> None:
     check_unchanged(site, before, "after SIGKILL of the parent")
 
 
-def killed_at(*points: tuple[str, int]) -> Callable[[Scenario], None]:
+def killed(site: Scenario) -> None:
     """Each rehearsal finds what the one before it left."""
-    def test(site: Scenario) -> None:
-        deploy(site)
-        before = assets(site)
-        for text, skip in points:
-            child = start(site, text, skip)
-            output = child.communicate()[0]
-            check(f"it is killed at {text}", child.returncode == 128 + signal.SIGKILL, output)
-            check("and leaves a stream", any(STREAM in name for name in assets(site)))
-        check_passes(site, "after SIGKILL")
-        check_unchanged(site, before, "after SIGKILL and another rehearsal")
-    test.__name__ = "killed_at_" + points[0][0].rsplit('"', 2)[1].partition(".")[0]
-    return test
+    deploy(site)
+    before = assets(site)
+    steps = ("create", "fence." + STREAM, "verify." + STREAM, "remove." + STREAM, "fence." + MIRROR, "mirror." + MIRROR)
+    for text, skip in (('"kind":"answer"', 0), *((outcome(step), 0) for step in steps), ('"kind":"end"', 1)):
+        child = start(site, text, skip)
+        output = child.communicate()[0]
+        check(f"it is killed at {text}", child.returncode == 128 + signal.SIGKILL, output)
+        check("and leaves a stream", any(STREAM in name for name in assets(site)))
+    check_passes(site, "after SIGKILL")
+    check_unchanged(site, before, "after SIGKILL and another rehearsal")
 
 
 def leftovers_are_not_failed_over(site: Scenario) -> None:
-    deploy(site)
     site.move_meta_leader("west")
-    site.observe()
     start(site, outcome("create")).communicate()
     site.kill("east")
     retry("the lock's expiry", lambda: state_of(site.json("plan", "failover"), "G6") == "GO")
@@ -248,8 +231,7 @@ def gives_way_when_the_primary_dies(site: Scenario) -> None:
     site.observe()
     with held(site, outcome("compare." + STREAM)) as child:
         site.kill("east")
-    began, output = time.monotonic(), child.communicate()[0]
-    print(f"the rehearsal ended {time.monotonic() - began:.0f} s after the primary died")
+    output = child.communicate()[0]
     check("the rehearsal fails", child.returncode == 2, output)
     done = site.execute(site.plan_once_dead(), waive=["G4", "G33:*"])
     check("a failover then succeeds", done.returncode == 0, done.stdout)
@@ -280,10 +262,20 @@ def operator_mode_with_the_printed_permissions(site: Scenario) -> None:
         check("check names the account", "in account BILLING" in site.checks()["rehearsal"]["evidence"])
 
 
-run(passes_and_is_reported, keeps_names, fails_on_loss_and_on_a_missed_objective, refuses, is_invisible_and_ends_on_a_signal,
-    killed_at(('"kind":"answer"', 0), (outcome("create"), 0), (outcome("fence." + STREAM), 0)),
-    killed_at((outcome("verify." + STREAM), 0), (outcome("remove." + STREAM), 0)),
-    killed_at((outcome("fence." + MIRROR), 0), (outcome("mirror." + MIRROR), 0),
-              ('"kind":"end"', 1)),
-    cleans_up_when_its_parent_is_killed, without_the_system_account, leftovers_are_not_failed_over, gives_way_when_the_primary_dies,
-    operator_mode_with_the_printed_permissions)
+def outcomes(site: Scenario) -> None:
+    deploy(site)
+    refuses(site)
+    fails_on_loss_and_on_a_missed_objective(site)
+    passes_and_is_reported(site)
+    without_the_system_account(site)
+
+
+def interrupted(site: Scenario) -> None:
+    """The observer of the first case keeps running."""
+    deploy(site)
+    is_invisible_and_ends_on_a_signal(site)
+    cleans_up_when_its_parent_is_killed(site)
+    leftovers_are_not_failed_over(site)
+
+
+run(outcomes, interrupted, killed, keeps_names, gives_way_when_the_primary_dies, operator_mode_with_the_printed_permissions)

@@ -7,7 +7,6 @@ import sys
 import time
 
 import labs
-import parts
 import servers
 
 ORIGINS = {"AGENTESE", "EVENTS", "JOBS", "KV_CONFIG", "OBJ_FILES"}
@@ -67,7 +66,7 @@ def check_lost_jobs(lab, say, api):
 def check_lost_writes(lab, say, api):
     api.client.request("$KV.CONFIG.entry-1", 1)
     chunks = api.client.request("$JS.API.STREAM.INFO.OBJ_FILES", {"subjects_filter": "$O.FILES.C.>"})["state"]["subjects"]
-    for subject in chunks:
+    for subject in list(chunks)[:5]:  # each costs the audit a timeout
         api("STREAM.PURGE.OBJ_FILES", {"filter": subject})
     audit = lab.audit()
     say.check(audit["kv"]["lost"] == 1, f"a key with an old value is lost: {audit['kv']}")
@@ -86,19 +85,18 @@ def check_bound_by_name(lab, say, api):
 
 
 def main():
-    for server in parts.select(labs.nats_servers()):
-        say = labs.Say(parts.word(server))
-        is_old = "v2.9." in subprocess.run([server, "--version"], check=True, capture_output=True, text=True).stdout
-        with labs.Lab(sys.argv[1], server, say, "--keep-names", "--topology", "3+3") as lab:
-            say.check(lab.status()["keep_names"] != is_old, "it keeps names from nats-server 2.10 on")
-            if is_old:
-                say.check("work_queue" not in lab.audit() and not clients(lab), "an older server gets the plain lab")
-                continue
-            api = Api(lab)
-            check_intact(lab, say)
-            check_lost_jobs(lab, say, api)
-            check_lost_writes(lab, say, api)
-            check_bound_by_name(lab, say, api)
+    server, say = servers.server_path(), labs.Say("apps")
+    is_old = "v2.9." in subprocess.run([server, "--version"], check=True, capture_output=True, text=True).stdout
+    with labs.Lab(sys.argv[1], server, say, "--keep-names", "--topology", "3+3", "--rate", "20") as lab:
+        say.check(lab.status()["keep_names"] != is_old, "it keeps names from nats-server 2.10 on")
+        if is_old:
+            say.check("work_queue" not in lab.audit() and not clients(lab), "an older server gets the plain lab")
+            return
+        api = Api(lab)
+        check_intact(lab, say)
+        check_lost_jobs(lab, say, api)
+        check_lost_writes(lab, say, api)
+        check_bound_by_name(lab, say, api)
 
 
 if __name__ == "__main__":

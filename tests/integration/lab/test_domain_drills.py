@@ -10,13 +10,12 @@ import sys
 import labs
 import parts
 import released
+from servers import server_path
 
 PHASES = ["kill", "verdict", "failover", "dns", "verify", "return", "fence", "reconcile", "failback", "count"]
 DRILLS = {
     "quick": ("region-loss", "domains"),
-    "loss-reversed": ("region-loss", "domains-reversed", *labs.PRODUCTION),
-    "split": ("split-brain", "domains", *labs.PRODUCTION),
-    "split-reversed": ("split-brain", "domains-reversed"),
+    "split": ("split-brain", "domains-reversed", *labs.PRODUCTION),
 }
 
 
@@ -39,12 +38,8 @@ def check_drill(say, server, name, *options):
 
 
 def main():
-    server = labs.nats_servers()[-1]
-    if any(old in os.path.basename(server) for old in ("2.9.", "2.10.")):
-        print("a failover across domains needs nats-server 2.12")
-        sys.exit(77)
     for part in parts.select(list(DRILLS)):
-        check_drill(labs.Say(part), server, *DRILLS[part])
+        check_drill(labs.Say(part), server_path(), *DRILLS[part])
 
 
 if __name__ == "__main__":

@@ -1,20 +1,18 @@
-"""`lab up --topology domains`: two JetStream domains behind a closed link, and a workload that finds the writable one.
+"""`lab up --topology domains-reversed`: two JetStream domains behind a closed link, and a workload that finds the writable one.
 
-The streams are moved by hand here, so that this tests the lab alone. tests/e2e/test_drill.py has the drills.
+The streams are moved by hand here, so that this tests the lab alone. test_domain_drills.py has the drills, with either hub.
 Usage: test_domains.py FARSHORE
 """
-import os
 import subprocess
 import sys
 import time
 
 import labs
-import parts
 import servers
 
 ORIGINS = {"AGENTESE", "EVENTS", "JOBS", "KV_CONFIG", "OBJ_FILES"}
 OWN = {"KV_FARSHORE_STATE", "KV_FARSHORE_LOCK", "FARSHORE_JOURNAL"}
-LABS = {"domains": ("rg1", []), "domains-reversed": ("rg2", labs.PRODUCTION)}
+HUB = "rg2"
 
 
 def connect(lab, region):
@@ -26,11 +24,11 @@ def audit(lab, *options):
                           text=True)
 
 
-def check_layout(lab, say, hub):
+def check_layout(lab, say):
     say.check({(row["region"], row["domain"]) for row in lab.nodes.values()} == {("rg1", "east"), ("rg2", "west")}, "a domain each")
     for name, node in lab.nodes.items():
         leafs = lab.get(name, "/leafz")["leafs"] or []
-        if node["region"] == hub:
+        if node["region"] == HUB:
             say.check(not any(leaf["is_spoke"] for leaf in leafs), f"{name} is part of the hub")
         else:
             say.check([leaf["is_spoke"] for leaf in leafs] == [True] * len(lab.accounts), f"{name} has a link for each account")
@@ -80,17 +78,11 @@ def check_move(lab, say):
 
 
 def main():
-    server = labs.nats_servers()[-1]
-    if any(old in os.path.basename(server) for old in ("2.9.", "2.10.")):
-        print("a mirror is promoted in place from nats-server 2.12 on")
-        sys.exit(77)
-    for topology in parts.select(list(LABS)):
-        hub, options = LABS[topology]
-        say = labs.Say(topology)
-        with labs.Lab(sys.argv[1], server, say, "--topology", topology, *options) as lab:
-            check_layout(lab, say, hub)
-            check_link(lab, say)
-            check_move(lab, say)
+    say = labs.Say("domains")
+    with labs.Lab(sys.argv[1], servers.server_path(), say, "--topology", "domains-reversed", "--rate", "40", *labs.PRODUCTION) as lab:
+        check_layout(lab, say)
+        check_link(lab, say)
+        check_move(lab, say)
 
 
 if __name__ == "__main__":

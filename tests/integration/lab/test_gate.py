@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import labs
+from servers import server_path
 
 NODE = "rg1-n1"
 
@@ -95,7 +96,7 @@ def check_faults_in_gate(lab: labs.Lab, say: labs.Say) -> None:
 
 def main() -> None:
     say = labs.Say("gate")
-    with labs.Lab(sys.argv[1], labs.nats_servers()[-1], say, "--topology", "3+3", "--rate", "0") as lab:
+    with labs.Lab(sys.argv[1], server_path(), say, "--topology", "3+3", "--rate", "0") as lab:
         check_restart(lab, say)
         check_watcher(lab, say)
         check_rebuild(lab, say)

@@ -18,6 +18,7 @@ import parts
 import returns
 from guards import AFTER_LOSS
 from labs import Lab, Say
+from servers import server_path
 
 FARSHORE = os.path.abspath(sys.argv[1])
 SCRIPT = pathlib.Path(__file__).resolve().parents[3] / "scripts/kubernetes"
@@ -25,10 +26,6 @@ PROCESSES = ("api", "etcd", "controllers", "scheduler", "kubelet")
 PROGRAMS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl")
 FULL_SIZE = {"api": 3, "web": 2, "worker": 4, "cache": 2}
 SCALED_DOWN = {"api": 1, "web": 0, "worker": 0, "cache": 0}
-
-
-def start_lab(say: Say) -> Lab:
-    return Lab(FARSHORE, labs.nats_servers()[-1], say, "--kubernetes", "--topology", "3+3", "--rate", "0")
 
 
 def states(lab: Lab) -> dict[str, str]:
@@ -86,72 +83,73 @@ def check_fresh_lab(say: Say, lab: Lab) -> None:
             say.check(client.request("GET", kube.path_of("Secret", "shop"))[0] == 403, f"{region}-{context} cannot read Secrets")
 
 
-def region(say: Say) -> None:
+def check_region(say: Say, lab: Lab) -> None:
     """Scaling, and a region that is killed and started again."""
-    with start_lab(say) as lab:
-        check_fresh_lab(say, lab)
-        with labs.Watch(FARSHORE, lab.config, say) as watch:
-            watch.wait("farshore reads both clusters with the lab's configuration",
-                       lambda line: [(row["nodes"] or {}).get("ready") for row in line["kubernetes"]] == [3, 3], 60)
-        primary, standby = kube.lab_client(lab.dir, "rg1-admin"), kube.lab_client(lab.dir, "rg2-admin")
-        primary.put("ConfigMap", "shop", "last-write", data={"kept": "yes"})
-        lab.fault("kill", "rg1")
-        say.check(states(lab) == all_in("stopped") and not answers(primary), "kill rg1 ends its cluster, and no other")
-        say.check(scale(kube.lab_client(lab.dir, "rg2-operate"), 5) == 200, "rg2-operate scales")
-        say.wait("the new pods are ready", lambda: ready_replicas(standby)["web"] == 5, 60)
-        scale(standby, 0)
-        say.wait("deleted pods are gone", lambda: len(standby.get("Pod", "shop")["items"]) == 1, 60)
-        lab.fault("start", "rg1")
-        say.wait("rg1 answers again", lambda: primary.request("GET", "/readyz")[0] == 200, 60)
-        say.check(primary.get("ConfigMap", "shop", "last-write")["data"] == {"kept": "yes"}, "with its data")
-        scale(primary, 3)
-        say.wait("and with its controllers, scheduler and nodes", lambda: ready_replicas(primary) == {**FULL_SIZE, "web": 3}, 60)
-        lab.run("down")
-        say.check(os.listdir(lab.dir) == ["logs"], "lab down leaves only the logs")
+    with labs.Watch(FARSHORE, lab.config, say) as watch:
+        watch.wait("farshore reads both clusters with the lab's configuration",
+                   lambda line: [(row["nodes"] or {}).get("ready") for row in line["kubernetes"]] == [3, 3], 60)
+    primary, standby = kube.lab_client(lab.dir, "rg1-admin"), kube.lab_client(lab.dir, "rg2-admin")
+    primary.put("ConfigMap", "shop", "last-write", data={"kept": "yes"})
+    lab.fault("kill", "rg1")
+    say.check(states(lab) == all_in("stopped") and not answers(primary), "kill rg1 ends its cluster, and no other")
+    say.check(scale(kube.lab_client(lab.dir, "rg2-operate"), 5) == 200, "rg2-operate scales")
+    say.wait("the new pods are ready", lambda: ready_replicas(standby)["web"] == 5, 60)
+    scale(standby, 0)
+    say.wait("deleted pods are gone", lambda: len(standby.get("Pod", "shop")["items"]) == 1, 60)
+    lab.fault("start", "rg1")
+    say.wait("rg1 answers again", lambda: primary.request("GET", "/readyz")[0] == 200, 60)
+    say.check(primary.get("ConfigMap", "shop", "last-write")["data"] == {"kept": "yes"}, "with its data")
+    scale(primary, 3)
+    say.wait("and with its controllers, scheduler and nodes", lambda: ready_replicas(primary) == {**FULL_SIZE, "web": 3}, 60)
+    scale(primary, FULL_SIZE["web"])
 
 
-def faults(say: Say) -> None:
-    with start_lab(say) as lab:
-        direct, remote = kube.lab_client(lab.dir, "rg1-admin"), kube.lab_client(lab.dir, "rg1-view")
-        for fault, repair in (("cut here-rg1", "heal here-rg1"), ("stall here-rg1", "heal here-rg1"), ("stop rg1", "cont rg1"),
-                              ("stop rg1-api", "cont rg1-api"), ("stop rg1/rg1-etcd", "cont rg1-etcd"),
-                              ("kill rg1-api", "start rg1-api"), ("kill rg1-etcd", "start rg1-etcd"), ("term rg1", "start rg1")):
-            lab.fault(*fault.split())
-            say.check(not answers(remote, timeout_s=2), f"{fault}: farshore's context gets no nodes")
-            say.check(answers(kube.lab_client(lab.dir, "rg2-view")), f"{fault}: rg2 answers")
-            if "here" in fault:
-                say.check(answers(direct), f"{fault}: the cluster itself works")
-            elif "-" in fault:
-                verb, name = fault.split()[0], fault.split()[1].removeprefix("rg1/")
-                say.check(lab.status()["faults"] == [f"{verb} rg1/{name}"], f"{fault}: it is the only fault")
-            else:
-                say.check(states(lab) == all_in("frozen" if "stop" in fault else "stopped"), f"{fault}: the whole cluster follows")
-            lab.fault(*repair.split())
-            say.wait(f"{repair}: it answers again", lambda: answers(remote), 60)
-        say.check(states(lab) == all_in("running"), "every process runs again")
-        done = subprocess.run([FARSHORE, "lab", "fault", "--dir", lab.dir, "kill", "rg1/rg1-etc"], capture_output=True, text=True)
-        say.check(done.returncode == 64 and 'did you mean "rg1-etcd"' in done.stderr, "a misspelt process is refused")
+def check_faults(say: Say, lab: Lab) -> None:
+    direct, remote = kube.lab_client(lab.dir, "rg1-admin"), kube.lab_client(lab.dir, "rg1-view")
+    for fault, repair in (("cut here-rg1", "heal here-rg1"), ("stall here-rg1", "heal here-rg1"), ("stop rg1", "cont rg1"),
+                          ("stop rg1-api", "cont rg1-api"), ("stop rg1/rg1-etcd", "cont rg1-etcd"),
+                          ("kill rg1-api", "start rg1-api"), ("kill rg1-etcd", "start rg1-etcd"), ("term rg1", "start rg1")):
+        lab.fault(*fault.split())
+        say.check(not answers(remote, timeout_s=2), f"{fault}: farshore's context gets no nodes")
+        say.check(answers(kube.lab_client(lab.dir, "rg2-view")), f"{fault}: rg2 answers")
+        if "here" in fault:
+            say.check(answers(direct), f"{fault}: the cluster itself works")
+        elif "-" in fault:
+            verb, name = fault.split()[0], fault.split()[1].removeprefix("rg1/")
+            say.check(lab.status()["faults"] == [f"{verb} rg1/{name}"], f"{fault}: it is the only fault")
+        else:
+            say.check(states(lab) == all_in("frozen" if "stop" in fault else "stopped"), f"{fault}: the whole cluster follows")
+        lab.fault(*repair.split())
+        say.wait(f"{repair}: it answers again", lambda: answers(remote), 60)
+    say.check(states(lab) == all_in("running"), "every process runs again")
+    done = subprocess.run([FARSHORE, "lab", "fault", "--dir", lab.dir, "kill", "rg1/rg1-etc"], capture_output=True, text=True)
+    say.check(done.returncode == 64 and 'did you mean "rg1-etcd"' in done.stderr, "a misspelt process is refused")
 
 
-def nodes(say: Say) -> None:
+def check_nodes(say: Say, lab: Lab) -> None:
     """The real node controller notices silent nodes. Then the supervisor is killed while a region is frozen."""
-    with start_lab(say) as lab:
-        primary = kube.lab_client(lab.dir, "rg1-admin")
-        lab.fault("kill", "rg1-kubelet")
-        say.wait("no node is ready", lambda: ready_nodes(primary) == 0, 90)
-        lab.fault("start", "rg1-kubelet")
-        say.wait("nodes and pods recover", lambda: ready_nodes(primary) == 3 and ready_replicas(primary) == FULL_SIZE, 60)
-        lab.fault("stop", "rg2")
-        pids = set(lab.pids())
-        os.kill(lab.status()["supervisor_pid"], signal.SIGKILL)
-        say.wait("no process outlives the supervisor", lambda: not any(map(labs.is_alive, pids)), 30)
-        lab.run("down")
-        say.check(os.listdir(lab.dir) == ["logs"], "lab down removes the files")
+    primary = kube.lab_client(lab.dir, "rg1-admin")
+    lab.fault("kill", "rg1-kubelet")
+    say.wait("no node is ready", lambda: ready_nodes(primary) == 0, 90)
+    lab.fault("start", "rg1-kubelet")
+    say.wait("nodes and pods recover", lambda: ready_nodes(primary) == 3 and ready_replicas(primary) == FULL_SIZE, 60)
+    lab.fault("stop", "rg2")
+    pids = set(lab.pids())
+    os.kill(lab.status()["supervisor_pid"], signal.SIGKILL)
+    say.wait("no process outlives the supervisor", lambda: not any(map(labs.is_alive, pids)), 30)
+    lab.run("down")
+    say.check(os.listdir(lab.dir) == ["logs"], "lab down removes the files")
+
+
+def clusters(say: Say) -> None:
+    with Lab(FARSHORE, server_path(), say, "--kubernetes", "--topology", "3+3", "--rate", "0") as lab:
+        for check in (check_fresh_lab, check_region, check_faults, check_nodes):
+            check(say, lab)
 
 
 def returning(say: Say) -> None:
     """`run return` brings back the cluster of a region that was frozen, and lost a process, before a failover."""
-    with Lab(FARSHORE, labs.nats_servers()[-1], say, "--kubernetes", "--no-gate", "--rate", "10", has_observer=True) as lab:
+    with Lab(FARSHORE, server_path(), say, "--kubernetes", "--no-gate", "--rate", "10", has_observer=True) as lab:
         with labs.Watch(FARSHORE, lab.config, say) as watch:
             watch.wait("all is well", labs.is_well, 60)
             lab.fault("stop", "rg1")
@@ -164,6 +162,8 @@ def returning(say: Say) -> None:
         say.check(code == 0 and states(lab) == all_in("running"), f"the cluster returns with the region: {steps[-1]}")
         say.wait("and serves its workloads", lambda: answers(kube.lab_client(lab.dir, "rg1-view")), 60)
         say.wait("the fence watchdog ends", lambda: not labs.is_alive(watchdog), 120)
+        lab.run("down")
+        say.check(not {"kubeconfig", "farshore.yaml"} & set(os.listdir(lab.dir)), "lab down removes the configurations")
 
 
 def write_program(file: pathlib.Path, text: str) -> None:
@@ -178,7 +178,7 @@ def programs(say: Say) -> None:
 
         def up(**env: str) -> subprocess.CompletedProcess:
             return subprocess.run([FARSHORE, "lab", "up", "--kubernetes", "--dir", folder / "lab", "--no-dns", "--topology", "3+3",
-                                   "--nats-server", labs.nats_servers()[-1], "--base-port", str(labs.blocks.take(2))],
+                                   "--nats-server", server_path(), "--base-port", str(labs.blocks.take(2))],
                                   env={**os.environ, **env}, capture_output=True, text=True, timeout=300)
         done = up(FARSHORE_KUBERNETES="", XDG_CACHE_HOME=name)
         say.check(done.returncode == 1 and "Run scripts/kubernetes" in done.stderr and not (folder / "lab").exists(),
@@ -214,7 +214,7 @@ def script(say: Say) -> None:
 
 
 def main() -> None:
-    for part in parts.select([region, faults, nodes, returning, programs, script]):
+    for part in parts.select([clusters, returning, programs, script]):
         if part not in (programs, script):
             kube.program(kube.API)
         part(Say(part.__name__))

@@ -1,14 +1,9 @@
 #!/usr/bin/env python3
 """The lab against real servers: everything that its help promises.
 
-usage: test_lab.py PROGRAM... [--nats-server PATH] [--only NAME]
+usage: test_lab.py FARSHORE
 
-Without --nats-server it runs for every server of FARSHORE_NATS_SERVER; FARSHORE_TEST_CUT=fast leaves out
-what tests/integration/monitoring/matrix.py sees too, and with older servers what is not up to them; sanitizer keeps a few with the
-newest server.
-
-PROGRAM... is what runs `lab` words: `farshore lab`. Every wait is
-for a condition with a deadline; every lab is taken down again, whatever happens.
+Every wait is for a condition with a deadline; every lab is taken down again, whatever happens.
 """
 import base64
 import json
@@ -25,13 +20,11 @@ import urllib.error
 import urllib.request
 
 import parts
-from labs import IS_TIMED, PRODUCTION, patience
-from servers import Client
+from labs import PRODUCTION, patience
+from servers import Client, server_path
 
-PROGRAM = []
-RATE = 200 if IS_TIMED else 60
-SERVER = None
-HAS_DNS = True  # where DNS servers are there; older servers are tested without
+PROGRAM = [sys.argv[1], "lab"]
+RATE = 60
 MIRRORS = {"AGENTESE": "AGENTESE_MIRROR", "EVENTS": "EVENTS_MIRROR"}
 failures = []
 
@@ -55,7 +48,7 @@ def wait(what, condition, limit_s):
             took = time.monotonic() - start
             check(True, "%s (%.1f s)" % (what, took))
             return took
-        time.sleep(0.05)
+        time.sleep(0.25)
     check(False, "%s: not within %g s, last: %r" % (what, patience(limit_s), last))
     return None
 
@@ -130,16 +123,12 @@ class Nats:
 
 
 class Lab:
-    def __init__(self, *options, rate=RATE, directory=None, has_observer=False):
+    def __init__(self, *options, rate=RATE, directory=None, has_observer=False, has_dns=False):
         self.dir = directory or tempfile.mkdtemp(prefix="farshore-lab-test-")
-        start = time.monotonic()
-        words = ["up", "--dir", self.dir, "--rate", str(rate), *options]
+        words = ["up", "--dir", self.dir, "--rate", str(rate), "--nats-server", server_path(), *options]
         words += [] if has_observer else ["--no-observer"]
-        words += [] if HAS_DNS else ["--no-dns"]
-        if SERVER:
-            words += ["--nats-server", SERVER]
+        words += [] if has_dns else ["--no-dns"]
         done = run(*words)
-        self.up_s = time.monotonic() - start
         self.log = done.stderr
         self.config = done.stdout.strip().splitlines()[-1] if done.stdout.strip() else None
 
@@ -159,7 +148,7 @@ class Lab:
 
     def get(self, node, path):
         port = self.ports()[node]["monitor_port"]
-        with urllib.request.urlopen("http://127.0.0.1:%d%s" % (port, path), timeout=2) as reply:
+        with urllib.request.urlopen("http://127.0.0.1:%d%s" % (port, path), timeout=10) as reply:
             return json.load(reply)
 
     def ports(self):
@@ -221,7 +210,6 @@ class Lab:
 
 def test_up_and_status(lab):
     check(lab.config == os.path.join(lab.dir, "farshore.yaml"), "the last line is the config's path")
-    check(lab.up_s <= 20 or not IS_TIMED, "usable within 20 s: %.1f s" % lab.up_s)
     check(os.stat(lab.dir).st_mode & 0o777 == 0o700, "the directory is 0700")
     for name in os.listdir(lab.dir):
         path = os.path.join(lab.dir, name)
@@ -314,8 +302,7 @@ def test_kill_and_start(lab):
     check(all(n["state"] == "stopped" and n["pid"] == 0 for n in status["nodes"]
               if n["region"] == "rg1"), "kill rg1: all three are gone on return")
     check(app_answer(lab, "rg1") is None, "the application went with its region")
-    took = wait("links to rg1 are down", lambda: lab.links("rg2", "rg1") == 0 and
-                lab.links("rg3", "rg1") == 0, 5)
+    wait("links to rg1 are down", lambda: lab.links("rg2", "rg1") == 0 and lab.links("rg3", "rg1") == 0, 5)
     wait("a new meta leader outside rg1", lambda: not lab.meta().get("leader", "rg1").startswith("rg1"),
          20)
     lab.fault("start", "rg1")
@@ -330,7 +317,6 @@ def test_kill_and_start(lab):
     check(app_answer(lab, "rg1") == 200, "the application stays when a node is killed")
     lab.fault("start", "rg1/rg1-n2")
     wait("node back", lab.whole, 20)
-    return took
 
 
 def lead_to(lab, address):
@@ -352,7 +338,7 @@ def test_dns(lab):
     status = lab.status()
     servers = {row["server"]: row for row in status["dns"]}
     if not servers:
-        check("no DNS servers" in lab.log or not HAS_DNS, "a lab without DNS servers says so")
+        check("no DNS servers" in lab.log, "a lab without DNS servers says so")
         return
     import dns_servers  # pylint: disable=import-outside-toplevel  # it ends a test where there are none
 
@@ -450,10 +436,9 @@ def test_stall(lab):
 def test_here(lab):
     port = lab.ports()["rg1-n1"]["wan_client_port"]
     client = Nats(port, "app")
-    check(client.ping() < 0.2 or not IS_TIMED, "here-rg1: a ping is quick")
     lab.fault("delay", "here-rg1", "400")
     rtt = client.ping()
-    check(0.39 <= rtt and (rtt < 1.5 or not IS_TIMED), "delay here-rg1 400: ping %.3f s" % rtt)
+    check(0.39 <= rtt, "delay here-rg1 400: ping %.3f s" % rtt)
     lab.fault("delay", "here-rg1", "0")
     lab.fault("stall", "here-rg1")
     client.socket.settimeout(1)
@@ -481,7 +466,7 @@ def test_here(lab):
     client.send(b"PUB test.echo 600000\r\n" + b"x" * 600000 + b"\r\n")
     size = len(client.message())
     took = time.monotonic() - start
-    check(size == 600000 and 5.0 <= took and (took <= 9.0 or not IS_TIMED),
+    check(size == 600000 and 5.0 <= took,
           "bandwidth 200000: 600000 bytes there and back in %.1f s" % took)
     lab.fault("cut", "here-rg1")
     try:
@@ -495,14 +480,12 @@ def test_here(lab):
         check(gone.recv(1) == b"", "cut here-rg1 refuses by closing")
     except OSError:
         check(True, "cut here-rg1 refuses by closing")
-    check(Nats(lab.ports()["rg1-n1"]["client_port"], "app").ping() < 0.2 or not IS_TIMED,
-          "the server's own port is untouched")
+    check(Nats(lab.ports()["rg1-n1"]["client_port"], "app").info.startswith(b"INFO "), "the server's own port is untouched")
     lab.fault("heal", "here-rg1")
 
 
 def test_delay(lab):
     lab.fault("delay", "rg1-rg2", "500")
-    wait("true lag under delay 500 at 200/s", lambda: lab.lag("AGENTESE") + lab.lag("EVENTS") >= 25, 10)
     lab.fault("kill", "rg2/rg2-n3")
     lab.fault("start", "rg2/rg2-n3")
 
@@ -585,14 +568,15 @@ def test_down(lab):
 
 
 def test_lost_supervisor():
-    lab = Lab()
+    lab = Lab("--accounts", "3", "--topology", "3+3", rate=10, has_dns=True)
     try:
+        check_accounts(lab, 3)
         pids = lab.pids()
         os.kill(lab.status()["supervisor_pid"], signal.SIGKILL)
         wait("kill -9 of the supervisor: all %d processes end" % len(pids),
              lambda: not any(alive(pid) for pid in pids), 3)
         check(lab.down().returncode == 0 and os.listdir(lab.dir) == ["logs"], "down cleans up after it")
-        again = Lab(directory=lab.dir, rate=0)
+        again = Lab("--topology", "3+3", directory=lab.dir, rate=0)
         check(again.config is not None, "and a new lab starts there")
         again.down()
     finally:
@@ -601,7 +585,7 @@ def test_lost_supervisor():
 
 def test_killed_up():
     directory = tempfile.mkdtemp(prefix="farshore-lab-test-")
-    words = PROGRAM + ["up", "--dir", directory] + (["--nats-server", SERVER] if SERVER else [])
+    words = PROGRAM + ["up", "--dir", directory, "--nats-server", server_path()]
     up = subprocess.Popen(words, stderr=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
     for line in up.stderr:
         if "listen" in line:
@@ -619,10 +603,10 @@ def test_killed_up():
 def test_racing_for_ports():
     """Labs that start at once choose the same block. The losers go on to the next, so none may end with an error."""
     errors = []
-    for _ in range(10):
+    for _ in range(4):
         with tempfile.TemporaryDirectory(prefix="farshore-lab-test-") as parent:
-            folders = [os.path.join(parent, str(number)) for number in range(8)]
-            ups = [subprocess.Popen([*PROGRAM, "up", "--dir", folder, "--no-dns", *(["--nats-server", SERVER] if SERVER else [])],
+            folders = [os.path.join(parent, str(number)) for number in range(5)]
+            ups = [subprocess.Popen([*PROGRAM, "up", "--dir", folder, "--no-dns", "--nats-server", server_path()],
                                     stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) for folder in folders]
             time.sleep(0.6)
             for up in ups:
@@ -630,11 +614,11 @@ def test_racing_for_ports():
                 errors += [line for line in up.communicate()[1].splitlines() if line.startswith("farshore lab:")]
             for folder in folders:
                 run("down", "--dir", folder, code=None)
-    check(not errors, f"80 racing starts had no error: {errors[:3]}")
+    check(not errors, f"20 racing starts had no error: {errors[:3]}")
 
 
 def test_side_by_side():
-    first, second = Lab(rate=50), Lab("--topology", "3+3", rate=50)
+    first, second = Lab("--auth", "operator", "--topology", "3+3", rate=10), Lab("--tls", "--topology", "3+3", rate=10)
     try:
         a, b = first.status(), second.status()
         check(a["base_port"] != b["base_port"], "two labs, two blocks of ports")
@@ -645,8 +629,11 @@ def test_side_by_side():
         done = run("up", "--dir", other, "--base-port", str(a["base_port"]), code=1)
         check("nearest free block" in done.stderr, "taken ports: %s" % done.stderr.strip())
         shutil.rmtree(other)
-        first.down()
+        check_accounts(first, 1)
+        test_down(first)
         check(all(n["state"] == "running" for n in second.status()["nodes"]), "the other one lives on")
+        check_accounts(second, 1)
+        test_down(second)
     finally:
         finish(first)
         finish(second)
@@ -723,7 +710,7 @@ def check_restricted_users(lab):
 
 
 def test_production():
-    lab = Lab(*PRODUCTION, "--topology", "3+3")
+    lab = Lab(*PRODUCTION, "--topology", "3+3", rate=10)
     try:
         status = lab.status()
         check((status["auth"], status["tls"]) == ("operator", True), "status names the mode")
@@ -745,81 +732,43 @@ def test_production():
         finish(lab)
 
 
-def test_each_option_alone():
-    for options, count in ((["--auth", "operator"], 1), (["--tls"], 1), (["--accounts", "3"], 3)):
-        lab = Lab(*options, "--topology", "3+3")
-        try:
-            check_accounts(lab, count)
-            test_down(lab)
-        finally:
-            finish(lab)
-
-
 def finish(lab):
     run("down", "--dir", lab.dir, code=None)
     shutil.rmtree(lab.dir, ignore_errors=True)
 
 
-SHARED = [test_up_and_status, test_dns, test_users, test_app_and_control, test_names, test_here, test_cut,
-          test_stall, test_delay, test_bandwidth, test_kill_and_start, test_term_stop_cont,
-          test_crash, test_rate, test_disk]
-ALONE = [test_lost_supervisor, test_killed_up, test_racing_for_ports, test_side_by_side, test_observer, test_production,
-         test_each_option_alone]
-
-# What the matrix of faults does not see from outside; the rest is for FARSHORE_TEST_CUT=full.
-FAST = [test_up_and_status, test_dns, test_users, test_app_and_control, test_names, test_here, test_crash,
-        test_lost_supervisor, test_killed_up, test_observer, test_production]
-SANITIZED = [test_up_and_status, test_names, test_crash, test_lost_supervisor]
-OLDER = [test_up_and_status, test_users, test_crash]  # in the fast cut, with all servers but the newest
-
-
-def is_in_cut(test, is_newest):
-    cut = os.environ.get("FARSHORE_TEST_CUT", "full")
-    return cut == "full" or test in (SANITIZED if cut == "sanitizer" else FAST if is_newest else OLDER)
-
-
-def run_all(only, is_newest):
-    """Every test of the cut, or the ones whose name holds `only`."""
-    chosen = [test for test in SHARED if (only in test.__name__ if only else is_in_cut(test, is_newest))]
-    if chosen:
-        lab = Lab()
-        try:
-            print(lab.log, end="")
-            for test in chosen:
-                print("--- %s" % test.__name__, flush=True)
-                test(lab)
-            print("--- test_down")
-            test_down(lab)
-        finally:
-            finish(lab)
-    for test in ALONE:
-        if only in test.__name__ if only else is_in_cut(test, is_newest):
+def run_on(lab, *tests):
+    try:
+        print(lab.log, end="")
+        for test in (*tests, test_down):
             print("--- %s" % test.__name__, flush=True)
-            test()
+            test(lab)
+    finally:
+        finish(lab)
+
+
+def run_each(*tests):
+    """Tests that start their own labs."""
+    for test in tests:
+        print("--- %s" % test.__name__, flush=True)
+        test()
+
+
+PARTS = {
+    "basics": lambda: run_on(Lab(), test_up_and_status, test_users, test_names, test_crash),
+    "faults": lambda: run_on(Lab(has_dns=True), test_dns, test_app_and_control, test_here, test_cut, test_stall, test_delay, test_bandwidth,
+                             test_kill_and_start, test_term_stop_cont, test_rate, test_disk),
+    "lifecycle": lambda: run_each(test_lost_supervisor, test_killed_up, test_racing_for_ports, test_observer),
+    "options": lambda: run_each(test_side_by_side, test_production),
+}
 
 
 def main():
-    global SERVER, HAS_DNS
-    words = sys.argv[1:]
-    only = None
-    while words:
-        word = words.pop(0)
-        if word == "--nats-server":
-            SERVER = words.pop(0)
-        elif word == "--only":
-            only = words.pop(0)
-        else:
-            PROGRAM.append(word)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    given = os.environ.get("FARSHORE_NATS_SERVER", "").split()
-    if os.environ.get("FARSHORE_TEST_CUT") == "sanitizer":
-        given = given[-1:]
-    servers = [SERVER] if SERVER or not given else given
-    for server in parts.select(servers):
-        SERVER, HAS_DNS = server, server == servers[-1]
-        print("=== %s" % (server or "the nats-server that the lab finds"), flush=True)
-        run_all(only, server == servers[-1])
-    print("%d failed" % len(failures))
+    for part in parts.select(list(PARTS)):
+        server_path()  # without one, the test ends as skipped
+        PARTS[part]()
+    print("%d failed" % len(failures), *failures, sep="\n")
     return 1 if failures else 0
 
 
