@@ -17,12 +17,11 @@ from typing import Any
 import plays
 from failover_loss import come_back
 from failover_scene import Run, Scene
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from guards import AFTER_LOSS, AFTER_RESTART
 
 Json = dict[str, Any]
 URL_TOKEN = "7q-z"  # written into the URL
 SECRET = "s3cret pass!"
-LAB = ["--rate", "0"]
 # It records its start, and hangs in a child of its own while a file says so.
 SCRIPT = """#!/bin/sh
 echo "$FARSHORE_STEP $FARSHORE_VERB $1" >> calls
@@ -105,7 +104,7 @@ def calls(scene: Scene) -> list[str]:
 
 
 def start(scene: Scene, *words: str) -> Run:
-    plan = scene.wait_plan(*words, limit_s=90, waive=["G13", "G47"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
+    plan = scene.wait_plan(*words, limit_s=90, waive=["G13", "G47"], retry_on=AFTER_LOSS + AFTER_RESTART + ("G27",))  # new mirrors catch up
     return Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan))
 
 
@@ -225,11 +224,16 @@ def switchover(scene: Scene) -> None:
     scene.say.check(guard(scene.plan("switchover"), "G46") == "STOP", "so does the plan")
     (folder(scene) / "db.sh").write_text("#!/bin/sh\ntest -e mended || exit 2\nexec ./step.sh db\n")
     (folder(scene) / "db.sh").chmod(0o700)
-    expect(scene, start(scene, "switchover"), "STOPPED", "custom.db: command: failed with status 2")
+    expect(scene, start(scene, "switchover", "--without-dns"), "STOPPED", "custom.db: command: failed with status 2")
     (folder(scene) / "mended").touch()
     expect(scene, resume(scene), "DONE")
-    scene.say.check(calls(scene) == ["stop switchover rg1>rg2", "db switchover db"], f"each step succeeded once: {calls(scene)}")
+    scene.say.check(calls(scene)[6:] == ["stop switchover rg1>rg2", "db switchover db"], f"each step succeeded once: {calls(scene)}")
+
+
+def play(scene: Scene) -> None:
+    failover(scene)
+    switchover(scene)
 
 
 if __name__ == "__main__":
-    plays.main([("failover", LAB, True, failover, True, True), ("switchover", LAB, True, switchover, True)], 1)
+    plays.run(plays.Row("steps", play, has_dns=True))

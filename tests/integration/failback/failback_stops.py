@@ -9,19 +9,21 @@ from failover_scene import Run
 from failover_stops import Streams, killed
 from guards import AFTER_LOSS, AFTER_RESTART
 from ledger import read_stream
-from switchover_stops import kill_each
+from switchover_load import SETTLING
 from writer import Writer
 
-MANY, MANY_DEMOTED = 80, 35  # streams in the lab
 WAYS = ("rg1-rg2", "rg1-rg3")
-# Made, and not yet written down: what only the old region had is copied; the old origin is deleted; the writes stop; they are at home.
-FEW = [('"kind":"outcome","step":"%s.' % step, "before") for step in ("copy", "remove", "fence", "verify")]
+# Made, and not yet written down: what only the old region had is copied; the old origin is deleted; the writes stop; they move.
+FAILBACKS = [('"kind":"outcome","step":"%s.' % step, "before") for step in ("copy", "remove", "fence", "promote", "verify")]
+DEMOTES = [('"kind":"outcome","step":"%s.' % step, "before") for step in ("remove", "mirror")]
+STREAMS = len(FAILBACKS) + len(DEMOTES)
 
 
 class Homes(Streams):
     """Fenced streams of a region that is back, whose successors took writes."""
 
     verb = "failback"
+    retry_on = AFTER_RESTART + SETTLING
     changed = set()
 
     def __init__(self, scene, before):
@@ -61,9 +63,9 @@ def put(scene, region, names, word):
     writer.wire.close()
 
 
-def begin(scene, kind, count):
-    names = ["X%04d" % number for number in range(1, count + 1)]
-    streams = kind(scene, {})
+def begin(scene):
+    names = ["X%04d" % number for number in range(1, STREAMS + 1)]
+    streams = Homes(scene, {})
     streams.prepare(names)
     scene.wait_observed()
     streams.before.update((stream, config_of(scene, stream)) for name in names for stream in (name, name + "_MIRROR"))
@@ -82,15 +84,11 @@ def begin(scene, kind, count):
     return streams
 
 
-def play_kills(scene):
-    kill_each(scene, begin(scene, Homes, MANY), killed)
-
-
-def play_demotions(scene):
-    kill_each(scene, begin(scene, Mirrors, MANY_DEMOTED), killed)
-
-
 def play(scene):
-    streams = begin(scene, Homes, len(FEW))
-    for text, where in FEW:
-        scene.say.check(killed(scene, streams, text, where), "it came to that line")
+    homes = begin(scene)
+    for text, where in FAILBACKS:
+        killed(scene, homes, text, where)
+    mirrors = Mirrors(scene, homes.before)
+    mirrors.next = homes.next
+    for text, where in DEMOTES:
+        killed(scene, mirrors, text, where)

@@ -9,30 +9,22 @@ its old subjects, and is joined again. Then `plan reconcile` must count both exa
 `run reconcile`, killed in its middle and resumed, bring over each message that was ever acknowledged: once.
 
 The lab is in operator mode with TLS. The second account has a tail in its stream EVENTS, the first one in its EVENTS has none.
-
-The fast cut does that with the newest server, the full one with all.
 """
 import collections
-import concurrent.futures
 import json
 import os
-import socket
 import stat
 import subprocess
-import sys
-import traceback
 
-import parts
+import plays
 import released
 from failover_loss import come_back
-from failover_scene import Run, Scene
+from failover_scene import Run
 from guards import AFTER_LOSS, AFTER_RESTART
-from labs import CUT, PRODUCTION, SLOWER, Failure, Lab, Say, nats_servers
+from labs import PRODUCTION, Failure
 from ledger import read_stream
-from plays import version
 from writer import Writer
 
-FARSHORE, STOP_AT = (os.path.abspath(word) for word in sys.argv[1:3])
 BATCH = 10000   # messages of one intent
 TAIL = BATCH + 2000
 AGAIN = 300     # of the tail, sent once more by their clients
@@ -41,18 +33,6 @@ SECOND_TAIL = 25  # of APP2/EVENTS
 HEIR = "AGENTESE_MIRROR"
 BUCKET = {"name": "PLACES", "subjects": ["places.>"], "storage": "file", "num_replicas": 3, "max_msgs_per_subject": 1,
       "discard": "new", "allow_rollup_hdrs": True, "deny_delete": True}
-
-
-class Regions(Scene):
-    """Finds a server by asking it, not the lab."""
-
-    def port(self, region="rg2"):
-        for name in self.lab.names(region):
-            port = self.lab.nodes[name]["client_port"]
-            with socket.socket() as probe:
-                if probe.connect_ex(("127.0.0.1", port)) == 0:
-                    return port
-        raise OSError("no server of %s takes connections" % region)
 
 
 def named(name, count, first=0, family="agentese"):
@@ -85,19 +65,9 @@ def is_mirrored(scene, name, user="app"):
         "STREAM.INFO." + name, region="rg1", user=user)["state"]["last_seq"]
 
 
-def fault(scene, *words):
-    """On a machine that does much else the lab may answer late: what it was told twice is so once."""
-    for left in range(SLOWER - 1, -1, -1):
-        try:
-            return scene.lab.fault(*words)
-        except Failure:
-            if left == 0:
-                raise
-
-
 def cut(scene, how):
     for way in ("rg1-rg2", "rg1-rg3"):
-        fault(scene, how, way)
+        scene.lab.fault(how, way)
 
 
 def lose(scene):
@@ -111,24 +81,14 @@ def lose(scene):
     cut(scene, "cut")
     writer.put(named("tail", TAIL) + ODD + [("places." + key, b"", b"1") for key in "ab"])
     Writer(scene.port("rg1"), "app2").put(named("tail", SECOND_TAIL, family="app2"))
-    fault(scene, "kill", "rg1")
+    scene.lab.fault("kill", "rg1")
     cut(scene, "heal")
-
-
-def finish(scene, run):
-    """Its end. What stopped for want of an answer goes on, as its operator would have it on a busy machine."""
-    code, last = run.end()
-    for _ in range(SLOWER - 1):
-        if code == 2:
-            scene.say("--", "goes on behind: %s" % last["text"])
-            code, last = Run(scene, "--resume", last["run"]).end()
-    return code, last
 
 
 def fail_over(scene):
     words = ["failover", "--assert-death", "the test killed it"]  # cut off before, it may be called FLAPPING for minutes
     plan = scene.wait_plan(*words, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART)
-    code, last = finish(scene, Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan)))
+    code, last = Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan)).end()
     scene.say.check(code == 0, "run failover: %s" % last)
     writer = Writer(scene.port())
     writer.put(named("tail", AGAIN, 100) + named("after", 500) + [("places.b", b"", b"2")])
@@ -138,7 +98,7 @@ def fail_over(scene):
 def stray(scene):
     """Behind the cut the old region knows of no fence, and takes what comes."""
     cut(scene, "cut")
-    fault(scene, "start", "rg1")
+    scene.lab.fault("start", "rg1")
 
     def takes_writes():
         writer = Writer(scene.port("rg1"))
@@ -174,7 +134,7 @@ def check_counts(scene):
 def check_export(scene, count):
     """As many lines as messages, in a file that is its owner's alone and never another one."""
     path = os.path.join(scene.lab.dir, "tail.jsonl")
-    words = [FARSHORE, "--config", scene.config, "run", "reconcile", "--export", path]
+    words = [scene.farshore, "--config", scene.config, "run", "reconcile", "--export", path]
     done = subprocess.run(words, check=False, env=scene.environment, capture_output=True, text=True, timeout=120)
     scene.say.check(done.returncode == 0, "the tail is written: %s" % (done.stdout + done.stderr).strip().replace("\n", "; "))
     with open(path, encoding="utf-8") as file:
@@ -198,14 +158,14 @@ def reconcile(scene, plan):
     scene.say.check(code < 0, "the run is killed in its middle: %d" % code)
     left = sum(row["missing"] for row in scene.plan("reconcile")["tails"])
     scene.say.check(0 < left < TAIL, "%d messages are left" % left)
-    code, last = finish(scene, Run(scene, "--resume", scene.runs()[-1]))
+    code, last = Run(scene, "--resume", scene.runs()[-1]).end()
     scene.say.check(code == 0, "it goes on to its end: %s" % last)
     scene.say("--", "%s" % [line.get("value") for line in scene.journal(last["run"]) if line.get("name") == "drained"])
     before = scene.ask("STREAM.INFO." + HEIR)["state"]["last_seq"]
     plan = scene.plan("reconcile")
     scene.say.check(sum(row["missing"] for row in plan["tails"]) == 0, "nothing is missing any more")
     run = Run(scene, "reconcile", "--confirm", plan["confirm"], *scene.waivers(plan))
-    code, last = finish(scene, run)
+    code, last = run.end()
     scene.say.check(code == 0 and scene.ask("STREAM.INFO." + HEIR)["state"]["last_seq"] == before,
                     "a second run adds nothing: %s" % run.lines)
 
@@ -251,23 +211,5 @@ def play(scene):
     check_second_account(scene)
 
 
-def one(server):
-    say = Say("reconcile " + os.path.basename(server).replace("nats-server-", ""))
-    try:
-        with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", "0", has_observer=True) as lab, \
-                Regions(FARSHORE, STOP_AT, version(server), lab, say) as scene:
-            play(scene)
-    except Exception as failure:  # pylint: disable=broad-except # another server's row goes on
-        say("FAIL", failure if isinstance(failure, Failure) else traceback.format_exc())
-        return False
-    return True
-
-
-def main():
-    servers = nats_servers() if CUT == "full" else nats_servers()[-1:]
-    with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        sys.exit(0 if all(list(pool.map(one, parts.select(servers)))) else 1)
-
-
 if __name__ == "__main__":
-    main()
+    plays.run(plays.Row("reconcile", play, [*PRODUCTION, "--rate", "0"]))

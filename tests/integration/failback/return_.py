@@ -1,20 +1,17 @@
 #!/usr/bin/env python3
 """A region whose streams moved returns by the way of `farshore plan return`: does it take a single write of theirs?
 
-usage: return_.py FARSHORE
+usage: return_.py FARSHORE STOP_AT
 
-For each server of FARSHORE_NATS_SERVER a lab under load, in operator mode with TLS and two accounts. Region 1 is killed,
-`farshore run failover` promotes its mirrors, and `farshore run return` brings it back, each server once alone and then all. It is
-killed on its way and run again. Nothing may have been written to the old streams since, by their messages' own times, while the
-publishers went on; and each acknowledged message must be in the stream that acknowledged it. returns.py lets all of them return
-at once, where strays may be. After the idle return `run failback` brings the streams of both accounts home, and `lab audit` must
-find every acknowledged message.
+A lab under load, in operator mode with TLS and two accounts. Region 1 is killed, `farshore run failover` promotes its mirrors, and the
+region comes back, each server once alone and then all. Nothing may have been written to the old streams since, by their messages' own
+times, while the publishers went on; and each acknowledged message must be in the stream that acknowledged it. Then `run failback` brings
+the streams of both accounts home, and `lab audit` must find every acknowledged message. returns.py lets all servers return at once.
 
-The full cut does that five times with each server: on an idle machine, beside processes that want all of it, with 200 more streams in the
-region, and both; then by the commands that `plan return` prints. Each prints a line of figures. At last a stream with
-one replica returns.
+by_run   `farshore run return` brings the region back. It is killed on its way and run again.
+by_hand  On nats-server 2.9, the commands that `plan return` prints do that.
+single   A stream with one replica returns.
 """
-import contextlib
 import os
 import shutil
 import signal
@@ -23,36 +20,16 @@ import sys
 import threading
 import time
 
-import parts
+import plays
 import released
-from failover_scene import Run, Scene
+from failover_scene import Run
 from guards import AFTER_LOSS, AFTER_RESTART
-from labs import CUT, PRODUCTION, Failure, Lab, Say, Watch, moment, nats_servers
+from labs import PRODUCTION, Watch, moment
 from returns import FARSHORE, act, app, check_acked, count_since, farshore, is_kept, lose
-
-LOADS = (("idle", 0, 0), ("loaded", 4, 0), ("200 streams", 0, 200), ("loaded, 200 streams", 4, 200),
-         ("by hand", 0, 0))
-
-
-@contextlib.contextmanager
-def busy(count):
-    """So many processes that want a core each."""
-    processes = [subprocess.Popen([sys.executable, "-c", "while True: pass"], preexec_fn=lambda: os.nice(5))
-                 for _ in range(count)]
-    try:
-        yield
-    finally:
-        for process in processes:
-            process.kill()
-            process.wait()
 
 
 def fail_over(lab, say, streams):
-    """One that was refused, because a busy machine had not heard enough, has sent nothing: it begins again."""
-    for _ in range(4):
-        code, steps = act(lab, say, "failover", "--streams", ",".join("%s/%s" % stream for stream in streams), retry_on=AFTER_LOSS)
-        if code != 3:
-            break
+    code, steps = act(lab, say, "failover", "--streams", ",".join("%s/%s" % stream for stream in streams), retry_on=AFTER_LOSS)
     say.check(code == 0, "failover: %s" % steps[-1])
 
 
@@ -86,17 +63,15 @@ def interrupt(lab, say):
         process.send_signal(signal.SIGKILL)
 
 
-def come_back(lab, say):
-    """Seconds of each turn."""
-    start = time.monotonic()
+def run_return(lab, say, _plan):
+    interrupt(lab, say)
     code, lines = farshore(lab, "run", "return", "--region", "rg1")
     for line in lines:
         say("--", line)
-    say.check(code == 0 and lines[-1]["result"] == "DONE", "it is back after %.1f s" % (time.monotonic() - start))
+    say.check(code == 0 and lines[-1]["result"] == "DONE", "it is back")
     released.check_output("run-return", *lines)
     alone = [line["ms"] / 1000 for line in lines if line.get("step", "").startswith("alone:")]
     say.check(len(alone) == 3, "each was alone: %s s" % alone)
-    return alone, time.monotonic() - start
 
 
 CURL = """#!%s
@@ -117,7 +92,7 @@ exit 64
 """
 
 
-def by_hand(lab, say, plan):
+def paste_commands(lab, say, plan):
     """The commands that the plan prints for systemd, word for word: ssh and curl lead to the lab's servers."""
     folder = os.path.join(lab.dir, "logs", "hand")
     os.mkdir(folder)
@@ -126,14 +101,10 @@ def by_hand(lab, say, plan):
         with open(os.path.join(folder, name), "w", encoding="ascii") as file:
             file.write(text)
         os.chmod(file.name, 0o700)
-    start = time.monotonic()
     done = subprocess.run(["bash", "-c", plan["commands"]["systemd"]], text=True, capture_output=True, check=False,
                           timeout=600, env={**os.environ, "PATH": folder + ":" + os.environ["PATH"]})
-    took = time.monotonic() - start
     orders = done.stdout.splitlines()
-    say.check(done.returncode == 0 and len(orders) == 9, "by the printed commands it is back after %.1f s: %s" % (
-        took, orders or done.stderr[-300:]))
-    return [], took
+    say.check(done.returncode == 0 and len(orders) == 9, "by the printed commands it is back: %s" % (orders or done.stderr[-300:]))
 
 
 def check_strays(lab, say, streams, since):
@@ -159,12 +130,12 @@ def shapes(audit):
             for row in audit["streams"]}
 
 
-def fail_back(lab, say, before):
+def fail_back(scene, before):
     """The streams of every account come home as they were, with every acknowledged message."""
-    with Scene(FARSHORE, None, None, lab, say) as scene:
-        plan = scene.wait_plan("failback", retry_on=AFTER_RESTART)
-        run = Run(scene, "failback", "--confirm", plan["confirm"], *scene.waivers(plan))
-        code, last = run.end(300)
+    lab, say = scene.lab, scene.say
+    plan = scene.wait_plan("failback", retry_on=AFTER_RESTART)
+    run = Run(scene, "failback", "--confirm", plan["confirm"], *scene.waivers(plan))
+    code, last = run.end(300)
     say.check(code == 0 and last["result"] == "DONE", "failback: %s" % last)
     wait_acks(lab, say, "")
     after = lab.audit()
@@ -177,33 +148,24 @@ def fail_back(lab, say, before):
     say.check(shapes(after) == shapes(before), "regions, subjects and consumers are as before: %s" % shapes(after))
 
 
-def play(server, load, is_killed):
-    name, loops, streams = load
-    version = os.path.basename(server).replace("nats-server-", "")
-    say = Say("return " + version)
-    options = [*PRODUCTION, "--rate", "200"] + (["--streams", str(streams)] if streams else [])
-    with Lab(FARSHORE, server, say, "--no-gate", *options, has_observer=True) as lab:
-        before = lab.audit() if is_killed else None
-        with Watch(FARSHORE, lab.config, say) as watch:
-            lose(lab, say, watch)
-        fail_over(lab, say, lab.origins())
-        wait_acks(lab, say, "_MIRROR")
-        released.check_output("status", *farshore(lab, "status")[1])
-        check_elsewhere(lab, say)
-        plan = check_plan(lab, say, "READY")
-        names = [row["name"] for row in plan["servers"]]
-        say.check(names == lab.names("rg1"), "with the servers' names: %s" % names)
-        since = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
-        with busy(loops):
-            if is_killed:
-                interrupt(lab, say)
-            alone, took = by_hand(lab, say, plan) if name == "by hand" else come_back(lab, say)
-        check_strays(lab, say, lab.origins(), since)
-        check_acked(lab, say)
-        check_plan(lab, say, "SHOWN")
-        say("==", "%s | %s | %s | %.1f" % (version, name, ", ".join("%.1f" % turn for turn in alone), took))
-        if is_killed:
-            fail_back(lab, say, before)
+def play(scene, bring_back):
+    lab, say = scene.lab, scene.say
+    before = lab.audit()
+    with Watch(FARSHORE, lab.config, say) as watch:
+        lose(lab, say, watch)
+    fail_over(lab, say, lab.origins())
+    wait_acks(lab, say, "_MIRROR")
+    released.check_output("status", *farshore(lab, "status")[1])
+    check_elsewhere(lab, say)
+    plan = check_plan(lab, say, "READY")
+    names = [row["name"] for row in plan["servers"]]
+    say.check(names == lab.names("rg1"), "with the servers' names: %s" % names)
+    since = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
+    bring_back(lab, say, plan)
+    check_strays(lab, say, lab.origins(), since)
+    check_acked(lab, say)
+    check_plan(lab, say, "SHOWN")
+    fail_back(scene, before)
 
 
 class Writer:
@@ -215,7 +177,7 @@ class Writer:
         self.thread.start()
 
     def work(self):
-        while not self.is_over.wait(0.005):
+        while not self.is_over.wait(0.01):
             self.acks.append((self.client.request(self.subject, {}) or {}).get("stream"))
 
     def end(self):
@@ -239,49 +201,28 @@ def uptime(lab, node):
     return moment(vitals["now"]) - moment(vitals["start"])
 
 
-def single(server):
+def single(scene):
     """A stream with one replica leads itself: its servers return without what they knew of the meta group."""
-    say = Say("single " + os.path.basename(server).replace("nats-server-", ""))
-    with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", "50", has_observer=True) as lab:
-        make_single(app(lab, "rg2"), say)
-        with Watch(FARSHORE, lab.config, say) as watch:
-            say.wait("the observer keeps it", lambda: is_kept(app(lab, "rg2"), "streams", account="APP", stream="SOLO"), 40)
-            lose(lab, say, watch)
-        fail_over(lab, say, [("APP", "SOLO")])
-        say.check(check_plan(lab, say, "READY", 1)["way"] == "without-meta", "each alone is no way for it")
-        since = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
-        writer = Writer(lab, "solo.x")
-        code, lines = farshore(lab, "run", "return")
-        say.check(code == 0, "run return: %s" % [line.get("step") or line for line in lines])
-        # Half a minute behind its start a server deletes streams of which it has not heard.
-        say.wait("they run for longer than that", lambda: min(uptime(lab, node) for node in lab.names("rg1")) > 35, 60)
-        acks = writer.end()
-        few = 10 if "nats-server-2.12." in server else 0  # 2.12.15 took two of 1,108
-        say.check(len(acks) > 100 and acks.count("SOLO") <= few and set(acks) <= {"SOLO", "SOLO_MIRROR"},
-                  "writes by who acknowledged them: %s" % {stream: acks.count(stream) for stream in set(acks)})
-        if few == 0:
-            check_strays(lab, say, [("APP", "SOLO")], since)
-
-
-def one(server, load):
-    try:
-        if load is None:
-            single(server)
-        else:
-            play(server, load, is_killed=load == LOADS[0])
-    except Failure as failure:
-        Say("return " + os.path.basename(server))("FAIL", "%s: %s" % (load, failure))
-        return False
-    return True
-
-
-def main():
-    servers = nats_servers()
-    servers = [servers[0], servers[-1]] if CUT != "full" and len(servers) > 1 else servers
-    jobs = [(server, load) for load in ((*LOADS, None) if CUT == "full" else LOADS[:1]) for server in servers]
-    jobs = parts.select(jobs, lambda server, load: (load[0] if load else "single", server))
-    sys.exit(0 if all([one(*job) for job in jobs]) else 1)
+    lab, say = scene.lab, scene.say
+    make_single(app(lab, "rg2"), say)
+    with Watch(FARSHORE, lab.config, say) as watch:
+        say.wait("the observer keeps it", lambda: is_kept(app(lab, "rg2"), "streams", account="APP", stream="SOLO"), 40)
+        lose(lab, say, watch)
+    fail_over(lab, say, [("APP", "SOLO")])
+    say.check(check_plan(lab, say, "READY", 1)["way"] == "without-meta", "each alone is no way for it")
+    since = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
+    writer = Writer(lab, "solo.x")
+    code, lines = farshore(lab, "run", "return")
+    say.check(code == 0, "run return: %s" % [line.get("step") or line for line in lines])
+    # Half a minute behind its start a server deletes streams of which it has not heard.
+    say.wait("they run for longer than that", lambda: min(uptime(lab, node) for node in lab.names("rg1")) > 35, 60)
+    acks = writer.end()
+    say.check(len(acks) > 100 and set(acks) == {"SOLO_MIRROR"},
+              "writes by who acknowledged them: %s" % {stream: acks.count(stream) for stream in set(acks)})
+    check_strays(lab, say, [("APP", "SOLO")], since)
 
 
 if __name__ == "__main__":
-    main()
+    LOADED = [*PRODUCTION, "--rate", "50"]
+    plays.run(plays.Row("by_run", lambda scene: play(scene, run_return), LOADED), plays.Row("single", single),
+              *([plays.Row("by_hand", lambda scene: play(scene, paste_commands), LOADED)] if plays.is_2_9() else []))

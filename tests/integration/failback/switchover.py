@@ -1,55 +1,49 @@
 #!/usr/bin/env python3
-"""`farshore run switchover` in real labs: streams and their mirrors change places, and nothing is lost.
+"""Switchovers and failbacks without names kept, in real labs: streams and their mirrors change places, and nothing is lost.
 
-usage: switchover.py FARSHORE STOP_AT [--rows NAME,...]
+usage: switchover.py FARSHORE STOP_AT
 
-STOP_AT is the library of stop_at.c. The fast cut moves three streams of two accounts there and back under load, kills one run and stops
-another; FARSHORE_TEST_CUT=full plays every row with every server, one lab at a time: seconds are measured.
-Every lab is in operator mode, with TLS and two accounts.
+load    Streams of many kinds move there and back together, under load. Operator mode, TLS and two accounts.
+stops   Switchovers are killed, aborted, frozen or hindered, each with a stream of its own.
+homes   So are failbacks and demotes, after one outage.
+second  After a switchover, the region that has the streams dies.
 """
 import failback_stops
+import final_state
 import plays
+import second
 import switchover_drops
 import switchover_load
-import switchover_parts
-import switchover_refused
 import switchover_same
 import switchover_stops
+from failover_stops import killed
 from labs import PRODUCTION
+from shared import Cases
+
+STOPS = 16  # extra streams in that lab
 
 
-def short(scene):
-    """One of each."""
-    streams = switchover_stops.begin(scene, 2)
-    load = switchover_load.begin(scene)
-    switchover_load.move_loaded(scene, load, switchover_load.THERE)
-    switchover_load.move_loaded(scene, load, switchover_load.BACK)
-    switchover_load.settle(scene, load, 1)
-    switchover_stops.terminate(scene, streams)
-    scene.say.check(switchover_stops.killed(scene, streams, '"kind":"outcome","step":"remove.', "before"),
-                    "the origin was deleted, and nothing of it written down")
+def load(scene):
+    with Cases(scene, switchover_same.rich_stream, switchover_drops.full_streams, switchover_load.workload,
+               switchover_drops.expiring_keys) as cases:
+        for way in (switchover_load.THERE, switchover_load.BACK):
+            switchover_load.move(scene, way)
+            cases.resume()
 
 
-def rows():
-    """Name, options of its lab, has it an observer, what is done, is it in the fast cut."""
-    def lab(streams):
-        return [*PRODUCTION, "--rate", "0", "--streams", str(streams)]
-    return [
-        ("short", lab(2), False, short, True),
-        ("load", lab(0), False, switchover_load.play, False),
-        ("drops", lab(0), False, switchover_drops.play, False),
-        ("keys", lab(0), False, switchover_drops.play_keys, False),
-        ("parts", lab(0), False, switchover_parts.play, False),
-        ("same", lab(0), False, switchover_same.play, False),
-        ("stops", lab(switchover_stops.FEW), False, switchover_stops.play, False),
-        ("refused", lab(2), False, switchover_refused.play, False),
-        ("kills", lab(switchover_stops.MANY), False, switchover_stops.play_kills, False),
-        ("aborts", lab(switchover_stops.MANY), False, switchover_stops.play_aborts, False),
-        ("homes", lab(len(failback_stops.FEW)), True, failback_stops.play, False),
-        ("homekills", lab(failback_stops.MANY), True, failback_stops.play_kills, False),
-        ("demotions", lab(failback_stops.MANY_DEMOTED), True, failback_stops.play_demotions, False),
-    ]
+def stops(scene):
+    streams = switchover_stops.begin(scene, STOPS)
+    for text, where in switchover_stops.KILLS:
+        killed(scene, streams, text, where)
+    for text, where in switchover_stops.ABORTS:
+        switchover_stops.aborted(scene, streams, text, where)
+    for play in (switchover_stops.terminate, final_state.frozen, final_state.killed_at_end, switchover_stops.written_meanwhile,
+                 switchover_stops.deleted_by_hand, switchover_stops.cut, switchover_stops.stall):
+        play(scene, streams)
 
 
 if __name__ == "__main__":
-    plays.main(rows(), 1)
+    plays.run(plays.Row("load", load, [*PRODUCTION, "--rate", "0"], has_observer=False),
+              plays.Row("stops", stops, ["--rate", "0", "--streams", str(STOPS)]),
+              plays.Row("homes", failback_stops.play, ["--rate", "0", "--streams", str(failback_stops.STREAMS)]),
+              plays.Row("second", second.play))

@@ -1,14 +1,17 @@
-"""Streams that drop old messages all the while move there and back under load: their mirrors never hold quite the same."""
+"""Streams that drop old messages all the while move there and back under load: their mirrors never hold quite the same.
+
+Both cases are generators for shared.py.
+"""
 import time
 
 from failover_loss import RATE
 from failover_scene import Failure
 from ledger import Publisher, read_stream
-from switchover_load import BACK, THERE, move
+from switchover_load import wait_for_acks
 from writer import Writer
 
 AGE_S, MOST = 10, 500
-KEYS = 1000
+KEYS = 3000
 LIMITS = {"AGED": {"max_age": AGE_S * 10 ** 9}, "FEW": {"max_msgs": MOST}}
 
 
@@ -28,14 +31,6 @@ def is_dropping(scene, name):
     return scene.ask("STREAM.INFO." + name)["state"]["first_seq"] > 1
 
 
-def move_all(scene, way, publishers):
-    """Until each successor has acknowledged something."""
-    ends = ("", "_MIRROR") if way == THERE else ("_MIRROR", "")
-    move(scene, way, "--streams", ",".join(name + ends[0] for name in publishers))
-    scene.say.wait("the successors take writes", lambda: all(
-        list(one.acks.values())[-1][0] == name + ends[1] for name, one in publishers.items()), 20)
-
-
 def check_kept(scene, name, publisher):
     """Each message that is there was promised at its number, and none between them is missing."""
     publisher.is_ending.set()
@@ -49,22 +44,21 @@ def check_kept(scene, name, publisher):
     scene.say.check(stored and not wrong, "%s: the newest %d messages are there %s" % (name, len(stored), wrong[:5]))
 
 
-def play(scene):
+def full_streams(scene):
     for name in LIMITS:
         create_pair(scene, name)
     publishers = {name: Publisher(scene.ports(), name.lower() + ".x", RATE) for name in LIMITS}
     scene.say.wait("all four drop old messages", lambda: all(
         is_dropping(scene, name + end) for name in LIMITS for end in ("", "_MIRROR")), 60)
-    move_all(scene, THERE, publishers)
-    move_all(scene, BACK, publishers)
+    for end in ("_MIRROR", ""):
+        yield
+        wait_for_acks(scene, [(name + end, publisher) for name, publisher in publishers.items()])
     for name, publisher in publishers.items():
         check_kept(scene, name, publisher)
 
 
-def play_keys(scene):
+def expiring_keys(scene):
     """Keys end all the while, ten a second, and the origin's server writes a marker for each: no fence stops that."""
-    if scene.version < (2, 11):
-        return
     both = {"num_replicas": 3, "max_msgs_per_subject": 1, "allow_msg_ttl": True, "allow_rollup_hdrs": True}
     for name, more in (("LEASES", {"subjects": ["leases.>"], "placement": {"cluster": "rg1"}, "subject_delete_marker_ttl": 600 * 10 ** 9}),
                        ("LEASES_MIRROR", {"mirror": {"name": "LEASES"}, "placement": {"cluster": "rg2"}})):
@@ -76,6 +70,7 @@ def play_keys(scene):
         writer.put([("leases.%d" % number, b"Nats-TTL: %ds\r\n" % (5 + number // 10), b"held") for number in range(part, KEYS, 10)])
         time.sleep(0.1)
     scene.say.wait("keys end", lambda: scene.ask("STREAM.INFO.LEASES")["state"]["last_seq"] > KEYS + 20, 30)
-    move(scene, THERE, "--streams", "LEASES")
-    move(scene, BACK, "--streams", "LEASES_MIRROR")
+    yield
+    scene.say.check(scene.owner("leases.0") == "LEASES_MIRROR", "the mirror of the keys takes the writes")
+    yield
     scene.say.check(scene.ask("STREAM.INFO.LEASES")["state"]["last_seq"] < 2 * KEYS, "not all of them had ended by then")

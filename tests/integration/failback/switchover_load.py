@@ -6,50 +6,44 @@ import time
 
 from failover_loss import FLOW_OF, RATE, Load
 from failover_scene import Run
-from guards import AFTER_KILLED_RUN, BEFORE_MOVE
 from ledger import MOST_WAITING, read_stream
 
 THERE, BACK = ("switchover",), ("switchover", "--from", "rg2", "--to", "rg1")
-ROUNDS = 20
-# Before 2.12 a move copies each stream twice while it grows, so every move takes about a tenth longer than the last.
-RESTORED_ROUNDS = 3
+SETTLING = ("G26", "G27")  # a new mirror catches up
 
 
-def move(scene, way, *words):
+def move(scene, way):
     """One run, which may reverse the one before it."""
-    plan = scene.wait_plan(*way, *words, waive=["G13"], retry_on=BEFORE_MOVE + AFTER_KILLED_RUN)
-    run = Run(scene, *way, *words, "--confirm", plan["confirm"], *scene.waivers(plan))
-    code, last = run.end(600)  # below 2.12 all that the stream holds is restored
+    plan = scene.wait_plan(*way, waive=["G13"], retry_on=SETTLING)
+    run = Run(scene, *way, "--confirm", plan["confirm"], *scene.waivers(plan))
+    code, last = run.end()
     scene.say("--", "steps in ms: %s" % {line["step"]: line["ms"] for line in run.lines if "step" in line})
     scene.say.check(code == 0 and last["result"] == "DONE", "%s: %s" % (" ".join(way), last))
 
 
-def begin(scene):
+def wait_for_acks(scene, publishers):
+    """Until the last ack of each (stream, publisher) is from that stream."""
+    scene.say.wait("writes are taken by %s" % ", ".join(stream for stream, _ in publishers), lambda: all(
+        list(publisher.acks.values())[-1][0] == stream for stream, publisher in publishers), 20)
+
+
+def workload(scene):
+    """A case of shared.py. Once the streams are home again, all is there that was promised, and each message is delivered."""
     load = Load(scene)
     scene.say.wait("all consumers are at work", lambda: all(
         len(consumer.deliveries) > RATE for consumer in load.consumers.values()), 30)
-    return load
-
-
-def move_loaded(scene, load, way):
-    """Until each stream's successor has acknowledged something."""
-    old = {flow: flow.origin if way == THERE else flow.mirror for flow in load.publishers}
-    new = {flow: flow.mirror if way == THERE else flow.origin for flow in load.publishers}
-    move(scene, way, "--streams", ",".join(flow.name(stream) for flow, stream in old.items()))
-    scene.say.wait("writes are taken by %s" % ", ".join(flow.name(stream) for flow, stream in new.items()), lambda: new == {
-        flow: list(publisher.acks.values())[-1][0] for flow, publisher in load.publishers.items()}, 20)
-
-
-def settle(scene, load, rounds):
-    """The streams are home again. Is all there that was promised, and each message delivered?"""
+    yield
+    wait_for_acks(scene, [(flow.mirror, publisher) for flow, publisher in load.publishers.items()])
+    yield
+    wait_for_acks(scene, [(flow.origin, publisher) for flow, publisher in load.publishers.items()])
     load.finish(scene)
     for flow, publisher in load.publishers.items():
-        check_stored(scene, flow, publisher, rounds)
+        check_stored(scene, flow, publisher)
     for name, consumer in load.consumers.items():
         check_delivered(scene, name, consumer)
 
 
-def check_stored(scene, flow, publisher, rounds):
+def check_stored(scene, flow, publisher):
     stored, origin = read_stream(scene.port("rg1"), flow.origin, user=flow.user), flow.name()
     lost = [name for name, (_, seq, _) in publisher.acks.items() if stored.get(seq) != name]
     twice = {name for name, count in collections.Counter(stored.values()).items() if count > 1}
@@ -59,7 +53,7 @@ def check_stored(scene, flow, publisher, rounds):
         origin, len(twice)))
     rows = sorted(publisher.acks.values(), key=lambda ack: ack[2])
     gaps = [after[2] - before[2] for before, after in itertools.pairwise(rows) if before[0] != after[0]]
-    scene.say.check(len(gaps) == 2 * rounds, "%s: without a writer for %.2f s, at worst %.2f s, in %d moves" % (
+    scene.say.check(len(gaps) == 2, "%s: without a writer for %.2f s, at worst %.2f s, in %d moves" % (
         origin, statistics.median(gaps), max(gaps), len(gaps)))
 
 
@@ -80,12 +74,3 @@ def check_delivered(scene, name, consumer):
     again = len(consumer.deliveries) - len(found)
     scene.say.check(again <= MOST_WAITING * len(consumer.deliveries), "%s: %d of %d were delivered again" % (
         name, again, len(found)))
-
-
-def play(scene):
-    load = begin(scene)
-    rounds = ROUNDS if scene.version >= (2, 12) else RESTORED_ROUNDS
-    for _ in range(rounds):
-        move_loaded(scene, load, THERE)
-        move_loaded(scene, load, BACK)
-    settle(scene, load, rounds)

@@ -3,7 +3,6 @@ from failover_fields import YEAR_NS, compare, create_pair
 from failover_scene import Failure
 from failover_stops import DURABLE
 from ledger import Wire
-from switchover_load import BACK, THERE, move
 
 MESSAGES = 30
 # No mirror follows a stream that limits max_ack_pending: servers refuse the consumer by which it would.
@@ -61,21 +60,19 @@ def config_of(scene, stream, durable):
     return {**{key: value for key, value in config.items() if key not in PLACED}, "metadata": notes}
 
 
-def play(scene):
-    before = create_pair(scene, FOLLOWED if scene.version >= (2, 10) else {})
+def rich_stream(scene):
+    """A case of shared.py."""
+    before = create_pair(scene, FOLLOWED)
     prepare(scene)
     consumers = {key: config_of(scene, *key) for key in READERS}
-    move(scene, THERE, "--streams", "RICH")
+    yield
     scene.say.check(scene.owner("rich.a.x") == "RICH_MIRROR", "the mirror takes the writes")
     scene.say.check(names(scene, "RICH_MIRROR") == {"work", "report"}, "both consumers are on it")
-    move(scene, BACK, "--streams", "RICH_MIRROR")
+    yield
     scene.say.check(scene.owner("rich.a.x") == "RICH", "the origin takes the writes again")
     for name, config in before.items():
         compare(scene, name, config, set())
     for (stream, durable), count in READERS.items():
-        if scene.version < (2, 10):  # G28: its servers cannot remember whose they were, and all went along
-            scene.say.check(durable in names(scene, "RICH"), "RICH has %s" % durable)
-            continue
         scene.say.check(names(scene, stream) == {durable}, "%s has its own consumer: %s" % (stream, names(scene, stream)))
         now = config_of(scene, stream, durable)
         scene.say.check(now == consumers[stream, durable], "%s is what it was %s" % (durable, now))

@@ -3,19 +3,22 @@ import signal
 import time
 
 from failover_scene import Run
-from failover_stops import Streams, go_on, killed, points
-from guards import AFTER_RESTART, BEFORE_MOVE
-from labs import Watch, verdict
+from failover_stops import Streams, go_on
+from guards import AFTER_RESTART
+from ledger import Wire
+from switchover_load import SETTLING
 
-MANY = 60  # streams in the lab
-FEW = 6
 FENCED = '"kind":"outcome","step":"fence.'
+KILLS = [*(('"kind":"outcome","step":"%s.' % step, "before") for step in ("fence", "promote", "consumer", "remove", "mirror")),
+         ('"step":"remove.', "behind")]
+ABORTS = [(FENCED, "torn"), ('"step":"promote.', "behind"), ('"kind":"outcome","step":"promote.', "before")]
 
 
 class Moves(Streams):
     """Streams with a message and a consumer, whose mirrors follow."""
 
     verb = "switchover"
+    retry_on = AFTER_RESTART + SETTLING
 
     def check(self, name, title):
         """They have changed places, with all that hangs on them."""
@@ -39,6 +42,7 @@ class Moves(Streams):
 def begin(scene, count):
     streams = Moves(scene)
     streams.prepare("X%04d" % number for number in range(1, count + 1))
+    scene.wait_observed()
     return streams
 
 
@@ -47,42 +51,42 @@ def aborted(scene, streams, text, where):
     name = streams.take()
     title = "given up behind %s %s" % (where, text.replace('"', ""))
     code, _ = Run(scene, *streams.words(name), stop=text, where=where).end()
-    if code == 0:
-        return False
     scene.say.check(code == -signal.SIGKILL, "%s: it is dead" % title)
-    run = scene.runs()[-1]
-    kinds = [line["kind"] for line in scene.journal(run)]
-    if not kinds or kinds[-1] == "end":
-        streams.sentence = None  # nobody gave its lock back: the next plan waits until it is forgotten
-        return True
-    _, last = Run(scene, "--resume", run, "--abort", may_repeat=False).end()
+    _, last = Run(scene, "--resume", scene.runs()[-1], "--abort", may_repeat=False).end()
     scene.say("--", "%s: %s" % (title, last))
-    if last["result"] == "DONE":  # only its end was not written down
-        streams.check(name, title)
-        return True
     streams.check_back(name, title)
-    if scene.owner(name.lower() + ".a") == name:  # old servers start a mirror anew behind any update, and take their time
-        scene.wait_plan("switchover", "--streams", name, limit_s=90, waive=["G13"], retry_on=BEFORE_MOVE + AFTER_RESTART)
+    if scene.owner(name.lower() + ".a") == name:
+        streams.words(name)  # waits until the mirror follows again
     go_on(scene, streams, name, title)
-    return True
 
 
-def kill_each(scene, streams, play):
-    """At each line of the journal, until a run ends before it comes to that one."""
-    count = 0
-    for text, where in points(False):
-        if not play(scene, streams, text, where):
-            break
-        count += 1
-    scene.say.check(count > 20, "killed at %d points" % count)
+def written_meanwhile(scene, streams):
+    """A fenced origin that was written to is not deleted."""
+    name = streams.take()
+    run = Run(scene, *streams.words(name), stop='"kind":"outcome","step":"verify.', hold=True)
+    let_go = run.wait_until_held()
+    wire = Wire(scene.port("rg1"))
+    stray = wire.request("_FENCED.%s.a" % name, {"stray": True})
+    wire.close()
+    scene.say.check(stray and stray.get("stream") == name, "a client writes to the fenced origin: %s" % stray)
+    let_go()
+    code, last = run.end()
+    scene.say.check(code == 2 and "was written to it" in last["text"], "the origin is not deleted: %s" % last["text"])
+    scene.say.check(scene.ask("STREAM.INFO." + name)["state"]["messages"] == 2, "it has the message")
 
 
-def play_kills(scene):
-    kill_each(scene, begin(scene, MANY), killed)
-
-
-def play_aborts(scene):
-    kill_each(scene, begin(scene, MANY), aborted)
+def deleted_by_hand(scene, streams):
+    """Servers take a message out of the origin alone. An origin whose mirror has other messages is not fenced."""
+    name, wire = streams.take(), Wire(scene.port("rg1"))
+    for _ in range(4):
+        wire.request(name.lower() + ".a")
+    wire.close()
+    scene.say.wait("the mirror has all", lambda: scene.ask("STREAM.INFO.%s_MIRROR" % name)["state"]["messages"] == 5, 20)
+    scene.ask("STREAM.MSG.DELETE." + name, {"seq": 3})
+    run = Run(scene, *streams.words(name))
+    code, last = run.end()
+    scene.say.check(code != 0 and "1 more message than" in last["text"], "the run names the difference: %s" % last)
+    scene.say.check("fence." + name not in run.steps() and scene.owner(name.lower() + ".a") == name, "nothing was fenced %s" % run.steps())
 
 
 def give_back(scene, streams, title, hinder, mend):
@@ -94,8 +98,7 @@ def give_back(scene, streams, title, hinder, mend):
     let_go()
     check_given_back(scene, run, name, title)
     mend()
-    scene.wait_plan("switchover", "--streams", name, limit_s=90, waive=["G13"],
-                    retry_on=BEFORE_MOVE + AFTER_RESTART)  # a mirror that was cut off sleeps for a while
+    streams.words(name)  # waits until the mirror follows again
     go_on(scene, streams, name, title)
 
 
@@ -131,13 +134,4 @@ def stall(scene, streams):
     scene.say("--", "%s: %s" % (title, last))
     scene.lab.fault("heal", "rg1-rg2")
     scene.lab.fault("heal", "rg2-rg3")
-    with Watch(scene.farshore, scene.config, scene.say) as watch:
-        watch.wait("all is well", lambda line: all(verdict(line, region) == "OK" for region in ("rg1", "rg2")), 60)
     scene.say.wait("%s: the origin takes writes" % title, lambda: scene.owner(name.lower() + ".a") == name, 10)
-
-
-def play(scene):
-    streams = begin(scene, FEW)
-    terminate(scene, streams)
-    cut(scene, streams)
-    stall(scene, streams)

@@ -1,52 +1,85 @@
 #!/usr/bin/env python3
-"""`farshore run failover` in real labs: a region dies under load, and every acknowledged message is accounted for.
+"""`farshore run failover` without names kept, in real labs.
 
-usage: failover.py FARSHORE STOP_AT [--rows NAME,...]
+usage: failover.py FARSHORE STOP_AT
 
-STOP_AT is the library of stop_at.c. The fast cut plays one failover and a few interruptions with the newest
-server; FARSHORE_TEST_CUT=full plays every row with every server. The labs are in operator mode, with TLS and two
-accounts; only the row "stops" has passwords and one account.
+kill     A region dies under load, and every acknowledged message is accounted for. Operator mode, TLS and two accounts.
+refused  The region is alive or only cut off, and the servers confirm that nothing was sent.
+stops    Runs are killed, held or signalled. All share one outage, and each has streams of its own.
+faults   The same with faults of the surviving servers and of the disks.
+restore  The same on nats-server 2.9, which promotes a mirror by a snapshot and a restore.
 """
+import signal
+
 import failover_disk
+import failover_faults
 import failover_fields
 import failover_loss
 import failover_parallel
 import failover_refused
-import failover_rescue
 import failover_restore
 import failover_stops
 import failover_verbs
 import plays
+import watchdog_stop
+from failover_stops import dead_streams, kill_at_each, stop_watchdogs
 from labs import PRODUCTION
 
-STOPS_STREAMS = failover_stops.FEW + 2 * failover_parallel.GROUP
+STOPS, FAULTS, RESTORES = 25, 6, 13  # extra streams in these labs
 
 
-def play_stops(scene):
-    streams = failover_stops.dead_streams(scene, STOPS_STREAMS)
-    failover_stops.play(scene, streams)
-    failover_parallel.play_few(scene, streams)
+def stops(scene):
+    configs = failover_fields.create_pair(scene, lacks=failover_fields.OPTIONAL)
+    streams = dead_streams(scene, STOPS, "AGENTESE")
+    watchdog_stop.play(scene, streams.take())
+    failover_stops.two_operators(scene, streams)
+    failover_stops.signalled(scene, streams, signal.SIGHUP)
+    failover_stops.signalled(scene, streams, signal.SIGTERM)
+    kill_at_each(scene, streams, failover_stops.IN_PLACE_POINTS)
+    failover_parallel.killed(scene, streams, streams.taking_over, "behind")
+    failover_verbs.one_by_one(scene, streams.take())
+    failover_parallel.one_fails(scene, streams)
+    stop_watchdogs(scene)
+    failover_fields.fail_over(scene, configs)
+    fenced = streams.take()
+    failover_verbs.after_offline(scene, streams, fenced)
+    scene.lab.fault("start", "rg1")
+    failover_fields.check_origin(scene, configs)
+    failover_verbs.unfence(scene, fenced)
 
 
-def rows():
-    """Name, options of its lab, has it an observer, what is done, is it in the fast cut."""
-    return [
-        ("kill", [*PRODUCTION, "--rate", "0"], True, failover_loss.kill, True),
-        ("term", [*PRODUCTION, "--rate", "0"], True, failover_loss.term, False),
-        ("late", [*PRODUCTION, "--rate", "0"], True, failover_loss.late, False),
-        ("refused", [*PRODUCTION, "--rate", "100"], False, failover_refused.play, False),
-        ("stops", ["--rate", "0", "--streams", str(STOPS_STREAMS)], True, play_stops, True),
-        ("faults", [*PRODUCTION, "--rate", "0", "--streams", str(failover_stops.FEW)], True, failover_stops.play_faults, False),
-        ("kills", [*PRODUCTION, "--rate", "0", "--streams", str(failover_stops.MANY)], True, failover_stops.play_kills, False),
-        ("parallel", [*PRODUCTION, "--rate", "0", "--streams", str(failover_parallel.MANY)], True, failover_parallel.play_kills, False),
-        ("verbs", [*PRODUCTION, "--rate", "0", "--streams", str(failover_verbs.MANY)], True, failover_verbs.play, False),
-        ("disk", [*PRODUCTION, "--rate", "0", "--streams", str(failover_disk.STREAMS)], True, failover_disk.play, False),
-        ("fields", [*PRODUCTION, "--rate", "0"], True, failover_fields.play, False),
-        ("restore", [*PRODUCTION, "--rate", "0", "--streams", "1"], True, failover_restore.play, False),
-        ("rescue", [*PRODUCTION, "--rate", "0", "--streams", "1", "--topology", "3+3"], True, failover_rescue.play_kills, False),
-        ("lapse", [*PRODUCTION, "--rate", "0", "--streams", "1", "--topology", "3+3"], True, failover_rescue.play_lapse, False),
-    ]
+def faults(scene):
+    with failover_disk.Disk(scene) as disk:
+        streams = dead_streams(scene, FAULTS, "AGENTESE")
+        disk.fill_at(streams, '"kind":"outcome","step":"fence.', "full before the promotion")
+        for fault in failover_faults.faults(scene):
+            failover_faults.hindered(scene, streams, fault)
+            stop_watchdogs(scene)
+        disk.fill_standby(streams)
+        failover_faults.standby_short(scene, streams)
+
+
+def restore(scene):
+    with failover_disk.Disk(scene) as disk:
+        configs = failover_fields.create_pair(scene, lacks=failover_fields.OPTIONAL)
+        streams = dead_streams(scene, RESTORES, "AGENTESE", "EVENTS")
+        kill_at_each(scene, streams, failover_restore.POINTS)
+        failover_restore.kill_in_restore(scene, streams)
+        failover_parallel.killed(scene, streams, streams.taking_over, "behind")
+        disk.fill_at(streams, '"kind":"begin"', "full at the snapshot")
+        disk.fill_at(streams, '"kind":"outcome","step":"snapshot.', "full after the snapshot")
+        stop_watchdogs(scene)
+        failover_fields.fail_over(scene, configs)
+        disk.fill_standby(streams)
+        scene.lab.fault("start", "rg1")
+        failover_fields.check_origin(scene, configs)
+
+
+def with_streams(play, count):
+    return plays.Row(play.__name__, play, ["--rate", "0", "--streams", str(count)])
 
 
 if __name__ == "__main__":
-    plays.main(rows(), 2)
+    plays.run(plays.Row("kill", failover_loss.kill, [*PRODUCTION, "--rate", "0"]),
+              plays.Row("refused", failover_refused.play, ["--rate", "20"], has_observer=False),
+              with_streams(stops, STOPS), with_streams(faults, FAULTS), *([with_streams(restore, RESTORES)] if plays.is_2_9() else []))

@@ -2,7 +2,6 @@
 
 What servers refuse to a mirror its stream has from the origin: clients depend on it.
 """
-from failover_loss import wait_down
 from failover_scene import Failure, Run
 from guards import AFTER_LOSS
 
@@ -69,17 +68,16 @@ def taken_over(scene):
     return {name: value for name, value in fields.items() if name not in CHANGED["RICH_MIRROR"]}
 
 
-def play(scene):
-    before = create_pair(scene, lacks=OPTIONAL)
-    scene.wait_observed()
-    scene.lab.fault("kill", "rg1")
-    wait_down(scene)
-    plan = scene.wait_plan("failover", "--streams", "RICH", waive=["G4", "G25"], retry_on=AFTER_LOSS)
+def fail_over(scene, before):
+    """before: the result of create_pair(lacks=OPTIONAL)."""
+    plan = scene.wait_plan("failover", "--streams", "RICH", waive=["G4", "G13", "G25"], retry_on=AFTER_LOSS)
     code, last = Run(scene, "failover", "--streams", "RICH", "--confirm", plan["confirm"], *scene.waivers(plan)).end()
     scene.say.check(code == 0, "run failover: %s" % last)
     optional = {name: before["RICH"][name] for name in OPTIONAL if name in before["RICH"]}
     compare(scene, "RICH_MIRROR", {**before["RICH_MIRROR"], **taken_over(scene), **optional}, CHANGED["RICH_MIRROR"])
     scene.say.check(scene.owner("rich.a.x") == "RICH_MIRROR", "it takes the writes")
-    scene.lab.fault("start", "rg1")
+
+
+def check_origin(scene, before):
     scene.say.wait("the origin is back, and fenced", lambda: config_of(scene, "RICH").get("subjects") == ["_FENCED.RICH.>"], 90)
     compare(scene, "RICH", before["RICH"], CHANGED["RICH"])

@@ -1,17 +1,14 @@
 """A region dies under load: what was acknowledged is in the promoted stream or in the fenced origin's tail."""
 import collections
 import json
-import time
 
 from failover_scene import Run
 from guards import AFTER_LOSS, AFTER_RESTART
-from labs import LATE, Watch, moment, verdict
+from labs import Watch, verdict
 from ledger import MOST_WAITING, Consumer, Publisher, read_stream
 
-RATE = 200  # a second, for each of two streams
+RATE = 100  # a second, for each stream
 WAN_MS = 100  # both ways: what is on its way when the region dies is its tail
-LATE_S = 300
-OURS_S = 3  # of an outage: what farshore may add to the servers' own time; 1 s on a machine that does nothing else
 KEEPS_FENCES = (2, 9, 12)
 PAIRS = {"AGENTESE": "AGENTESE_MIRROR", "EVENTS": "EVENTS_MIRROR"}
 
@@ -83,22 +80,9 @@ def fail_over(scene, load):
     scene.say.check(code == 0 and last["result"] == "DONE", "run failover: %s %s" % (code, last))
     lines = scene.journal(last["run"])
     scene.say("--", "steps in ms: %s" % {line["step"]: line["ms"] for line in run.lines if "step" in line})
-    go = next(moment(line["at"]) for line in lines if line["kind"] == "begin")
     for flow in load.publishers:
-        origin, heir = step_name(scene, flow), flow.name(flow.mirror)
-        scene.say.wait("writes are taken by %s" % heir, lambda of=flow: load.first_ack(of.mirror, account=of.account), 20)
-        made = next(moment(line["at"]) for line in lines if line["kind"] == "outcome"
-                    and line["step"] in ("promote." + origin, "open." + origin))
-        outage, own = load.first_ack(flow.mirror, account=flow.account) - go, servers_time(lines, made)
-        scene.say("--", "%s: go to first ack in %.2f s, of which the servers took %.2f s" % (heir, outage, own))
-        scene.say.check(outage - own < OURS_S * LATE, "%s takes writes within the servers' time + %g s" % (heir, OURS_S * LATE))
+        scene.say.wait("writes are taken by %s" % flow.name(flow.mirror), lambda of=flow: load.first_ack(of.mirror, account=of.account), 20)
     return lines
-
-
-def servers_time(lines, until):
-    """How long the run waited for servers until then, in seconds: for answers, and for snapshots to come."""
-    return sum(line["ms"] for line in lines if moment(line["at"]) <= until and (
-        line["kind"] == "answer" or line["kind"] == "outcome" and line["step"].startswith("snapshot."))) / 1000
 
 
 def come_back(scene, more=()):
@@ -175,40 +159,13 @@ def deliveries(scene, load, journal):
         scene.say.check(not wrong, "%s: each from its floor on, and only one first delivery %s" % (name, wrong[:5]))
 
 
-def play(scene, die):
+def kill(scene):
     scene.lab.fault("delay", "rg1-rg2", str(WAN_MS))
     load = Load(scene)
     wait_observed(scene, load)
-    die()
+    scene.lab.fault("kill", "rg1")
     wait_down(scene)
     journal = fail_over(scene, load)
     come_back(scene)
     account(scene, load)
     deliveries(scene, load, journal)
-
-
-def kill(scene):
-    play(scene, lambda: scene.lab.fault("kill", "rg1"))
-
-
-def term(scene):
-    """A goodbye closes the fence window at once: the run opens it."""
-    play(scene, lambda: scene.lab.fault("term", "rg1"))
-
-
-def late(scene):
-    """Five minutes after the kill: the servers have flagged the dead ones as offline by themselves."""
-    def die():
-        scene.lab.fault("kill", "rg1")
-        since = time.monotonic()
-        scene.say.wait("the meta leader calls all of rg1 offline", lambda: is_flagged(scene), 300)
-        scene.say.wait("five minutes are over", lambda: time.monotonic() - since >= LATE_S, LATE_S)
-    play(scene, die)
-
-
-def is_flagged(scene):
-    for node in scene.lab.names("rg2") + scene.lab.names("rg3"):
-        meta = scene.lab.get(node, "/jsz")["meta_cluster"]
-        if meta.get("leader") == node:
-            return sum(1 for row in meta["replicas"] if row.get("offline")) >= 3
-    return False

@@ -1,16 +1,18 @@
 """What must never be sent, and the servers' own word that it was not: their audit of every request."""
+import re
 import time
 
 from failover_scene import Audit, Run
-from labs import CUT, Watch, verdict
+from labs import Watch, verdict
 
 DEATH = ("--assert-death", "test")
 
 
-def refuse(scene, audit, title, wanted, *words):
-    """With the sentence that a plan would have, and every reason given."""
-    code, last = Run(scene, "failover", "--confirm", "failover rg2 %d" % len(scene.lab.origins()), *words, may_repeat=False).end()
-    scene.say.check(code == 3 and last["result"] == "REFUSED" and wanted in last["text"],
+def refuse(scene, audit, title, guards, *words, verb="failover"):
+    """By one of the guards, with the phrase that a plan would have."""
+    phrase = "%s rg2 %d" % (verb, len(scene.lab.origins()))
+    code, last = Run(scene, verb, "--confirm", phrase, *words, may_repeat=False).end()
+    scene.say.check(code == 3 and last["result"] == "REFUSED" and re.search(r"\b(%s)\b" % guards, last["text"]),
                     "%s: refused: %s" % (title, last["text"]))
     scene.say.wait("%s: the servers have told what they were asked" % title, lambda: heard_all(scene, audit), 20)
     scene.say.check(not audit.changes(), "%s: nothing was sent %s" % (title, audit.changes()[:3]))
@@ -48,15 +50,16 @@ def play(scene):
     while_called(scene, "UNREACHABLE-FROM-HERE", lambda: refuse(scene, audit, "UNREACHABLE-FROM-HERE", "G1", *DEATH))
     scene.lab.fault("heal", "here-rg1")
     calm(scene)
-    for way in ("rg1-rg2", "rg1-rg3"):
-        scene.lab.fault("cut", way)
+    scene.lab.fault("cut", "rg1-rg2")
+    scene.say.wait("a switchover's plan sees that the mirrors are behind", lambda: any(
+        row["id"] in ("G7", "G27") and row["state"] == "STOP" for row in scene.plan("switchover")["guards"]), 60)
+    refuse(scene, audit, "mirrors that are behind", "G7|G21|G26|G27", verb="switchover")
+    scene.lab.fault("cut", "rg1-rg3")
     while_called(scene, "PARTITION", lambda: refuse(scene, audit, "PARTITION", "G1", *DEATH))
     for way in ("rg1-rg2", "rg1-rg3"):
         scene.lab.fault("heal", way)
     calm(scene)
     scene.lab.fault("kill", "rg1")
-    refuse(scene, audit, "seen alive 5 s ago", "G", "--for", "5s", *DEATH)
-    if CUT == "full":
-        scene.lab.fault("start", "rg1")
-        calm(scene)
+    refuse(scene, audit, "seen alive 5 s ago", "G1|G2|G3", "--for", "5s", *DEATH)
+    refuse(scene, audit, "a switchover from a dead region", "G26", "--from", "rg1", "--to", "rg2", verb="switchover")
     audit.end()

@@ -1,21 +1,10 @@
 """Below 2.12 a run may die while it restores: its servers keep the name, and replicas make an empty stream of it."""
 from failover_scene import Run
-from failover_stops import IN_PLACE, dead_streams, go_on
+from failover_stops import go_on
 
 ALL_SENT = '"subject":"$JS.SNAPSHOT.RESTORE.'  # the request that ends a restore
-
-
-class Named:
-    """One stream after the other, by name."""
-
-    def __init__(self, streams, *names):
-        self.streams, self.names = streams, list(names)
-
-    def take(self):
-        return self.names.pop(0)
-
-    def __getattr__(self, name):
-        return getattr(self.streams, name)
+POINTS = [('"kind":"outcome","step":"snapshot.', "before"), ('"step":"delete.', "behind"), ('"kind":"outcome","step":"delete.', "before"),
+          ('"step":"restore.', "behind"), ('"kind":"outcome","step":"restore.', "before"), ('"kind":"outcome","step":"open.', "before")]
 
 
 def is_hollow(scene, name):
@@ -24,13 +13,9 @@ def is_hollow(scene, name):
     return "config" in told and told["state"]["messages"] == 0
 
 
-def play(scene):
-    if scene.version >= IN_PLACE:
-        scene.say("--", "these servers restore nothing")
-        return
-    streams = Named(dead_streams(scene, 1, "AGENTESE", "EVENTS"), "X0001", "AGENTESE", "EVENTS")
-    for title, is_late in (("one replica", False), ("three replicas", False), ("three replicas, later", True)):
-        name = streams.take()
+def kill_in_restore(scene, streams):
+    for name, title, is_late in ((streams.take(), "one replica", False), ("AGENTESE", "three replicas", False),
+                                 ("EVENTS", "three replicas, later", True)):
         code, _ = Run(scene, *streams.words(name), stop=ALL_SENT, where="before").end()
         scene.say.check(code == -9, "%s: killed in the middle of its restore" % title)
         if is_late:

@@ -2,13 +2,14 @@
 import itertools
 import json
 import os
+import socket
 import subprocess
 import tempfile
 import threading
 import time
 
 import guards
-from labs import LATE, SLOWER, Failure, Lab, patience
+from labs import SLOWER, Failure, patience
 from ledger import Wire
 
 MUTATES = ("STREAM.CREATE", "STREAM.UPDATE", "STREAM.DELETE", "STREAM.PURGE", "STREAM.RESTORE", "STREAM.SNAPSHOT",
@@ -51,7 +52,7 @@ class Audit(threading.Thread):
         self.join(5)
 
 
-LOOK = [] if SLOWER == 1 else ["--for", "%ds" % (1 + 2 * SLOWER)]  # a busy machine hears the observer late
+LOOK = [] if SLOWER == 1 else ["--for", "%ds" % (1 + 2 * SLOWER)]  # a sanitized program reads the observer's state late
 
 
 class Run:
@@ -60,7 +61,7 @@ class Run:
     def __init__(self, scene, *words, stop=None, where="behind", hold=False, may_repeat=True):
         self.environment = dict(scene.environment)
         self.words = [scene.farshore, "--config", scene.config, "run", *LOOK, *words, "--reason", "test", "--json"]
-        self.tries = 4 if may_repeat and LATE > 1 else 1
+        self.tries = 4 if may_repeat else 1
         self.retry_on = set(scene.retry_on) - {"G6"}  # the plan has waited for the lock, so another run has taken it
         self.fifo, self.lines, self.errors = None, [], ""
         self.processes = scene.processes
@@ -147,8 +148,12 @@ class Scene:
 
     def port(self, region="rg2"):
         """A server of a region that runs."""
-        return next(node["client_port"] for node in self.lab.status()["nodes"]
-                    if node["region"] == region and node["state"] == "running")
+        for name in self.lab.names(region):
+            port = self.lab.nodes[name]["client_port"]
+            with socket.socket() as probe:
+                if probe.connect_ex(("127.0.0.1", port)) == 0:
+                    return port
+        raise OSError("no server of %s takes connections" % region)
 
     def ports(self):
         """What clients know: the primary's servers, then the standby's."""
@@ -210,6 +215,3 @@ class Scene:
         folder = os.path.join(self.lab.dir, "state", "farshore", "runs")
         names = [name for name in (os.listdir(folder) if os.path.isdir(folder) else []) if name.endswith(".jsonl")]
         return [name[:-6] for name in sorted(names, key=lambda name: os.stat(os.path.join(folder, name)).st_ctime)]
-
-
-__all__ = ["Audit", "Run", "Scene", "Lab", "Failure"]

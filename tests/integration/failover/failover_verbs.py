@@ -1,21 +1,21 @@
-"""The verbs of a failover one by one, each killed at each line of its journal: another process ends them."""
-from failover_loss import is_flagged
+"""The verbs of a failover one by one. Each is killed after its first request, and resumed."""
 from failover_scene import Run
-from failover_stops import Streams, dead_streams, killed, points
+from failover_stops import Streams, go_on, killed
 from guards import AFTER_KILLED_RUN, AFTER_LOSS
 from labs import Watch, verdict
 
-CLOSES = (2, 11, 4)  # from here on servers refuse to change a stream whose servers they have flagged as offline
-MANY = 60            # streams in the lab: reopened from LATE on, the others fenced in time
-LATE = 16
+FIRST_ANSWER = ('"kind":"answer"', "before")
 
 
 class Verb(Streams):
-    """The streams from X0001 on, or from a later one, each for a run of this verb."""
+    """A run of this verb for this stream."""
 
-    def __init__(self, scene, verb, first=1):
+    def __init__(self, scene, verb, name):
         super().__init__(scene)
-        self.verb, self.next = verb, first - 1
+        self.verb, self.name = verb, name
+
+    def take(self):
+        return self.name
 
     def check(self, name, title):
         """(who takes its writes, who its parked subject, is there a mirror, a consumer)"""
@@ -26,35 +26,38 @@ class Verb(Streams):
         wanted = {"fence": (None, name, True, False), "reopen": (None, name, True, False),
                   "unfence": (name, None, True, False), "promote": (heir, name, False, False),
                   "consumers": (heir, name, False, True)}[self.verb]
-        scene.say.check(found == wanted, "%s: %s" % (title, found))
+        scene.say.check(found == wanted, "%s, %s: %s" % (self.verb, title, found))
 
 
-def kill_each(scene, verb, first=1):
-    """Returns how many streams it was done to."""
-    streams, count = Verb(scene, verb, first), 0
-    for text, where in points(False):
-        if not killed(scene, streams, text, where):
-            break
-        count += 1
-    scene.say.check(count >= 4, "%s: killed at %d points" % (verb, count))
-    return count + 1
+def one_by_one(scene, name):
+    for verb in ("fence", "promote", "consumers"):
+        killed(scene, Verb(scene, verb, name), *FIRST_ANSWER)
 
 
-def play(scene):
-    dead_streams(scene, MANY)
-    fenced = kill_each(scene, "fence")
-    scene.say.check(fenced < LATE, "streams are left")
-    if scene.version >= CLOSES:
-        scene.say.wait("the meta leader calls all of rg1 offline", lambda: is_flagged(scene), 300)
-    reopened = kill_each(scene, "reopen", LATE)
-    rest = ",".join("X%04d" % number for number in range(LATE + reopened, MANY + 1))
-    plan = scene.wait_plan("reopen", "--streams", rest, retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
-    code, last = Run(scene, "reopen", "--streams", rest, "--confirm", plan["confirm"], *scene.waivers(plan)).end()
-    scene.say.check(code == 0, "the others are fenced at once: %s" % last)
-    promoted = kill_each(scene, "promote", LATE)
-    scene.say.check(LATE + promoted <= MANY, "for each there was a stream")
-    scene.say.check(kill_each(scene, "consumers", LATE) <= promoted, "for each there was a promoted stream")
-    scene.lab.fault("start", "rg1")
+def sent_in(lines):
+    """The kinds of steps that sent a request, such as "announce" of "announce.rg1-n1"."""
+    return [line["step"].split(".")[0] for line in lines if line["kind"] == "intent"]
+
+
+def after_offline(scene, streams, name):
+    """The servers refuse a fence once they have flagged its region offline. A run then announces a dead server, and withdraws that."""
+    plan = scene.wait_plan("offline", retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
+    code, last = Run(scene, "offline", "--confirm", plan["confirm"], *scene.waivers(plan)).end()
+    scene.say.check(code == 0, "rg1 is flagged offline: %s" % last)
+    code, _ = Run(scene, *streams.words("AGENTESE"), stop='"kind":"outcome","step":"fence.', where="before").end()
+    run = scene.runs()[-1]
+    before = scene.journal(run)
+    scene.say.check(code < 0 and "announce" in sent_in(before), "a failover is killed after %s" % sent_in(before))
+    go_on(scene, streams, "AGENTESE", "after the announcement")
+    after = scene.journal(run)[len(before):]
+    sent = sent_in(after)
+    scene.say.check(sent[0] == "withdraw" and sent.count("withdraw") > sent.count("announce"), "the resume withdraws it first: %s" % sent)
+    answer = scene.ask("STREAM.UPDATE.EVENTS", {"name": "EVENTS", "subjects": ["_FENCED.EVENTS.>"]})
+    scene.say.check(answer.get("error", {}).get("err_code") == 10118, "the servers refuse a fence again: %s" % answer.get("error"))
+    killed(scene, Verb(scene, "reopen", name), *FIRST_ANSWER)
+
+
+def unfence(scene, name):
     with Watch(scene.farshore, scene.config, scene.say) as watch:
         watch.wait("rg1 lives", lambda line: verdict(line, "rg1") in ("OK", "DEGRADED"), 90)
-    scene.say.check(kill_each(scene, "unfence") <= fenced, "for each there was a fenced stream")
+    killed(scene, Verb(scene, "unfence", name), *FIRST_ANSWER)

@@ -3,9 +3,8 @@
 
 usage: names.py FARSHORE STOP_AT
 
-Every run is started by passing the command that `farshore plan` prints through /bin/sh. The oldest server of
-FARSHORE_NATS_SERVER goes through a failover (before 2.12 by the restore recipe). The newest also goes through the
-region's return, a failback and a switchover, unless it is a 2.9, which garbles the ack subjects of a name with "%".
+Every run is started by passing the command that `farshore plan` prints through /bin/sh. The streams go through a failover by the restore
+recipe, which servers before 2.12 need, and then through the region's return, a failback and a switchover, which promote in place.
 """
 import ast
 import json
@@ -15,10 +14,8 @@ import subprocess
 import sys
 import time
 
-import parts
-from labs import SLOWER, nats_servers
+from labs import SLOWER
 from operator_mode import SuperCluster, retry
-from plays import version
 from servers import check, die_with_parent, failed
 
 FARSHORE, STOP_AT = (os.path.abspath(word) for word in sys.argv[1:3])
@@ -84,11 +81,7 @@ class Deployment:
         return done.stdout.splitlines()[-1]
 
     def run(self, *words):
-        """Plans and runs a verb. A run that is refused has sent nothing, and is planned again."""
-        for _ in range(4):
-            done = self.call(["/bin/sh", "-c", self.printed_command(*words)])
-            if done.returncode != 3:
-                break
+        done = self.call(["/bin/sh", "-c", self.printed_command(*words)])
         check(f"run {words[0]} ends DONE", done.returncode == 0, done.stdout[-1500:], done.stderr)
         if done.returncode != 0:
             raise SystemExit(1)
@@ -179,12 +172,9 @@ def lose_east(deployment):
 
 def fail_over(deployment):
     """The run is killed after its first fence, resumed without two streams, and resumed again."""
-    for _ in range(4):
-        command = deployment.printed_command("failover", *streams(PAIRS))
-        done = deployment.call(["/bin/sh", "-c", "exec " + command + " --parallel 1"], LD_PRELOAD=STOP_AT, FS_STOP_WHERE="behind",
-                               FS_STOP_TEXT='"kind":"outcome","step":"fence.')
-        if done.returncode != 3:
-            break
+    command = deployment.printed_command("failover", *streams(PAIRS), "--recipe", "restore")
+    done = deployment.call(["/bin/sh", "-c", "exec " + command + " --parallel 1"], LD_PRELOAD=STOP_AT, FS_STOP_WHERE="behind",
+                           FS_STOP_TEXT='"kind":"outcome","step":"fence.')
     check("run failover is killed", done.returncode == -signal.SIGKILL, done.stdout, done.stderr)
     resume = ["run", "--resume", deployment.newest_run(), "--reason", "test"]
     done = deployment.farshore(*resume, "--skip", "R&D")
@@ -224,9 +214,7 @@ def fail_back(deployment):
         deployment.expect(pair, pair.mirror, 5, "switched over")
 
 
-def play(server, is_whole):
-    print("--  ", os.path.basename(server), flush=True)
-    os.environ["FARSHORE_NATS_SERVER"] = server
+def main():
     with SuperCluster(accounts=(RD, OPS), has_tls=False) as cluster:
         deployment = Deployment(cluster)
         for pair in (*PAIRS, SOURCED, UNFENCED, *UNSENDABLE):
@@ -244,18 +232,11 @@ def play(server, is_whole):
                 wait_until_observed(deployment)
                 lose_east(deployment)
                 fail_over(deployment)
-                if is_whole:
-                    promote_by_sources(deployment)
-                    fail_back(deployment)
+                promote_by_sources(deployment)
+                fail_back(deployment)
             finally:
                 observer.kill()
                 deployment.end_keepers()
-
-
-def main():
-    servers = nats_servers()
-    for server in parts.select(dict.fromkeys((servers[0], servers[-1]))):
-        play(server, server == servers[-1] and version(server) >= (2, 10))
     sys.exit(1 if failed else 0)
 
 

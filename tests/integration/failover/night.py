@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """The unprepared night: stock contexts, no observer, no buckets, and the primary is dead before farshore first runs.
 
-usage: night.py FARSHORE shutdown|files|crash...
+usage: night.py FARSHORE
 
-Every run is the command that `plan` printed, given to a shell. The meta leader lists a crashed region's streams only
-after 150 to 240 s: only the full cut waits for that.
+Every run is the command that `plan` printed, given to a shell. The meta leader lists the streams of a region that has shut down at
+once, and those of a crashed one only after 150 to 240 s. offline.py shortens that wait.
 """
 import json
 import os
@@ -15,6 +15,7 @@ import signal
 import subprocess
 import sys
 
+import parts
 from operator_mode import SuperCluster, retry
 from servers import KILL, TERM
 
@@ -143,13 +144,13 @@ def guard(plan, name):
     return next(row for row in plan["guards"] if row["id"] == name)
 
 
-def from_the_servers(number):
+def from_the_servers():
     with Night() as nats:
         nats.fill()
         nats.init()
         healthy = nats.farshore("plan", "failover")
         check("a healthy region is refused without waiting", healthy.returncode == 2 and "hold" not in healthy.stderr, healthy)
-        nats.lose_east(number)
+        nats.lose_east(TERM)
 
         plan = nats.farshore("plan", "failover")
         check("plan waits for the hold, and says so", "for the hold" in plan.stderr, plan)
@@ -232,12 +233,8 @@ def main():
     if not shutil.which("openssl"):
         print("skipped: no openssl")
         sys.exit(77)
-    scenes = {"shutdown": lambda: from_the_servers(TERM), "files": from_files, "crash": lambda: from_the_servers(KILL)}
-    for name in sys.argv[2:]:
-        if name == "crash" and os.environ.get("FARSHORE_TEST_CUT") != "full":
-            print("skipped: the crash takes minutes, and is part of the full cut")
-            sys.exit(77)
-        scenes[name]()
+    for part in parts.select([from_the_servers, from_files]):
+        part()
 
 
 if __name__ == "__main__":

@@ -19,12 +19,6 @@ from servers import KILL
 
 
 class Crash(Night):
-    def fill(self):
-        if self.monitor("west-n1", "varz")["version"].startswith("2.9."):
-            print("skipped: names are kept from nats-server 2.10 on")
-            sys.exit(77)
-        super().fill()
-
     def init(self):
         super().init()
         with open(self.config, encoding="utf-8") as file:
@@ -55,10 +49,31 @@ def first_line(plan, text):
     return next((line for line in plan.stderr if text in line), None)
 
 
+def lose_east_with_refusals(nats):
+    nats.init()
+    alive = nats.run_offline("offline east 1", "--assert-death", "a guess", "--for", "4s")
+    check("a running region is not flagged", alive.returncode == 3 and not nats.flagged(), alive)
+
+    system = nats.accounts["SYS"]
+    unlimited, system.creds = system.creds, system.user("limited", deny_publish=["$SYS.SERVER.*.SHUTDOWN"])
+    nats.lose_east(KILL)
+    early = nats.run_offline("offline east 1", "--for", "3s")
+    check("a region is not flagged during the hold", early.returncode == 3 and not nats.flagged(), early)
+    with nats.start_plan() as plan:
+        line = first_line(plan, "farshore run offline")
+        is_waiting = plan.poll() is None
+        plan.terminate()
+    check("without the permission, the plan says so and waits", is_waiting and "may not publish to $SYS.SERVER" in line, line)
+    plan = retry("a plan", lambda: (found := nats.plan("offline"))["guards"] and found)
+    check("G38 stops offline", guard(plan, "G38")["state"] == "STOP")
+    system.creds = unlimited
+    nats.init()
+
+
 def shell():
     with Crash() as nats:
         nats.fill()
-        nats.lose_east(KILL)
+        lose_east_with_refusals(nats)
         dry = nats.plan("offline")
         check("the plan of offline is GO, and flags nothing", dry["exit_code"] == 0 and not nats.flagged(), dry)
         wrong = nats.run_offline("offline east 2", "--for", "9s")
@@ -93,27 +108,6 @@ def waiting_run():
         with open(f"{nats.env['XDG_STATE_HOME']}/farshore/runs/{end['run']}.jsonl", encoding="utf-8") as file:
             head = json.loads(file.readline())
         check("its journal is tied to the lock bucket that appeared meanwhile", head.get("cluster"), head)
-
-
-def refused():
-    with Crash() as nats:
-        nats.fill()
-        nats.init()
-        alive = nats.run_offline("offline east 1", "--assert-death", "a guess", "--for", "4s")
-        check("a running region is not flagged", alive.returncode == 3 and not nats.flagged(), alive)
-
-        system = nats.accounts["SYS"]
-        system.creds = system.user("limited", deny_publish=["$SYS.SERVER.*.SHUTDOWN"])
-        nats.lose_east(KILL)
-        early = nats.run_offline("offline east 1", "--for", "3s")
-        check("a region is not flagged during the hold", early.returncode == 3 and not nats.flagged(), early)
-        with nats.start_plan() as plan:
-            line = first_line(plan, "farshore run offline")
-            is_waiting = plan.poll() is None
-            plan.terminate()
-        check("without the permission, the plan says so and waits", is_waiting and "may not publish to $SYS.SERVER" in line, line)
-        plan = retry("a plan", lambda: (found := nats.plan("offline"))["guards"] and found)
-        check("G38 stops offline", guard(plan, "G38")["state"] == "STOP")
 
 
 def console():
@@ -153,5 +147,5 @@ if __name__ == "__main__":
     if not shutil.which("openssl"):
         print("skipped: no openssl")
         sys.exit(77)
-    for part in parts.select([shell, waiting_run, refused, console]):
+    for part in parts.select([shell, waiting_run, console]):
         part()

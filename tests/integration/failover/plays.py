@@ -1,64 +1,36 @@
-"""Rows of a test in real labs: each with each server, and what has failed at the end.
-
-A test that has rows calls main(). FARSHORE_TEST_CUT=full plays every row with every server, else the newest one
-plays those of the fast cut.
-"""
-import argparse
-import concurrent.futures
+"""The main function of a test whose parts each run in a lab of their own, without gates. Its arguments are FARSHORE and STOP_AT."""
 import os
 import sys
-import traceback
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
 
 import parts
-from failover_scene import Failure, Lab, Scene
-from labs import CUT, Say, nats_servers
-
-IS_FULL = CUT == "full"
-
-
-def version(server):
-    return tuple(int(part) for part in os.path.basename(server).rsplit("-", 1)[1].split("."))
+from failover_scene import Scene, version_of
+from labs import Lab, Say
+from servers import server_path
 
 
-class Play:
-    def __init__(self, options, rows, at_once):
-        self.options, self.rows, self.at_once, self.failed = options, rows, at_once, []
-
-    def one(self, job):
-        server, (name, words, has_observer, play, _, *has_dns) = job
-        say = Say("%s %s" % (name, ".".join(str(part) for part in version(server))))
-        try:
-            with Lab(self.options.farshore, server, say, "--no-gate", *words, has_observer=has_observer,
-                     has_dns=any(has_dns)) as lab, \
-                    Scene(self.options.farshore, self.options.stop_at, version(server), lab, say) as scene:
-                play(scene)
-        except Failure as failure:
-            say("FAIL", failure)
-            self.failed.append(say.name)
-        except Exception:  # pylint: disable=broad-except # a broken row must not hide the others
-            say("FAIL", traceback.format_exc())
-            self.failed.append(say.name)
-
-    def jobs(self):
-        for server in nats_servers() if IS_FULL else nats_servers()[-1:]:
-            for row in self.rows:
-                if row[0] in self.options.rows if self.options.rows else row[4] or IS_FULL:
-                    yield server, row
-
-    def all(self):
-        with concurrent.futures.ThreadPoolExecutor(self.at_once) as pool:
-            count = len(list(pool.map(self.one, parts.select(self.jobs(), lambda server, row: (row[0], server)))))
-        print("%d rows, failed: %s" % (count, ", ".join(self.failed) or "none"))
-        return count > 0 and not self.failed
+class Row(NamedTuple):
+    name: str
+    play: Callable[[Scene], None]
+    options: Sequence[str] = ("--rate", "0")  # of `lab up`
+    has_observer: bool = True
+    has_dns: bool = False
 
 
-def main(rows, at_once):
-    """rows: name, options of its lab, has it an observer, what is done, is it in the fast cut; has it DNS (no)."""
-    parser = argparse.ArgumentParser()
-    parser.add_argument("farshore")
-    parser.add_argument("stop_at")
-    parser.add_argument("--rows", type=lambda text: set(text.split(",")))
-    options = parser.parse_args()
-    options.farshore = os.path.abspath(options.farshore)
-    options.stop_at = os.path.abspath(options.stop_at)
-    sys.exit(0 if Play(options, rows, at_once).all() else 1)
+def is_2_9() -> bool:
+    """Some parts exist only for this server. Unlike server_path(), it can be called while the parts are listed."""
+    return "nats-server-2.9." in os.environ.get("FARSHORE_NATS_SERVER", "")
+
+
+def run(*rows: Row) -> None:
+    farshore, stop_at = (os.path.abspath(word) for word in sys.argv[1:3])
+    for row in parts.select(rows, lambda name, *_: (name,)):
+        say, server = Say(row.name), server_path()
+        with Lab(farshore, server, say, "--no-gate", *row.options, has_observer=row.has_observer, has_dns=row.has_dns) as lab, \
+                Scene(farshore, stop_at, version_of(server), lab, say) as scene:
+            row.play(scene)
+
+
+def main(rows, _at_once):
+    run(*(Row(name, play, options, has_observer, any(has_dns)) for name, options, has_observer, play, _, *has_dns in rows))

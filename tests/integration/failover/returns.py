@@ -1,22 +1,22 @@
 #!/usr/bin/env python3
 """A region dies, its streams move, it returns: who writes where, and is nothing lost?
 
-usage: returns.py FARSHORE
+usage: returns.py FARSHORE STOP_AT
 
-For each server of FARSHORE_NATS_SERVER a lab under load, in operator mode with TLS and two accounts. Region 1 is killed,
-`farshore run failover` promotes its mirrors in two batches, and all its nodes return at once. A console that watches must raise
-the alarm within 3 s of the first sign of life, tell each server's own view, and count what was written to the old streams since,
-exactly as the messages' own times say. The keepers that the runs left behind, one of them ended and started again, end once all
-of them show the fence. Then each acknowledged message must be in the stream that acknowledged it. The full cut does that ten
-times with each server; the fast one has the newest for it, and the oldest, which forgets most, for the others.
+Region 1 is killed under load, and all its servers return at once, without gates.
 
+rescue: two regions without an arbiter, so the failover rescues the meta group's quorum. The standby's servers restart in between and
+forget that, and the resumed run asks again. At the return, a console must raise the alarm, show each server's own view, and count what
+was written to the old streams since, exactly as the messages' own times say. The fence watchdog ends once all servers show the fence.
+Each acknowledged message must be in the stream that acknowledged it.
+
+The other parts are for nats-server 2.9.10, which forgets fences. They run in operator mode, with TLS and two accounts.
 fence: nothing is promoted. One server returns late, and brings back no old limit; the next step is `unfence`, and it gives the
 writes back.
-strays: on servers that forget fences. Without a keeper the old streams take writes, and each one is counted, whether the keeper is
-started again or `run fence` leaves a new one; ten times each, too.
+strays: two runs promote the mirrors, and their watchdogs are ended. The old streams then take writes, and each one is counted, whether
+a watchdog is started again or `run fence` leaves a new one.
 """
 import base64
-import concurrent.futures
 import json
 import os
 import signal
@@ -25,15 +25,16 @@ import subprocess
 import sys
 import time
 
-import parts
+import plays
+from failover_scene import Run
 from guards import AFTER_LOSS, AFTER_RESTART, Retries
-from labs import CUT, PRODUCTION, SLOWER, Failure, Lab, Say, Watch, nats_servers
+from labs import PRODUCTION, SLOWER, Watch
 from labs import is_alive as is_running
 from servers import Client
 
 FARSHORE = sys.argv[1]
 REASON = "returns.py"
-RATE = "200" if CUT == "full" else "60"
+STRAYS = 20  # that each old stream takes at least
 
 
 def moved(line, region="rg1"):
@@ -122,13 +123,13 @@ def is_kept_end(client, account, stream):
                and line["after_seq"] == line["before_seq"] + 1 for line in kept(client, "ends"))
 
 
-def lose(lab, say, watch, how="kill"):
+def lose(lab, say, watch):
     client = app(lab, "rg2")
     say.wait("the observer keeps what rg1 holds", lambda: all(
         is_kept(client, "streams", account=account, stream=stream) for account, stream in lab.origins()), 30)
     watch.wait("it has seen the streams", lambda line: line["mirrors"] and all(
         row["origin_region"] == "rg1" and row["state"] == "CAUGHT UP" for row in line["mirrors"]), 30)
-    lab.fault(how, "rg1")
+    lab.fault("kill", "rg1")
     watch.wait("rg1 is DOWN", lambda line: any(row["name"] == "rg1" and row["verdict"] == "DOWN"
                                                for row in line["regions"]), 40)
     say("--", "next: %s" % watch.lines[-1][1]["next"]["text"])
@@ -162,12 +163,11 @@ def keep_again(lab, say, end):
     return {**end, "keeper": int(done.stdout)}
 
 
-def check_return(lab, say, watch, ends):
-    """After failovers, by their last lines: alarm, each server's view, strays, nothing lost."""
-    for end in ends:
-        say.check(is_running(end["keeper"]), "a keeper waits for the return: process %s" % end["keeper"])
+def check_return(lab, say, watch, end):
+    """After a failover, by its last line: alarm, each server's view, strays, nothing lost."""
+    say.check(is_running(end["keeper"]), "a keeper waits for the return: process %s" % end["keeper"])
     watch.wait("the console knows that the streams moved", lambda line: moved(line).get("state") == "AWAY", 15)
-    watch.wait("and that their runs are over", lambda line: "in progress" not in line["next"]["text"], 15)
+    watch.wait("and that the run is over", lambda line: "in progress" not in line["next"]["text"], 15)
     before = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
     lab.run("fault", "start", "rg1")
     say.wait("rg1 lives", lambda: is_alive(lab, "rg1"), 30)
@@ -179,8 +179,7 @@ def check_return(lab, say, watch, ends):
               "per server: %s" % [(row["name"], row["fenced"]) for row in moved(line)["servers"]])
     states = [moved(row).get("state") for _, row in watch.since(since)]
     say("--", "states: %s" % sorted(set(states), key=states.index))
-    for end in ends:
-        check_keeper(lab, say, end)
+    check_keeper(lab, say, end)
     watch.wait("next is to reconcile, once the clear time is over",
                lambda line: line["next"]["step"] == "reconcile", 30, since)
     check_strays(lab, say, watch, before)
@@ -249,10 +248,28 @@ def check_unfence(lab, say, watch):
     say.check(all(stream in owners(lab, account) for account, stream in lab.origins()), "in every account")
 
 
-def failover(server):
-    say = Say("failover " + os.path.basename(server).replace("nats-server-", ""))
-    with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", RATE, has_observer=True) as lab, \
-            Watch(FARSHORE, lab.config, say) as watch:
+def rescue(scene):
+    lab, say = scene.lab, scene.say
+    with Watch(FARSHORE, lab.config, say) as watch:
+        lose(lab, say, watch)
+        plan = scene.wait_plan("failover", waive=["G4", "G22", "G25"], retry_on=AFTER_LOSS)
+        code, _ = Run(scene, "failover", "--confirm", plan["confirm"], *scene.waivers(plan), stop='"kind":"outcome","step":"rescue"').end()
+        run = scene.runs()[-1]
+        rescued = scene.journal(run)[-1]
+        say.check(code < 0 and "a quorum until" in rescued["text"], "the run is killed after its rescue: %s" % rescued["text"])
+        lab.fault("kill", "rg2")
+        lab.fault("start", "rg2")
+        say.wait("rg2 is back without a meta leader", lambda: lab.meta_leaders() == (set(), set(lab.names("rg2"))), 60)
+        scene.wait_plan("failover", waive=["G4", "G13", "G22", "G25"], retry_on=AFTER_LOSS + AFTER_RESTART)
+        code, last = Run(scene, "--resume", run).end()
+        asked = [line["epoch"] for line in scene.journal(run) if line["kind"] == "intent" and line["step"] == "rescue"]
+        say.check(code == 0 and len(set(asked)) == 2, "the resumed run asks for the quorum again: %s %s" % (asked, last))
+        check_return(lab, say, watch, last)
+
+
+def strays(scene):
+    lab, say = scene.lab, scene.say
+    with Watch(FARSHORE, lab.config, say) as watch:
         lose(lab, say, watch)
         ends = []
         for stream, is_last in (("AGENTESE,APP2/EVENTS", False), ("APP/EVENTS", True)):
@@ -261,47 +278,24 @@ def failover(server):
             ends.append(steps[-1])
             promoted = {account: "EVENTS_MIRROR" in owners(lab, account) for account in lab.accounts}
             say.check(promoted == {"APP": is_last, "APP2": True}, "EVENTS is promoted only in the accounts named: %s" % promoted)
-        end_keeper(say, ends[0])
-        check_return(lab, say, watch, [keep_again(lab, say, ends[0]), ends[1]])
-
-
-def strays(server):
-    """Nobody fences again what old servers forgot: what they take is counted, until a keeper is started."""
-    take_strays(server, "strays", keep_again)
-
-
-def fenced_anew(server):
-    """The same, until an operator does what SPLIT BRAIN advises."""
-    def fence_anew(lab, say, _):
-        code, steps = act(lab, say, "fence", retry_on=AFTER_LOSS + AFTER_RESTART)
-        say.check(code == 0, "fence: %s" % steps[-1])
-        return steps[-1]
-    take_strays(server, "fenced anew", fence_anew)
-
-
-def take_strays(server, name, end_them):
-    say = Say(name + " " + os.path.basename(server).replace("nats-server-", ""))
-    with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", "200", has_observer=True) as lab, \
-            Watch(FARSHORE, lab.config, say) as watch:
-        lose(lab, say, watch)
-        code, steps = act(lab, say, "failover", waive=["G4", "G25"], retry_on=AFTER_LOSS)
-        say.check(code == 0, "failover: %s" % steps[-1])
-        end_keeper(say, steps[-1])
+            end_keeper(say, steps[-1])
         watch.wait("the console knows that the streams moved", lambda line: moved(line).get("state") == "AWAY", 15)
         before = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
         lab.run("fault", "start", "rg1")
         watch.wait("strays are counted", lambda line: min(
-            [row["strays"] or 0 for row in moved(line).get("streams", [])], default=0) > 100, 60)
-        end = end_them(lab, say, steps[-1])
+            [row["strays"] or 0 for row in moved(line).get("streams", [])], default=0) > STRAYS, 60)
+        again = keep_again(lab, say, ends[0])
+        code, steps = act(lab, say, "fence", "--streams", "APP/EVENTS", retry_on=AFTER_LOSS + AFTER_RESTART)  # as SPLIT BRAIN advises
+        say.check(code == 0, "fence: %s" % steps[-1])
         watch.wait("each server shows the fence", lambda line: moved(line).get("state") == "FENCED", 60)
-        check_keeper(lab, say, end)
-        say.check(min(check_strays(lab, say, watch, before)) > 100, "and none is forgotten behind the fence")
+        for end in (again, steps[-1]):
+            check_keeper(lab, say, end)
+        say.check(min(check_strays(lab, say, watch, before)) > STRAYS, "and none is forgotten behind the fence")
 
 
-def fence(server):
-    say = Say("fence " + os.path.basename(server).replace("nats-server-", ""))
-    with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", "50", has_observer=True) as lab, \
-            Watch(FARSHORE, lab.config, say) as watch:
+def fence(scene):
+    lab, say = scene.lab, scene.say
+    with Watch(FARSHORE, lab.config, say) as watch:
         lose(lab, say, watch)
         code, steps = act(lab, say, "fence", retry_on=AFTER_LOSS + AFTER_RESTART)
         say.check(code == 0, "fence: %s" % steps[-1])
@@ -309,34 +303,6 @@ def fence(server):
         check_unfence(lab, say, watch)
 
 
-def forgets_fences(server):
-    """Servers before 2.9.12 do, when they return."""
-    text = subprocess.run([server, "--version"], text=True, capture_output=True, check=True).stdout
-    return tuple(int(part) for part in text.split()[-1].lstrip("v").split(".")[:3] if part.isdigit()) < (2, 9, 12)
-
-
-def one(job):
-    function, server = job
-    try:
-        function(server)
-    except Failure as failure:
-        Say(function.__name__ + " " + os.path.basename(server))("FAIL", failure)
-        return False
-    return True
-
-
-def main():
-    servers = nats_servers()
-    servers = [servers[0], servers[-1]] if len(servers) > 1 else servers
-    with concurrent.futures.ThreadPoolExecutor(1 if SLOWER > 1 else 3) as pool:
-        if CUT == "full":
-            jobs = [(job, server) for server in servers for job in (failover, fence)]
-        else:
-            jobs = [(failover, servers[-1]), (fence, servers[0])]
-        jobs += [(job, server) for server in servers if forgets_fences(server) for job in (strays, fenced_anew)]
-        jobs += [(job, server) for job, server in jobs if job != fence for _ in range(9 if CUT == "full" else 0)]
-        sys.exit(0 if all(list(pool.map(one, parts.select(jobs)))) else 1)
-
-
 if __name__ == "__main__":
-    main()
+    plays.run(plays.Row("rescue", rescue, ["--topology", "3+3", "--rate", "30"]),
+              *(plays.Row(play.__name__, play, [*PRODUCTION, "--rate", "50"]) for play in (fence, strays) if plays.is_2_9()))

@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """`status` lists the fence watchdog that a run left, and `keep --stop` ends it.
-
-usage: watchdog_stop.py FARSHORE STOP_AT
 
 With FARSHORE_RELEASED set to the program of an earlier release, a watchdog of that one is found and stopped too.
 """
@@ -10,7 +7,6 @@ import os
 import signal
 import subprocess
 
-import plays
 from failover_scene import Run, Scene
 from guards import AFTER_LOSS
 from labs import is_alive
@@ -55,11 +51,11 @@ def stop_without_proc(scene: Scene, run: str) -> None:
     scene.say.check(done.returncode == 0 and not is_alive(pid), f"and keep --stop ends it: {done.stdout}{done.stderr}")
 
 
-def play(scene: Scene) -> None:
-    scene.wait_observed()
-    scene.lab.run("fault", "kill", "rg1")
-    plan = scene.wait_plan("fence", limit_s=120, retry_on=AFTER_LOSS)
-    code, last = Run(scene, "fence", "--confirm", plan["confirm"], *scene.waivers(plan)).end()
+def play(scene: Scene, stream: str) -> None:
+    """rg1 is dead, and no watchdog runs."""
+    words = ["fence", "--streams", stream]
+    plan = scene.wait_plan(*words, retry_on=AFTER_LOSS)
+    code, last = Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan)).end()
     scene.say.check(code == 0, f"fence: {last['text']}")
     run = last["run"]
     list_and_stop(scene, [scene.farshore], run, last["keeper"])
@@ -74,7 +70,3 @@ def play(scene: Scene) -> None:
     os.kill(pid, signal.SIGSTOP)
     list_and_stop(scene, program, run, pid)
     stop_without_proc(scene, run)
-
-
-if __name__ == "__main__":
-    plays.main([("stop", ["--rate", "0"], True, play, True)], 1)

@@ -1,37 +1,27 @@
-#!/usr/bin/env python3
 """The second night: after a switchover the region dies that has the streams by now, and farshore acts from the other one.
 
-usage: second.py FARSHORE
-
 Its lock, what its observer knew of the dead, and the journal's copy must have moved with the mirrors. Who acts is a
-process that has seen nothing of it. FARSHORE_TEST_CUT=full plays it with every server, else with the oldest and the newest.
+process that has seen nothing of it.
 """
 import base64
-import os
-import sys
-import traceback
 
-import parts
 from failover_loss import Load, account, wait_down
-from failover_scene import Lab, Run, Scene
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
-from labs import CUT, Say, nats_servers
+from failover_scene import Run
+from guards import AFTER_LOSS, AFTER_RESTART
 from ledger import read_stream
 
 OWN = ("KV_FARSHORE_LOCK", "KV_FARSHORE_STATE", "FARSHORE_JOURNAL")
 HEIRS = {"AGENTESE_MIRROR": "AGENTESE", "EVENTS_MIRROR": "EVENTS"}
-RATE = 50  # a second: a mirror that is BEHIND for a moment holds a switchover up
+RATE = 50  # a second
 TAIL = 5
 SECOND = ("failover", "--from", "rg2", "--to", "rg1")
 
 
 def act(scene, *words):
     """Plan and run it, each by a process of its own; the plan."""
-    last = {"text": "G12"}  # a moment later all consumers are known, and it is another plan
-    while any(word in last["text"] for word in ("G12", "BEHIND")):
-        plan = scene.wait_plan(*words, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
-        run = Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan), "--hash", plan["hash"])
-        code, last = run.end()
+    plan = scene.wait_plan(*words, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART)
+    run = Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan))
+    code, last = run.end()
     scene.say("--", "steps in ms: %s" % {line["step"]: line["ms"] for line in run.lines if "step" in line})
     scene.say.check(code == 0 and last["result"] == "DONE", "run %s: %s %s" % (words[0], code, last))
     return plan
@@ -92,23 +82,3 @@ def play(scene):
                         "%s: no more is lost than the plan says" % row["stream"])
     for consumer in load.consumers.values():
         consumer.end()
-
-
-def main():
-    farshore, servers, failed = os.path.abspath(sys.argv[1]), nats_servers(), []
-    for server in parts.select(servers if CUT == "full" else dict.fromkeys((servers[0], servers[-1]))):
-        version = os.path.basename(server).rsplit("-", 1)[1]
-        say = Say("second " + version)
-        try:
-            with Lab(farshore, server, say, "--no-gate", "--rate", "0", has_observer=True) as lab, \
-                    Scene(farshore, None, tuple(int(part) for part in version.split(".")), lab, say) as scene:
-                play(scene)
-        except Exception:  # pylint: disable=broad-except # the other server is played all the same
-            say("FAIL", traceback.format_exc())
-            failed.append(version)
-    print("failed: %s" % (", ".join(failed) or "none"))
-    sys.exit(1 if failed else 0)
-
-
-if __name__ == "__main__":
-    main()

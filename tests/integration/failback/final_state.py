@@ -1,8 +1,4 @@
-#!/usr/bin/env python3
-"""Once a run is finished, every machine sees that, whatever became of its processes.
-
-usage: final_state.py FARSHORE STOP_AT [--rows NAME,...]
-"""
+"""Once a run is finished, every machine sees that, whatever became of its processes."""
 import base64
 import json
 import os
@@ -10,26 +6,21 @@ import signal
 import subprocess
 import time
 
-import plays
 from failover_scene import Run
-from guards import BEFORE_MOVE
 
 LOCK_EXPIRY_S = 16
 
 
-def start_switchover(scene, **stop):
-    plan = scene.wait_plan("switchover", retry_on=BEFORE_MOVE)
-    return Run(scene, "switchover", "--confirm", plan["confirm"], **stop)
-
-
-def use_new_machine(scene, name):
+def use_machine(scene, name):
+    """The lab's first one is called "state"."""
     scene.environment["XDG_STATE_HOME"] = os.path.join(scene.lab.dir, name)
 
 
 def check_finished(scene):
-    use_new_machine(scene, "bystander")
+    use_machine(scene, "bystander")
     done = subprocess.run([scene.farshore, "--config", scene.config, "status", "--json", "--for", "3s"], check=False,
                           env=scene.environment, capture_output=True, text=True, timeout=60)
+    use_machine(scene, "state")
     status = json.loads(done.stdout)
     scene.say.check("--resume" not in (status["next"]["command"] or ""), f"NEXT names no resume: {status['next']}")
     stored = scene.ask("STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.run"})["message"]
@@ -38,15 +29,15 @@ def check_finished(scene):
     scene.say.check([state.upper() for state in states] == ["DONE"], f"the stored state is that of a finished run: {states}")
 
 
-def frozen(scene):
+def frozen(scene, streams):
     """The first process wakes up after another machine has finished its run."""
-    first = start_switchover(scene, stop='"kind":"outcome","step":"fence.', hold=True)
+    first = Run(scene, *streams.words(streams.take()), stop='"kind":"outcome","step":"fence.', hold=True)
     release = first.wait_until_held()
     time.sleep(1)  # for the copy of its journal
     first.process.send_signal(signal.SIGSTOP)
     run = scene.runs()[-1]
     time.sleep(LOCK_EXPIRY_S)
-    use_new_machine(scene, "successor")
+    use_machine(scene, "successor")
     code, last = Run(scene, "--resume", run).end()
     scene.say.check(code == 0, f"another machine finishes the run: {last}")
     first.process.send_signal(signal.SIGCONT)
@@ -58,14 +49,10 @@ def frozen(scene):
     check_finished(scene)
 
 
-def killed_at_end(scene):
+def killed_at_end(scene, streams):
     """The process dies between the last line of its journal and the publication of its result."""
-    code, _ = start_switchover(scene, stop='"kind":"end"').end()
+    code, _ = Run(scene, *streams.words(streams.take()), stop='"kind":"end"').end()
     scene.say.check(code == -signal.SIGKILL, "the process is killed")
     _, last = Run(scene, "--resume", scene.runs()[-1]).end()
     scene.say.check("the run has ended" in last["text"], f"the resume has nothing to do: {last}")
     check_finished(scene)
-
-
-if __name__ == "__main__":
-    plays.main([(play.__name__, ["--rate", "0", "--streams", "2"], False, play, True) for play in (frozen, killed_at_end)], 1)
