@@ -2,24 +2,20 @@
 
 usage: namesakes.py FARSHORE STOP_AT
 """
-import glob
-import json
-import os
 import pathlib
 import signal
-import subprocess
 import sys
-import time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "keep_names"))
 
 import parts  # noqa: E402
-from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version  # noqa: E402
+from deployment import ACCOUNT, check  # noqa: E402
 from guards import AFTER_LOSS  # noqa: E402
+from on_call import DONE, KILLED, TAIL, Hold, Incident, skip_old_servers  # noqa: E402
 from operator_mode import retry  # noqa: E402
 
-ORDERS = {"ORDERS": ORIGINS["ORDERS"]}
-WAIVE = ["G4", "G33:ORDERS"]  # the loss comes before enough samples, and some deployments have no tail mirrors
+# The loss comes before enough samples, other runs have stopped, and one deployment has no tail mirrors.
+GUARDS = {"waive": ["G4", "G13", "G33:*"], "retry_on": AFTER_LOSS}
 REFUSAL = "is not the stream that this run was planned for"
 
 
@@ -38,106 +34,87 @@ def is_unchanged(site, before):
     return (now["created"], now["config"], now["cluster"]["name"]) == (before["created"], before["config"], "west")
 
 
+def start(*names, **options):
+    """Each stream has one case."""
+    return Incident(*sys.argv[1:3], servers=1, origins={name: {"subjects": [name.lower() + ".>"]} for name in names}, **options)
+
+
 def lose_east(site):
-    site.publish("orders.new", ["first"], "east")
+    for name in site.origins:
+        site.publish(name.lower() + ".new", ["first"], "east")
     site.wait_until_mirrored()
     site.wait_until_observed()
     site.lose("east")
 
 
-class HeldRun:
-    """A failover that waits after a line of its journal."""
-
-    def __init__(self, site, line):
-        fifo = os.path.join(site.dir, "hold")
-        os.mkfifo(fifo)
-        env = {**site.env, "LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": line, "FS_STOP_WHERE": "behind", "FS_STOP_HOLD": fifo}
-        words = site.run_words("failover", site.plan("failover", retry_on=AFTER_LOSS), waive=WAIVE)
-        self.process = subprocess.Popen([site.program, "--config", site.config, *words, "--json"], env=env,
-                                        stdout=subprocess.PIPE, text=True)
-        site.children.append(self.process)
-        self.file = retry(f"the line {line}", lambda: os.open(fifo, os.O_WRONLY | os.O_NONBLOCK))
-        os.unlink(fifo)
-
-    def finish(self):
-        os.close(self.file)
-        return json.loads(self.process.communicate(timeout=300)[0].splitlines()[-1])
+def hold_run(site, name, stop):
+    """Returns the hold, and the failover of that stream."""
+    hold = Hold(site, "")
+    hold.env.update(stop)
+    run = site.machine().begin("failover", "--streams", name, **GUARDS, more=["--json"], hold=hold)
+    check(f"the failover of {name} is held", run.code is None, run.text)
+    return hold, run
 
 
-def intent(step):
-    return f'"step":"{step}","epoch":'
-
-
-def paused_run(farshore):
+def paused_run(site, origin, step, name):
     """The step has passed its guards and read its stream: a dead one, a dead tail mirror, or a running one."""
-    for step, name in (("fence.ORDERS", "ORDERS"), ("hold.ORDERS", "FARSHORE_TAIL_ORDERS"), ("erase.ORDERS", "ORDERS"),
-                       ("remove.ORDERS_MIRROR", "ORDERS_MIRROR")):
-        with Deployment(farshore, origins=ORDERS) as site:
-            lose_east(site)
-            run = HeldRun(site, intent(step))
-            before = recreate(site, name, subjects=["other.>"])
-            time.sleep(1.5)  # a shorter gap is no pause
-            result = run.finish()
-            check(f"{step} leaves the new {name} alone, and says why", is_unchanged(site, before) and REFUSAL in result["text"], result)
+    hold, run = hold_run(site, origin, site.killed_at(step, "intent"))
+    before = recreate(site, name, subjects=[f"other.{origin}.>"])
+    site.pause(1.5)  # a shorter gap is no pause
+    hold.release()
+    result = run.wait().json()
+    check(f"{step} leaves the new {name} alone, and says why", is_unchanged(site, before) and REFUSAL in result["text"], result)
 
 
-def resumed_run(farshore):
+def resumed_run(site, name, is_recreated):
     """The run has created the stream itself. It continues with that one, and with no other."""
-    for is_recreated in (False, True):
-        with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
-            lose_east(site)
-            kill = {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": intent("promote.ORDERS_MIRROR"), "FS_STOP_WHERE": "behind"}
-            result = site.act("failover", waive=WAIVE, retry_on=AFTER_LOSS, env=kill)
-            check("the run is killed", result["returncode"] == -signal.SIGKILL, result)
-            (journal,) = glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore/runs/*failover*.jsonl"))
-            with open(journal, encoding="utf-8") as file:
-                head = json.loads(file.readline())
-            before = recreate(site, "ORDERS", mirror={"name": "ORDERS_MIRROR"}) if is_recreated else None
-            result = site.json("run", "--resume", head["run"], "--reason", "a test")
-            if is_recreated:
-                check("the resume leaves another ORDERS alone", is_unchanged(site, before) and REFUSAL in result["text"], result)
-            else:
-                check("the resume finishes its own ORDERS", result.get("result") == "DONE", result)
+    machine = site.machine()
+    run = machine.begin("failover", "--streams", name, **GUARDS, stop=site.killed_at(f"promote.{name}_MIRROR", "intent"))
+    check("the run is killed", run.code == KILLED, run.text)
+    before = recreate(site, name, mirror={"name": name + "_MIRROR"}) if is_recreated else None
+    resumed = machine.farshore("run", "--resume", machine.last_run(), "--reason", "a test", "--json")
+    if is_recreated:
+        check(f"the resume leaves another {name} alone", is_unchanged(site, before) and REFUSAL in resumed.json()["text"], resumed.text)
+    else:
+        check(f"the resume finishes its own {name}", resumed.code == DONE, resumed.text)
 
 
-def return_east(site):
-    """Without a gate, so that the watchdog sees the stale copy."""
-    before = site.info("ORDERS")
-    site.start("east")
-    retry("the end of the watchdog", lambda: not site.keepers() or not is_unchanged(site, before), 60)
-    check("the new ORDERS keeps its config and its region", is_unchanged(site, before), site.info("ORDERS"))
-
-
-def watchdog_of_paused_run(farshore):
-    """The watchdog takes the silent run for dead, and must still notice that it deletes the origins afterwards."""
-    with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
+def runs():
+    with start("FENCE", "HOLD", "ERASE", "REMOVE", "OWN", "FOREIGN") as site:
         lose_east(site)
-        run = HeldRun(site, '"kind":"outcome","step":"promote.ORDERS"')
-        retry("the watchdog", site.keepers)
+        resumed_run(site, "OWN", False)
+        resumed_run(site, "FOREIGN", True)
+        paused_run(site, "REMOVE", "remove.REMOVE_MIRROR", "REMOVE_MIRROR")
+        paused_run(site, "ERASE", "erase.ERASE", "ERASE")
+        paused_run(site, "HOLD", "hold.HOLD", TAIL + "HOLD")
+        paused_run(site, "FENCE", "fence.FENCE", "FENCE")
+
+
+def watchdogs():
+    """East returns without a gate, so that the watchdogs see the stale copies.
+
+    That of PAUSED takes its silent run for dead, and must still notice that the run deletes the origin afterwards.
+    No run takes the lock after FENCED was created again, so nothing but the stream itself shows that change.
+    """
+    with start("FENCED", "PAUSED", has_tails=False) as site:
+        lose_east(site)
+        site.finish("fence", "--streams", "FENCED", **GUARDS)
+        hold, run = hold_run(site, "PAUSED", {**site.killed_at("promote.PAUSED"), "FS_STOP_WHERE": "behind"})
+        retry("both watchdogs", lambda: len(site.keepers()) == 2)
         run.process.send_signal(signal.SIGSTOP)
-        time.sleep(20)  # the lock of a silent run lasts 15 s
+        site.pause(20)  # the lock of a silent run lasts 15 s
         run.process.send_signal(signal.SIGCONT)
-        result = run.finish()
-        check("the failover is DONE", result.get("result") == "DONE", result)
-        return_east(site)
-
-
-def watchdog_of_fence(farshore):
-    """No run takes the lock, so nothing but the stream itself shows the change."""
-    with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
-        lose_east(site)
-        site.finish("fence", waive=WAIVE, retry_on=AFTER_LOSS)
-        recreate(site, "ORDERS", subjects=["orders.>"])
-        return_east(site)
-
-
-def main():
-    if server_version() < (2, 12):
-        print("the steps of this test are those of nats-server 2.12: skipped")
-        sys.exit(77)
-    for part in parts.select([paused_run, resumed_run, watchdog_of_paused_run, watchdog_of_fence]):
-        part(sys.argv[1])
+        hold.release()
+        check("the failover is DONE", run.wait().code == DONE, run.text)
+        streams = [site.info("PAUSED"), recreate(site, "FENCED", subjects=["fenced.>"])]
+        site.start("east")
+        retry("the end of the watchdogs", lambda: not site.keepers() or not all(is_unchanged(site, before) for before in streams), 60)
+        for before in streams:
+            name = before["config"]["name"]
+            check(f"the new {name} keeps its config and its region", is_unchanged(site, before), site.info(name))
 
 
 if __name__ == "__main__":
-    main()
+    for part in parts.select([runs, watchdogs]):
+        skip_old_servers()
+        part()

@@ -1,83 +1,40 @@
 #!/usr/bin/env python3
-"""A failover that keeps names is killed at each kind of step, and its old region returns in each phase.
+"""A failover that keeps names is killed, while other clients go on, or its old region returns in the middle of it.
+
+takeover.py kills it at each kind of step.
 
 Usage: interrupted.py FARSHORE STOP_AT
 """
-import glob
-import json
-import os
-import subprocess
 import sys
+import time
 
 import parts
-from deployment import Deployment, check, server_version
-from guards import AFTER_LOSS, AFTER_RESTART
+from deployment import ACCOUNT, ORIGINS, check
+from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART
+from on_call import DONE, KILLED, STOPPED, Hold, Incident, skip_old_servers
 from operator_mode import retry
 from reclaim import check_names, check_recovered, check_working, start, strand, wait_for_return
+from shared import Cases
 
-# Each stop is at a line of the journal: after an intent, nothing was sent yet; before an outcome, it all was.
-KILLS = (("hold.JOBS", "intent"), ("hold.ORDERS", "outcome"), ("erase.KV_PREFS", "outcome"), ("mirror.KV_PREFS", "outcome"),
-         ("promote.KV_PREFS_MIRROR", "outcome"), ("erase.JOBS", "intent"), ("mirror.JOBS", "intent"), ("fence.JOBS_MIRROR", "outcome"),
-         ("promote.JOBS_MIRROR", "intent"), ("drain.ORDERS_MIRROR", "outcome"), ("unreserve.ORDERS_MIRROR", "outcome"),
-         ("consumer.ORDERS.worker", "outcome"),
-         ("remove.JOBS_MIRROR", "intent"), ("mirror.JOBS_MIRROR", "intent"), ("remove.ORDERS_MIRROR", "outcome"))
 IN_ORDER = ("--parallel", "1")
-PHASES = ("erase.JOBS", "erase.ORDERS", "mirror.KV_PREFS", "drain.ORDERS_MIRROR", "remove.JOBS_MIRROR")
+# The region returns after these steps: while two origins are still to be deleted, and in the last swap, before any mirror is deleted.
+PHASES = ("erase.KV_PREFS", "fence.ORDERS_MIRROR")
+WORKER = {"durable_name": "worker", "ack_policy": "explicit"}
 
 
-def stopping(site, step, line):
-    """The environment of a run that stops at that line."""
-    text = f'"step":"{step}","epoch":' if line == "intent" else f'"kind":"outcome","step":"{step}"'
-    return {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": text, "FS_STOP_WHERE": "behind" if line == "intent" else "before"}
-
-
-def last_run(site):
-    journals = glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "runs", "*failover*.jsonl"))
-    return os.path.basename(max(journals, key=os.path.getmtime)).removesuffix(".jsonl")
-
-
-def resume(site, *options, env=None):
-    return site.json("run", "--resume", last_run(site), "--reason", "a test", *options, env=env)
-
-
-def kills(farshore):
-    with Deployment(farshore) as site:
-        apps, configs = start(site)
-        site.lose("east")
-        for number, (step, line) in enumerate(KILLS):
-            env = stopping(site, step, line)
-            result = (resume(site, *IN_ORDER, env=env) if number
-                      else site.act("failover", env=env, run_options=IN_ORDER, waive=["G23:JOBS"], retry_on=AFTER_LOSS))
-            check(f"the run is killed at the {line} of {step}", result["returncode"] == -9, result)
-            if step == "drain.ORDERS_MIRROR":
-                aborted = resume(site, "--abort")
-                check("a run that stops in the swap gives the subjects back",
-                      site.publish("orders.new", ["meanwhile"])["stream"] == "ORDERS_MIRROR", aborted)
-        result = resume(site)
-        check("the last resume finishes it", result.get("result") == "DONE", result)
-        check_names(site, configs, "west")
-        check("the consumer is open, and has its own policy",
-              "description" not in (config := site.ask("CONSUMER.INFO.ORDERS.worker")["config"])
-              and config["deliver_policy"] == "all", config)
-        check_working(apps, "afterwards")
-        site.forget_meta_state("east")
-        wait_for_return(site)
-        site.finish("reconcile", retry_on=AFTER_RESTART)
-        site.audit(apps)
-
-
-def parallel_kills(farshore):
+def parallel_kills(farshore, stop_at):
     """All streams run at once, and each process is killed a few journal lines after its start."""
-    with Deployment(farshore) as site:
+    with Incident(farshore, stop_at, servers=1, origins=ORIGINS) as site:
         apps, configs = start(site)
         site.lose("east")
-        env = {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": '"kind":', "FS_STOP_WHERE": "behind", "FS_STOP_SKIP": "12"}
-        result, count = site.act("failover", env=env, waive=["G23:JOBS"], retry_on=AFTER_LOSS), 0
-        while result["returncode"] == -9 and count < 60:
+        env = {"LD_PRELOAD": site.stop_at, "FS_STOP_TEXT": '"kind":', "FS_STOP_WHERE": "behind", "FS_STOP_SKIP": "12"}
+        machine = site.machine()
+        command, count = machine.begin("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS, more=["--json"], stop=env), 0
+        while command.code == KILLED and count < 60:
             # A trial has more lines than that, and begins anew. A process that finished no step is followed by a longer one.
-            env["FS_STOP_SKIP"] = "12" if result["lines"] else str(int(env["FS_STOP_SKIP"]) * 2)
-            result, count = resume(site, env=env), count + 1
-        check(f"it is done after {count} kills", count > 8 and site.has_ended_done(result), result)
+            env["FS_STOP_SKIP"] = "12" if command.json() else str(int(env["FS_STOP_SKIP"]) * 2)
+            command, count = machine.farshore("run", "--resume", machine.last_run(), "--reason", "a test", "--json", env=env), count + 1
+        check(f"it is done after {count} kills", count > 8 and site.has_ended_done(command.json()), command.text)
         check_names(site, configs, "west")
         check_working(apps, "afterwards")
         site.forget_meta_state("east")
@@ -86,59 +43,103 @@ def parallel_kills(farshore):
         site.audit(apps)
 
 
-def stranger(farshore):
-    """While the run is dead, somebody creates another stream of the free name."""
-    with Deployment(farshore, origins={"ORDERS": {"subjects": ["orders.>"]}}) as site:
-        site.publish("orders.new", range(5), "east")
+def kill_run(site, name, step):
+    """Of that stream alone. Returns a function that resumes the run."""
+    machine = site.machine()
+    run = machine.begin("failover", "--streams", name, waive=["G4", "G13"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN,
+                        stop=site.killed_at(step))
+    check("the run dies", run.code == KILLED, run.text)
+    site.expire_lock()
+    return lambda *options: machine.resume(machine.last_run(), *options)
+
+
+def stalled_copy(site):
+    """The run dies while the new stream copies nothing. The resume starts it again, and loses no message."""
+    resume = kill_run(site, "STALLED", "mirror.STALLED")
+    site.ask("STREAM.UPDATE.STALLED", {**site.info("STALLED")["config"], "max_msgs": 1, "discard": "new"})
+    site.publish("stalled.new", ["second"])
+    site.ask("CONSUMER.DURABLE.CREATE.STALLED.worker", {"stream_name": "STALLED", "config": WORKER})
+    connecting_until = time.monotonic() + 31
+    yield
+    site.pause(max(0, connecting_until - time.monotonic()))
+    check("the copy has stalled", site.payloads("STALLED") == ['"first"'])
+    resumed = resume()
+    check("the resume is done", resumed.code == DONE, resumed.text)
+    check("the stream has both messages", site.payloads("STALLED") == ['"first"', '"second"'])
+    check("the run warns of the deleted consumer", "restart applications" in resumed.text, resumed.text)
+    check("the consumer is back", "worker" in site.consumers_of("STALLED"))
+
+
+def aborted_in_the_swap(site):
+    resume = kill_run(site, "ABORTED", "drain.ABORTED_MIRROR")
+    aborted = resume("--abort")
+    check("an abort gives the subjects back", site.publish("aborted.new", ["second"])["stream"] == "ABORTED_MIRROR", aborted.text)
+    resumed = resume()
+    check("a resume finishes it with both messages", resumed.code == DONE and site.payloads("ABORTED") == ['"first"', '"second"'],
+          resumed.text)
+    yield
+
+
+def name_taken_after_the_delete(site):
+    resume = kill_run(site, "TAKEN", "erase.TAKEN")
+    site.add_stream(ACCOUNT, "west", "TAKEN", subjects=["other.>"])
+    resumed = resume()
+    check("the run stops, and deletes neither stream", resumed.code == STOPPED and "another client has created" in resumed.text
+          and site.payloads("TAKEN_MIRROR") == ['"first"'] and "TAKEN" in site.names(), resumed.text)
+    site.ask("STREAM.DELETE.TAKEN")
+    check("it finishes once that stream is gone", resume().code == DONE and site.payloads("TAKEN") == ['"first"'])
+    yield
+
+
+def name_taken_in_the_swap(site):
+    """The former mirror is left fenced."""
+    kill_run(site, "CLOSED", "fence.CLOSED_MIRROR")
+    site.ask("STREAM.DELETE.CLOSED")
+    site.add_stream(ACCOUNT, "west", "CLOSED", mirror={"name": "OTHER"})
+    hint, machine = "`farshore plan unfence --from west --streams CLOSED_MIRROR`", site.machines[-1]
+    retry("the plan's hint", lambda: hint in str(machine.plan("failover")))
+    site.finish("unfence", "--from", "west", "--streams", "CLOSED_MIRROR", waive=["G13"])
+    site.publish("closed.new", ["second"])
+    check("the former mirror has both messages", site.payloads("CLOSED_MIRROR") == ['"first"', '"second"'])
+    yield
+
+
+def dead_runs(farshore, stop_at):
+    """One outage, and a stream and a killed run for each case."""
+    origins = {name: {"subjects": [name.lower() + ".>"]} for name in ("STALLED", "ABORTED", "TAKEN", "CLOSED")}
+    with Incident(farshore, stop_at, servers=1, origins=origins, consumers={("STALLED", "worker"): {}}) as site:
+        for name in origins:
+            site.publish(name.lower() + ".new", ["first"], "east")
         site.wait_until_mirrored()
-        site.wait_until_observed()
+        site.wait_until_observed("worker")
         site.lose("east")
-        site.act("failover", env=stopping(site, "erase.ORDERS", "outcome"), retry_on=AFTER_LOSS)
-        site.add_stream("SHOP", "west", "ORDERS", subjects=["other.>"])
-        result = resume(site)
-        check("the run stops, and deletes neither stream", result["result"] == "STOPPED" and "another client has created" in result["text"]
-              and len(site.payloads("ORDERS_MIRROR")) == 5 and "ORDERS" in site.names(), result)
-        site.ask("STREAM.DELETE.ORDERS")
-        check("it finishes once that stream is gone", resume(site)["result"] == "DONE" and len(site.payloads("ORDERS")) == 5)
+        with Cases(site, stalled_copy, aborted_in_the_swap, name_taken_after_the_delete, name_taken_in_the_swap) as cases:
+            cases.resume()
 
 
-def comes_back(farshore, step):
-    """The run is held before the step, until the region is back. Parallel steps could leave the bucket parked meanwhile."""
-    with Deployment(farshore, servers=3) as site:
+def comes_back(farshore, stop_at, step):
+    """The run is held after the step, until the region is back. Parallel steps could leave the bucket parked meanwhile."""
+    with Incident(farshore, stop_at) as site:
         strand(site, 50)
-        fifo = os.path.join(site.dir, "hold")
-        os.mkfifo(fifo)
-        plan = site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
-        before = plan["steps"][[one["id"] for one in plan["steps"]].index(step) - 1]["id"]
-        env = {**site.env, **stopping(site, before, "outcome"), "FS_STOP_HOLD": fifo}
-        words = site.run_words("failover", plan, waive=["G23:JOBS"])
-        with subprocess.Popen([farshore, "--config", site.config, *words, "--parallel", "1", "--json"], env=env,
-                              stdout=subprocess.PIPE, text=True) as run:
-            site.children.append(run)
-            def hold():
-                if run.poll() is not None:
-                    sys.exit("the run ended early: " + run.stdout.read())
-                return [os.open(fifo, os.O_WRONLY | os.O_NONBLOCK)]
-            held = retry("the run's hold", hold)[0]
-            site.publish("$KV.PREFS.both", ["newer"])
-            site.start("east")
-            site.wait_for_meta_leader()
-            os.close(held)
-            result = json.loads(run.stdout.readlines()[-1])
-        if result["result"] != "DONE":
-            result = retry("a resumed run", lambda: (again := resume(site))["result"] == "DONE" and again)
+        machine, hold = site.machine(), Hold(site, step)
+        # The state bucket was down with west. Until the observer has saved again, its configs count as outdated.
+        run = machine.begin("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS + AFTER_RESTART + ("G5", "G7"), more=IN_ORDER, hold=hold)
+        check(f"the run reaches {step}", run.code is None, run.text)
+        site.publish("$KV.PREFS.both", ["newer"])
+        site.start("east")
+        site.wait_for_meta_leader()
+        hold.release()
+        if run.wait().code != DONE:  # it stops while the returned servers elect their leaders
+            retry("a resumed run", lambda: machine.farshore("run", "--resume", machine.last_run(), "--reason", "a test").code == DONE)
         site.finish("failback", waive=["G37:JOBS"], retry_on=AFTER_RESTART)
         check_recovered(site, 50)
         check("the streams are home", all(site.region_of(name) == "east" for name in site.origins))
 
 
 def main():
-    jobs = [(kills,), (parallel_kills,), (stranger,), *((comes_back, step) for step in PHASES)]
-    for play, *arguments in parts.select(jobs):
-        if server_version() < (2, 12):
-            print("these steps are those of nats-server 2.12 and later: skipped")
-            sys.exit(77)
-        play(sys.argv[1], *arguments)
+    for play, *arguments in parts.select([(parallel_kills,), (dead_runs,), *((comes_back, step) for step in PHASES)]):
+        skip_old_servers()
+        play(*sys.argv[1:3], *arguments)
 
 
 if __name__ == "__main__":

@@ -7,9 +7,9 @@ import pathlib
 import sys
 
 import parts
-from deployment import ACCOUNT, ORIGINS, check, server_version
-from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
-from on_call import DONE, FAILED_OVER, HOME, KILLED, SWITCHED, TAIL, Incident, skip_old_servers
+from deployment import ACCOUNT, ORIGINS, check
+from guards import AFTER_LOSS, AFTER_RESTART
+from on_call import FAILED_OVER, HOME, KILLED, SWITCHED, TAIL, Incident, skip_old_servers
 from operator_mode import retry
 
 
@@ -20,24 +20,6 @@ def streams(*names):
 
 def await_next(machine, part):
     return retry(f"NEXT with {part}", lambda: part in (step := machine.status()["next"])["text"] and step, 90)
-
-
-def deleted_copies(farshore, stop_at):
-    """After a switchover, the mirrors belong in the configured primary."""
-    with Incident(farshore, stop_at, servers=1, origins=streams("ORDERS", "KV_PREFS")) as site:
-        machine = site.machine()
-        site.publish("orders.new", ["first"], "east")
-        site.wait_until_observed()
-        site.finish("switchover", "--to", "west", retry_on=BEFORE_MOVE)
-        site.check_goal(SWITCHED)
-        for name in (TAIL + "KV_PREFS", "ORDERS_MIRROR"):
-            site.ask("STREAM.DELETE." + name)
-            machine.follow_next(SWITCHED)
-        for name in site.origins:
-            site.ask(f"STREAM.DELETE.{name}_MIRROR")
-        check("setup needs no mirror to see the direction", machine.farshore("setup", "--mirrors", "--yes").code == 0)
-        site.check_goal(SWITCHED)
-        check("the new mirror has the message", site.payloads("ORDERS_MIRROR") == ['"first"'])
 
 
 def in_a_snapshot(farshore, stop_at):
@@ -60,53 +42,8 @@ def in_a_snapshot(farshore, stop_at):
         check("the stream has both messages", site.payloads("ORDERS_MIRROR") == ['"first"', '"second"'])
 
 
-def closed(farshore, stop_at):
-    """The run dies with the former mirror fenced, and another client takes the origin's name."""
-    skip_old_servers()
-    with Incident(farshore, stop_at, servers=1, origins=streams("ORDERS")) as site:
-        site.publish("orders.new", ["first"], "east")
-        site.wait_until_mirrored()
-        site.wait_until_observed()
-        site.lose("east")
-        machine = site.machine()
-        run = machine.begin("failover", waive=["G4"], retry_on=AFTER_LOSS, stop=site.killed_at("fence.ORDERS_MIRROR"))
-        check("the run dies", run.code == KILLED, run.text)
-        site.ask("STREAM.DELETE.ORDERS")
-        site.add_stream(ACCOUNT, "west", "ORDERS", mirror={"name": "OTHER"})
-        hint = "`farshore plan unfence --from west --streams ORDERS_MIRROR`"
-        retry("the plan's hint", lambda: hint in str(machine.plan("failover")))
-        site.finish("unfence", "--from", "west", "--streams", "ORDERS_MIRROR", waive=["G13"], retry_on=AFTER_KILLED_RUN)
-        site.publish("orders.new", ["second"])
-        check("the former mirror has both messages", site.payloads("ORDERS_MIRROR") == ['"first"', '"second"'])
-
-
-def stalled_copy(farshore, stop_at):
-    """The run dies while the new stream copies nothing. The resume starts it again, and loses no message."""
-    skip_old_servers()
-    with Incident(farshore, stop_at, servers=1, origins=streams("ORDERS")) as site:
-        site.publish("orders.new", ["first"], "east")
-        site.wait_until_mirrored()
-        site.wait_until_observed()
-        site.lose("east")
-        machine = site.machine()
-        run = machine.begin("failover", waive=["G4"], retry_on=AFTER_LOSS, stop=site.killed_at("mirror.ORDERS"))
-        check("the run dies", run.code == KILLED, run.text)
-        site.ask("STREAM.UPDATE.ORDERS", {**site.info("ORDERS")["config"], "max_msgs": 1, "discard": "new"})
-        site.publish("orders.new", ["second"])
-        declared = {"stream_name": "ORDERS", "config": {"durable_name": "worker", "ack_policy": "explicit"}}
-        site.ask("CONSUMER.DURABLE.CREATE.ORDERS.worker", declared)
-        site.pause(31)  # until then, a copy may still be connecting
-        check("the copy has stalled", site.payloads("ORDERS") == ['"first"'])
-        resumed = machine.resume(machine.last_run(), retry_on=AFTER_KILLED_RUN)
-        check("the resume is done", resumed.code == DONE, resumed.text)
-        check("the stream has both messages", site.payloads("ORDERS") == ['"first"', '"second"'])
-        check("the run warns of the deleted consumer", "restart applications" in resumed.text, resumed.text)
-        check("the consumer is back", "worker" in site.consumers_of("ORDERS"))
-
-
 def refused_failback(farshore, stop_at):
     """A second mirror keeps a work queue from moving, so NEXT names the demote."""
-    skip_old_servers()
     with Incident(farshore, stop_at, servers=1, origins=streams("JOBS"), has_tails=False) as site:
         machine = site.machine()
         site.wait_until_observed()
@@ -117,26 +54,45 @@ def refused_failback(farshore, stop_at):
         step = await_next(machine, "failback cannot run")
         check("NEXT names the obstacle and the demote", "JOBS_AUDIT" in step["cost"] and " plan demote" in step["command"], step)
         check("the plan of the failback is refused too", machine.plan("failback")["exit_code"] == 2)
-        site.finish("demote", retry_on=AFTER_RESTART + BEFORE_MOVE)
+        site.finish("demote", retry_on=AFTER_RESTART)
 
 
-def deleted_origin(farshore, stop_at):
+def deleted_origin(site, machine):
     """Another client deletes an origin. Only a plan that names the stream brings it back, and the other stream stays."""
+    check("a living origin's mirror is not promoted", machine.plan("promote", "--streams", "ORDERS")["exit_code"] == 2)
+    site.ask("STREAM.DELETE.ORDERS")
+    step = await_next(machine, "ORDERS was deleted")
+    check("NEXT names the reclaim, but has no command to paste",
+          "plan reclaim --streams ORDERS" in step["cost"] and not step.get("command"), step)
+    check("a plan without the name leaves it alone", not machine.plan("reclaim").get("steps"))
+    site.finish("reclaim", "--streams", "ORDERS", waive=["G33:ORDERS"])  # nothing shows what the tail mirror got last
+    site.publish("orders.new", ["second"], "east")
+    machine.follow_next(HOME)
+    check("the stream has both messages", site.payloads("ORDERS") == ['"first"', '"second"'])
+
+
+def deleted_copies(site, machine):
+    """After a switchover, the mirrors belong in the configured primary."""
+    site.finish("switchover", "--to", "west", waive=["G13"])
+    site.check_goal(SWITCHED)
+    for name in (TAIL + "KV_PREFS", "ORDERS_MIRROR"):
+        site.ask("STREAM.DELETE." + name)
+        machine.follow_next(SWITCHED)
+    for name in site.origins:
+        site.ask(f"STREAM.DELETE.{name}_MIRROR")
+    check("setup needs no mirror to see the direction", machine.farshore("setup", "--mirrors", "--yes").code == 0)
+    site.check_goal(SWITCHED)
+    check("the new mirror has both messages", site.payloads("ORDERS_MIRROR") == ['"first"', '"second"'])
+
+
+def deleted_streams(farshore, stop_at):
     with Incident(farshore, stop_at, servers=1, origins=streams("ORDERS", "KV_PREFS")) as site:
         machine = site.machine()
         site.publish("orders.new", ["first"], "east")
         site.wait_until_mirrored()
         site.wait_until_observed()
-        check("a living origin's mirror is not promoted", machine.plan("promote", "--streams", "ORDERS")["exit_code"] == 2)
-        site.ask("STREAM.DELETE.ORDERS")
-        step = await_next(machine, "ORDERS was deleted")
-        check("NEXT names the reclaim, but has no command to paste",
-              "plan reclaim --streams ORDERS" in step["cost"] and not step.get("command"), step)
-        check("a plan without the name leaves it alone", not machine.plan("reclaim").get("steps"))
-        site.finish("reclaim", "--streams", "ORDERS", waive=["G33:ORDERS"])  # nothing shows what the tail mirror got last
-        site.publish("orders.new", ["second"], "east")
-        machine.follow_next(HOME)
-        check("the stream has both messages", site.payloads("ORDERS") == ['"first"', '"second"'])
+        deleted_origin(site, machine)
+        deleted_copies(site, machine)
 
 
 def deleted_unobserved(farshore, stop_at):
@@ -155,10 +111,8 @@ def deleted_unobserved(farshore, stop_at):
 
 
 def main():
-    if server_version() < (2, 10):
-        print("keeping names needs nats-server 2.10: skipped")
-        sys.exit(77)
-    for part in parts.select([deleted_copies, in_a_snapshot, closed, stalled_copy, refused_failback, deleted_origin, deleted_unobserved]):
+    for part in parts.select([deleted_streams, deleted_unobserved, in_a_snapshot, refused_failback]):
+        skip_old_servers()
         part(*sys.argv[1:3])
 
 

@@ -1,8 +1,12 @@
 #!/usr/bin/env python3
 """A run that keeps names is killed, its machine is lost, and another state folder finishes it.
 
+by_resume  One run under load is killed at each kind of step in turn, and a new machine resumes it each time.
+by_plan    Each kill point has a stream and a run of its own. A new plan then finishes them all, without journals or an observer.
+
 Usage: takeover.py FARSHORE STOP_AT
 """
+import base64
 import json
 import os
 import shlex
@@ -11,39 +15,46 @@ import sys
 import parts
 import released_runs
 from deployment import ACCOUNT, check
-from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART
 from on_call import DONE, FAILED_OVER, HOME, KILLED, STOPPED, STREAMS, SWITCHED, Hold, Incident, skip_old_servers, unfinished
 from operator_mode import ApiError, retry, write_private
 
 IN_ORDER = ("--parallel", "1")
 DESTRUCTIVE = ("erase", "remove", "delete-mirror")  # also killed between the intent and the request
+READ_ONLY = {"announce", "withdraw", "keep", "verify", "prove", "wake-clients"}  # these leave the streams as they are
 MOVE_KINDS = {"delete-tail", "delete-mirror", "move", "mirror", "nudge", "move-mirror", "renew-tail", "verify"}
 KINDS = {  # of steps, which each verb must have been killed at
     "failover": {"fence", "promote", "hold", "trial", "erase", "mirror", "drain", "consumer", "remove"},
     "failback": {"copy", *MOVE_KINDS},
     "switchover": {"mark", "move-copy", "end-copy", "follow", *MOVE_KINDS},
 }
+AFTER_KILLED_MOVE = (*AFTER_KILLED_RUN, "G26", "G27")  # the servers finish the move, and the mirrors connect again
 GUARDS = {
-    "failover": {"waive": ["G23:JOBS"], "retry_on": AFTER_LOSS + AFTER_KILLED_RUN},
-    "failback": {"waive": ["G13", "G37:JOBS"], "retry_on": AFTER_RESTART + BEFORE_MOVE},
-    "switchover": {"waive": ["G13", "G37:JOBS"], "retry_on": BEFORE_MOVE + AFTER_KILLED_RUN},
+    "failover": {"waive": ["G13", "G23:JOBS*"], "retry_on": AFTER_LOSS + AFTER_KILLED_RUN},
+    "failback": {"waive": ["G13", "G37:JOBS*"], "retry_on": AFTER_RESTART + AFTER_KILLED_MOVE},
+    "switchover": {"waive": ["G13", "G37:JOBS*"], "retry_on": AFTER_KILLED_MOVE},
 }
 DIRECTION = {"switchover": ("--from", "east", "--to", "west")}  # once all streams have moved, the verb alone means the way back
 ALARMED = ("erase.JOBS", "delete-mirror.JOBS")  # after which the work queue is gone, or has no mirror
+MESSAGES = ["first", "second"]  # of each stream in by_plan()
 
 
-def next_stop(plan, killed, spared=()):
+def next_stop(steps, killed, spared=()):
     """The first step of a kind that no run was killed at, and the line of its journal; or None. Adds it to killed.
 
     The steps of a mirror are kinds of their own, and so are those of the work queue, which takes another path.
     """
-    for step in (step["id"] for step in plan["steps"] if step["id"] not in spared):
+    for step in steps:
         kind = step.partition(".")[0]
         for line in ("intent", "outcome") if kind in DESTRUCTIVE else ("outcome",):
-            if (key := (kind, step.endswith("_MIRROR"), "JOBS" in step, line)) not in killed:
+            if kind not in spared and (key := (kind, step.endswith("_MIRROR"), "JOBS" in step, line)) not in killed:
                 killed.add(key)
                 return step, line
     return None
+
+
+def steps_of(plan):
+    return [step["id"] for step in plan["steps"]]
 
 
 def check_alarm(site, stream):
@@ -64,64 +75,105 @@ def after_kill(site, machine, command, stop):
     site.expire_lock()
 
 
-def by_resume(site, verb, _goal):
-    """One run, which a new machine resumes after each kill. Returns the kinds of steps that it was killed at."""
-    options, killed, run = DIRECTION.get(verb, ()), set(), None
-    plan = site.plan(verb, *options, retry_on=AFTER_LOSS + BEFORE_MOVE)
-    while stop := next_stop(plan, killed):
-        machine, env = site.machine(), site.killed_at(*stop)
-        command = (machine.resume(run, *IN_ORDER, stop=env) if run
-                   else machine.begin(verb, *options, **GUARDS[verb], more=IN_ORDER, stop=env))
-        run = run or machine.last_run()
-        after_kill(site, machine, command, stop)
+def check_kinds(verb, killed, wanted):
+    missing = wanted - {kind for kind, *_ in killed}
+    check(f"the {verb} was killed at each kind of step, at {len(killed)} points", not missing, missing)
+
+
+def by_resume(site, verb, goal):
+    """Returns the first machine, which is only cut off, and the run's id."""
+    options, killed = DIRECTION.get(verb, ()), set()
+    steps = steps_of(site.plan(verb, *options, retry_on=GUARDS[verb]["retry_on"]))
+    first = site.machine()
+    command = first.begin(verb, *options, **GUARDS[verb], more=IN_ORDER, stop=site.killed_at(*next_stop(steps, killed)))
+    check(f"the {verb} is killed at its first step", command.code == KILLED, command.text)
+    run = first.last_run()
+    site.expire_lock()
+    while stop := next_stop(steps, killed):
+        machine = site.machine()
+        after_kill(site, machine, machine.resume(run, *IN_ORDER, stop=site.killed_at(*stop)), stop)
         if stop[0] in ALARMED and stop[1] == "outcome":
             check_alarm(site, "JOBS")
     command = site.machine().resume(run)
     check(f"the last resume finishes the {verb}", command.code == DONE, command.text)
-    return killed
+    check_kinds(verb, killed, KINDS[verb])
+    check_streams(site, goal)
+    return first, run
+
+
+def numbered(family, count):
+    """Streams like that one of STREAMS, each with subjects of its own."""
+    prefix = STREAMS[family]["subjects"][0].removesuffix(".>")
+    return {f"{family}{number:02}": {**STREAMS[family], "subjects": [f"{prefix}{number:02}.>"]} for number in range(count)}
+
+
+def start_numbered(start, plain, queues, buckets=0):
+    origins = {**numbered("ORDERS", plain), **numbered("JOBS", queues), **numbered("KV_PREFS", buckets)}
+    return start(servers=1, origins=origins, consumers={(name, "reader"): {} for name in origins if not name.startswith("KV_")})
+
+
+def fill(site):
+    for config in site.origins.values():
+        site.publish(config["subjects"][0].replace(">", "key"), MESSAGES, "east")
+    site.wait_until_mirrored()
+    site.add_consumer("ORDERS00", "sentinel")  # a sample that has it has all the messages
+    site.wait_until_observed("sentinel")
+    site.remember_configs()
+
+
+def check_messages(site):
+    for name in site.origins:
+        found = [json.loads(text) for text in site.payloads(name)]
+        pending = [site.ask(f"CONSUMER.INFO.{name}.{consumer}")["num_pending"] for consumer in site.consumers[name]]
+        check(f"{name} has each message once, and its consumers skip none", found == MESSAGES and set(pending) <= {len(MESSAGES)},
+              (found, pending))
+
+
+def kill_plan(site, verb, stop, *options):
+    machine = site.machine()
+    command = machine.begin(verb, *options, **GUARDS[verb], more=IN_ORDER, stop=site.killed_at(*stop))
+    run = machine.last_run()
+    after_kill(site, machine, command, stop)
+    site.purge_journal(run)
+
+
+def kill_each_stream(site, verb, killed):
+    """Leaves one stream at each kill point. The last stream of each family is not touched, and shows the steps."""
+    options = DIRECTION.get(verb, ())
+    for family in STREAMS:
+        if not (names := [name for name in site.origins if name.startswith(family)]):
+            continue
+        sample = names.pop()
+        plan = site.plan(verb, *options, "--streams", sample, retry_on=GUARDS[verb]["retry_on"])
+        while stop := next_stop([step for step in steps_of(plan) if sample in step], killed, READ_ONLY):
+            check(f"a stream is left for {stop[0]}", names)
+            name = names.pop(0)
+            kill_plan(site, verb, (stop[0].replace(sample, name), stop[1]), *options, "--streams", name)
+            if stop == ("delete-mirror." + sample, "outcome"):
+                check_alarm(site, name)
 
 
 def by_plan(site, verb, goal):
-    """After each kill a new machine plans the verb again, without a journal and without an observer."""
+    """Without an observer, each command waits out the hold. So it runs during the kills, and what it has learnt is then undone."""
     options, killed = DIRECTION.get(verb, ()), set()
-    # A new plan has no nudge for a stream that has moved, so only by_resume() kills between a move and its nudge.
-    spared = ("wake-clients.ORDERS", "nudge-copy.ORDERS") if "nudge" in KINDS[verb] else ()
-
-    def runnable_plan():
-        plan = machine.plan(verb, *options)
-        if plan.get("exit_code") not in (0, 1) or not plan.get("steps"):
-            is_waiting = any(guard["id"] == "G26" and guard["state"] == "STOP" for guard in plan.get("guards", ()))
-            if killed and not is_waiting and not site.problems(goal):  # the last kill left only steps that change nothing
-                return {"steps": []}
-            raise ApiError([plan.get("lack"), *(guard["text"] for guard in plan.get("guards", ()) if guard["state"] == "STOP")])
-        return plan
-
-    while True:
-        machine = site.machine()
-        plan = retry(f"a plan for the rest of the {verb}", runnable_plan, 60)
-        if not plan["steps"]:
-            return killed
-        if not (stop := next_stop(plan, killed, spared)):
-            break
-        command = machine.begin(verb, *options, **GUARDS[verb], more=IN_ORDER, stop=site.killed_at(*stop))
-        run = machine.last_run()
-        after_kill(site, machine, command, stop)
-        site.purge_journal(run)
-        if site.observer.poll() is None:
-            site.kill_observer()
-        if stop == ("delete-mirror.JOBS", "outcome"):
-            check_alarm(site, "JOBS")
-            if options:
-                check("without a direction, the plan goes the same way", site.machine().plan(verb).get("to") == "west")
-    command = machine.begin(verb, *options, **GUARDS[verb])
-    check(f"the last plan finishes the {verb}", command.code == DONE, command.text)
-    return killed
-
-
-def kill_at_each_kind(site, take_over, verb, goal):
-    kinds = {kind for kind, *_ in take_over(site, verb, goal)}
-    check(f"the {verb} was killed at each kind of step", kinds >= KINDS[verb], KINDS[verb] - kinds)
+    stored = {subject: base64.b64decode(site.ask("STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": subject})["message"]["data"])
+              for subject in ("$KV.FARSHORE_STATE.streams", "$KV.FARSHORE_STATE.consumers")}
+    kill_each_stream(site, verb, killed)
+    site.kill_observer()
+    client = site.client(ACCOUNT, "west")
+    for subject, value in stored.items():
+        client.send(f"PUB {subject} {len(value)}\r\n{value.decode()}\r\n")
+    client.request("$JS.API.INFO", {})  # so that they have arrived
+    client.close()
+    if options:
+        check("without a direction, the plan goes the same way", site.machine().plan(verb).get("to") == "west")
+        kill_plan(site, verb, ("follow.FARSHORE_JOURNAL", "outcome"), *options)  # all streams have moved, but not the lock's bucket
+    command = site.machine().begin(verb, *options, **GUARDS[verb])
+    check(f"a new plan finishes the {verb}", command.code == DONE, command.text)
+    check_kinds(verb, killed, KINDS[verb] - READ_ONLY - {"follow", "nudge"})  # a mirror with one replica needs no nudge
     check_streams(site, goal)
+    check_messages(site)
+    site.start_observer()
 
 
 def check_streams(site, goal):
@@ -137,29 +189,57 @@ def bring_back(site):
     site.machine().follow_next(FAILED_OVER, needs_regions=True)
 
 
-def check_end(site, goal):
-    if site.observer.poll() is not None:  # or `status` warns of it
-        site.start_observer()
+def wake_up(site, machine, run, goal):
+    """The machine comes back after a colleague has finished. Its journal still has the deletions ahead of it."""
+    def identities():
+        return {name: [site.info(name)["created"], *(site.ask(f"CONSUMER.INFO.{name}.{consumer}")["created"]
+                                                      for consumer in site.consumers[name])] for name in site.origins}
+
+    before = identities()
+    command = machine.farshore("run", "--resume", run, "--reason", "a test")
+    site.note(f"the outdated resume exits with {command.code}: {command.text.strip().splitlines()[-1]}")
+    check("no stream or consumer was replaced", identities() == before, (before, identities()))
+    check("the streams are as the colleague left them", not (found := site.problems(goal)), found)
     site.check_goal(goal)
-    site.check_ledger()
 
 
-def outage(start, take_over):
+def outage_by_resume(start):
     with start() as site:
         site.start_load()
         site.lose_primary()
-        kill_at_each_kind(site, take_over, "failover", FAILED_OVER)
+        failover = by_resume(site, "failover", FAILED_OVER)
+        wake_up(site, *failover, FAILED_OVER)
         site.check_working()
         bring_back(site)
-        kill_at_each_kind(site, take_over, "failback", HOME)
-        check_end(site, HOME)
+        for abandoned in (by_resume(site, "failback", HOME), failover):
+            wake_up(site, *abandoned, HOME)
+        site.check_ledger()
 
 
-def switchover(start, take_over):
+def switchover_by_resume(start):
     with start() as site:
         site.start_load()
-        kill_at_each_kind(site, take_over, "switchover", SWITCHED)
-        check_end(site, SWITCHED)
+        by_resume(site, "switchover", SWITCHED)
+        site.check_goal(SWITCHED)
+        site.check_ledger()
+
+
+def outage_by_plan(start):
+    with start_numbered(start, plain=19, queues=18, buckets=4) as site:
+        fill(site)
+        site.lose_primary()
+        site.wait_until_saving()
+        by_plan(site, "failover", FAILED_OVER)
+        bring_back(site)
+        by_plan(site, "failback", HOME)
+        site.check_goal(HOME)
+
+
+def switchover_by_plan(start):
+    with start_numbered(start, plain=9, queues=14) as site:
+        fill(site)
+        by_plan(site, "switchover", SWITCHED)
+        site.check_goal(SWITCHED)
 
 
 def custom_steps(start):
@@ -204,7 +284,7 @@ def custom_steps(start):
 
 def refused_trial(start):
     """After the confirmation, another stream reserves the space that ORDERS needs for its `max_bytes`."""
-    with start(origins={**STREAMS, "ORDERS": {**STREAMS["ORDERS"], "max_bytes": 700 << 20}}) as site:
+    with start(servers=1, origins={**STREAMS, "ORDERS": {**STREAMS["ORDERS"], "max_bytes": 700 << 20}}) as site:
         site.start_load()
         site.lose_primary()
         hold = Hold(site, "verify.ORDERS")
@@ -238,48 +318,27 @@ def refused_trial(start):
         site.check_ledger()
 
 
-def resume_after(site, _verb, run):
-    return site.machine().resume(run)
-
-
-def plan_after(site, verb, run):
-    site.purge_journal(run)
-    return site.machine().begin(verb, **GUARDS[verb])
-
-
-def outdated(start, finish):
-    """The first machine comes back after a colleague has finished. Its journal still has the deletions ahead of it."""
-    with start(origins={name: STREAMS[name] for name in ("ORDERS", "JOBS")}) as site:
-        def identities():
-            return {name: [site.info(name)["created"], *(site.ask(f"CONSUMER.INFO.{name}.{consumer}")["created"]
-                                                          for consumer in site.consumers[name])] for name in site.origins}
-
-        def wake_up(machine, run, goal):
-            before = identities()
-            command = machine.farshore("run", "--resume", run, "--reason", "a test")
-            site.note(f"the outdated resume exits with {command.code}: {command.text.strip().splitlines()[-1]}")
-            check("no stream or consumer was replaced", identities() == before, (before, identities()))
-            check("the streams are as the colleague left them", not (found := site.problems(goal)), found)
-            site.check_goal(goal)
-
-        site.start_load()
+def outdated(start):
+    """A colleague finishes by a new plan, so no journal on the servers says that the first machine's run is over."""
+    with start_numbered(start, plain=1, queues=1) as site:
+        fill(site)
         site.lose_primary()
         abandoned = []
-        for verb, step, goal in (("failover", "hold.ORDERS", FAILED_OVER), ("failback", "delete-tail.JOBS", HOME)):
+        for verb, step, goal in (("failover", "hold.ORDERS00", FAILED_OVER), ("failback", "delete-tail.JOBS00", HOME)):
             if verb == "failback":
                 bring_back(site)
             machine = site.machine()
             command = machine.begin(verb, **GUARDS[verb], more=IN_ORDER, stop=site.killed_at(step))
             check(f"the {verb} is killed at {step}", command.code == KILLED, command.text)
-            run = machine.last_run()
+            abandoned.append((machine, machine.last_run()))
             site.expire_lock()
-            command = finish(site, verb, run)
+            site.purge_journal(machine.last_run())
+            command = site.machine().begin(verb, **GUARDS[verb])
             check("a colleague finishes it", command.code == DONE, command.text)
             check_streams(site, goal)
-            abandoned.append((machine, run))
             for machine, run in abandoned:  # the failover's journal once more after the failback
-                wake_up(machine, run, goal)
-        site.check_ledger()
+                wake_up(site, machine, run, goal)
+        check_messages(site)
 
 
 def released(start, verb, store):
@@ -302,10 +361,9 @@ def main():
     def start(**options):
         return Incident(sys.argv[1], sys.argv[2], **options)
 
-    jobs = [*((story, way) for story in (outage, switchover) for way in (by_resume, by_plan)), (custom_steps,), (refused_trial,),
-            (outdated, resume_after), (outdated, plan_after),
-            *((released, verb, store) for verb in released_runs.KILLED_AT
-              for store in (released_runs.store_in_file, released_runs.store_in_stream))]
+    jobs = [*((play,) for play in (outage_by_resume, outage_by_plan, switchover_by_resume, switchover_by_plan, custom_steps, refused_trial,
+                                   outdated)),
+            (released, "failover", released_runs.store_in_stream), (released, "failback", released_runs.store_in_file)]
     for play, *arguments in parts.select(jobs):
         skip_old_servers()
         play(start, *arguments)

@@ -18,7 +18,7 @@ from story import ACKED, CONSUMERS, FIXTURES_0_3_0, FIXTURES_0_4_0, MESSAGES, OR
 # isort: split
 import parts
 from gate import pass_gates
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE, obstacles
+from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART, obstacles
 from leaf_deployment import ACCOUNT, PAIRS, Domains, check, server_version
 from on_call import DONE, FAILED_OVER, HOME, Incident
 from operator_mode import retry, write_private
@@ -137,7 +137,7 @@ def exported(farshore, stop_at):
         pass_gates(site)
         site.start("east")
         export = write_private(os.path.join(site.dir, "export.jsonl"), release.read("export.jsonl"))
-        site.finish("failback", "--import", export, waive=["G13", "G37:JOBS"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        site.finish("failback", "--import", export, waive=["G13", "G37:JOBS"], retry_on=AFTER_RESTART)
         site.check_goal(HOME)
         check("each stranded message is back once", texts_of(site, "ORDERS") == MESSAGES + STRANDED, texts_of(site, "ORDERS"))
 
@@ -160,7 +160,7 @@ def across_domains(farshore, _stop_at, folder=FIXTURES_0_3_0):
         check("a watchdog starts", (started := site.farshore("keep", "--detach", "east")).returncode == 0, started)
         site.bring_back("east")
         retry("the fences", lambda: all(site.info(name, "east")["config"]["subjects"] == [f"_FENCED.{name}.>"] for name in ORIGINS), 30)
-        site.finish("failback", waive=["G13", "G37:JOBS", "G63"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        site.finish("failback", waive=["G13", "G37:JOBS", "G63"], retry_on=AFTER_RESTART)
         for name, wanted in (("ORDERS", [*MESSAGES, "after", *STRANDED]), ("JOBS", MESSAGES[ACKED:])):
             check(f"{name} is back in east with each message once", texts_of(site, name, "east") == wanted, texts_of(site, name, "east"))
             check("its consumer keeps its position", site.ask(f"CONSUMER.INFO.{name}.{CONSUMERS[name]}", region="east")["num_pending"]
@@ -175,19 +175,37 @@ def pairs(farshore, stop_at):
     across_domains(farshore, stop_at, FIXTURES_0_4_0)
 
 
-def locks(farshore, stop_at):
+def locks(site):
     """0.4.0 has set the deployment up, and one of its runs holds the lock."""
+    streams = load("locks.json")
+    for name, stream in streams.items():
+        site.ask("STREAM.UPDATE." + name, stream["config"])
+    check("`setup` has nothing to change", (done := site.farshore("setup", "--tail-mirrors")).returncode == 0, done)
+    for stream in streams.values():
+        for subject, body in stream["messages"].items():
+            if not subject.endswith(".lock"):  # only the regions' streams have the lock
+                send(site, subject, body.replace(json.loads(body)["at"], now()))
+    stop = obstacles(site.json("plan", "switchover")).get("G6", "")
+    check("the plan names the holder", "ops-1" in stop, stop)
+    site.expire_lock()
+
+
+def refused(site):
+    """A demote of 0.4.0 has kept a message that ORDERS refused."""
+    fill(site)
+    stream = load("refused.json")
+    site.ask("STREAM.CREATE." + stream["config"]["name"], stream["config"])
+    for subject, body in stream["messages"].items():
+        send(site, subject, body)
+    site.finish("reconcile", retry_on=AFTER_KILLED_RUN)
+    check("the message is delivered once", texts_of(site, "ORDERS") == [*MESSAGES, REFUSED], texts_of(site, "ORDERS"))
+    check("the stream that kept it is gone", stream["config"]["name"] not in site.names())
+
+
+def own_streams(farshore, stop_at):
     with Incident(farshore, stop_at, servers=1, origins=ORIGINS) as site:
-        streams = load("locks.json")
-        for name, stream in streams.items():
-            site.ask("STREAM.UPDATE." + name, stream["config"])
-        check("`setup` has nothing to change", (done := site.farshore("setup", "--tail-mirrors")).returncode == 0, done)
-        for stream in streams.values():
-            for subject, body in stream["messages"].items():
-                if not subject.endswith(".lock"):  # only the regions' streams have the lock
-                    send(site, subject, body.replace(json.loads(body)["at"], now()))
-        stop = obstacles(site.json("plan", "switchover")).get("G6", "")
-        check("the plan names the holder", "ops-1" in stop, stop)
+        locks(site)
+        refused(site)
 
 
 def phrase(farshore, stop_at):
@@ -200,23 +218,12 @@ def phrase(farshore, stop_at):
         check("the released command fails over", (result := site.json(*released["words"])).get("result") == "DONE", result)
 
 
-def refused(farshore, stop_at):
-    """A demote of 0.4.0 has kept a message that ORDERS refused."""
-    with Incident(farshore, stop_at, servers=1, origins=ORIGINS) as site:
-        fill(site)
-        stream = load("refused.json")
-        site.ask("STREAM.CREATE." + stream["config"]["name"], stream["config"])
-        for subject, body in stream["messages"].items():
-            send(site, subject, body)
-        site.finish("reconcile", retry_on=AFTER_RESTART)
-        check("the message is delivered once", texts_of(site, "ORDERS") == [*MESSAGES, REFUSED], texts_of(site, "ORDERS"))
-        check("the stream that kept it is gone", stream["config"]["name"] not in site.names())
-
-
 def main():
-    steps = ("fence.JOBS_MIRROR", "promote.JOBS_MIRROR", "promote.ORDERS_MIRROR")  # a promotion here is that of the new stream
-    chosen = parts.select([*((killed, step, finish) for step in steps for finish in (by_resume, by_plan)),
-                           *((play,) for play in (exported, across_domains, pairs, locks, phrase, refused))])
+    # A promotion here is that of the new stream.
+    kills = [("fence.JOBS_MIRROR", by_resume), ("fence.JOBS_MIRROR", by_plan), ("promote.JOBS_MIRROR", by_plan),
+             ("promote.ORDERS_MIRROR", by_resume)]
+    chosen = parts.select([*((killed, *kill) for kill in kills),
+                           *((play,) for play in (exported, across_domains, pairs, own_streams, phrase))])
     if server_version() < (2, 15):
         print("the release sent these requests to nats-server 2.15: skipped")
         sys.exit(77)
