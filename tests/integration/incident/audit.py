@@ -11,6 +11,7 @@ It sends nothing, so that audit_test.py can give it any ledger. Each event of a 
     accepted                       a publish to a deleted stream was acknowledged
     missed      id                 a KV get returned "key not found"
     paused      consumer           the consumer is paused, although no run is under way
+    leftover    consumer           a consumer of farshore's exists, although no run is under way
     locked      until              the process holds the lock from `at` until then
     ended       loop               a Consume loop or a KV watcher has ended
     refused     error              a plain create with the owner's config failed
@@ -37,6 +38,7 @@ IN_FLIGHT_S = 1  # a delivery and an acknowledgement may cross
 OVERTAKEN_S = 30  # a delivery may wait for so long in a gateway that carries a large move
 BALLAST = "ballast."  # starts the id of a message that only makes its stream large
 UNSAVED_S = 2  # a server writes a consumer's state in the background, so a killed one forgets the last acknowledgements
+FINISHED_JOBS = 4  # so many may stay in an idle work queue
 
 Finding = collections.namedtuple("Finding", "check stream text")
 # Sets of regions: those in which a stream accepts writes, has a mirror, and has its name without being a mirror.
@@ -84,6 +86,11 @@ class Evidence:
     is_protected: bool = False  # both regions run, and NEXT has had its time
     copies: dict = dataclasses.field(default_factory=dict)  # the Copies of each tenant's name
     mirrored: dict = dataclasses.field(default_factory=dict)  # the ids in the tenants' mirrors, once the writes have ended
+    stalls: list = dataclasses.field(default_factory=list)  # from when to when starvation stopped some servers
+    # By stream, and then by the name of its mirror or tail mirror. The configs are without what a move is meant to change.
+    old_configs: dict = dataclasses.field(default_factory=dict)  # before the incident
+    configs: dict = dataclasses.field(default_factory=dict)  # once the streams are at home again
+    tail_messages: dict = dataclasses.field(default_factory=dict)  # by stream: how many its tail mirror has by then
 
 
 def sample(ids):
@@ -182,6 +189,21 @@ def check_twice(books):
         yield f"messages are stored twice: {sample(twice)}"
 
 
+def check_order(books):
+    """An isolated region also writes to the new stream before its reconcile."""
+    if books.isolation:
+        return
+    tail = [name for name in dict.fromkeys(books.stored) if name in books.written and books.is_unreplicated(name)]
+    if early := {one for one, other in itertools.pairwise(tail) if books.written[one]["seq"] > books.written[other]["seq"]}:
+        yield f"unreplicated messages are stored before older ones: {sample(early)}"
+
+
+def check_finished(books):
+    finished = set(books.stored) & {event["id"] for event in books.events["acked"] if event["at"] < books.evidence.read_at}
+    if books.retention == "workqueue" and books.evidence.is_drained and len(finished) > FINISHED_JOBS:
+        yield f"it still has finished jobs: {sample(finished)}"
+
+
 def check_skipped(books):
     for consumer in books.consumers if books.evidence.is_drained else ():
         if skipped := books.present - {event["id"] for event in books.events["delivered"] if event["consumer"] == consumer}:
@@ -222,6 +244,11 @@ def is_overtaken(delivery, ack):
             and delivery["by"] != ack["by"] and delivery["at"] < ack["at"] + OVERTAKEN_S)
 
 
+def is_stalled(books, delivery, ack):
+    """The server may have repeated the delivery before the acknowledgement, and a stopped server then held it up."""
+    return any(start - IN_FLIGHT_S < ack["at"] and delivery["at"] < end + IN_FLIGHT_S for start, end in books.evidence.stalls)
+
+
 def check_redelivery(books):
     outage, name = books.outage, books.name
     for consumer in () if books.isolation else books.consumers:  # both regions have consumed, which count_harm() reports
@@ -233,7 +260,7 @@ def check_redelivery(books):
             is_second_copy = delivery["id"] in books.resent and (is_tail or delivery["seq"] != ack["seq"])
             if is_second_copy or any(kill - UNSAVED_S < ack["at"] < kill + IN_FLIGHT_S for kill in books.kills):
                 continue
-            if not is_from_old_region and is_overtaken(delivery, ack):
+            if is_stalled(books, delivery, ack) or (not is_from_old_region and is_overtaken(delivery, ack)):
                 continue
             if ack["via"] != name == delivery["via"] and delivery["seq"] >= handed_over:
                 continue
@@ -267,6 +294,11 @@ def check_paused(books):
         yield f"the consumer {consumer} was left paused"
 
 
+def check_leftover(books):
+    for consumer in sorted({event["consumer"] for event in books.events["leftover"]}):
+        yield f"a run has left its consumer {consumer}"
+
+
 def find_second_holders(books):
     """Each grant of the lock while a rival held it, with that rival."""
     until = {}
@@ -284,6 +316,18 @@ def check_lock(books):
 def check_config(books):
     for event in books.events["refused"]:
         yield f"the owner's plain create fails in {event['by']}: {event['error']}"
+
+
+def check_copies(books):
+    for name, config in books.evidence.configs.get(books.name, {}).items():
+        old = books.evidence.old_configs[books.name].get(name, config)
+        if changed := {key: (old.get(key), config.get(key)) for key in sorted({*old, *config}) if old.get(key) != config.get(key)}:
+            yield f"the config of {name} has changed (before, after): {changed}"
+
+
+def check_tail(books):
+    if books.evidence.tail_messages.get(books.name) == 0:
+        yield "its tail mirror has copied no message"
 
 
 def check_watched(books):
@@ -342,7 +386,9 @@ def check_deleted(books):
 CHECKS = {"used": check_used, "replicated": check_replicated, "loss": check_loss, "bound": check_bound, "twice": check_twice,
           "skipped": check_skipped, "redelivery": check_redelivery, "ended": check_ended, "lock": check_lock, "config": check_config,
           "ballast": check_ballast, "missed": check_missed, "paused": check_paused, "watched": check_watched, "foreign": check_foreign,
-          "placed": check_placed, "mirror": check_mirror}
+          "placed": check_placed, "mirror": check_mirror, "order": check_order, "finished": check_finished, "leftover": check_leftover,
+          "copies": check_copies, "tail": check_tail}
+LAGGING = {"skipped", "watched", "finished", "tail"}  # these may fail while consumers and copies work off their backlog
 CHECKS_BY_STATE = {"live": CHECKS, "stranded": {"stranded": check_stranded}, "deleted": {"deleted": check_deleted}}
 
 

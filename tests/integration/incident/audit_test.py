@@ -87,6 +87,25 @@ class Doctored(unittest.TestCase):
         self.evidence.stored["ORDERS"].append("m4")
         self.expect("twice ORDERS")
 
+    def test_order_of_the_unreplicated_messages_must_be_that_of_the_old_stream(self):
+        self.add(99.5, "written", "ORDERS", id="m5", seq=4, sent=99.5)
+        self.evidence.is_drained = False
+        self.evidence.stored["ORDERS"] += ["m3", "m5"]
+        self.expect()
+        self.evidence.stored["ORDERS"] = ["m1", "m2", "m4", "m5", "m3"]
+        self.expect("order ORDERS")
+
+    def test_finished_jobs_must_leave_an_idle_work_queue(self):
+        for seq in (5, 6):
+            self.add(130 + seq, "written", "ORDERS", id=f"m{seq}", seq=seq, sent=130 + seq)
+            self.deliver(130 + seq, "ORDERS", "a", seq)
+            self.evidence.stored["ORDERS"].append(f"m{seq}")
+        self.expect()
+        self.evidence.streams[0]["config"]["retention"] = "workqueue"
+        self.expect("finished ORDERS")
+        self.evidence.stored["ORDERS"] = []
+        self.expect()
+
     def test_skipped_messages_fail_once_the_consumers_had_their_time(self):
         self.drop(stream="ORDERS", consumer="a", id="m4")
         self.drop(stream="NEWS", consumer="b", id="m4")
@@ -111,6 +130,13 @@ class Doctored(unittest.TestCase):
         self.evidence.kills = [140]
         self.expect("redelivery ORDERS")
         self.evidence.kills = [131]
+        self.expect()
+
+    def test_redelivery_during_starvation_passes_only_if_one_stop_held_it_up(self):
+        self.deliver(133, "ORDERS", "a", 4)
+        self.evidence.stalls = [(120, 130.5), (132, 133)]
+        self.expect("redelivery ORDERS")
+        self.evidence.stalls = [(130, 133)]
         self.expect()
 
     def test_redelivery_of_an_unconfirmed_message_passes(self):
@@ -212,6 +238,21 @@ class Doctored(unittest.TestCase):
     def test_paused_consumers_fail(self):
         self.add(190, "paused", "NEWS", consumer="b")
         self.expect("paused NEWS")
+
+    def test_leftover_consumers_of_a_run_fail(self):
+        self.add(190, "leftover", "NEWS", consumer="FARSHORE_MOVE_1")
+        self.expect("leftover NEWS")
+
+    def test_copies_must_keep_their_configs(self):
+        self.evidence.old_configs = {"ORDERS": {"ORDERS_MIRROR": {"metadata": {}}}}
+        self.evidence.configs = {"ORDERS": {"ORDERS_MIRROR": {"metadata": {}}, "FARSHORE_TAIL_ORDERS": {"max_bytes": 9}}}
+        self.expect()
+        self.evidence.configs["ORDERS"]["ORDERS_MIRROR"]["metadata"]["farshore.home"] = "{}"
+        self.expect("copies ORDERS")
+
+    def test_tail_mirrors_must_copy(self):
+        self.evidence.tail_messages = {"ORDERS": 0, "NEWS": 1}
+        self.expect("tail ORDERS")
 
     def test_ended_loops_fail(self):
         self.add(140, "ended", "ORDERS", loop="the Consume of a")

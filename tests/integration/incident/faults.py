@@ -1,4 +1,5 @@
 """What can go wrong in an incident besides the death of the primary, and how a seed chooses."""
+import collections
 import dataclasses
 import random
 import resource
@@ -8,7 +9,8 @@ import time
 
 from deployment import check
 from on_call import REFUSED
-from tenants import pick_tenants
+from starvation import pick_starvation
+from tenants import DURING_RUNS, pick_tenants
 
 # ---- during a run: each gets the responder, and the run, which is held at a step ----
 
@@ -69,7 +71,9 @@ def observer_dies(responder, _run):
 
 RUN_FAULTS = {fault.__name__: fault for fault in (killed_run, lost_machine, killed_in_copy, frozen_run, standby_server, meta_leader,
                                                   arbiter, second_operator, region_returns, observer_dies)}
-SEEDED = ("none", "killed_run", "lost_machine", "frozen_run", "standby_server", "second_operator")  # the others have parts of their own
+SEEDED = ("none", "killed_run", "lost_machine", "frozen_run", "standby_server", "second_operator")  # a seed picks none of the others
+
+Fault = collections.namedtuple("Fault", "moment kind step delay_s")  # see Schedule
 
 # ---- before the outage ----
 
@@ -136,6 +140,9 @@ class Schedule:
     delay_s: float  # the run goes on for so long first, so that the fault hits it between two lines of its journal
     early_clients: bool  # across domains, the applications reach the standby while it is failed over, and not by the run's step
     partial: str = "none"  # one of PARTIAL_FAULTS, which comes before the crash
+    more_faults: str = "no"  # after `fault`: MOMENT:FAULT:STEP with commas. MOMENT is leaving or homing; a resume counts as a run
+    starve: str = "no"  # yes lets the seed choose; or a list with commas, which starvation.py describes
+    calm: bool = False  # the applications slow down while no run is under way, which saves CPU time
     pods: bool = True  # without the restarting pods, the incident is a control
     tenants: str = "no"  # yes, the default for a crash, lets the seed choose; or a list with commas, which tenants.py describes
     distance: str = "none"  # far puts the regions 80 ms apart and the operators 150 ms away; any lets the seed choose
@@ -149,6 +156,16 @@ class Schedule:
     blocked: str = "outbound"  # in a one_way outage, what east sends; or inbound
     wake: str = "servers_first"  # frozen processes wake in this order; or watchers_first, or mixed
     resets: bool = False  # the connections that were stalled are reset when the network heals, and otherwise deliver their data
+
+    def list_faults(self):
+        """Those that hit runs, in order."""
+        faults = [Fault("homing" if self.verb == "failback" else "leaving", self.fault, self.step, self.delay_s)] * (self.fault != "none")
+        for word in () if self.more_faults == "no" else self.more_faults.split(","):
+            faults.append(Fault(*(*word.split(":", 2), "", "")[:3], 0))
+        for fault in faults:
+            if fault.moment not in DURING_RUNS or fault.kind not in RUN_FAULTS or not fault.step:
+                sys.exit(f"{fault} needs one of the moments {DURING_RUNS}, one of the faults {list(RUN_FAULTS)}, and a step")
+        return faults
 
 
 OUTAGES = ("both_ways", "one_way", "flapping", "frozen")
@@ -164,7 +181,7 @@ def pick_outage(picked, outage):
         tail_mirrors=False, tail_s=2, dead_observer=False, fault="none")  # a tail mirror would hide what the watchers lose
 
 
-def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", tenants=None, **given):
+def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", tenants=None, starve="no", **given):
     dice, is_gateways = random.Random(f"schedule {seed}"), topology == "gateways"
     picked = Schedule(
         seed, topology, story, meta_leader=dice.choice(("east", "west", "arbiter")), tail_mirrors=dice.random() < 0.3,
@@ -181,4 +198,5 @@ def pick_schedule(seed, topology="gateways", story="outage", outage="crash", dis
         picked = dataclasses.replace(picked, large=True, verb="failover", step="erase." + copied)
     tenants = tenants or ("yes" if outage == "crash" else "no")
     return dataclasses.replace(picked, distance=any_distance if distance == "any" else distance,
-                               tenants=pick_tenants(seed, story) if tenants == "yes" else tenants, **given)
+                               tenants=pick_tenants(seed, story) if tenants == "yes" else tenants,
+                               starve=pick_starvation(seed, story) if starve == "yes" else starve, **given)

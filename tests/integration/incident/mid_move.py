@@ -1,28 +1,49 @@
-"""A region dies at any step of a switchover or failback of many streams: east if the seed is odd, and else west. The run may die too.
+"""A region dies during a switchover or failback of many streams. The run may die too.
 
 These parts of incident.py run without applications, and only compare each stream with what was written to it.
 """
 import collections
+import dataclasses
 import json
 import random
 import sys
 import time
 
 from deployment import check, server_version
-from guards import BEFORE_MOVE
-from on_call import FAILED_OVER, HOME, STREAMS, SWITCHED, Hold, Incident, check_resume_hint
+from guards import AFTER_RESTART
+from on_call import FAILED_OVER, HOME, STOPPED, STREAMS, SWITCHED, Hold, Incident, check_resume_hint, skip_old_servers
 from operator_mode import retry
 
-MANY = {**{f"S{number}": {"subjects": [f"s{number}.>"]} for number in range(10)}, "KV_PREFS": STREAMS["KV_PREFS"],
-        "TASKS": {"subjects": ["tasks.>"], "retention": "workqueue"}}
-if server_version() >= (2, 15):  # older servers allow an interest stream no tail mirror
-    MANY["NEWS"] = {"subjects": ["news.>"], "retention": "interest"}
-IDLE_CONSUMERS = {(name, "idle"): {} for name, config in MANY.items() if "retention" in config}  # they keep the messages
+LARGE, LARGE_MESSAGES, LARGE_BYTES = "S0", 60, 500_000  # its move takes long enough to be hit
 STOP_S = 40  # the hold-down time, and the timeouts of the requests in flight
 
 
+@dataclasses.dataclass
+class Death:
+    verb: str
+    region: str
+    run_dies: bool
+    position: float | None = None  # after this share of the plan's steps; by default while the large stream moves
+    delay_s: float = 0
+
+
+def pick_death(seed):
+    """East dies if the seed is odd, and else west."""
+    dice = random.Random(seed)
+    verb, position, delay_s = dice.choice(("switchover", "failback")), dice.random(), dice.choice((0, 0.5, 1, 2))
+    return Death(verb, "east" if seed % 2 else "west", dice.random() < 0.5, position, delay_s)
+
+
+def list_streams():
+    streams = {**{f"S{number}": {"subjects": [f"s{number}.>"]} for number in range(10)}, "KV_PREFS": STREAMS["KV_PREFS"],
+               "TASKS": {"subjects": ["tasks.>"], "retention": "workqueue"}}
+    if server_version() >= (2, 15):  # older servers allow an interest stream no tail mirror
+        streams["NEWS"] = {"subjects": ["news.>"], "retention": "interest"}
+    return streams
+
+
 def write_to_all(site, written, region):
-    for name, config in MANY.items():
+    for name, config in site.origins.items():
         bodies = [len(written[name]) + number for number in range(3)]
         for body in bodies:
             site.publish(config["subjects"][0].replace(">", f"key{body}"), [{"n": body}], region)
@@ -31,10 +52,13 @@ def write_to_all(site, written, region):
 
 def check_complete(site, written, region):
     def is_complete(name):
-        if lost := written[name] - set(site.payloads(name, region)):
+        payloads = site.payloads(name, region)
+        if lost := written[name] - set(payloads):
             sys.exit(f"{name} has lost {sorted(lost)}")
+        if name == LARGE and (count := sum(len(payload) > LARGE_BYTES for payload in payloads)) != LARGE_MESSAGES:
+            sys.exit(f"{name} has {count} of its {LARGE_MESSAGES} large messages")
         return True
-    for name in MANY:
+    for name in site.origins:
         retry(f"the messages of {name}", lambda name=name: is_complete(name))
     site.note("every stream has all of its messages")
 
@@ -45,7 +69,7 @@ def first_away(site, region):
         info = site.request("$JS.API.STREAM.INFO." + name, region=region) or {}
         cluster = info.get("cluster", {})
         return cluster.get("name") == region and cluster.get("leader") and "mirror" not in info["config"]
-    return next((name for name in MANY if not is_there(name)), None)
+    return next((name for name in site.origins if not is_there(name)), None)
 
 
 def fail_over_the_rest(site, machine, region):
@@ -61,6 +85,7 @@ def fail_over_the_rest(site, machine, region):
 
 
 def prepare(site, verb, written):
+    site.publish(LARGE.lower() + ".large", ["x" * LARGE_BYTES] * LARGE_MESSAGES, "east")
     write_to_all(site, written, "east")
     site.wait_until_mirrored()
     site.wait_until_observed()
@@ -73,19 +98,24 @@ def prepare(site, verb, written):
         site.wait_until_mirrored()
 
 
-def begin_move(site, machine, verb, position):
-    """Returns the run, which has just passed the step at that position of its plan."""
-    options = ["--to", "west"] * (verb == "switchover")
-    steps = retry("a plan", lambda: machine.plan(verb, *options).get("steps"))
-    step = steps[int(position * len(steps))]["id"]
+def begin_move(site, machine, death):
+    """Returns the run, which has just passed the step at the death's position, or is moving the large stream."""
+    verb, target = death.verb, "west" if death.verb == "switchover" else "east"
+    options, retry_on = (["--to", target], ()) if verb == "switchover" else ([], (*AFTER_RESTART, "G27"))
+    ids = [step["id"] for step in site.plan(verb, *options, retry_on=retry_on)["steps"]]
+    step = ids[ids.index("move." + LARGE) - 1 if death.position is None else int(death.position * len(ids))]
     hold = Hold(site, step)
-    run = machine.begin(verb, *options, waive=["G13", "G37:*"], retry_on=BEFORE_MOVE, hold=hold)
+    run = machine.begin(verb, *options, waive=["G13", "G37:*"], retry_on=retry_on, hold=hold)
     check(f"the {verb} reaches {step}", run.code is None, run.text)
     hold.release()
+    while death.position is None and site.info(LARGE)["config"].get("placement", {}).get("cluster") != target:
+        if run.code is not None:
+            sys.exit(f"the run has ended before {LARGE} moved: {run.text}")
+        site.pause(0.05)
     return run
 
 
-def end_run(site, run, region):
+def end_run(site, run, death):
     """The run must not keep the lock from a failover, even if its streams have kept their leaders."""
     began = time.monotonic()
     while run.code is None and time.monotonic() < began + STOP_S:
@@ -93,26 +123,29 @@ def end_run(site, run, region):
     check(f"the run ends within {STOP_S} s of the outage", run.code is not None, run.text)
     site.note(f"the run has ended after {time.monotonic() - began:.0f} s")
     check_resume_hint(run.wait())
-    if f"{region} is DOWN;" in run.text:
+    names_outage = f"{death.region} is DOWN;" in run.text
+    if death.position is None and not death.run_dies:
+        check("it is STOPPED, and names the outage", run.code == STOPPED and names_outage, run.text)
+    if names_outage:
         check("it advises a failover before a resume", "plan failover" in run.text and "To resume: " not in run.text, run.text)
 
 
-def play_mid_move(farshore, stop_at, seed):
+def play_mid_move(farshore, stop_at, death):
     """If west dies in a failback, the streams that are not home yet have to wait for it."""
-    pick, region = random.Random(seed), "east" if seed % 2 else "west"
-    verb, position = pick.choice(("switchover", "failback")), pick.random()
-    delay, run_dies = pick.choice((0, 0.5, 1, 2)), pick.random() < 0.5
-    print(f"{region} dies in the {verb}, {delay} s after {position:.0%} of its steps; the run dies too: {run_dies}", flush=True)
-    with Incident(farshore, stop_at, origins=MANY, consumers=IDLE_CONSUMERS) as site:
+    skip_old_servers()
+    print(death, flush=True)
+    verb, region, streams = death.verb, death.region, list_streams()
+    idle_consumers = {(name, "idle"): {} for name, config in streams.items() if "retention" in config}  # they keep the messages
+    with Incident(farshore, stop_at, origins=streams, consumers=idle_consumers) as site:
         written, machine = collections.defaultdict(set), site.machine()
         prepare(site, verb, written)
-        run = begin_move(site, machine, verb, position)
-        site.pause(delay)
-        if run_dies:
+        run = begin_move(site, machine, death)
+        site.pause(death.delay_s)
+        if death.run_dies:
             run.process.kill()
         site.note(f"{region} is killed")
         site.lose(region)
-        end_run(site, run, region)
+        end_run(site, run, death)
         if region == "east" or verb == "switchover":
             survivor = "west" if region == "east" else "east"
             fail_over_the_rest(site, machine, survivor)

@@ -1,7 +1,7 @@
 """The operator of an incident, who pastes the command that NEXT names, and then the one that its plan prints.
 
-The responder waives only what WAIVERS lists, tries again only after the refusals in REFUSALS, and accepts a stopped run only
-after a fault, or if it asks to stop the pods.
+The responder waives only what WAIVERS lists, and tries again only after a refusal that one of the story's CAUSES explains, which it logs.
+It accepts a stopped run only after a fault or starvation.
 To teach the responder something that NEXT asks for in words, add a function to CHORES.
 """
 import collections
@@ -18,13 +18,21 @@ from on_call import DONE, REFUSED, TAIL, Hold, check_resume_hint, confirm_setup,
 WAIVERS = {
     "G13": "the streams were moved within the last hour",
     "G23": "a queue delivers messages again; the auditor checks the number",
-    "G37": "a queue has only a snapshot while it moves",
+    "G37": "a queue has only a snapshot while it moves; for a stream with one replica, the responder follows the remedy",
 }
-NO_LIST = "no stream list from"  # a server was slow, and the message asks for a retry
-REFUSALS = (*guards.AFTER_LOSS, *guards.BEFORE_MOVE, NO_LIST)  # NEXT, the plan and the run each look at the servers for themselves
-REFUSALS_AFTER_FAULT = (*guards.AFTER_RESTART, *guards.AFTER_KILLED_RUN)
-PASSING = ("G22", *guards.BEFORE_MOVE)  # their WARNs are not waived: a busy server responds again
-STOP_PODS = "Stop that application, and resume the run"  # before 2.15, a stream with one replica cannot move while it is updated
+UNKNOWN_CONFIGS = "G7 while a region is UNKNOWN"
+CATCHING_UP = ("G27",)
+CAUSES = {  # with the guards that may refuse for a while
+    "the outage": guards.AFTER_LOSS,
+    "the return": (*guards.AFTER_RESTART, *CATCHING_UP, UNKNOWN_CONFIGS),
+    "new mirrors": CATCHING_UP,
+    "the fault": (*guards.AFTER_RESTART, *guards.AFTER_KILLED_RUN, *CATCHING_UP, UNKNOWN_CONFIGS),
+    "a mirror's reconnect": (guards.NO_GUARD,),  # between NEXT and the plan, which then has nothing to nudge
+    "starvation": (*guards.AFTER_LOSS, *guards.AFTER_RESTART, *CATCHING_UP, "G7"),
+}
+
+# It holds a run of the verb, or its resume, at a step, and calls strike(run, hold). A step from 0 to 1 is a position in the plan.
+Trap = collections.namedtuple("Trap", "verb step strike")
 
 
 def import_exports(responder, step, line):
@@ -92,20 +100,30 @@ class Responder:
         self.accepted = set()  # (guard, stream): findings that may be waived too
         self.moved_alone = set()  # the streams whose clients must be restarted once the goal is reached
         self.stopped_pods = []  # their names, until the goal is reached
-        self.trap = None  # (verb, a function that picks a step from their ids, the fault)
-        self.trap_step = None  # the one that was picked; a run that stops before it reaches it in its resume
+        self.causes = ()  # of CAUSES: what the story has done before the present goal
+        self.runs, self.planned = [], ("", [])  # their commands; the verb and the step ids of the latest plan that was run
+        self.traps = []  # they fire in this order
         self.struck = None  # the run that the fault hit, until its goal is reached
 
+    def explain(self, reasons, command):
+        """Ends the incident, unless each reason has a cause. A listed waiver may have become necessary since the plan."""
+        causes = [*self.causes, *["the fault"] * bool(self.struck), *["starvation"] * self.site.starvation.has_struck_since(time.time())]
+        causes += ["a mirror's reconnect"] * (" plan nudge" in command.title)
+        waivable = {*self.waivers, *(guard for guard, _ in self.accepted)}
+        for reason in sorted(reasons):
+            cause = next((cause for cause in causes if reason in CAUSES[cause]), reason in waivable and "a new finding")
+            if not cause:
+                sys.exit(f"{reason} is in the way, and none of {causes} explains that: {command.title}\n{command.text}")
+            self.site.note(f"the plan is made again because of {reason}, after {cause}")
+            self.refusals[f"{reason} after {cause}"] += 1
+
     def refuse(self, command):
-        """Ends the incident, unless each reason is listed. A listed waiver may have become necessary since the plan."""
         paragraphs = re.findall(r"^\s*(?:STOP|REFUSED) .*(?:\n {4,}\S.*)*", command.text, re.MULTILINE)
-        reasons = set(re.findall(r"\bG\d+", " ".join(paragraphs))) or {NO_LIST if NO_LIST in command.text else guards.NO_GUARD}
-        self.site.note(f"refused for {sorted(reasons)}: {command.title}: {' '.join(' '.join(paragraphs or [command.text]).split())}")
-        unknown = ("G7",) if re.search(r"\w+ is UNKNOWN", command.text) else ()  # a region that is too busy has not reported its configs
-        waivable = (*self.waivers, *(guard for guard, _ in self.accepted))
-        if unlisted := reasons - {*REFUSALS, *unknown, *waivable, *(REFUSALS_AFTER_FAULT if self.struck else ())}:
-            sys.exit(f"a refusal for reasons that are not listed, {sorted(unlisted)}: {command.title}\n{command.text}")
-        self.refusals.update(reasons)
+        reasons = set(re.findall(r"\bG\d+", " ".join(paragraphs))) or {guards.NO_GUARD}
+        self.site.note(f"refused: {command.title}: {' '.join(' '.join(paragraphs or [command.text]).split())}")
+        if "G7" in reasons and re.search(r"\w+ is UNKNOWN", command.text) and not self.site.starvation.has_struck_since(time.time()):
+            reasons = reasons - {"G7"} | {UNKNOWN_CONFIGS}
+        self.explain(reasons, command)
 
     def find_accepted(self, plan):
         """The guards of which every finding is accepted."""
@@ -115,7 +133,7 @@ class Responder:
 
     def paste(self, line):
         """A command of NEXT or of the runbook. Returns whether it led to a run that was not refused."""
-        plan = {}
+        plan, text = {}, None
         if "plan" in shlex.split(line):
             text, data = self.machine.paste(line), self.machine.paste(line + " --json")
             plan, data.summary = data.wait().json(), "(the same plan)"
@@ -125,52 +143,61 @@ class Responder:
                 self.refuse(text)
                 return False
             if not plan.get("steps"):
-                self.site.note("the same plan as JSON has no steps, and both are made again")
+                self.explain({guards.NO_GUARD}, data)
                 return False
             plan["printed_at"] = os.path.getmtime(data.path)
         words = shlex.split(line)
         asked = {guard.partition(":")[0] for at, word in enumerate(words) if word == "--waive" for guard in words[at + 1].split(",")}
-        asked -= self.find_accepted(plan)
-        if unlisted := asked - self.waivers - {*PASSING}:
-            sys.exit(f"the plan asks for waivers that are not listed, {sorted(unlisted)}: {line}")
-        if passing := asked - self.waivers:
-            self.site.note(f"the plan warns of {sorted(passing)}, and is made again")
-            self.refusals.update(passing)
+        if unlisted := asked - self.find_accepted(plan) - self.waivers:
+            if not text:
+                sys.exit(f"NEXT asks for waivers that are not listed, {sorted(unlisted)}: {line}")
+            self.explain(unlisted, text)  # a WARN that will pass is not waived
             return False
+        self.protect_single_replicas(plan)
+        began = time.time()
         run = self.start(line, plan).wait()
         if run.code == REFUSED:
             self.refuse(run)
             return False
         self.site.note(f"run {words[words.index('run') + 1]} exits with {run.code}" if "run" in words else line)
         check_resume_hint(run)
-        if run.code != DONE and STOP_PODS in run.text and not self.stopped_pods:
-            self.site.note("the pods are stopped, as the run asks")
-            self.stopped_pods = self.site.workload.names("pod")
-            self.site.workload.kill("pod")
+        if run.code != DONE and self.site.starvation.has_struck_since(began):
+            self.site.note("the run has stopped after starvation: " + " ".join(run.text.split())[-600:])
+            self.refusals["a stopped run after starvation"] += 1
         elif run.code != DONE and not self.struck:
             sys.exit(f"a run has stopped without a fault: {run.title}\n{run.text}")
         return True
 
+    def protect_single_replicas(self, plan):
+        """Before 2.15, a publish or an update can destroy a moving stream with one replica. The run waits 5 s before such a move."""
+        if any(row["id"].startswith("G37") and "has one replica" in row["text"] for row in plan.get("guards", ())):
+            self.site.note("the pods are stopped, and the writes to streams with one replica are paused, as G37 asks")
+            self.stopped_pods += self.site.workload.names("pod")
+            self.site.workload.kill("pod")
+            self.site.workload.switch("paused", True)
+
     def launch(self, line, plan, env=None):
-        run = self.machine.paste(line, env)
-        self.on_run(plan, run)
-        return run
+        self.site.workload.switch("calm", False)
+        self.runs.append(self.machine.paste(line, env))
+        self.on_run(plan, self.runs[-1])
+        return self.runs[-1]
 
     def start(self, line, plan):
-        """Starts the run. If the trap is for its verb, holds it at a step for the fault."""
+        """Starts the run. If the next trap is for its verb, holds it at a step for the fault."""
         if plan.get("steps"):
             self.on_plan(plan)
-        if self.trap and plan and f" run {self.trap[0]} " in line:
-            self.trap_step = self.trap[1]([step["id"] for step in plan["steps"]])
-        elif not (self.trap and self.trap_step and " --resume " in line):
+            self.planned = (re.search(r" run (\S+)", line)[1], [step["id"] for step in plan["steps"]])
+        verb, ids = self.planned
+        if not (self.traps and self.traps[0].verb == verb and (plan or " --resume " in line)):
             return self.launch(line, plan)
-        step, fault = self.trap_step, self.trap[2]
+        step = self.traps[0].step
+        step = ids[int(float(step) * (len(ids) - 1))] if step[0].isdigit() else step
         hold = Hold(self.site, step)
         run = self.launch(line, plan, hold.env)
         if hold.catches(run):
-            self.trap, self.struck = None, run
+            self.struck = run
             self.site.note(f"the run is held at {step}")
-            fault(run, hold)
+            self.traps.pop(0).strike(run, hold)
             raise Interrupted
         if run.code == DONE:
             sys.exit(f"the run never reached {step}: {run.text}")
@@ -185,14 +212,15 @@ class Responder:
             self.site.pause(2)
         self.site.note(f"{status['summary']}; NEXT: {status['next']['text']}")
 
-    def follow(self, *goals, first=None, last=None, seconds=420):
+    def follow(self, *goals, after=(), first=None, last=None, seconds=420):
         """Does what NEXT says until one of the goals is reached. first is a command that NEXT never names, such as a switchover's.
 
-        last is a verb: the responder also stops when NEXT offers its plan.
+        after lists CAUSES. last is a verb: the responder also stops when NEXT offers its plan.
         """
         site, until, tries = self.site, time.monotonic() + seconds, collections.Counter()
-        self.progressed = time.monotonic()
+        self.progressed, self.causes = time.monotonic(), after
         while True:
+            site.workload.switch("calm", site.is_calm and all(run.code is not None for run in self.runs))
             is_disturbed = site.timers or (self.struck and self.struck.code is None)
             status = self.machine.status()
             step = status["next"]
@@ -200,6 +228,7 @@ class Responder:
             is_offered = last and f" plan {last}" in (step.get("command") or "")
             if (is_offered or not found) and not is_disturbed and not first:
                 self.struck = None
+                site.workload.switch("paused", False)
                 while self.stopped_pods:
                     site.workload.spawn(self.stopped_pods.pop().split("-")[1], "pod")
                 while self.moved_alone:

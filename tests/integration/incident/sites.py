@@ -15,7 +15,7 @@ import time
 
 from deployment import ACCOUNT, Deployment, is_regional
 from leaf_deployment import Domains, other_of
-from on_call import FAILED_OVER, OWN_STREAMS, TAIL, Incident
+from on_call import FAILED_OVER, OWN_STREAMS, TAIL, Incident, portable
 from operator_mode import ApiError, retry, write_private
 from relay import Distant, Relay
 from servers import KILL, wait_for_port
@@ -29,9 +29,10 @@ class Site(Incident):
     has_watchers, key_options = False, ()  # the options give the gate an encrypted store's key
     is_one_namespace = False  # whether an application reaches the streams of both regions
 
-    def __init__(self, farshore, stop_at, streams, seed, has_pods=True, has_tenants=False, keep=None, **options):
+    def __init__(self, farshore, stop_at, streams, seed, has_pods=True, has_tenants=False, is_calm=False, keep=None, **options):
         self.more_settings = {"copies": {"auto_mirror": PATTERNS}} if has_tenants else {}
-        self.tenants = None  # the story sets it
+        self.tenants = self.starvation = None  # the story sets them
+        self.is_calm = is_calm  # between runs
         self.modes = ("service", "pod") if has_pods else ("service",)
         self.streams, self.seed, self.keep, self.workload, self.kills = streams, seed, keep, None, []
         origins = {entry["name"]: entry.get("config") or {"subjects": [f"$KV.{entry['bucket']['bucket']}.>"]} for entry in streams}
@@ -48,6 +49,7 @@ class Site(Incident):
         """The applications own the streams, and `setup` creates the mirrors: all at the first call."""
         if not self.workload:
             self.workload = Workload(self.dir, self.streams, self.urls, ["-creds", self.accounts[ACCOUNT].creds, "-ca", self.ca], self.seed)
+            self.workload.switch("calm", self.is_calm)
             self.workload.deploy("east")
             for entry in self.streams:
                 if count := entry.get("ballast"):
@@ -104,6 +106,10 @@ class Site(Incident):
     def find_stream(self, name, _region):
         return self.read("STREAM.INFO." + name)
 
+    def read_copies(self):
+        """Evidence.configs and Evidence.tail_messages. Across domains, a move makes a new mirror from the origin's config."""
+        return {}, {}
+
     def role_problems(self, name, region, origin=None):
         """Unless it is led from the region with all its replicas, and takes writes, or with an origin copies that."""
         info = self.find_stream(name, region)
@@ -138,6 +144,20 @@ class SuperClusterSite(Site):
     def declaring(self, _region):
         """The places from which applications declare the streams of that region."""
         return [place for place in self.places if self.regions[place][0] in self.servers.running]
+
+    def read_copies(self):
+        def comparable(config):
+            """Also without the sequence at which it starts."""
+            return {**portable(config), "mirror": config.get("mirror", {}).get("name"),
+                    "sources": [source["name"] for source in config.get("sources", ())]}
+
+        present, configs, tail_messages = self.names(), {}, {}
+        for name, origin in self.origins.items():
+            infos = {copy: self.info(copy) for copy in (name + self.suffix, TAIL + name) if copy in present}
+            configs[name] = {copy: comparable(info["config"]) for copy, info in infos.items()}
+            if TAIL + name in infos and origin.get("retention") == "limits":
+                tail_messages[name] = infos[TAIL + name]["state"]["messages"]
+        return configs, tail_messages
 
     def move_meta_leader(self, region):
         def is_there():

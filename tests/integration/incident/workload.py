@@ -3,6 +3,7 @@ import collections
 import itertools
 import json
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -64,10 +65,12 @@ def build_app(path):
                    env={**os.environ, "CGO_ENABLED": "0"}, check=True)
 
 
-def read_lines(path):
-    """Without a last line that is still being written."""
-    with open(path, encoding="utf-8") as file:
-        return [json.loads(line) for line in file if line.endswith("\n")]
+def read_lines(path, offset=0):
+    """The events from the offset on, and the offset after them. A last line may still be incomplete."""
+    with open(path, "rb") as file:
+        file.seek(offset)
+        lines = [line for line in file if line.endswith(b"\n")]
+    return list(map(json.loads, lines)), offset + sum(map(len, lines))
 
 
 class Workload:
@@ -76,7 +79,8 @@ class Workload:
     def __init__(self, folder, streams, urls, login, seed):
         self.folder, self.streams, self.urls, self.login, self.seed = os.path.join(folder, "ledger"), streams, urls, login, seed
         self.program, self.streams_path = os.path.join(self.folder, "app"), os.path.join(self.folder, "streams.json")
-        self.running, self.ledgers, self.numbers = {}, [], itertools.count(1)
+        self.running, self.numbers = {}, itertools.count(1)
+        self.ledgers, self.known_events = {}, []  # how far each file has been read, and what it had
         self.tenants = []  # their entries, which tenants.py adds
         os.mkdir(self.folder)
         build_app(self.program)
@@ -93,9 +97,10 @@ class Workload:
             self.running[name] = subprocess.Popen(
                 [self.program, "-servers", ",".join(urls or self.urls(place)), *self.login, "-name", name,
                  "-streams", self.streams_path if streams is None else path + ".json",
-                 "-seed", str(self.seed * 1000 + number), mode, *words], stdout=ledger, stderr=log, preexec_fn=die_with_parent)
+                 "-seed", str(self.seed * 1000 + number), "-switches", self.folder, mode, *words],
+                stdout=ledger, stderr=log, preexec_fn=die_with_parent)
         if mode in ("service", "pod", "fill", "tenant"):
-            self.ledgers.append(path + ".jsonl")
+            self.ledgers[path + ".jsonl"] = 0
         return name
 
     def run(self, place, mode, *words, streams=None):
@@ -104,7 +109,14 @@ class Workload:
         if self.running.pop(name).wait() != 0:
             with open(os.path.join(self.folder, name + ".log"), encoding="utf-8") as log:
                 sys.exit(f"{name} failed: {log.read()}")
-        return read_lines(os.path.join(self.folder, name + ".jsonl"))
+        return read_lines(os.path.join(self.folder, name + ".jsonl"))[0]
+
+    def switch(self, name, is_on):
+        """app/main.go describes the switches."""
+        if is_on:
+            pathlib.Path(self.folder, name).touch()
+        else:
+            pathlib.Path(self.folder, name).unlink(missing_ok=True)
 
     def deploy(self, place):
         """Gives the servers, and every process that starts from now on, the present self.streams."""
@@ -142,7 +154,11 @@ class Workload:
             process.send_signal(signal.SIGUSR1)
 
     def events(self):
-        return sorted((event for path in self.ledgers for event in read_lines(path)), key=lambda event: event["at"])
+        for path, offset in self.ledgers.items():
+            events, self.ledgers[path] = read_lines(path, offset)
+            self.known_events += events
+        self.known_events.sort(key=lambda event: event["at"])
+        return list(self.known_events)
 
     def read(self, place, suffix="", streams=None):
         """The ids that each stream stores, in order. With a suffix, those of the streams' mirrors."""

@@ -1,7 +1,7 @@
 // The applications of the incident harness. They use nats.go as any application would, and print a ledger: one JSON
 // object on each line, for everything that they were promised or given. audit.py describes the events.
 //
-//	app -servers URLS [-creds FILE] [-ca FILE] -streams FILE -name NAME [-seed N] MODE [ARGUMENT]...
+//	app -servers URLS [-creds FILE] [-ca FILE] -streams FILE -name NAME [-seed N] [-switches FOLDER] MODE [ARGUMENT]...
 //
 //	service                  declares once, and then publishes, consumes, watches and competes for the lock
 //	pod                      restarts for ever; each start declares everything in a retry loop, and writes once
@@ -9,11 +9,14 @@
 //	delete                   deletes everything, and exits
 //	probe                    publishes once to each stream, and reports whether that was acknowledged
 //	deploy                   creates or updates everything, and exits
-//	verify                   reports paused consumers, repeats each plain create, and reports those that are refused
+//	verify                   reports paused and leftover consumers, repeats each plain create, and reports those that are refused
 //	read SUFFIX              reports the id of each message in each stream, or with a suffix in its mirror
 //	fill STREAM COUNT BYTES  publishes, and exits
 //
-// SIGUSR1 ends a service's writes, and starts its offline consumers.
+// SIGUSR1 ends a service's writes, and starts its offline consumers. The folder of -switches may have these files:
+//
+//	calm    services write half as often, and pods pause between their lives
+//	paused  nothing is written to streams with one replica
 //
 // A large stream or bucket has ballast: messages on the subjects PREFIX.ballast.N, which no consumer or watcher gets.
 // Its consumers leave some deliveries unacknowledged, and each service keeps getting the keys of a large bucket.
@@ -31,6 +34,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -72,6 +76,13 @@ func (s stream) prefix() string {
 	return strings.TrimRight(s.Config.Subjects[0], "*>")
 }
 
+func (s stream) replicas() int {
+	if s.Bucket != nil {
+		return s.Bucket.Replicas
+	}
+	return s.Config.Replicas
+}
+
 // filter leaves out the ballast. It is empty if there is none.
 func (s stream) filter() string {
 	if s.Ballast == 0 {
@@ -89,6 +100,7 @@ var (
 	streamsPath = flag.String("streams", "", "a JSON file with the streams")
 	name        = flag.String("name", "app", "unique in the ledger")
 	seed        = flag.Uint64("seed", 0, "picks the pauses")
+	switches    = flag.String("switches", "", "a folder whose files change the workload")
 
 	mutex sync.Mutex // guards the output and dice
 	dice  *rand.Rand
@@ -123,6 +135,21 @@ func pause(ctx context.Context, lowMs, highMs int) bool {
 	case <-time.After(time.Duration(pick(lowMs, highMs)) * time.Millisecond):
 		return true
 	}
+}
+
+func isOn(name string) bool {
+	_, err := os.Stat(filepath.Join(*switches, name))
+	return *switches != "" && err == nil
+}
+
+// rest waits for up to the given time, while the workload is calm. It returns false if the context ended first.
+func rest(ctx context.Context, lowMs, highMs int) bool {
+	for left := pick(lowMs, highMs); left > 0; left -= 200 {
+		if !isOn("calm") || !pause(ctx, 200, 200) {
+			break
+		}
+	}
+	return ctx.Err() == nil
 }
 
 func once(ctx context.Context, request func(context.Context) error) error {
@@ -246,6 +273,9 @@ func (c *client) write(ctx context.Context, id string, padding int) error {
 		var seq uint64
 		var ack *jetstream.PubAck
 		var refusal *jetstream.APIError
+		if c.replicas() == 1 && isOn("paused") {
+			return errors.New("the writes are paused")
+		}
 		sent := seconds(time.Now())
 		if c.Bucket != nil {
 			seq, err = c.kv.PutString(ctx, id, id)
@@ -257,7 +287,9 @@ func (c *client) write(ctx context.Context, id string, padding int) error {
 				seq = ack.Sequence
 			}
 		}
-		if err == nil {
+		if err == nil && seq == 0 { // nats-server 2.10 has not stored it (docs/SERVERS.md), and would answer a resend alike
+			record("unanswered", c.Name, fields{"id": id, "sent": sent})
+		} else if err == nil {
 			record("written", c.Name, fields{"id": id, "seq": seq, "sent": sent})
 		} else if !errors.Is(err, jetstream.ErrNoStreamResponse) && !errors.As(err, &refusal) &&
 			!errors.Is(err, nats.ErrReconnectBufExceeded) {
@@ -412,7 +444,7 @@ func runService(js jetstream.JetStream, prepare func(*client, context.Context) e
 		if c.Bucket != nil && c.Ballast > 0 {
 			go c.get(writing, &written)
 		}
-		for n := 0; pause(writing, 150, 500); n++ {
+		for n := 0; pause(writing, 150, 500) && rest(writing, 150, 400); n++ {
 			if c.write(writing, fmt.Sprint(*name, "-", n), 0) == nil { // it fails only when the writes end
 				written.Add(1)
 			}
@@ -454,10 +486,11 @@ func runPod() {
 		<-life.Done()
 		cancel()
 		js.Conn().Close()
+		rest(context.Background(), 2000, 4000)
 	}
 }
 
-func (c *client) reportPaused(ctx context.Context, handle jetstream.Stream) error {
+func (c *client) reportConsumers(ctx context.Context, handle jetstream.Stream) error {
 	if len(c.Consumers) == 0 {
 		return nil
 	}
@@ -465,6 +498,9 @@ func (c *client) reportPaused(ctx context.Context, handle jetstream.Stream) erro
 	for info := range list.Info() {
 		if info.Paused {
 			record("paused", c.Name, fields{"consumer": info.Name})
+		}
+		if strings.HasPrefix(info.Name, "FARSHORE_") {
+			record("leftover", c.Name, fields{"consumer": info.Name})
 		}
 	}
 	return list.Err()
@@ -478,7 +514,7 @@ func (c *client) verify(ctx context.Context) {
 		var answer *jetstream.APIError
 		handle, err := c.js.Stream(ctx, c.Name) // or the create would hide that the stream is missing
 		if err == nil {
-			err = errors.Join(c.reportPaused(ctx, handle), c.declare(ctx))
+			err = errors.Join(c.reportConsumers(ctx, handle), c.declare(ctx))
 		}
 		if errors.As(err, &answer) && answer.Code != 503 {
 			refusal, err = err, nil

@@ -1,0 +1,355 @@
+"""The course of an incident: what happens to the site, which goals the responder follows, and when the auditor looks."""
+import functools
+import json
+import random
+import re
+import sys
+import time
+
+from audit import LAGGING, Books, Evidence, Isolation, Outage, audit, summarize
+from deployment import server_version
+from faults import PARTIAL_FAULTS, RUN_FAULTS, change_configs_unobserved
+from isolation import BOTH_WAYS, INSIDE
+from on_call import FAILED_OVER, HOME, SWITCHED
+from responder import Responder, Trap
+from starvation import Starvation
+from tenants import Tenants
+
+PATIENCE_S = 75  # a client that lost its pull request or its watcher's consumer notices after some missed heartbeats
+
+
+class Story:
+    """Plays an incident on a site, and collects the evidence."""
+
+    def __init__(self, site, schedule):
+        self.site, self.schedule, self.workload, self.outage, self.handovers = site, schedule, site.workload, None, []
+        self.tenants = site.tenants = Tenants(site, schedule.tenants, schedule.seed, server_version())
+        self.awaited = None  # the verb of the next run, the moment that it begins, and the region in which tenants then create streams
+        self.responder = Responder(site, self.note_plan, self.note_run, ["G25"] * (schedule.dead_observer or schedule.partial != "none"))
+        self.starvation = site.starvation = Starvation(site, schedule.starve, schedule.seed,
+                                                       lambda: [run.process for run in self.responder.runs])
+        self.faults, self.old_configs = schedule.list_faults(), {}
+
+    def await_run(self, verb, moment, region):
+        """Prepares what happens during the next runs of the verb."""
+        self.check_faults_fired()
+        self.awaited = (verb, moment, region)
+        self.responder.traps = [Trap(verb, fault.step, functools.partial(self.strike, fault))
+                                for fault in self.faults if fault.moment == moment]
+        self.faults = [fault for fault in self.faults if fault.moment != moment]
+
+    def check_faults_fired(self):
+        for trap in self.responder.traps:
+            sys.exit(f"a fault never fired, because no further {trap.verb} was run")
+
+    def strike(self, fault, run, hold):
+        delay_s = 0 if fault.kind == "second_operator" else fault.delay_s
+        goes_on = delay_s or fault.kind == "killed_in_copy"
+        if goes_on:
+            hold.release()
+        if fault.kind == "killed_in_copy":
+            self.site.wait_for_copy(fault.step.partition(".")[2], run)
+        if delay_s:
+            self.site.pause(delay_s)
+        self.site.note(f"the fault {fault.kind} fires")
+        RUN_FAULTS[fault.kind](self.responder, run)
+        if not goes_on:
+            hold.release()
+
+    def note_run(self, plan, run):
+        """Starvation begins after the run's first step. The tenants act up to two seconds later, so that no plan knows their streams."""
+        def poll():
+            if re.search(r"^\s*OK ", run.text, re.MULTILINE):
+                if self.awaited:
+                    (_, moment, region), self.awaited = self.awaited, None
+                    self.starvation.reach(moment)
+                    self.site.later(self.tenants.dice.uniform(0, 2), lambda: self.tenants.reach(moment, region))
+            elif run.code is None:
+                self.site.later(0.1, poll)
+        if self.awaited and plan.get("verb", "").startswith(self.awaited[0]) and (
+                self.tenants.act_at(self.awaited[1]) or self.starvation.act_at(self.awaited[1])):
+            poll()
+
+    def note_plan(self, plan):
+        """Records what a plan states. A later plan for the same outage cannot raise a bound."""
+        outage = self.outage
+        if not outage:
+            return
+        for tail in plan.get("tails", ()):
+            outage.copied[tail["stream"]] = max(outage.copied.get(tail["stream"], 0), tail["missing"] or 0)
+        if not plan["verb"].startswith("failover"):
+            return
+        for row in plan["streams"]:
+            outage.loss.setdefault(row["stream"], row["loss"]["high"])
+            outage.unrecoverable.setdefault(row["stream"], row.get("unrecoverable"))
+        for step in plan["steps"]:
+            if (match := re.fullmatch(r"consumer\.(?:\w+/)?(\w+)\.(\w+)", step["id"])) and "ack_seq" in step["values"]:
+                outage.floors.setdefault(match.groups(), step["values"]["ack_seq"])
+            if match := re.fullmatch(r"unbridge\.(?:\w+/)?(\w+)", step["id"]):
+                outage.bridged.add(match[1])
+                for row in step["values"]["consumers"]:
+                    outage.floors.setdefault((match[1], row["name"]), row.get("ack_seq", 0))
+        for guard in plan["guards"]:
+            outage.named.update(re.findall(r"\w+", guard["text"]))
+            if (reason := guard.get("reason") or {}).get("kind") in ("small-gap", "no-gap"):
+                outage.short_gaps.add(reason["subject"])
+            match = re.match(r"(\w+) keeps its retention \w+: (?:up to ([\d,]+)|.* has no message)", guard["text"])
+            if guard["id"] == "G23" and match:
+                outage.redelivery.setdefault(match[1], int((match[2] or "0").replace(",", "")))
+        if self.schedule.early_clients:
+            self.site.later(2, lambda: self.site.point_clients("west"))
+
+    def wait_until_working(self):
+        """Returns what still does not work at the end of the wait."""
+        since = time.time()
+        while (idle := self.workload.idle(since)) and time.time() < since + PATIENCE_S:
+            if any(event["event"] == "ended" for event in self.workload.events()):
+                return []  # waiting is in vain, and the audit reports the cause
+            self.site.pause(0.5)
+        return idle
+
+    def gather(self, place, is_drained):
+        site, workload, tenants = self.site, self.workload, self.tenants
+        live, is_protected = tenants.in_state("live"), not self.outage or (self.outage.is_reconciled and self.schedule.fails_back)
+        probes = [event for region in site.declaring(place) for event in workload.run(region, "verify", streams=workload.streams + live)]
+        if gone := [entry for entry in tenants.in_state("deleted") if entry["name"] not in (other["name"] for other in live)]:
+            probes += workload.run(place, "probe", streams=gone)
+        read_at = time.time()
+        stored, mirrored = workload.read(place, streams=workload.streams + live), {}
+        if live and is_drained and is_protected:
+            tenants.wait_until_mirrored(place)
+            kept = [entry for entry in live if entry["is_followed"]]
+            found = workload.read("west", site.suffix, kept)
+            mirrored = {entry["name"]: found[entry["name"]] for entry in kept}
+        configs, tail_messages = site.read_copies() if is_drained and is_protected else ({}, {})
+        return probes, Evidence(workload.streams + tenants.entries, workload.events() + probes, stored, read_at, is_drained, self.outage,
+                                site.kills, self.handovers, list(workload.running), place, is_protected, tenants.locate(), mirrored,
+                                self.starvation.stalls, self.old_configs, configs, tail_messages)
+
+    def check(self, stage, place, is_last=False, deferred=()):
+        """The applications must work, and the audit must pass. The deferred checks are left to a later audit."""
+        problems = self.wait_until_working()
+        if is_last:
+            self.workload.end_writes()
+            self.site.pause(1)
+        (probes, evidence), until = self.gather(place, is_last), time.time() + PATIENCE_S
+        while (findings := audit(evidence)) and (failed := {finding.check for finding in findings}) <= LAGGING and time.time() < until:
+            self.site.pause(1)
+            if failed <= {"skipped", "watched"}:  # which need only the ledger
+                evidence.events = self.workload.events() + probes
+            else:
+                self.site.pause(2)
+                probes, evidence = self.gather(place, is_last)
+        problems += [f"{finding.check}: {finding.stream}: {finding.text}" for finding in findings if finding.check not in deferred]
+        self.site.note("\n".join([f"the audit {stage}:", *summarize(evidence)]).replace("\n", "\n" + " " * 16))
+        if problems:
+            sys.exit("\n".join([f"AUDIT FAILED {stage}:", *problems]))
+        return evidence
+
+    def wait_until_observed(self):
+        entries = self.site.streams + self.tenants.in_state("live")
+        self.site.wait_until_observed(*(name for entry in entries for name in (entry["name"], *entry["consumers"])))
+        self.site.wait_for_ack_floors(entries)
+
+    def begin(self):
+        site = self.site
+        site.start_applications()
+        self.tenants.reach("early", "east")
+        if self.schedule.topology == "gateways":
+            site.move_meta_leader(self.schedule.meta_leader)
+        if idle := self.wait_until_working():
+            sys.exit(f"the applications do not work before the incident: {idle}")
+        if self.tenants.entries:
+            site.note(f"the tenants have mirrors after another {self.tenants.wait_until_mirrored('east'):.0f} s")
+        self.wait_until_observed()
+        self.tenants.reach("settled", "east")
+        self.tenants.wait_until_noticed()
+        if any(entry["moment"] == "settled" for entry in self.tenants.entries):  # a namesake needs a mirror of its own
+            self.responder.follow(HOME, after=["new mirrors"])
+            self.tenants.wait_until_mirrored("east")
+            self.wait_until_observed()
+        if self.tenants.entries and self.schedule.topology == "domains":
+            site.machine().farshore("check")  # the scheduled one, which verifies the link for the new subjects
+        if self.schedule.large:
+            site.wait_until_mirrored()
+        site.note("the applications work")
+
+    def reach_late(self):
+        """The last seconds before the outage or the switchover. Starvation lasts a little beyond them."""
+        self.old_configs = self.site.read_copies()[0]
+        self.site.pause(max(0, self.starvation.reach("late") - self.schedule.tail_s - 3))
+        self.tenants.reach("late", "east")
+
+    def fail_in_part(self):
+        """A minority needs no run, and returns. Otherwise NEXT must offer to stop the region, which the crash then does."""
+        PARTIAL_FAULTS[self.schedule.partial](self.site)
+        if self.schedule.partial == "minority_dies":
+            self.site.pause(12)
+            self.responder.expect("a repair", lambda status: not status["next"]["command"] and "server" in status["next"]["text"])
+            self.responder.follow(HOME, after=["the return"])
+            self.check("after the server's return", "east")
+        else:
+            self.responder.expect("the way to fail over", lambda status: status["exit_code"] == 2
+                                  and "stop all servers of east" in status["next"]["cost"])
+
+    def fail_over(self):
+        site, schedule = self.site, self.schedule
+        is_repaired = schedule.partial == "minority_dies"  # which needs the observer, whereas a config cannot change after the others
+        if is_repaired:
+            self.fail_in_part()
+        if schedule.dead_observer:
+            change_configs_unobserved(site)
+        self.reach_late()
+        if schedule.partial != "none" and not is_repaired:
+            self.fail_in_part()
+        if schedule.tail_s:
+            site.cut_replication()
+            site.pause(schedule.tail_s)
+        site.crash()
+        self.outage = Outage(time.time())
+        site.note("east has crashed")
+        self.outage.replicated = self.workload.read("west", site.suffix)
+        self.note_tenants()
+        self.tenants.reach("outage", "west")
+        self.starvation.reach("outage")
+        may_return = any(fault.kind == "region_returns" for fault in self.faults)
+        self.await_run("failover", "leaving", "west")
+        self.responder.follow(FAILED_OVER, *[HOME] * may_return, after=["the outage"])
+        self.outage.failed_over_at = time.time()
+        self.tenants.strand(self.outage.loss)
+        if site.observer.poll() is not None:
+            site.start_observer()
+        evidence = self.check("after the failover", "west")
+        all_books = [Books(evidence, entry) for entry in site.streams]
+        if schedule.tail_s and schedule.partial == "none" and not any(any(map(each.is_unreplicated, each.written)) for each in all_books):
+            sys.exit("every message was replicated, so the incident proves nothing about a reconcile")
+        if schedule.large and schedule.topology == "gateways" and server_version() >= (2, 14) and "BULK" not in self.outage.bridged:
+            sys.exit("no plan has bridged BULK, so the incident proves nothing about a bridge")
+        self.tenants.reach("away", "west")
+
+    def note_tenants(self):
+        """Records what the crash has left of them. The operator accepts that a new stream has no mirror, or that no check has seen it."""
+        self.outage.replicated.update(self.tenants.note_crash())
+        for entry in (entry for entry in self.tenants.entries if entry["moment"] == "late"):
+            entry["was_known"] = f'"{entry["name"]}"' in json.dumps(self.site.stored_lines("streams"))
+            self.responder.accepted.update((guard, entry["name"]) for guard in ("G4", "G60"))
+
+    def fail_back(self):
+        self.site.return_primary()
+        self.tenants.reach("returned", "west")
+        self.responder.accepted.update(("G7", entry["name"]) for entry in self.tenants.in_state("deleted"))  # its old origin is deleted
+        self.starvation.reach("returned")
+        self.move("failback", HOME, after=["the return"], last=None if self.schedule.fails_back else "failback")
+        self.outage.is_reconciled = True
+        if self.schedule.fails_back:
+            self.tenants.resume()
+
+    def move(self, verb, goal, **options):
+        began = time.time()
+        self.tenants.begin_move()
+        region = "front" if self.schedule.topology == "domains" else goal.mirrors
+        self.await_run(verb, "homing" if goal == HOME else "leaving", region)
+        self.responder.follow(goal, **options)
+        if self.schedule.topology == "domains":
+            self.handovers.append((began, time.time()))
+
+    def switch_over_and_back(self):
+        line = f"farshore --config {self.site.config} plan switchover --to "
+        self.reach_late()
+        self.move("switchover", SWITCHED, after=["new mirrors"] * bool(self.tenants.entries), first=line + "west")
+        self.check("after the switchover", "west")
+        self.tenants.reach("away", "west")
+        self.tenants.reach("returned", "west")
+        self.starvation.reach("returned")
+        self.move("switchover", HOME, after=["new mirrors"], first=line + "east")
+
+    def play(self):
+        self.begin()
+        if self.schedule.story == "outage":
+            self.fail_over()
+            self.fail_back()
+        else:
+            self.switch_over_and_back()
+        self.check("at the end", "east" if self.schedule.fails_back or self.schedule.story != "outage" else "west", is_last=True)
+        self.site.wait_until_mirrored()
+        self.check_faults_fired()
+        if (unreached := {row[0] for row in (*self.tenants.script, *self.starvation.script)}) and self.schedule.fails_back:
+            sys.exit(f"the story never reached these moments of its tenants or its starvation: {sorted(unreached)}")
+
+
+class IsolationStory(Story):
+    """East is cut off or frozen, and comes back by itself. The harness restarts none of its servers."""
+
+    def __init__(self, site, schedule):
+        super().__init__(site, schedule)
+        self.dice = random.Random(f"isolation {schedule.seed}")
+        self.responder.chores.append(lambda _responder, _step, line: self.restart_ended() or line)
+
+    def restart_ended(self):
+        """The ledger keeps the ended loops for the audit."""
+        for name in self.workload.restart_ended():
+            self.site.note(f"a loop has ended in {name}, which is restarted")
+
+    def wait_until_working(self):
+        since = time.time()
+        while (idle := self.workload.idle(since, "west" * self.site.is_isolated)) and time.time() < since + PATIENCE_S:
+            self.restart_ended()
+            self.site.pause(0.5)
+        return idle
+
+    def note_plan(self, plan):
+        if plan["verb"].startswith("failover") and not self.outage.loss:
+            self.outage.planned_at = plan["printed_at"]
+            self.outage.replicated = self.workload.read("west", self.site.suffix)  # in a one-way outage they may have grown until now
+        super().note_plan(plan)
+
+    def flap(self):
+        """The network is cut before and after this."""
+        for _ in range(2):
+            self.site.pause(self.dice.uniform(1, 6))
+            self.site.heal()
+            self.site.pause(self.dice.uniform(0.2, 3))
+            self.site.cut(BOTH_WAYS)
+
+    def fail_over(self):
+        site, schedule = self.site, self.schedule
+        self.outage = Isolation(time.time(), inside=INSIDE, is_fenced=schedule.self_fence and schedule.outage != "frozen")
+        blocked = [schedule.blocked] if schedule.outage == "one_way" else BOTH_WAYS
+        site.cut(blocked)
+        if schedule.outage == "flapping":
+            self.flap()
+        elif schedule.outage == "frozen":
+            site.pause(schedule.tail_s)
+            site.freeze()
+        self.responder.follow(FAILED_OVER, after=["the outage"])
+        self.outage.failed_over_at = time.time()
+        evidence = self.check("after the failover", "west", deferred=("bound", "lock"))  # so that the loss is known too
+        if "outbound" in blocked and not any(Books(evidence, entry).lacked() for entry in site.streams):
+            sys.exit("the mirrors lacked nothing, so the incident proves nothing")
+
+    def check_supervisor(self):
+        """A watcher may stop only a server of east after its failover was planned, or any server by self-fencing."""
+        problems = self.site.supervisor.problems()
+        if not self.schedule.self_fence:
+            problems += [f"{name} has ended without a failover of its region" for at, name in self.site.supervisor.ends
+                         if at < self.outage.planned_at or name not in self.site.regions["east"]]
+        if problems:
+            sys.exit("\n".join(["SUPERVISOR:", *problems]))
+
+    def play(self):
+        site, schedule = self.site, self.schedule
+        self.begin()
+        self.reach_late()
+        self.fail_over()
+        if schedule.outage == "flapping":
+            self.flap()
+        site.heal()
+        if schedule.outage == "frozen":
+            site.thaw(schedule.wake, self.dice)
+        site.wait_until_rejoined()
+        self.outage.rejoined_at = time.time()
+        self.responder.follow(HOME, after=["the return"], last=None if schedule.fails_back else "failback")
+        self.outage.is_reconciled = True
+        self.check("at the end", "east" if schedule.fails_back else "west", is_last=True)
+        self.check_supervisor()
+        site.wait_until_mirrored()
