@@ -5,15 +5,13 @@ Usage: applications.py FARSHORE
 """
 import glob
 import os
-import subprocess
 import sys
 import time
 
 import parts
-from deployment import ORIGINS, Apps, Deployment, build_apps, check, server_version
-from guards import AFTER_LOSS, BEFORE_MOVE
+from deployment import ORIGINS, Apps, Deployment, check, server_version
+from guards import AFTER_LOSS
 from operator_mode import ApiError, retry
-from servers import die_with_parent
 
 SHOP = ["publish:orders.new", "consume:ORDERS:worker", "push:ORDERS:mailer"]
 BILLING = ["consume:ORDERS:invoices"]
@@ -21,8 +19,6 @@ ALL = {"shop", "worker", "mailer", "billing", "invoices"}
 
 
 def start(site, name, clients, regions):
-    if not os.path.exists(site.apps_path):
-        build_apps(site.apps_path)
     apps = Apps(site, f"{name}-{len(site.children)}", clients, [site.apps_path, "-name", name, "-in-order"], regions)
     site.children.append(apps.process)
     apps.wait_until_working()
@@ -56,9 +52,7 @@ def wait_for_states(site, **wanted):
 def restart_observer(site):
     site.observer.terminate()
     site.observer.wait()
-    site.observer = subprocess.Popen([site.program, "--config", site.config, "observe"], env=site.env, stdout=subprocess.DEVNULL,
-                                     preexec_fn=die_with_parent)
-    site.children.append(site.observer)
+    site.start_observer()
 
 
 def check_recordings(site):
@@ -89,7 +83,7 @@ def failover(site):
 
 def switchover(site):
     start_both(site)
-    site.finish("switchover", retry_on=BEFORE_MOVE)
+    site.finish("switchover")
     found = wait_for_states(site, shop="STAYED", billing="STAYED", worker="BACK", mailer="BACK", invoices="BACK")
     check("clients that work through the gateways are not missing", found["state"] == "WORKING", found)
 

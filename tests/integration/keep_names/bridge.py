@@ -3,13 +3,15 @@
 
 Usage: bridge.py FARSHORE STOP_AT
 
-A run is held at the end of a copy, so that the bridge lasts for as long as a test needs it.
+The cases of a part share one outage, and each fails its own stream over. A run is held at the end of a copy, so that the bridge lasts
+for as long as a case needs it.
 """
 import collections
 import contextlib
 import itertools
 import json
 import pathlib
+import re
 import ssl
 import sys
 import threading
@@ -18,27 +20,24 @@ import time
 import parts
 from clients import find_libraries
 from deployment import ACCOUNT, ORIGINS, Apps, check, server_version
-from guards import AFTER_KILLED_RUN, AFTER_LOSS
-from on_call import DONE, KILLED, Hold, Incident, skip_old_servers
+from guards import AFTER_LOSS
+from on_call import DONE, KILLED, Hold, Incident
 from operator_mode import retry, write_private
 from pull_again import wait_until_inboxes_are_stored
-from servers import Client
+from shared import Cases
 
 APPS = pathlib.Path(__file__).resolve().parent / "apps"
-BULK = 210_000  # messages: enough for a bridge
-PUBLISHER = "publish:orders.new"
-WORKER = "filtered:ORDERS:worker:orders.new"
-LIVE = {"filter_subject": "orders.new"}
+BULK, BULK_BYTES = 2000, 51_000  # just enough for a bridge
 WAIVED = ["G23:*", "G33:*"]
 
 
 class Puller(threading.Thread):
     """Pulls one message at a time with heartbeats, and counts the timeouts that it gets for requests that have had their answer."""
 
-    def __init__(self, site, consumer):
+    def __init__(self, site, stream, consumer):
         super().__init__(daemon=True)
-        self.client = Client(site.ports["west-n1"]["client"], creds=site.accounts[ACCOUNT].creds, ca=site.ca, headers=True)
-        self.consumer, self.acknowledges, self.messages, self.surplus = consumer, True, [], 0
+        self.client = site.client(ACCOUNT, "west", headers=True)
+        self.consumer, self.acknowledges, self.messages, self.surplus = f"{stream}.{consumer}", True, [], 0
         self.start()
 
     def run(self):
@@ -47,7 +46,7 @@ class Puller(threading.Thread):
         with contextlib.suppress(ConnectionError, ssl.SSLError):
             for number in itertools.count():
                 inbox = f"{self.client.inbox}.{number}"
-                self.client.send(f"PUB $JS.API.CONSUMER.MSG.NEXT.ORDERS.{self.consumer} {inbox} {len(body)}\r\n{body}\r\n")
+                self.client.send(f"PUB $JS.API.CONSUMER.MSG.NEXT.{self.consumer} {inbox} {len(body)}\r\n{body}\r\n")
                 try:
                     self.await_answer(inbox)
                 except TimeoutError:
@@ -70,240 +69,266 @@ class Puller(threading.Thread):
         raise ConnectionError
 
 
-def deploy(farshore, stop_at, names, consumers, servers=2, **options):
-    origins = {name: ORIGINS[name] for name in names}
-    return Incident(farshore, stop_at, servers=servers, origins=origins, consumers=consumers, **options)
+class Site(Incident):
+    """Without tail mirrors, which would be one more copy of each large stream."""
+
+    def __init__(self, farshore, stop_at, origins, consumers):
+        super().__init__(farshore, stop_at, servers=2, origins=origins, consumers=consumers, has_tails=False)
+        self.pull_loops, self.floors = 0, 0  # the cases count the inboxes and the ack floors that the observer must store
+
+    def fill_bulk(self, stream, subject):
+        self.fill(subject, BULK, BULK_BYTES)
+        retry(f"the mirror of {stream}", lambda: self.info(stream + "_MIRROR")["state"]["last_seq"] >= BULK)
+
+    def lose_east(self):
+        def count_floors():
+            return len(re.findall(r'"ack_seq": [1-9]', json.dumps(self.stored_lines("consumers"))))
+        self.wait_until_observed()
+        retry("the observer's copy of the ack floors", lambda: count_floors() >= self.floors)
+        lost_ms = time.time() * 1000
+        self.lose("east")
+        wait_until_inboxes_are_stored(self, self.pull_loops, lost_ms)
+
+    @contextlib.contextmanager
+    def changed_config(self):
+        """Yields the settings, and a function that saves them. The old ones return afterwards."""
+        text = pathlib.Path(self.config).read_text(encoding="utf-8")
+        settings = json.loads(text)
+        try:
+            yield settings, lambda: write_private(self.config, json.dumps(settings))
+        finally:
+            write_private(self.config, text)
 
 
-def fill(site, stream, subject):
-    site.fill(subject, BULK, 10)
-    retry(f"the mirror of {stream}", lambda: site.info(stream + "_MIRROR")["state"]["last_seq"] >= BULK, 120)
+class Shop:
+    """A large stream, and a nats.go application that writes to it and has the consumer `worker`."""
+
+    def __init__(self, site, stream, *more):
+        self.site, self.stream, self.subject = site, stream, stream.lower() + ".new"
+        self.worker = f"filtered:{stream}:worker:{self.subject}"
+        site.fill_bulk(stream, stream.lower() + ".bulk")
+        self.apps = site.start_apps(stream, ["publish:" + self.subject, self.worker, *more])
+        self.apps.wait_until_working()
+        site.pull_loops += 1
+        site.floors += 1 + len(more)
+
+    def start_puller(self):
+        self.site.pull_loops += 1
+        self.site.floors += 1
+        return Puller(self.site, self.stream, "single")
+
+    def written(self, since):
+        return {line["id"] for line in self.apps.results("publish:" + self.subject) if line["at"] > since and "error" not in line}
+
+    def begin(self, machine=None, **options):
+        return begin(machine or self.site.machine(), self.stream, **options)
+
+    def begin_and_hold(self):
+        """Returns the run and its hold, once the worker has worked over the bridge."""
+        hold = Hold(self.site, "mirror." + self.stream)
+        run = self.begin(hold=hold)
+        self.check_works()
+        check_copying(self.site, self.stream)
+        return run, hold
+
+    def check_works(self, apps=None, client=None):
+        """The client handles a message that is written from now on."""
+        apps, client, since = apps or self.apps, client or self.worker, time.time()
+        retry(f"a new message for {client}", lambda: self.written(since) & set(apps.ids(client)), 20)
+
+    def check_delivered(self, since, apps=None, client=None):
+        """All that was written after this time was handled, and hardly anything twice."""
+        apps, client = apps or self.apps, client or self.worker
+        self.check_works(apps, client)
+        wanted = self.written(since)
+        retry(f"all messages for {client}", lambda: wanted <= set(apps.ids(client)), 45)
+        repeated = [name for name, count in collections.Counter(apps.ids(client)).items() if count > 1 and name in wanted]
+        check(f"{client} has handled {len(wanted)} messages, {len(repeated)} of them twice", wanted and len(repeated) <= 2, repeated)
+        ends = [line for line in apps.results(client) if "eleted" in line.get("error", "") or line["id"] == "ended"]
+        check("its loop has not ended", not ends, ends)
+        config = self.site.ask(f"CONSUMER.INFO.{self.stream}.{client.split(':')[2]}")["config"]
+        is_own = config["deliver_policy"] == "all" and not {"pause_until", "description"} & set(config)
+        check("its consumer has its own config", is_own, config)
 
 
-def start(site, clients):
-    apps = site.start_apps("a", clients)
-    apps.wait_until_working()
-    return apps
-
-
-def start_others(site):
-    """A fetch loop of nats.py."""
-    command = [f"{find_libraries()}/bin/python", "-IB", APPS / "apps.py"]
-    apps = Apps(site, "py", ["consume:ORDERS:fetcher"], command, ("west", "east"))
-    site.children.append(apps.process)
-    apps.wait_until_working()
-    return apps
-
-
-def lose_primary(site, inboxes):
-    site.wait_for_ack_floors()
-    lost_ms = time.time() * 1000
-    site.lose("east")
-    wait_until_inboxes_are_stored(site, inboxes, lost_ms)
-
-
-def begin(machine, **options):
-    return machine.begin("failover", waive=WAIVED, retry_on=AFTER_LOSS + AFTER_KILLED_RUN, **options)
+def begin(machine, stream, **options):
+    return machine.begin("failover", "--streams", stream, waive=WAIVED, retry_on=AFTER_LOSS, **options)
 
 
 def check_copying(site, stream):
     check(f"{stream} is still a copy", "mirror" in site.info(stream)["config"])
 
 
-def check_works(apps, client, publisher, since):
-    """The client handles a message that was written after this time."""
-    def handled():
-        return {line["id"] for line in publisher.results() if line["at"] > since and "error" not in line} & set(apps.ids(client))
-    retry(f"a new message for {client}", handled, 20)
+def consumers(site):
+    """Pull and push consumers of nats.go, a fetch loop of nats.py, and single pulls with heartbeats."""
+    shop = Shop(site, "ORDERS", "bound-push:ORDERS:pushed")
+    python = Apps(site, "py", ["consume:ORDERS:fetcher"], [f"{find_libraries()}/bin/python", "-IB", APPS / "apps.py"], ("west", "east"))
+    site.children.append(python.process)
+    python.wait_until_working()
+    site.pull_loops += 1
+    site.floors += 1
+    puller, others = shop.start_puller(), [(shop.apps, "bound-push:ORDERS:pushed"), (python, "consume:ORDERS:fetcher")]
+    yield
+    since = time.time()
+    run, hold = shop.begin_and_hold()
+    for apps, client in others:
+        shop.check_works(apps, client)
+    late = site.start_apps("late", [shop.worker])
+    late.wait_until_working()
+    late.stop()
+    check("an application that starts now gets no old message", len(late.ids(shop.worker)) < 100, len(late.ids(shop.worker)))
+    time.sleep(3)
+    messages, surplus = len(puller.messages), puller.surplus
+    retry("60 messages for the puller", lambda: len(puller.messages) >= messages + 60)
+    messages, surplus = len(puller.messages) - messages, puller.surplus - surplus
+    check(f"{surplus} of {messages} requests with heartbeats got a second answer", surplus < messages / 3)
+    released = time.time()
+    hold.release()
+    check("the run is DONE", run.wait().code == DONE, run.text)
+    for apps, client in others:
+        shop.check_delivered(since, apps, client)
+    shop.check_delivered(released)
+    wanted = shop.written(since)
+    retry("all messages for the puller", lambda: wanted <= set(puller.messages), 45)
+    retry("all messages for both workers", lambda: wanted <= {*shop.apps.ids(shop.worker), *late.ids(shop.worker)}, 45)
+    shop.apps.stop()
+    python.stop()
 
 
-def check_delivered(site, apps, client, publisher, subject, since):
-    """All that was written after this time was handled, and hardly anything twice."""
-    wanted = {line["id"] for line in publisher.results("publish:" + subject) if line["at"] > since and "error" not in line}
-    retry(f"all messages for {client}", lambda: wanted <= set(apps.ids(client)), 45)
-    repeated = [name for name, count in collections.Counter(apps.ids(client)).items() if count > 1 and name in wanted]
-    check(f"{client} has handled {len(wanted)} messages, {len(repeated)} of them twice", wanted and len(repeated) <= 2, repeated)
-    ends = [line for line in apps.results(client) if "eleted" in line.get("error", "") or line["id"] == "ended"]
-    check("its loop has not ended", not ends, ends)
-    stream, name = client.split(":")[1:3]
-    config = site.ask(f"CONSUMER.INFO.{stream}.{name}")["config"]
-    is_own = config["deliver_policy"] == "all" and not {"pause_until", "description"} & set(config)
-    check("its consumer has its own config", is_own, config)
+def work_queue(site):
+    shop = Shop(site, "TASKS")
+    yield
+    since = time.time()
+    run, hold = shop.begin_and_hold()
+    hold.release()
+    check("the run is DONE, and has handed over", run.wait().code == DONE and "handed over 2 consumers" in run.text, run.text)
+    shop.check_delivered(since)
+    retry("the end of the finished jobs", lambda: BULK <= site.info("TASKS")["state"]["messages"] <= BULK + 5)
+    shop.apps.stop()
 
 
-def consumers(farshore, stop_at):
-    declared = {("ORDERS", "fetcher"): LIVE, ("ORDERS", "single"): {**LIVE, "inactive_threshold": 3600 * 10**9},
-                ("ORDERS", "pushed"): {**LIVE, "deliver_subject": "deliver.pushed"}}
-    with deploy(farshore, stop_at, ["ORDERS"], declared) as site:
-        fill(site, "ORDERS", "orders.bulk")
-        go, python, puller = start(site, [PUBLISHER, WORKER, "bound-push:ORDERS:pushed"]), start_others(site), Puller(site, "single")
-        lose_primary(site, 3)
-        hold, since = Hold(site, "mirror.ORDERS"), time.time()
-        run = begin(site.machine(), hold=hold)
-        held = time.time()
-        loops = [(go, WORKER), (go, "bound-push:ORDERS:pushed"), (python, "consume:ORDERS:fetcher")]
-        for apps, client in loops:
-            check_works(apps, client, go, held)
-        check_copying(site, "ORDERS")
-        late = site.start_apps("b", [WORKER])
-        late.wait_until_working()
-        late.stop()
-        check("an application that starts now gets no old message", len(late.ids(WORKER)) < 100, len(late.ids(WORKER)))
-        time.sleep(3)
-        messages, surplus = len(puller.messages), puller.surplus
-        time.sleep(8)
-        messages, surplus = len(puller.messages) - messages, puller.surplus - surplus
-        check(f"{surplus} of {messages} requests with heartbeats got a second answer", messages > 20 and surplus < messages / 3)
-        released = time.time()
-        hold.release()
-        check("the run is DONE", run.wait().code == DONE, run.text)
-        time.sleep(3)
-        for apps, client in loops[1:]:
-            check_delivered(site, apps, client, go, "orders.new", since)
-        check_delivered(site, go, WORKER, go, "orders.new", released)
-        wanted = {line["id"] for line in go.results(PUBLISHER) if line["at"] > since and "error" not in line}
-        retry("all messages for the puller", lambda: wanted <= set(puller.messages), 45)
-        retry("all messages for both workers", lambda: wanted <= {*go.ids(WORKER), *late.ids(WORKER)}, 45)
+def bucket(site):
+    site.fill_bulk("KV_PREFS", "$KV.PREFS.{}")
+    reader = f"get:PREFS:{BULK}"
+    apps = site.start_apps("reader", [reader])
+    apps.wait_until_working()
+    yield
+    apps.wait_until_working()
+    hold, since = Hold(site, "mirror.KV_PREFS"), time.time()
+    run = begin(site.machine(), "KV_PREFS", hold=hold)
+    apps.wait_until_working(10)
+    check_copying(site, "KV_PREFS")
+    hold.release()
+    check("the run is DONE", run.wait().code == DONE, run.text)
+    retry("the new mirror", lambda: site.info("KV_PREFS_MIRROR")["state"]["last_seq"] >= BULK)
+    apps.wait_until_working(10)
+    apps.stop()
+    errors = collections.Counter(line["error"] for line in apps.results(reader) if "error" in line and line["at"] > since)
+    check(f"no key was reported missing; other errors: {dict(errors)}", "nats: key not found" not in errors)
 
 
-def work_queue(farshore, stop_at):
-    """It needs no CONSUMER.RESET, so 2.12 has this bridge too."""
-    declared = {("TASKS", "idle"): {"filter_subject": "jobs.bulk"}, ("TASKS", "runner"): {"filter_subject": "jobs.mail"}}
-    with Incident(farshore, stop_at, servers=2, origins={"TASKS": ORIGINS["JOBS"]}, consumers=declared) as site:
-        fill(site, "TASKS", "jobs.bulk")
-        runner = "filtered:TASKS:runner:jobs.mail"
-        go = start(site, ["publish:jobs.mail", runner])
-        site.wait_until_observed("runner", "idle")
-        lost_ms = time.time() * 1000
-        site.lose("east")
-        wait_until_inboxes_are_stored(site, 1, lost_ms)
-        hold, since = Hold(site, "mirror.TASKS"), time.time()
-        run = begin(site.machine(), hold=hold)
-        check_works(go, runner, go, time.time())
-        check_copying(site, "TASKS")
-        hold.release()
-        check("the run is DONE, and has handed over", run.wait().code == DONE and "handed over 2 consumers" in run.text, run.text)
-        check_works(go, runner, go, time.time())
-        check_delivered(site, go, runner, go, "jobs.mail", since)
-        retry("the end of the finished jobs", lambda: BULK <= site.info("TASKS")["state"]["messages"] <= BULK + 5)
-
-
-def bucket(farshore, stop_at):
-    with deploy(farshore, stop_at, ["KV_PREFS"], {}, servers=3) as site:
-        fill(site, "KV_PREFS", "$KV.PREFS.{}")
-        reader = f"get:PREFS:{BULK}"
-        go = start(site, [reader])
-        site.wait_until_observed()
-        site.lose("east")
-        go.wait_until_working()
-        hold, since = Hold(site, "mirror.KV_PREFS"), time.time()
-        run = begin(site.machine(), hold=hold)
-        go.wait_until_working(10)
-        check_copying(site, "KV_PREFS")
-        hold.release()
-        check("the run is DONE", run.wait().code == DONE, run.text)
-        retry("the new mirror", lambda: site.info("KV_PREFS_MIRROR")["state"]["last_seq"] >= BULK, 120)
-        go.wait_until_working(10)
-        errors = collections.Counter(line["error"] for line in go.results(reader) if "error" in line and line["at"] > since)
-        check(f"no key was reported missing; other errors: {dict(errors)}", "nats: key not found" not in errors)
-
-
-def killed(farshore, stop_at):
-    """The run dies at each step of the bridge. Its own machine resumes the first time, and others go on after that."""
-    with deploy(farshore, stop_at, ["ORDERS"], {}) as site:
-        fill(site, "ORDERS", "orders.bulk")
-        go = start(site, [PUBLISHER, WORKER])
-        lose_primary(site, 1)
-        machine, since = site.machine(), time.time()
-        check("the run is killed", begin(machine, stop=site.killed_at("hold.ORDERS")).code == KILLED)
-        site.expire_lock()
-        resumed = machine.resume(machine.last_run(), retry_on=AFTER_KILLED_RUN, stop=site.killed_at("mirror.ORDERS"))
-        is_bridged = "consumer works on ORDERS_MIRROR" in resumed.text
-        check("its resume opens the bridge again", resumed.code == KILLED and is_bridged, resumed.text)
-        machine.lose()
-        site.expire_lock()
-        hold = Hold(site, "mirror.ORDERS")
-        run = begin(site.machine(), hold=hold)
-        check_works(go, WORKER, go, time.time())
-        check_copying(site, "ORDERS")
-        run.process.terminate()
-        time.sleep(1)
-        hold.release()
-        check("an interrupted run says that its clients are down", "ARE DOWN UNTIL A RESUME" in run.wait().text, run.text)
-        site.expire_lock()
-        check("the run is killed", begin(site.machine(), stop=site.killed_at("unbridge.ORDERS")).code == KILLED)
-        site.expire_lock()
-        run = begin(site.machine())
-        check("the last run is DONE", run.code == DONE, run.text)
-        check_works(go, WORKER, go, time.time())
-        check_delivered(site, go, WORKER, go, "orders.new", since)
-
-
-def expiring(farshore, stop_at):
+def expiring(site):
     """A stream with message TTLs is handed over after its swap."""
-    with Incident(farshore, stop_at, servers=2, origins={"ORDERS": {**ORIGINS["ORDERS"], "allow_msg_ttl": True}}) as site:
-        fill(site, "ORDERS", "orders.bulk")
-        go = start(site, [PUBLISHER, WORKER])
-        lose_primary(site, 1)
-        hold, since = Hold(site, "mirror.ORDERS"), time.time()
-        run = begin(site.machine(), hold=hold)
-        check_works(go, WORKER, go, time.time())
-        check_copying(site, "ORDERS")
-        hold.release()
-        check("the run is DONE, and has handed over", run.wait().code == DONE and "handed over 1 consumer" in run.text, run.text)
-        check_works(go, WORKER, go, time.time())
-        check_delivered(site, go, WORKER, go, "orders.new", since)
+    shop = Shop(site, "EXPIRING")
+    yield
+    since = time.time()
+    run, hold = shop.begin_and_hold()
+    hold.release()
+    check("the run is DONE, and has handed over", run.wait().code == DONE and "handed over 1 consumer" in run.text, run.text)
+    shop.check_delivered(since)
+    shop.apps.stop()
 
 
-def edit_config(site, change):
-    with open(site.config, encoding="utf-8") as file:
-        config = json.load(file)
-    change(config)
-    write_private(site.config, json.dumps(config))
+def without_acks(site):
+    shop = Shop(site, "SILENT")
+    puller = shop.start_puller()
+    yield
+    puller.acknowledges, since = False, time.time()
+    with site.changed_config() as (settings, save):
+        settings["failover"]["steps"] = [{"name": "slow", "command": ["sleep", "20"]}]
+        save()
+        run = shop.begin(more=["--json"])
+    check("the run is DONE, and names the consumer", run.code == DONE and "single had left the bridge" in run.text, run.text)
+    puller.acknowledges = True
+    wanted = shop.written(since)
+    retry("all messages for the puller", lambda: wanted <= set(puller.messages))
+    once = [name for name, count in collections.Counter(puller.messages).items() if count == 1 and name in wanted]
+    check("the messages after it had left were delivered once", len(once) > 50, len(once))
+    shop.check_delivered(since)
+    shop.apps.stop()
 
 
-def without_acks(farshore, stop_at):
-    with deploy(farshore, stop_at, ["ORDERS"], {("ORDERS", "single"): {**LIVE, "ack_wait": 600 * 10**9}}) as site:
-        fill(site, "ORDERS", "orders.bulk")
-        go, puller = start(site, [PUBLISHER, WORKER]), Puller(site, "single")
-        lose_primary(site, 2)
-        puller.acknowledges, since = False, time.time()
-        edit_config(site, lambda config: config["failover"].update(steps=[{"name": "slow", "command": ["sleep", "20"]}]))
-        run = begin(site.machine(), more=["--json"])
-        check("the run is DONE, and names the consumer", run.code == DONE and "single had left the bridge" in run.text, run.text)
-        puller.acknowledges = True
-        wanted = {line["id"] for line in go.results(PUBLISHER) if line["at"] > since and "error" not in line}
-        retry("all messages for the puller", lambda: wanted <= set(puller.messages))
-        once = [name for name, count in collections.Counter(puller.messages).items() if count == 1 and name in wanted]
-        check("the messages after it had left were delivered once", len(once) > 50, len(once))
-        check_delivered(site, go, WORKER, go, "orders.new", since)
-
-
-def denied(farshore, stop_at):
+def denied(site):
     """A login from before the bridge may not subscribe to requests, so its applications wait for the copy."""
-    with deploy(farshore, stop_at, ["ORDERS"], {}) as site:
-        fill(site, "ORDERS", "orders.bulk")
-        go = start(site, [PUBLISHER, WORKER])
-        lose_primary(site, 1)
-        since = time.time()
+    shop = Shop(site, "DENIED")
+    yield
+    since = time.time()
+    with site.changed_config() as (settings, save):
         for name, denials in (("reports", []), ("hides", ["$SYS.REQ.USER.INFO"])):
             login = site.accounts[ACCOUNT].user(name, allow_subscribe=["_INBOX.>"], deny_publish=denials)
-            edit_config(site, lambda config, login=login: config["nats"]["operator"].update(app={"creds_file": login}))
-            steps = [step["id"] for step in site.plan("failover", retry_on=AFTER_LOSS)["steps"]]
-            check(f"the plan has a bridge only if it cannot know better ({name})", ("bridge.ORDERS" in steps) == bool(denials), steps)
-        run = begin(site.machine())
-        check("the run is DONE, and warns", run.code == DONE and "the consumers wait for the copy" in run.text, run.text)
-        check_works(go, WORKER, go, time.time())
-        check_delivered(site, go, WORKER, go, "orders.new", since)
+            settings["nats"]["operator"]["app"] = {"creds_file": login}
+            save()
+            steps = [step["id"] for step in site.plan("failover", "--streams", "DENIED", retry_on=AFTER_LOSS)["steps"]]
+            check(f"the plan has a bridge only if it cannot know better ({name})", ("bridge.DENIED" in steps) == bool(denials), steps)
+        run = shop.begin()
+    check("the run is DONE, and warns", run.code == DONE and "the consumers wait for the copy" in run.text, run.text)
+    shop.check_delivered(since)
+    shop.apps.stop()
+
+
+def killed(site):
+    """The run dies at each step of the bridge. Its own machine resumes the first time, and others go on after that."""
+    shop = Shop(site, "KILLED")
+    yield
+    machine, since = site.machine(), time.time()
+    check("the run is killed", shop.begin(machine, stop=site.killed_at("hold.KILLED")).code == KILLED)
+    site.expire_lock()
+    resumed = machine.resume(machine.last_run(), stop=site.killed_at("mirror.KILLED"))
+    check("its resume opens the bridge again", resumed.code == KILLED and "consumer works on KILLED_MIRROR" in resumed.text, resumed.text)
+    machine.lose()
+    site.expire_lock()
+    run, hold = shop.begin_and_hold()
+    run.process.terminate()
+    time.sleep(1)
+    hold.release()
+    check("an interrupted run says that its clients are down", "ARE DOWN UNTIL A RESUME" in run.wait().text, run.text)
+    site.expire_lock()
+    check("the run is killed", shop.begin(stop=site.killed_at("unbridge.KILLED")).code == KILLED)
+    site.expire_lock()
+    run = shop.begin()
+    check("the last run is DONE", run.code == DONE, run.text)
+    shop.check_delivered(since)
+
+
+def play(site, *cases):
+    with site, Cases(site, *cases) as running:
+        site.lose_east()
+        running.resume()
+
+
+def clients(farshore, stop_at):
+    find_libraries()
+    live = {"filter_subject": "orders.new"}
+    origins = {"ORDERS": ORIGINS["ORDERS"], "TASKS": {"subjects": ["tasks.>"], "retention": "workqueue"}, "KV_PREFS": ORIGINS["KV_PREFS"]}
+    declared = {("ORDERS", "fetcher"): live, ("ORDERS", "single"): {**live, "inactive_threshold": 3600 * 10**9},
+                ("ORDERS", "pushed"): {**live, "deliver_subject": "deliver.pushed"},
+                ("TASKS", "idle"): {"filter_subject": "tasks.bulk"}, ("TASKS", "worker"): {"filter_subject": "tasks.new"}}
+    play(Site(farshore, stop_at, origins, declared), bucket, work_queue, consumers)
+
+
+def faults(farshore, stop_at):
+    origins = {name: {"subjects": [name.lower() + ".>"]} for name in ("EXPIRING", "SILENT", "DENIED", "KILLED")}
+    origins["EXPIRING"]["allow_msg_ttl"] = True
+    declared = {("SILENT", "single"): {"filter_subject": "silent.new", "ack_wait": 600 * 10**9}}
+    play(Site(farshore, stop_at, origins, declared), expiring, without_acks, denied, killed)
 
 
 def main(farshore, stop_at):
-    for part in parts.select([consumers, work_queue, bucket, killed, expiring, without_acks, denied]):
-        skip_old_servers()
-        if server_version() >= (2, 14) or part in (work_queue, bucket):
-            part(farshore, stop_at)
-        else:
-            print(f"before nats-server 2.14, only buckets and work queues are bridged: {part.__name__} is skipped")
+    for part in parts.select([clients, faults]):
+        if server_version() < (2, 14):
+            print("before nats-server 2.14, only buckets and work queues are bridged: skipped")
+            sys.exit(77)
+        part(farshore, stop_at)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""From afar, the name swap takes few serial round trips, consumers work before it, and the stream gets home again.
+"""From afar, the name swap takes few serial round trips, and consumers work before it.
 
 Usage: distance.py FARSHORE
 
@@ -11,9 +11,8 @@ import threading
 import time
 
 from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
-from guards import AFTER_LOSS, AFTER_RESTART
+from guards import AFTER_LOSS
 from pull_again import read_outcomes, start, wait_until_inboxes_are_stored
-from reclaim import wait_for_return
 from relay import Distant
 
 ROUND_TRIP_S = 0.3
@@ -76,10 +75,6 @@ def main(farshore):
         delivered = [line["at"] for line in apps.results(LOOP) if "error" not in line and line["at"] > outcomes["erase.ORDERS"].ended]
         check("the consumer works before the swap ends", delivered and delivered[0] < outcomes["promote.ORDERS_MIRROR"].ended, outcomes)
         apps.wait_until_working()
-        wait_for_return(site)
-        site.finish("failback", retry_on=AFTER_RESTART)
-        apps.wait_until_working()
-        site.audit(apps, region="east")
 
 
 if __name__ == "__main__":

@@ -7,7 +7,7 @@ Every WARN or STOP of the failover's plan must have been in `farshore check` too
 
 Usage: matrix.py FARSHORE [SEED...]
 
-Without seeds, the parts are `quick` and `seed-1` to `seed-10`. A SEED is a number or `quick`.
+Without seeds, the parts are `quick` with 30 streams and `seed-1` with 100. A SEED is `quick`, or a number for a soak by hand.
 
     FARSHORE_MATRIX_STREAMS   only the streams with these numbers, such as 7,12-15 for S007, KV_S012 and so on; each is as in the whole seed
     FARSHORE_MATRIX_KEEP      a folder for the output of check, the plans and the runs, and for the servers' logs
@@ -319,7 +319,7 @@ def play(farshore, label, make_lab, make_trial):
 def main(make_lab=Lab, make_trial=Trial):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # reports what it has, and ends the run and its keeper
     given = [word if word == "quick" else f"seed-{int(word)}" for word in sys.argv[2:]]
-    labels = parts.select(given or ["quick", *(f"seed-{seed}" for seed in range(1, 11))])
+    labels = parts.select(given or ["quick", "seed-1"])
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)

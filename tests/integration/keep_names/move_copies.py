@@ -8,7 +8,7 @@ import sys
 import guards
 import parts
 from deployment import check, server_version
-from on_call import HOME, SWITCHED, Incident, skip_old_servers
+from on_call import AFTER_MOVE, HOME, SWITCHED, Incident, skip_old_servers
 from operator_mode import retry
 
 KINDS = {
@@ -31,9 +31,12 @@ def deploy(farshore, stop_at, *names):
     return site
 
 
-def kill_run(site, machine, verb, step, line="outcome"):
-    run = machine.begin(verb, waive=["G13", "G37:*"], retry_on=guards.BEFORE_MOVE + guards.AFTER_RESTART, stop=site.killed_at(step, line))
-    check(f"the {verb} is killed at {step}", run.code < 0, run.text)
+def kill_switchover(site, machine, to, name, step, line="outcome", retry_on=()):
+    """Each stream has a run of its own, so that it is left exactly at the step."""
+    run = machine.begin("switchover", "--to", to, *["--streams", name] * (len(site.origins) > 1), waive=["G13", "G37:*"],
+                        retry_on=retry_on, stop=site.killed_at(f"{step}.{name}", line))
+    check(f"the switchover of {name} is killed at {step}", run.code < 0, run.text)
+    site.expire_lock()
 
 
 def fail_over(site, machine, dead, alive, stop=None):
@@ -60,11 +63,34 @@ def check_recovery(site, machine, dead):
 
 
 def destination_dies(farshore, stop_at):
-    """The origin has arrived, and its mirror has begun to leave."""
-    with deploy(farshore, stop_at, "ORDERS") as site:
+    """The queues have arrived, and have no mirrors yet. The mirror of ORDERS has begun to leave. The failover is interrupted too."""
+    queues = ("TASKS", "NEWS") if server_version() >= (2, 15) else ("TASKS",)  # older servers allow NEWS no tail mirror
+    with deploy(farshore, stop_at, "ORDERS", *queues) as site:
         machine = site.machine()
-        kill_run(site, machine, "switchover", "move-mirror.ORDERS", "intent")
+        for name in queues:
+            kill_switchover(site, machine, "west", name, "move")
+        kill_switchover(site, machine, "west", "ORDERS", "move-mirror", "intent")
         site.request("$JS.API.STREAM.UPDATE.ORDERS_MIRROR", {**site.info("ORDERS_MIRROR")["config"], "placement": {"cluster": "east"}})
+        site.lose("west")
+        run = fail_over(site, machine, "west", "east", stop=site.killed_at(f"remove.{COPY}east_TASKS"))
+        check("the failover is killed", run.code < 0, run.text)
+        run = machine.resume(machine.last_run(), retry_on=AFTER_DEATH)
+        check("the resumed failover is DONE", run.code == 0, run.text)
+        check_failed_over(site, "east")
+        check_recovery(site, machine, "west")
+
+
+def source_dies(farshore, stop_at):
+    """Another machine finishes a killed move. On the way back, the queue's mirror is deleted, and the queue has not begun to move."""
+    with deploy(farshore, stop_at, "TASKS") as site:
+        kill_switchover(site, site.machine(), "west", "TASKS", "move-copy-to")
+        check("the copies exist", {COPY + "east_TASKS", COPY + "west_TASKS"} <= set(site.names()), site.names())
+        machine = site.machine()
+        run = machine.begin("switchover", "--to", "west", waive=["G13", "G37:*"], retry_on=AFTER_MOVE)
+        check("the new switchover is DONE", run.code == 0, run.text)
+        site.check_goal(SWITCHED)
+        site.wait_until_saving()
+        kill_switchover(site, machine, "east", "TASKS", "move", "intent", retry_on=AFTER_MOVE)
         site.lose("west")
         run = fail_over(site, machine, "west", "east")
         check("the failover is DONE", run.code == 0, run.text)
@@ -72,47 +98,9 @@ def destination_dies(farshore, stop_at):
         check_recovery(site, machine, "west")
 
 
-def queue_destination_dies(farshore, stop_at):
-    """A queue has arrived, and has no mirror yet. Its failover is interrupted too."""
-    for name in ("TASKS", "NEWS") if server_version() >= (2, 15) else ("TASKS",):  # older servers allow NEWS no tail mirror
-        with deploy(farshore, stop_at, name) as site:
-            machine = site.machine()
-            kill_run(site, machine, "switchover", "move." + name)
-            site.lose("west")
-            run = fail_over(site, machine, "west", "east", stop=site.killed_at(f"remove.{COPY}east_{name}"))
-            check("the failover is killed", run.code < 0, run.text)
-            run = machine.resume(machine.last_run(), retry_on=AFTER_DEATH)
-            check("the resumed failover is DONE", run.code == 0, run.text)
-            check_failed_over(site, "east")
-            check_recovery(site, machine, "west")
-
-
-def queue_source_dies(farshore, stop_at):
-    """The queue's mirror is deleted, and the queue has not begun to move."""
-    with deploy(farshore, stop_at, "TASKS") as site:
-        machine = site.machine()
-        kill_run(site, machine, "switchover", "move.TASKS", "intent")
-        site.lose("east")
-        run = fail_over(site, machine, "east", "west")
-        check("the failover is DONE", run.code == 0, run.text)
-        check_failed_over(site, "west")
-        check_recovery(site, machine, "east")
-
-
-def new_plan(farshore, stop_at):
-    """Another machine finishes the move, and deletes the copies of the killed run."""
-    with deploy(farshore, stop_at, "ORDERS", "TASKS") as site:
-        kill_run(site, site.machine(), "switchover", "move-copy-to.TASKS")
-        check("the copies exist", {COPY + "east_TASKS", COPY + "west_TASKS"} <= set(site.names()), site.names())
-        run = site.machine().begin("switchover", "--to", "west", waive=["G13", "G37:*"],
-                                   retry_on=guards.BEFORE_MOVE + guards.AFTER_KILLED_RUN)
-        check("the new switchover is DONE", run.code == 0, run.text)
-        site.check_goal(SWITCHED)
-
-
 def main():
-    skip_old_servers()
-    for part in parts.select([destination_dies, queue_destination_dies, queue_source_dies, new_plan]):
+    for part in parts.select([destination_dies, source_dies]):
+        skip_old_servers()
         part(*sys.argv[1:])
 
 

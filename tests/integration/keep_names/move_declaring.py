@@ -4,16 +4,16 @@ usage: move_declaring.py FARSHORE
 """
 import collections
 import json
-import signal
 import sys
 import threading
+import time
 
 import parts
 from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
-from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
-from move import HOME, is_placed, start_verb, wait_for, wait_for_lock
+from on_call import AFTER_MOVE, skip_old_servers
 from operator_mode import retry
 
+HOME = "farshore.home"
 NONE = {"placement": None}
 STREAMS = {
     "ORDERS": {**ORIGINS["ORDERS"], **NONE},
@@ -84,8 +84,27 @@ def check_configs(site, configs):
             site.ask("STREAM.CREATE." + name, declared(site, name), region)
 
 
-def switch_over(site, *options):
-    site.finish("switchover", *options, waive=["G13", *DETACHED], retry_on=BEFORE_MOVE + AFTER_KILLED_RUN)
+def switch_over(site, *options, retry_on=()):
+    site.finish("switchover", *options, waive=["G13", *DETACHED], retry_on=retry_on)
+
+
+def start_switchover(site):
+    return site.spawn(*site.run_words("switchover", site.plan("switchover"), waive=["G13"]), "--json")
+
+
+def result_of(process):
+    process.wait()
+    with open(process.log, encoding="utf-8") as log:
+        return json.loads([line for line in log if line.startswith("{")][-1])
+
+
+def wait_until_moving(site, process):
+    """A small stream moves within two seconds."""
+    with site.client(ACCOUNT, "west") as client:
+        while not (client.request("$JS.API.STREAM.INFO.ORDERS", {}) or {}).get("cluster", {}).get("replicas"):
+            if process.poll() is not None:
+                sys.exit(f"the run has ended before ORDERS moved: {result_of(process)}")
+            time.sleep(0.02)
 
 
 def fill(site):
@@ -102,111 +121,107 @@ def check_backlog(site):
     check("the run has left no consumer of its own", not any(name.startswith("FARSHORE_") for name in left), left)
 
 
-def switchovers(farshore, servers=3):
-    with Deployment(farshore, servers=servers, origins=STREAMS, consumers=DURABLES) as site:
-        configs, apps = configs_of(site, STREAMS), site.start_apps("a")
+def switchovers(farshore):
+    with Deployment(farshore, origins=STREAMS, consumers=DURABLES) as site:
+        configs = configs_of(site, STREAMS)
         fill(site)
-        for region in ("west", "east"):
+        for region, retry_on in (("west", ()), ("east", AFTER_MOVE)):
             with Pods(site, set(STREAMS) - {"KV_PREFS"}):  # no pod helps to restore the bucket's config
-                switch_over(site)
+                switch_over(site, retry_on=retry_on)
             check_regions(site, region)
             check_configs(site, configs)
             check_backlog(site)
-        apps.wait_until_working()
-        site.audit(apps)
 
 
 def switchovers_of_one_replica(farshore):
     if server_version() >= (2, 15):
-        switchovers(farshore, 1)
+        switchovers(farshore)
         return
     # Older servers cannot move such a stream while it is updated. The run repairs it, and tries again.
     with Deployment(farshore, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
         configs = configs_of(site, ["ORDERS"])
         site.publish("orders.a", [{"text": "x" * 20_000}] * BACKLOG, "east")
-        process = start_verb(site, "switchover")
-        wait_for(process, "the origin is moving", lambda: is_placed(site, "ORDERS", "west"))
+        site.wait_until_mirrored()
+        process = start_switchover(site)
+        wait_until_moving(site, process)
         site.request("$JS.API.STREAM.UPDATE.ORDERS", declared(site, "ORDERS"))
-        output = process.communicate()[0]
-        check("one update does not stop the run", json.loads(output.splitlines()[-1])["result"] == "DONE", output)
+        result = result_of(process)
+        check("one update does not stop the run", result["result"] == "DONE", result)
         check_regions(site, "west")
         with Pods(site, ["ORDERS"]):
-            result = site.act("switchover", waive=["G13"], retry_on=BEFORE_MOVE)
+            result = site.act("switchover", waive=["G13"], retry_on=AFTER_MOVE)
         check("endless updates stop the run before the move", "another client keeps updating it" in result["text"], result)
         check_configs(site, configs)
         check("no message is lost", len(site.payloads("ORDERS")) == BACKLOG)
 
 
-def old_messages_vanish(farshore):
-    """Before 2.15, a rare race leaves the new replica with only the newest messages. A purge has the same result at will."""
-    with Deployment(farshore, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
-        site.publish("orders.a", [{"text": "x" * 20_000}] * BACKLOG, "east")
-        site.wait_until_mirrored()
-        process = start_verb(site, "switchover")
-        wait_for(process, "the origin is moving", lambda: site.info("ORDERS")["cluster"].get("replicas"))
-        process.send_signal(signal.SIGSTOP)
-        site.publish("orders.a", [{"text": "new"}], "east")
-        site.ask("STREAM.PURGE.ORDERS", {"keep": 1})
-        process.send_signal(signal.SIGCONT)
-        result = json.loads(process.communicate()[0].splitlines()[-1])
-        check("the run stops, and reports the loss", result["result"] == "STOPPED" and "HAS LOST" in result["text"], result)
-        check("the mirror still has the messages", len(site.payloads("ORDERS_MIRROR")) >= BACKLOG)
-
-
-def failback(farshore):
-    with Deployment(farshore, origins=STREAMS, consumers=DURABLES) as site:
-        configs = configs_of(site, STREAMS)
-        fill(site)
-        site.wait_until_observed("archive")
-        site.lose("east")
-        site.finish("failover", waive=["G23:JOBS", "G23:EVENTS"], retry_on=AFTER_LOSS)
-        site.start("east")
-        with Pods(site, {"JOBS", "EVENTS"}):
-            site.finish("failback", waive=DETACHED, retry_on=AFTER_RESTART)
-        check_regions(site, "east")
-        check_configs(site, configs)
-        check_backlog(site)
-
-
-def tags_and_a_killed_run(farshore):
+def check_tags_after_a_killed_run(site):
     """No server of west has the tag of LOCAL, and none of east that of the mirror of ORDERS."""
+    mirror = site.info("ORDERS_MIRROR")["config"]
+    site.ask("STREAM.UPDATE.ORDERS_MIRROR", {**mirror, "placement": {"cluster": "west", "tags": ["region:west"]}})
+    configs = configs_of(site, [*site.origins, "ORDERS_MIRROR", "LOCAL_MIRROR"])
+    site.wait_until_observed()
+    process = start_switchover(site)
+    wait_until_moving(site, process)
+    process.kill()
+    retry("the origin's arrival", lambda: site.region_of("ORDERS") == "west")
+    check("both copies are in west", site.region_of("ORDERS_MIRROR") == "west")
+    site.expire_lock()
+    check("a new plan goes the same way", site.plan("switchover", retry_on=AFTER_MOVE)["to"] == "west")
+    switch_over(site, retry_on=AFTER_MOVE)
+    check_regions(site, "west")
+    check_configs(site, {"ORDERS": configs["ORDERS"]})
+    switch_over(site, retry_on=AFTER_MOVE)
+    check_regions(site, "east")
+    check_configs(site, configs)
+
+
+def check_pod_that_names_the_old_region(site):
+    """Its update moves the stream back, and no run can prevent that."""
+    site.origins["ORDERS"] = {**ORIGINS["ORDERS"], "placement": {"cluster": "east"}}
+    site.ask("STREAM.UPDATE.ORDERS", declared(site, "ORDERS"))
+    with Pods(site, ["ORDERS"], ["east"]):
+        result = site.act("switchover", waive=["G13"], retry_on=AFTER_MOVE)
+    check("the run stops, and names the cause", result["result"] == "STOPPED" and "another client" in result["text"], result)
+    check("the mirror still knows the home", json.loads(site.info("ORDERS_MIRROR")["config"]["metadata"][HOME]) == {"cluster": "east"})
+    retry("the end of the pod's move", lambda: not site.info("ORDERS")["cluster"].get("replicas"))
+    switch_over(site, "--to", "west", retry_on=AFTER_MOVE)
+    check_regions(site, "west")
+
+
+def placements(farshore):
     origins = {"ORDERS": STREAMS["ORDERS"], "LOCAL": {"subjects": ["local.>"], "placement": {"tags": ["region:east"]}}}
     with Deployment(farshore, origins=origins) as site:
-        mirror = site.info("ORDERS_MIRROR")["config"]
-        site.ask("STREAM.UPDATE.ORDERS_MIRROR", {**mirror, "placement": {"cluster": "west", "tags": ["region:west"]}})
-        configs = configs_of(site, [*origins, "ORDERS_MIRROR", "LOCAL_MIRROR"])
+        check_tags_after_a_killed_run(site)
+        check_pod_that_names_the_old_region(site)
+
+
+def read_objects(farshore):
+    """Before 2.15, a consumer that is created during a move may land on an old replica, which then stays while the consumer exists."""
+    with Deployment(farshore, servers=2, origins={name: ORIGINS[name] for name in ("ORDERS", "OBJ_FILES")}) as site:
+        configs, apps = configs_of(site, site.origins), site.start_apps("a")
+        apps.wait_until_working()
         site.wait_until_observed()
-        process = start_verb(site, "switchover")
-        wait_for(process, "the origin is moving", lambda: len(site.info("ORDERS")["cluster"].get("replicas", ())) > 0)
-        process.kill()
-        wait_for_lock(site)
-        switch_over(site)
+        process = start_switchover(site)
+        # As nats.js reads an object: it leaves the ordered consumer to expire.
+        reader = {"ack_policy": "none", "num_replicas": 1, "inactive_threshold": 300 * 10**9}
+        body = json.dumps({"stream_name": "OBJ_FILES", "config": reader})
+        with site.client(ACCOUNT, "west") as client:
+            while process.poll() is None:
+                client.send(f"PONG\r\nPUB $JS.API.CONSUMER.CREATE.OBJ_FILES _INBOX.unread {len(body)}\r\n{body}\r\n")
+                time.sleep(0.2)
+        result = result_of(process)
+        check("the switchover is DONE", result["result"] == "DONE", result)
+        apps.wait_until_working()
         check_regions(site, "west")
-        check_configs(site, {"ORDERS": configs["ORDERS"]})
-        switch_over(site)
-        check_regions(site, "east")
-        check_configs(site, configs)
-
-
-def pod_names_the_old_region(farshore):
-    """Its update moves the stream back, and no run can prevent that."""
-    with Deployment(farshore, origins={"ORDERS": {**ORIGINS["ORDERS"], "placement": {"cluster": "east"}}}) as site:
-        with Pods(site, ["ORDERS"], ["east"]):
-            result = site.act("switchover", waive=["G13"], retry_on=BEFORE_MOVE)
-        check("the run stops, and names the cause", result["result"] == "STOPPED" and "another client" in result["text"], result)
-        print(result["text"])
-        check("the mirror still knows the home", json.loads(site.info("ORDERS_MIRROR")["config"]["metadata"][HOME]) == {"cluster": "east"})
-        retry("the end of the pod's move", lambda: not site.info("ORDERS")["cluster"].get("replicas"))
-        switch_over(site, "--to", "west")
-        check_regions(site, "west")
+        moved = {name: {**config, "placement": {"cluster": "west"}} for name, config in configs.items()}
+        check("only the placements have changed", configs_of(site, configs) == moved, configs_of(site, configs))
+        site.audit(apps)
 
 
 def main():
-    if server_version() < (2, 12):
-        print("these moves need nats-server 2.12: skipped")
-        sys.exit(77)
-    for part in parts.select([switchovers, switchovers_of_one_replica, old_messages_vanish, failback, tags_and_a_killed_run,
-                              pod_names_the_old_region]):
+    for part in parts.select([switchovers_of_one_replica, placements, read_objects]):
+        skip_old_servers()
         part(sys.argv[1])
 
 

@@ -33,6 +33,7 @@ RECREATE_MIRROR = r"if this lasts, run `nats stream rm (\w+)`, then `(farshore s
 STREAMS = {name: ORIGINS[name] for name in ("ORDERS", "JOBS", "KV_PREFS")}
 OWN_STREAMS = ("KV_FARSHORE_LOCK", "KV_FARSHORE_STATE", "FARSHORE_JOURNAL")
 TAIL = "FARSHORE_TAIL_"
+AFTER_MOVE = ("G27",)  # in retry_on: mirrors that were moved or created reconnect, and catch up
 DONE, STOPPED, REFUSED, KILLED = 0, 2, 3, -KILL  # how a run exits
 
 Goal = collections.namedtuple("Goal", "origins mirrors")  # their regions

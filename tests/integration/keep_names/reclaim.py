@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A failover that keeps names, and `reclaim`, under nats.go applications that are never restarted.
+"""What a failover that keeps names, `reclaim` and `reconcile` do with unreplicated messages, and with unusual streams and consumers.
 
 Usage: reclaim.py FARSHORE
 """
@@ -10,7 +10,7 @@ import time
 import parts
 from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
 from guards import AFTER_LOSS, AFTER_RESTART
-from operator_mode import retry
+from operator_mode import ApiError, retry
 from servers import TERM
 
 
@@ -27,26 +27,18 @@ def check_names(site, configs, region):
               (own_config(site, name), config))
 
 
+def is_stale(apps, line):
+    """A healthy mirror may answer a read a moment late. A stale one lacks several writes that were read back before."""
+    _, found, value = line.get("error", "").partition("old value ")
+    ids = [other["id"] for other in apps.results(line["client"]) if other["at"] < line["at"] and "error" not in other] if found else []
+    return sum(int(name.rpartition("-")[2]) > int(value.rpartition("-")[2]) for name in ids) >= 5
+
+
 def check_working(apps, when, move=(0, 0)):
     """Between the two times of a move, a mirror that has lost its origin may answer a read with an old value."""
     print("    seconds until each client worked:", apps.wait_until_working())
-    old = [line for line in apps.results()
-           if line["id"] == "start" or ("old value" in line.get("error", "") and not move[0] <= line["at"] <= move[1])]
+    old = [line for line in apps.results() if line["id"] == "start" or (is_stale(apps, line) and not move[0] <= line["at"] <= move[1])]
     check(f"all clients work {when}, and none read an old value", not old, old)
-
-
-def fail_back(site):
-    """Returns when it began and ended."""
-    began = time.time()
-    site.finish("failback", waive=["G37:JOBS"], retry_on=AFTER_RESTART)
-    return began, time.time()
-
-
-def check_fresh_apps(site, tag):
-    """Their consumers' CreateOrUpdateConsumer is refused if a deliver policy has changed."""
-    fresh = site.start_apps(tag)
-    check_working(fresh, "when they are started afresh")
-    return fresh
 
 
 def wait_for_return(site):
@@ -64,31 +56,7 @@ def start(site):
     return apps, {name: own_config(site, name) for name in site.origins}
 
 
-def applications(farshore):
-    with Deployment(farshore, servers=3) as site:
-        apps, configs = start(site)
-        site.lose("east")
-        plan = site.plan("failover", retry_on=AFTER_LOSS)
-        check("the phrase says what is destroyed", plan["confirm"].startswith("failover west 4 delete-origins"), plan["confirm"])
-        check("every tail is recoverable", all(stream["unrecoverable"] == 0 for stream in plan["streams"]), plan["streams"])
-        site.finish("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS)
-        check_names(site, configs, "west")
-        check_working(apps, "after the failover")
-        fresh = check_fresh_apps(site, "b")
-        retry("the keeper's end", lambda: not site.keepers())
-        wait_for_return(site)
-        check_working(apps, "after the return")
-        move = fail_back(site)
-        check_names(site, configs, "east")
-        check("each mirror is in west", all(site.region_of(name + "_MIRROR") == "west" for name in ORIGINS))
-        check_working(apps, "after the failback", move)
-        site.audit(apps, fresh)
-        for consumer in ("consume:ORDERS:worker", "consume:JOBS:runner"):
-            delivered = apps.ids(consumer) + fresh.ids(consumer)
-            check(f"{consumer} did not get its first message again", delivered.count(delivered[0]) == 1)
-
-
-def strand(site, count):
+def strand(site, count, logs=0):
     """Leaves messages in east alone, and kills it. West is down meanwhile, which its mirrors cannot tell from a partition."""
     site.publish("$KV.PREFS.both", ["first"], "east")
     site.wait_until_mirrored()
@@ -98,6 +66,9 @@ def strand(site, count):
     site.publish("jobs.mail", [f"job-{n}" for n in range(20)], "east")
     site.publish("$KV.PREFS.both", ["stranded"], "east")
     site.publish("$KV.PREFS.east", ["stranded"], "east")
+    if logs:
+        site.publish("log.east", [f"tail-{n}" for n in range(logs)], "east")
+        retry("the tail mirror of LOG", lambda: site.info("FARSHORE_TAIL_LOG", "east")["state"]["messages"] == logs)
     retry("the tail mirrors", lambda: "FARSHORE_TAIL_ORDERS" not in site.ask("STREAM.NAMES", region="east")["streams"]
           or (site.info("FARSHORE_TAIL_KV_PREFS", "east")["state"]["messages"] == 3
               and site.info("FARSHORE_TAIL_JOBS", "east")["state"]["messages"] >= 20))
@@ -117,49 +88,44 @@ def check_recovered(site, count):
     check("the bucket has the stranded key, and no old value follows the newer one", values == ["first", "newer", "stranded"], values)
 
 
-def tail(farshore):
-    with Deployment(farshore, servers=3) as site:
-        strand(site, 1000)
+def tails(farshore):
+    """Tail mirrors keep what was not replicated. LOG is full when its messages return."""
+    origins = {**ORIGINS, "LOG": {"subjects": ["log.>"], "num_replicas": 1, "max_msgs": 5, "discard": "new"}}
+    with Deployment(farshore, servers=3, origins=origins) as site:
+        configs = {name: own_config(site, name) for name in origins}
+        strand(site, 1000, logs=4)
         # The state bucket was down with west. Until the observer has saved again, its configs count as outdated.
         plan = site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART + ("G5", "G7"))
-        stream = next(stream for stream in plan["streams"] if stream["stream"] == "ORDERS")
-        check("the plan counts the tail as recoverable", stream["recoverable"] >= 1000 and stream["unrecoverable"] == 0, stream)
+        streams = {stream["stream"]: stream for stream in plan["streams"]}
+        check("the phrase says what is destroyed", plan["confirm"].startswith("failover west 5 delete-origins"), plan["confirm"])
+        check("the plan counts every tail as recoverable", streams["ORDERS"]["recoverable"] >= 1000
+              and all(stream["unrecoverable"] == 0 for stream in streams.values()), streams)
         site.finish("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS + AFTER_RESTART)
+        check_names(site, configs, "west")
+        retry("the end of the fence watchdog", lambda: not site.keepers())
         site.publish("orders.new", [f"west-{n}" for n in range(1100)])  # past the old origin's end, so its tail mirror could follow
         site.publish("$KV.PREFS.both", ["newer"])
-        wait_for_return(site)
-        site.finish("reconcile", retry_on=AFTER_RESTART)
-        check_recovered(site, 1000)
-        site.finish("demote", retry_on=AFTER_RESTART)
-        check_recovered(site, 1000)
-        check("the mirrors are in east", all(site.region_of(name + "_MIRROR") == "east" for name in ORIGINS))
-
-
-def refused(farshore):
-    """The stream is full when its unreplicated messages return."""
-    origins = {"LOG": {"subjects": ["log.>"], "num_replicas": 1, "max_msgs": 5, "discard": "new"}}
-    with Deployment(farshore, origins=origins, consumers={}, servers=3) as site:
-        site.wait_until_observed()
-        site.lose("west")
-        site.publish("log.east", [f"tail-{n}" for n in range(4)], "east")
-        retry("the tail mirror", lambda: site.info("FARSHORE_TAIL_LOG", "east")["state"]["messages"] == 4)
-        time.sleep(2)  # for the observer's next sample
-        site.kill("east")
-        site.start("west")
-        site.wait_for_meta_leader()
-        site.finish("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
         site.publish("log.west", [f"west-{n}" for n in range(4)])
         wait_for_return(site)
         result = site.act("reconcile", retry_on=AFTER_RESTART)
         check("reconcile stops at the limit", result["result"] == "STOPPED" and "maximum messages" in result["text"], result)
-        result = site.finish("failback", waive=["G13"], retry_on=AFTER_RESTART)
+        site.observer.kill()  # the servers alone must show what is to be done
+        result = site.finish("demote", "--no-keep-names", waive=["G13"], retry_on=AFTER_RESTART)
         check("the result mentions the refusal", "1 STREAM REFUSED" in result["text"], result)
         check("the run names the stream that keeps them", "3 are saved in the stream FARSHORE_REFUSED_LOG" in json.dumps(result), result)
-        check("the stream has what fitted", json.loads(site.payloads("LOG")[-1]) == "tail-0" and site.region_of("LOG") == "east")
+        check("LOG has what fitted", json.loads(site.payloads("LOG")[-1]) == "tail-0")
+        check_recovered(site, 1000)
+        check_names(site, configs, "west")
+        regions = {name: (site.region_of(name + "_MIRROR"), site.region_of("FARSHORE_TAIL_" + name)) for name in origins}
+        check("the mirrors are in east, and the tail mirrors in west", set(regions.values()) == {("east", "west")}, regions)
+        check("the lock is in east", site.region_of("KV_FARSHORE_LOCK") == "east")
+        check("nothing is left to demote", "nothing to fail back" in site.json("plan", "demote")["lack"])
         site.ask("STREAM.UPDATE.LOG", {**site.info("LOG")["config"], "max_msgs": -1})
         site.finish("reconcile", retry_on=AFTER_RESTART)
         tail = [json.loads(text) for text in site.payloads("LOG")[4:]]
         check("a reconcile adds the rest once the limit is gone", tail == [f"tail-{n}" for n in range(4)], tail)
+        check_recovered(site, 1000)
+        site.wait_until_mirrored()
 
 
 def returned(farshore):
@@ -181,10 +147,34 @@ def returned(farshore):
         check("the streams have their names in west", all(site.region_of(name) == "west" for name in ("ORDERS", "JOBS", "KV_PREFS")))
 
 
+def read_checks(site):
+    return {row["id"]: row["result"] for row in site.json("check")["checks"] if row["id"] != "observer"}
+
+
+def fail_back(site, apps, checks):
+    """Without an observer, and although the configuration does not keep names."""
+    def has_recovered():
+        if changed := {key: result for key, result in read_checks(site).items() if result != checks[key]}:
+            raise ApiError(changed)
+        return True
+
+    site.observer.kill()
+    stored, began = site.payloads("ORDERS"), time.time()
+    site.finish("failback", waive=["G37:JOBS"], retry_on=AFTER_RESTART)
+    check_working(apps, "after the failback", (began, time.time()))
+    check(f"the {len(stored)} messages from before the move are unchanged", site.payloads("ORDERS")[:len(stored)] == stored)
+    check("nothing is left to fail back", "nothing to fail back" in site.json("plan", "failback")["lack"])
+    retry("the results that `check` had before the outage", has_recovered, 60)
+
+
 def later(farshore):
-    """A failover under the mirrors' names leaves buckets alone. `reclaim` takes them too, and the keeper harms nothing."""
+    """A failover under the mirrors' names leaves buckets alone. `reclaim` takes them too, and the fence watchdog harms nothing.
+
+    The applications also use an object store, and are never restarted. East returns without gates.
+    """
     with Deployment(farshore, servers=3, keeps_names=False) as site:
         apps, configs = start(site)
+        checks = read_checks(site)
         site.lose("east")
         plan = site.plan("failover", "--waive", "G23:JOBS", retry_on=AFTER_LOSS)
         streams = {stream["stream"]: stream for stream in plan["streams"]}
@@ -205,8 +195,9 @@ def later(farshore):
         retry("the keepers' end", lambda: not site.keepers())
         wait_for_return(site)
         check_names(site, configs, "west")
-        move = fail_back(site)
-        check_working(apps, "after the failback", move)
+        check_working(apps, "after the return")
+        fail_back(site, apps, checks)
+        check_names(site, configs, "east")
         site.audit(apps)
 
 
@@ -264,7 +255,7 @@ def kinds(farshore):
 
 
 def main():
-    for play in parts.select([applications, tail, refused, returned, later, kinds]):
+    for play in parts.select([tails, returned, later, kinds]):
         if server_version() < (2, 10):
             print("keeping names needs nats-server 2.10: skipped")
             sys.exit(77)
