@@ -15,16 +15,17 @@ import json
 import os
 import pathlib
 import random
-import subprocess
 import sys
 import threading
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "keep_names"))
 
-from deployment import ACCOUNT, CLIENTS, ORIGINS, Apps, Deployment, build_apps, check, server_version  # noqa: E402
-from operator_mode import SuperCluster, retry, write_private  # noqa: E402
+from checks import check, retry  # noqa: E402
+from deployment import ACCOUNT, CLIENTS, ORIGINS, Apps, Deployment  # noqa: E402
+from operator_mode import write_private  # noqa: E402
 from relay import Relay  # noqa: E402
-from servers import die_with_parent  # noqa: E402
+from servers import server_version  # noqa: E402
+from testbed import Testbed  # noqa: E402
 
 __all__ = ["ACCOUNT", "CLIENTS", "ORIGINS", "DOMAINS", "Domains", "check", "require_domains", "server_version"]
 
@@ -52,26 +53,21 @@ class Domains(Deployment):
 
     def __init__(self, farshore, servers=1, hub="east", origins=None, allow=tuple(REPLICATION), suffix="", consumers=None, is_set_up=True,
                  settings=None):
-        self.program, self.origins, self.hub, self.allow, self.suffix = farshore, origins or ORIGINS, hub, allow, suffix
-        self.children, self.relays, self.link_creds, self.is_link_flowing = [], {}, None, threading.Event()
+        self.origins, self.allow, self.suffix = origins or ORIGINS, allow, suffix
+        self.relays, self.link_creds, self.is_link_flowing = {}, None, threading.Event()
         self.is_link_flowing.set()
-        SuperCluster.__init__(self, {"east": servers, "west": servers, **({"third": 1} if hub == "third" else {})}, accounts=(ACCOUNT,))
-        self.apps_path, self.front_file = os.path.join(self.dir, "apps"), os.path.join(self.dir, "front")
+        Testbed.__init__(self, {"east": servers, "west": servers, **({"third": 1} if hub == "third" else {})}, accounts=(ACCOUNT,),
+                         jetstream="max_mem: 512MB, max_file: 4GB", farshore=farshore, domains=DOMAINS, hub=hub)
+        self.front_file = os.path.join(self.dir, "front")
         self.point_clients("east")
         self.relays["front"] = Relay(self.find_front_target)
         self.wait_for_link()
-        system, app = ({"creds_file": self.accounts[account].creds} for account in ("SYS", ACCOUNT))
-        self.settings = {
-            "version": 1, "verdict": {"hold": "4s", "clear": "4s"}, "failover": {"keep_names": True},
-            "nats": {"tls": {"ca": self.ca}, "view": system, "observe": app, "operator": {"sys": system, "app": app}},
-            "regions": [{"name": region, "role": role, "domain": DOMAINS[region], "nats": {"urls": self.urls(region)}}
-                        for region, role in (("east", "primary"), ("west", "standby"))], **(settings or {})}
-        self.config = write_private(os.path.join(self.dir, "farshore.yaml"), json.dumps(self.settings))
+        self.settings = {**self.default_settings(), "failover": {"keep_names": True}, **(settings or {})}
+        write_private(self.config, json.dumps(self.settings))
         for name, config in self.origins.items():
             self.add_pair(name, config, consumers or {})
         if is_set_up:
-            retry("setup", lambda: self.farshore("setup", "--yes").returncode == 0)
-            self.start_observer()
+            self.set_up()
 
     def __exit__(self, kind, value, trace):
         self.is_link_flowing.set()
@@ -79,27 +75,7 @@ class Domains(Deployment):
             relay.close()
         super().__exit__(kind, value, trace)
 
-    def start_observer(self):
-        self.observer = subprocess.Popen([self.program, "--config", self.config, "observe"], env=self.env, stdout=subprocess.DEVNULL,
-                                         preexec_fn=die_with_parent)
-        self.children.append(self.observer)
-
     # ---- the servers ----
-
-    def server_config(self, region, name):
-        ports = self.ports[name]
-        text = f'server_name: "{name}"\nlisten: "127.0.0.1:{ports["client"]}"\nhttp: "127.0.0.1:{ports["monitor"]}"\n'
-        if region in DOMAINS:
-            text += f'server_tags: ["region:{region}"]\n'
-            text += f'jetstream {{domain: {DOMAINS[region]}, store_dir: "{self.dir}/{name}", max_mem: 512MB, max_file: 4GB}}\n'
-        if len(self.regions[region]) > 1:
-            text += (f'cluster {{name: "{region}", listen: "127.0.0.1:{ports["route"]}", no_advertise: true, '
-                     f'routes: {json.dumps(self.urls(region, "route"))}}}\n')
-        if region == self.hub:
-            text += f'leafnodes {{listen: "127.0.0.1:{ports["gateway"]}", no_advertise: true}}\n'
-        else:
-            text += f"leafnodes {{remotes: [{json.dumps(self.describe_remote())}]}}\n"
-        return text + self.tls.server_config() + self.operator.server_config()
 
     def describe_remote(self):
         account = self.accounts[ACCOUNT]
@@ -114,18 +90,7 @@ class Domains(Deployment):
         return [f"tls://127.0.0.1:{self.relays['front'].port}"] if region == "front" else super().urls(region, kind)
 
     def running_in(self, region):
-        return [name for name in self.regions[region] if name in self.servers.running]
-
-    def wait_for_meta_leader(self):
-        """Of each domain that runs."""
-        def is_led(names):
-            reports = [self.monitor(name, "jsz") for name in names]
-            leaders = {report.get("meta_cluster", {}).get("leader") for report in reports}
-            return len(names) == 1 or (len(leaders) == 1 and leaders <= set(names))
-
-        for region in DOMAINS:
-            if names := self.running_in(region):
-                retry(f"the meta leader of {region}", lambda names=names: is_led(names))
+        return [name for name in self.regions[region] if name in self.running]
 
     def wait_for_link(self):
         leaves = [name for region in self.regions if region != self.hub for name in self.running_in(region)]
@@ -144,10 +109,6 @@ class Domains(Deployment):
         self.wait_for_link()
 
     # ---- streams and clients ----
-
-    def add_stream(self, account, region, name, **config):
-        config = {"name": name, "num_replicas": min(3, len(self.regions[region])), **config}
-        return self.api(account, region, "STREAM.CREATE." + name, config)
 
     def add_pair(self, name, config, consumers):
         self.add_stream(ACCOUNT, "east", name, **config)
@@ -190,8 +151,6 @@ class Domains(Deployment):
         return self.ports[random.choice(self.regions.get(region, self.regions["east"]))]["client"]
 
     def start_apps(self, tag, clients=None, region="front"):
-        if not os.path.exists(self.apps_path):
-            build_apps(self.apps_path)
         apps = Apps(self, tag, clients or [client for name in self.origins for client in CLIENTS.get(name, ())], regions=(region,))
         self.children.append(apps.process)
         return apps

@@ -9,19 +9,21 @@
         site.audit(apps)
 """
 import base64
+import functools
 import glob
 import json
 import os
 import re
 import shutil
-import signal
 import subprocess
 import sys
 import time
 
-import guards
-from operator_mode import ApiError, SuperCluster, retry, write_private
-from servers import die_with_parent, server_path
+import go_programs
+from checks import ApiError, check, retry
+from operator_mode import write_private
+from servers import die_with_parent, server_version
+from testbed import Testbed
 
 ACCOUNT = "SHOP"
 BUCKET = {"allow_direct": True, "allow_rollup_hdrs": True, "discard": "new"}
@@ -39,29 +41,19 @@ CLIENTS = {
 }
 
 
-def check(what, is_true, evidence=""):
-    print(time.strftime("%T"), "ok  " if is_true else "FAIL", what, flush=True)
-    if not is_true:
-        sys.exit(f"{what}: {evidence}")
-
-
 def is_regional(name):
     """A region's lock stream or copy, which a failover may delete."""
     return name.startswith(("FARSHORE_LOCK_", "FARSHORE_STATE_COPY_", "FARSHORE_JOURNAL_COPY_"))
 
 
-def server_version():
-    """Such as (2, 12, 15)."""
-    text = subprocess.run([server_path(), "--version"], capture_output=True, text=True, check=True).stdout
-    return tuple(int(part) for part in text.rpartition("v")[2].strip().partition("-")[0].split("."))
+def apps_program():
+    """The path of the nats.go applications."""
+    return go_programs.build(os.path.join(os.path.dirname(os.path.abspath(__file__)), "apps"))
 
 
-def build_apps(path):
-    if not shutil.which("go"):
-        print("no go to build the nats.go applications: skipped")
-        sys.exit(77)
-    folder = os.path.join(os.path.dirname(os.path.abspath(__file__)), "apps")
-    subprocess.run(["go", "build", "-buildvcs=false", "-o", path, "."], cwd=folder, env={**os.environ, "CGO_ENABLED": "0"}, check=True)
+def build_apps(path):  # DEPRECATED
+    if path != apps_program():  # DEPRECATED
+        shutil.copy(apps_program(), path)  # DEPRECATED
 
 
 class Apps:
@@ -102,72 +94,41 @@ class Apps:
         self.process.wait()
 
 
-class Deployment(SuperCluster):
+class Deployment(Testbed):
     """Origins in east, and in west a mirror of each, called NAME_MIRROR, which has none of the origin's limits."""
 
     suffix = "_MIRROR"
 
     def __init__(self, farshore, servers=1, origins=None, has_tails=True, keeps_names=True, consumers=None, jetstream=""):
-        super().__init__({"east": servers, "west": servers, "arbiter": 1}, accounts=(ACCOUNT,), jetstream=jetstream)
-        retry("a meta group of all servers", self.has_all_peers)
-        if server_version() < (2, 11):  # such servers drop every mirror's consumer once, 30 s after their start
-            time.sleep(32)
-        self.program, self.origins = farshore, origins or ORIGINS
-        self.apps_path, self.children = os.path.join(self.dir, "apps"), []
-        system, app = ({"creds_file": self.accounts[account].creds} for account in ("SYS", ACCOUNT))
-        roles = {"east": "primary", "west": "standby", "arbiter": "arbiter"}
-        self.config = write_private(os.path.join(self.dir, "farshore.yaml"), json.dumps(self.adapt_settings({
-            "version": 1, "verdict": {"hold": "4s", "clear": "4s"}, "failover": {"keep_names": keeps_names},
-            "nats": {"tls": {"ca": self.ca}, "view": system, "observe": app, "operator": {"sys": system, "app": app}},
-            "regions": [{"name": region, "role": role, "nats": {"urls": self.urls(region)}} for region, role in roles.items()]})))
+        super().__init__({"east": servers, "west": servers, "arbiter": 1}, accounts=(ACCOUNT,), jetstream=jetstream, farshore=farshore)
+        if server_version() < (2, 11):  # 30 s after its meta group starts, such a server deletes the consumers of mirrors as orphans
+            time.sleep(31)
+        self.origins = origins or ORIGINS
+        write_private(self.config, json.dumps(self.adapt_settings({**self.default_settings(), "failover": {"keep_names": keeps_names}})))
         for name, config in self.origins.items():
             self.add_pair(name, config, consumers or {})
-        retry("setup", lambda: self.farshore("setup", "--yes", *(["--tail-mirrors"] if has_tails else [])).returncode == 0)
+        self.set_up(*(["--tail-mirrors"] if has_tails else []))
+
+    def set_up(self, *options):
+        """Runs `farshore setup`, and starts the observer."""
+        def attempt():
+            done = self.farshore("setup", "--yes", *options)
+            if done.returncode:
+                print("SETUP FAILED", done.stdout, done.stderr, flush=True)
+            return done.returncode == 0
+        retry("setup", attempt)
         self.start_observer()
+
+    @functools.cached_property
+    def apps_path(self):
+        return apps_program()
 
     def adapt_settings(self, settings):
         """A subclass may change farshore's configuration before its first use."""
         return settings
 
     def start_observer(self, config=None):
-        with open(os.path.join(self.dir, "observer.log"), "a", encoding="utf-8") as log:
-            self.observer = subprocess.Popen([self.program, "--config", config or self.config, "observe"], env=self.env, stdout=log,
-                                             stderr=log, preexec_fn=die_with_parent)
-        self.children.append(self.observer)
-
-    def __exit__(self, kind, value, trace):
-        for child in self.children:
-            child.kill()
-            child.wait()
-        for keeper in self.keepers():
-            os.kill(keeper, signal.SIGKILL)
-        super().__exit__(kind, value, trace)
-
-    def has_all_peers(self):
-        """A server of 2.10 that starts together with the others may stay outside the meta group until it is restarted."""
-        def missing():
-            leader = self.wait_for_meta_leader()
-            return set(self.ports) - {leader, *(peer["name"] for peer in self.monitor(leader, "jsz")["meta_cluster"].get("replicas", ()))}
-
-        if missing():
-            time.sleep(5)
-        for name in (outside := missing()):
-            self.servers.signal(name, signal.SIGTERM)
-            self.servers.start(name)
-        return not outside
-
-    def keepers(self):
-        """The pids of the keepers that this deployment's runs left behind."""
-        found = []
-        for pid in filter(str.isdigit, os.listdir("/proc")):
-            try:
-                with open(f"/proc/{pid}/cmdline", "rb") as file:
-                    words = file.read().decode(errors="replace").split("\0")
-            except OSError:
-                continue
-            if "keep" in words and self.config in words:
-                found.append(int(pid))
-        return found
+        self.observer = self.spawn("observe", config=config, log="observer.log")
 
     def add_pair(self, name, config, consumers):
         """consumers maps a stream's and a consumer's name to a config."""
@@ -186,8 +147,6 @@ class Deployment(SuperCluster):
                  {"stream_name": stream, "config": {"durable_name": name, "ack_policy": "explicit", **config}}, "east")
 
     def start_apps(self, tag, clients=None):
-        if not os.path.exists(self.apps_path):
-            build_apps(self.apps_path)
         apps = Apps(self, tag, clients or [client for name in self.origins for client in CLIENTS.get(name, ())])
         self.children.append(apps.process)
         return apps
@@ -199,11 +158,8 @@ class Deployment(SuperCluster):
 
     def request(self, subject, body=None, region="west"):
         """Sends it once. {} without a response."""
-        client = self.client(ACCOUNT, region)
-        try:
+        with self.client(ACCOUNT, region) as client:
             return client.request(subject, body or {}) or {}
-        finally:
-            client.close()
 
     def expire_lock(self):
         """Saves the 15 s that the lock of a dead run lasts."""
@@ -295,10 +251,6 @@ class Deployment(SuperCluster):
             return 0 < len(re.findall(r'"ack_seq":[1-9]', text)) == text.count("durable_name")
         retry("the observer's copy of the ack floors", stored)
 
-    def lose(self, region):
-        self.kill(region)
-        self.wait_for_meta_leader()
-
     def forget_meta_state(self, region):
         """As `plan return` prescribes for one replica. Otherwise the old consumers can end the applications' Consume."""
         for name in self.regions[region]:
@@ -308,33 +260,9 @@ class Deployment(SuperCluster):
 
     # ---- farshore ----
 
-    def farshore(self, *words, env=None):
-        return subprocess.run([self.program, "--config", self.config, *words], env={**self.env, **(env or {})}, stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=900, check=False)
-
-    def json(self, *words, env=None):
-        """The last line of its output; all lines are under "lines"."""
-        done = self.farshore(*words, "--json", env=env)
-        lines = [json.loads(line) for line in done.stdout.splitlines()]
-        return {**(lines[-1] if lines else {}), "lines": lines[:-1], "stderr": done.stderr, "returncode": done.returncode}
-
-    def plan(self, verb, *options, retry_on=()):
-        """Plans until nothing but waivers is in the way. support/guards.py explains retry_on and waive."""
-        return guards.Retries(f"the {verb}", retry_on).plan(lambda: self.json("plan", verb, *options))
-
     def stated(self, waive):
         """Before 2.15, G37 also warns of each stream with one replica."""
         return [*waive, "G37:*"] if server_version() < (2, 15) and len(self.regions["east"]) == 1 else waive
-
-    def run_words(self, verb, plan, *options, waive=()):
-        return ["run", verb, *options, *guards.waivers(plan, self.stated(waive)), "--confirm", plan["confirm"], "--reason", "a test"]
-
-    def act(self, verb, *options, waive=(), retry_on=(), env=None, run_options=()):
-        """Plans and runs. Returns the result, which is no refusal."""
-        return guards.Retries(f"the {verb}", retry_on).run(
-            lambda: self.json("plan", verb, *options),
-            lambda plan, _waivers: self.json(*self.run_words(verb, plan, *options, waive=waive), *run_options, env=env),
-            self.stated(waive))
 
     @staticmethod
     def has_ended_done(result):
@@ -344,11 +272,6 @@ class Deployment(SuperCluster):
             with open(journal, encoding="utf-8") as file:
                 result = json.loads(file.readlines()[-1])
         return result.get("result") == "DONE"
-
-    def finish(self, verb, *options, waive=(), retry_on=()):
-        result = self.act(verb, *options, waive=waive, retry_on=retry_on)
-        check(f"{verb} is DONE", result.get("result") == "DONE", result)
-        return result
 
     def audit(self, *all_apps, region="west"):
         """Every acknowledged publish is in ORDERS, and was delivered; every acknowledged job was delivered."""

@@ -14,6 +14,8 @@ AFTER_RESTART = ("G6", "G15", "G21", "G22", "G26", NO_GUARD)  # servers rejoin, 
 AFTER_KILLED_RUN = ("G6",)  # its lock expires
 BEFORE_MOVE = ("G26", "G27")  # a region or a mirror under load is behind for a moment
 
+PAUSE_S = 1.5  # between two plans, each of which is a process that queries every server
+
 
 class Unstated(AssertionError):
     """A plan or a run has asked for something that the test does not list."""
@@ -26,6 +28,15 @@ def fail(text):
 
 def is_listed(guard, listed):
     return any(fnmatch.fnmatchcase(guard, pattern) for pattern in listed)
+
+
+def findings(plan, guard):
+    return [one for one in plan["guards"] if one["id"] == guard]
+
+
+def state_of(plan, guard):
+    """The worst state among the guard's findings."""
+    return max((one["state"] for one in findings(plan, guard)), key=("GO", "WARN", "STOP").index, default=None)
 
 
 def warnings(plan):
@@ -75,7 +86,7 @@ class Retries:
         if time.monotonic() > self.until:
             raise Unstated(f"{self.what} is still stopped after {self.seconds} s: {reasons}")
         print(time.strftime("%T"), f"retry {self.what}: {reasons}", flush=True)
-        time.sleep(0.5)
+        time.sleep(PAUSE_S)
         return True
 
     def plan(self, make, waive=None):

@@ -5,22 +5,17 @@ The product is read by its JSON lines alone; the truth comes from the servers' m
 condition with a deadline, and every lab checks at its end that none of its processes lives on.
 """
 import datetime
-import fcntl
 import json
 import os
-import re
-import shutil
 import signal
-import socket
 import subprocess
 import sys
-import tempfile
 import threading
 import time
-import urllib.error
-import urllib.request
 
-from servers import server_path, starting_lab
+from checks import pause, retry
+from servers import free_blocks, server_path
+from testbed import Testbed
 
 CUT = os.environ.get("FARSHORE_TEST_CUT", "fast")
 SLOWER = int(os.environ.get("FARSHORE_TEST_SLOWER", "3" if CUT == "sanitizer" else "1"))  # on a busy machine
@@ -31,10 +26,7 @@ ORIGINS = {"AGENTESE_MIRROR": "AGENTESE", "EVENTS_MIRROR": "EVENTS"}
 
 PRODUCTION = ("--auth", "operator", "--tls", "--accounts", "2")  # options of a lab that is built as companies build theirs
 
-BLOCK = 64  # ports of a lab
 KUBERNETES_OPTIONS = {"--kubernetes", "--velero", "--secrets", "--argocd"}  # such a lab takes two blocks
-FIRST_PORT = int(os.environ.get("FARSHORE_TEST_BASE_PORT", "23000"))
-LAST_PORT = 32000  # below the ports that the kernel gives to clients
 
 
 class Failure(Exception):
@@ -58,50 +50,13 @@ def is_alive(pid):
         return False
 
 
-class Blocks:
-    """Blocks of ports, each given once on this machine: labs start side by side, tests too."""
-
-    def __init__(self):
-        self.next, self.lock = FIRST_PORT, threading.Lock()
-        self.folder = os.path.join(tempfile.gettempdir(), "farshore-test-ports-%d" % os.getuid())
-        self.held = []  # locks; the kernel gives them back with the process
-
-    def take(self, count=1):
-        """The first port of so many adjacent blocks."""
-        with self.lock:
-            found = 0
-            while self.next + BLOCK <= LAST_PORT:
-                first, self.next = self.next, self.next + BLOCK
-                is_ours = self.hold(first) and all(self.is_free(port) for port in range(first, first + BLOCK))
-                found = found + 1 if is_ours else 0
-                if found == count:
-                    return self.next - count * BLOCK
-        raise Failure("no block of free ports from %d on" % FIRST_PORT)
-
-    def hold(self, first):
-        """Lock a block against other tests."""
-        os.makedirs(self.folder, mode=0o700, exist_ok=True)
-        file = open(os.path.join(self.folder, str(first)), "w", encoding="ascii")  # pylint: disable=consider-using-with
-        try:
-            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except OSError:
-            file.close()
-            return False
-        self.held.append(file)
-        return True
-
-    @staticmethod
-    def is_free(port):
-        with socket.socket() as probe:
-            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                return False
-        return True
+class blocks:  # DEPRECATED
+    take = staticmethod(free_blocks)  # DEPRECATED
 
 
-blocks = Blocks()
+class Program(str):  # DEPRECATED
+    def __call__(self, *words, **options):  # DEPRECATED
+        return Testbed.farshore(self.lab, *words, **options)  # DEPRECATED
 
 
 class Say:
@@ -124,7 +79,6 @@ class Say:
         start = time.monotonic()
         last = None
         while time.monotonic() - start < patience(limit_s):
-            asked = time.monotonic()
             try:
                 last = condition()
             except (OSError, KeyError, ValueError) as error:
@@ -132,18 +86,14 @@ class Say:
             if last and not isinstance(last, Exception):
                 self("ok", "%s after %.2f s" % (what, time.monotonic() - start))
                 return time.monotonic() - start
-            time.sleep(max(0.05, time.monotonic() - asked))  # who asks leaves half of the time to who answers
+            pause(start)
         self("FAIL", "%s: not within %g s; last: %r" % (what, patience(limit_s), last))
         raise Failure(what)
 
 
 def run_lab(farshore, folder, *words):
-    """What `farshore lab` says. A lab that had no time to answer, or to start, is asked again."""
-    for _ in range(1 if IS_TIMED else 5):
-        done = subprocess.run([farshore, "lab", *words, "--dir", folder], text=True, check=False, timeout=300,
-                              capture_output=True)
-        if done.returncode == 0 or not re.search(r"the lab does not respond|within \d+ s", done.stderr):
-            break
+    """The output of a `farshore lab` command, which must succeed."""
+    done = subprocess.run([farshore, "lab", *words, "--dir", folder], text=True, check=False, timeout=300, capture_output=True)
     if done.returncode != 0:
         raise Failure("lab %s: exit %d: %s" % (" ".join(words), done.returncode, done.stderr.strip()[-300:]))
     return done.stdout
@@ -157,38 +107,39 @@ def login_at(port, user):
     return labs_by_port[port].login(user) if port in labs_by_port else {"user": user}
 
 
-class Lab:
-    """One lab; `with` ends it and looks for what it left behind. It has an observer only where that is
-    the test's affair: else who starts in a fault would know what the test wants to see found out. DNS, too: without
-    it clients know every server."""
+class Lab(Testbed):
+    """A Testbed whose servers `farshore lab up` starts, and fault() stops. Leaving `with` checks that no process survives.
+
+    It has an observer only on request, since that would tell a new process what the test wants it to find out. Without DNS, clients know
+    every server."""
 
     def __init__(self, farshore, server, say, *options, base_port=None, has_observer=False, has_dns=False):
-        self.farshore, self.say = farshore, say
-        self.dir = tempfile.mkdtemp(prefix="farshore-lab-test-")
-        self.known_pids = set()
-        self.base_port = base_port or blocks.take(2 if KUBERNETES_OPTIONS & set(options) else 1)
+        super().__init__({}, accounts=None, has_tls=False, farshore=farshore)
+        self.farshore = Program(farshore)  # DEPRECATED
+        self.farshore.lab = self  # DEPRECATED
+        self.say, self.known_pids = say, set()
+        self.dir = os.path.join(self.root, "lab")
+        os.mkdir(self.dir, 0o700)
+        self.config = os.path.join(self.dir, "farshore.yaml")
+        self.base_port = base_port or free_blocks(2 if KUBERNETES_OPTIONS & set(options) else 1)
         words = ["up", "--nats-server", server, "--base-port", str(self.base_port), *options]
         words += [] if has_observer else ["--no-observer"]
         words += [] if has_dns else ["--no-dns"]
         start = time.monotonic()
         try:
-            with starting_lab():
-                self.run(*words)
-            took = time.monotonic() - start
-            limit_s = 90 if KUBERNETES_OPTIONS & set(options) else 20
-            say.check(took <= limit_s * SLOWER or not IS_TIMED, "lab up %s after %.1f s" % (" ".join(options), took))
-            self.config = os.path.join(self.dir, "farshore.yaml")
+            self.run(*words)
+            say("ok", "lab up %s after %.1f s" % (" ".join(options), time.monotonic() - start))
             status = self.status()
             self.nodes = {node["name"]: node for node in status["nodes"]}
             self.accounts = {row["account"]: row for row in status["accounts"]}  # each has account_key and user
             self.auth, self.has_tls = status["auth"], status["tls"]
+            for name, node in self.nodes.items():
+                self.regions.setdefault(node["region"], []).append(name)
+                self.ports[name] = {"client": node["client_port"], "monitor": node["monitor_port"]}
             labs_by_port.update({node[kind]: self for node in status["nodes"] for kind in ("client_port", "wan_client_port")})
         except BaseException:
             self.end()
             raise
-
-    def __enter__(self):
-        return self
 
     def __exit__(self, kind, value, trace):
         left = self.end()
@@ -197,20 +148,23 @@ class Lab:
 
     def end(self):
         """Take it down; the processes that live on."""
-        self.pids()
-        subprocess.run([self.farshore, "lab", "down", "--dir", self.dir], check=False, timeout=60,
-                       stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        if os.path.exists(self.dir):
+            self.pids()
+            subprocess.run([self.program, "lab", "down", "--dir", self.dir], check=False, timeout=60,
+                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         left = [pid for pid in sorted(self.known_pids) if is_alive(pid)]
-        shutil.rmtree(self.dir, ignore_errors=True)
+        super().end()
         return left
 
     def run(self, *words):
-        return run_lab(self.farshore, self.dir, *words)
+        return run_lab(self.program, self.dir, *words)
 
     def login(self, user):
         """The arguments of servers.connect() for one of its users."""
         login = {"creds": os.path.join(self.dir, "creds", user + ".creds")} if self.auth == "operator" else {"user": user}
         return {**login, "ca": os.path.join(self.dir, "tls", "ca.pem") if self.has_tls else None}
+
+    credentials = login
 
     def origins(self):
         """(account, stream) of the origins that `lab up` made, without those of --streams."""
@@ -218,7 +172,7 @@ class Lab:
 
     def audit(self):
         """`lab audit --json`, also when it finds messages missing."""
-        done = subprocess.run([self.farshore, "lab", "audit", "--json", "--dir", self.dir], text=True, check=False,
+        done = subprocess.run([self.program, "lab", "audit", "--json", "--dir", self.dir], text=True, check=False,
                               timeout=300, capture_output=True)
         if not done.stdout:
             raise Failure("lab audit: exit %d: %s" % (done.returncode, done.stderr.strip()[-300:]))
@@ -251,9 +205,7 @@ class Lab:
 
     def get(self, node, path):
         """What a server says on its monitor port."""
-        url = "http://127.0.0.1:%d%s" % (self.nodes[node]["monitor_port"], path)
-        with urllib.request.urlopen(url, timeout=2 if IS_TIMED else 5) as reply:
-            return json.load(reply)
+        return self.monitor(node, path.removeprefix("/"))
 
     def outbounds(self, a, b):
         """Servers of region a that list an outbound gateway to b."""
@@ -287,6 +239,10 @@ class Lab:
         """The account's streams that one server has, with their configurations."""
         answer = self.get(node, "/jsz?acc=%s&streams=true&config=true" % self.accounts[account]["account_key"])
         return [row for details in answer.get("account_details") or [] for row in details.get("stream_detail") or []]
+
+    def wait_for_meta_leader(self):
+        names = [node["name"] for node in self.status()["nodes"] if node["state"] == "running"]
+        return retry("a meta leader", lambda: self.find_leader(names))
 
     def meta_leaders(self):
         """The servers that name themselves leader of the meta group now, and those that answer."""

@@ -1,19 +1,21 @@
-"""NATS keys and JWTs for tests, made with the openssl program: an operator, accounts, users.
+"""NATS keys and JWTs for tests, signed by libcrypto: an operator, accounts, users.
 
 The formats are those of the nkeys and jwt specifications of nats.io: base32 of a prefix, an Ed25519 key
 and its CRC-16; a JWT of the algorithm ed25519-nkey whose id is a hash of its own claims.
 """
 import base64
+import ctypes
+import ctypes.util
+import functools
 import hashlib
 import json
 import os
 import subprocess
-import tempfile
 import time
 
 PREFIX = {"operator": 14, "account": 0, "user": 20}
 SEED = 18
-PKCS8_HEAD = bytes.fromhex("302e020100300506032b657004220420")  # precedes the 32 bytes of an Ed25519 key (RFC 8410)
+EVP_PKEY_ED25519 = 1087
 
 
 def b64(data):
@@ -34,13 +36,12 @@ def base32(data):
 
 
 class Key:
-    """One Ed25519 pair of a kind, its private half in a file of the folder."""
+    """One Ed25519 pair of a kind: operator, account or user."""
 
-    def __init__(self, folder, name, kind):
-        self.file, self.kind = os.path.join(folder, name + ".key.pem"), kind
-        openssl("genpkey", "-algorithm", "ed25519", "-out", self.file)
-        secret = openssl("pkey", "-in", self.file, "-outform", "DER")[-32:]
-        public = openssl("pkey", "-in", self.file, "-pubout", "-outform", "DER")[-32:]
+    def __init__(self, *where_and_kind):  # DEPRECATED
+        kind = where_and_kind[-1]  # DEPRECATED
+        self.kind, secret = kind, os.urandom(32)
+        public, _ = ed25519(secret, b"")
         self.public = base32(bytes([PREFIX[kind] << 3]) + public)
         prefix = PREFIX[kind] << 3
         first, second = SEED << 3 | prefix >> 5, (prefix & 31) << 3
@@ -65,14 +66,32 @@ def openssl(*words):
     return subprocess.run(["openssl", *words], check=True, capture_output=True).stdout
 
 
+@functools.cache
+def libcrypto():
+    library = ctypes.CDLL(ctypes.util.find_library("crypto"))
+    library.EVP_PKEY_new_raw_private_key.restype = library.EVP_MD_CTX_new.restype = ctypes.c_void_p
+    return library
+
+
+def ed25519(secret, data):
+    """The public key of the 32 secret bytes, and their signature of the data. Every login needs one, so it starts no process."""
+    crypto, size = libcrypto(), ctypes.c_size_t
+    key = ctypes.c_void_p(crypto.EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, None, secret, size(len(secret))))
+    context = ctypes.c_void_p(crypto.EVP_MD_CTX_new())
+    public, signature = ctypes.create_string_buffer(32), ctypes.create_string_buffer(64)
+    is_signed = (key and crypto.EVP_PKEY_get_raw_public_key(key, public, ctypes.byref(size(32))) == 1
+                 and crypto.EVP_DigestSignInit(context, None, None, None, key) == 1
+                 and crypto.EVP_DigestSign(context, signature, ctypes.byref(size(64)), data, size(len(data))) == 1)
+    crypto.EVP_MD_CTX_free(context)
+    crypto.EVP_PKEY_free(key)
+    if not is_signed:
+        raise ValueError("libcrypto cannot sign with this key")
+    return public.raw, signature.raw
+
+
 def sign(seed, data):
     """The signature of the data by the key with this seed."""
-    secret = base64.b32decode(seed + "=" * (-len(seed) % 8))[2:34]
-    with tempfile.NamedTemporaryFile() as key, tempfile.NamedTemporaryFile() as message:
-        for file, content in ((key, PKCS8_HEAD + secret), (message, data)):
-            file.write(content)
-            file.flush()
-        return openssl("pkeyutl", "-sign", "-rawin", "-keyform", "DER", "-inkey", key.name, "-in", message.name)
+    return ed25519(base64.b32decode(seed + "=" * (-len(seed) % 8))[2:34], data)[1]
 
 
 def read_creds(path):

@@ -12,9 +12,10 @@ import time
 
 import guards
 import parts
+from guards import findings, state_of  # noqa: F401
 from labs import nats_servers
-from operator_mode import ApiError, retry
-from servers import KILL, Client, Servers, check, die_with_parent, failed, free_ports, starting_lab, wait_for_port
+from checks import retry
+from servers import KILL, JetStream, Servers, check, die_with_parent, failed, free_ports, starting_lab, wait_for_port
 
 USERS = ("view", "sys", "app", "observe", "other")  # each one's password is its name
 ACCOUNTS = """accounts {
@@ -33,35 +34,6 @@ def urls(ports):
 
 def login(user):
     return {"user": user, "password_env": "PASSWORD_" + user.upper()}
-
-
-class JetStream(Client):
-    """A client that repeats a request until it succeeds."""
-
-    def must(self, subject, body=None, seconds=60):
-        def attempt():
-            response = self.request(subject, {} if body is None else body)
-            if not response or "error" in response:
-                raise ApiError(response)
-            return response
-        return retry(subject, attempt, seconds)
-
-    def add(self, name, cluster=None, **config):
-        placement = {"placement": {"cluster": cluster}} if cluster else {}
-        return self.must("$JS.API.STREAM.CREATE." + name, {"name": name, **placement, **config})
-
-    def update(self, name, **changes):
-        return self.must("$JS.API.STREAM.UPDATE." + name, {**self.info(name)["config"], **changes})
-
-    def info(self, name):
-        return self.must("$JS.API.STREAM.INFO." + name)
-
-    def publish(self, subject, count, body="x"):
-        for _ in range(count):
-            self.must(subject, body)
-
-    def wait_for_sequence(self, name, last_seq):
-        retry(f"sequence {last_seq} in {name}", lambda: self.info(name)["state"]["last_seq"] >= last_seq)
 
 
 class Scenario:
@@ -217,15 +189,6 @@ class Scenario:
         if plan["confirm"] is None:
             raise SystemExit(f"there is no plan: {plan['lack']}")
         return self.farshore("run", plan["verb"], *words, *guards.waivers(plan, waive), "--confirm", plan["confirm"], "--reason", "a test")
-
-
-def findings(plan, guard):
-    return [one for one in plan["guards"] if one["id"] == guard]
-
-
-def state_of(plan, guard):
-    """The worst state among the guard's findings."""
-    return max((one["state"] for one in findings(plan, guard)), key=("GO", "WARN", "STOP").index, default=None)
 
 
 def run(*tests, since_2_10=()):

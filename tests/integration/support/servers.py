@@ -1,8 +1,10 @@
-"""Real nats-servers on loopback for tests: found, started, waited for, and always ended."""
+"""The nats-server to test with, free ports for it, and a small client. testbed.py starts the servers."""
 import atexit
 import contextlib
 import ctypes
 import fcntl
+import functools
+import itertools
 import json
 import os
 import random
@@ -16,6 +18,8 @@ import tempfile
 import time
 
 import nkeys
+from checks import ApiError, retry
+from checks import expect as check, failed  # noqa: F401  # DEPRECATED
 
 
 def server_path():
@@ -27,19 +31,29 @@ def server_path():
     return path
 
 
-PORTS = range(12000, 20000)  # below those that the system hands out, and below the labs'
-claims = []  # locked files, one a port, as long as this process lives
+@functools.cache
+def server_version():
+    """Such as (2, 12, 15)."""
+    text = subprocess.run([server_path(), "--version"], capture_output=True, text=True, check=True).stdout
+    return tuple(int(part) for part in text.rpartition("v")[2].strip().partition("-")[0].split("."))
 
 
-def claim(port):
-    """Is the port free, and did no other test take it?"""
+PORTS = range(16000, 23000)  # above the default ports of `lab up` and `drill`; the kernel gives clients ports from 32768
+BLOCK = 64  # the adjacent ports of a `farshore lab`
+BLOCKS = range(int(os.environ.get("FARSHORE_TEST_BASE_PORT", "23000")), 32000 - BLOCK, BLOCK)
+claims = []  # locked files, which the kernel releases with this process
+
+
+def claim(first, count=1):
+    """Reserves these ports against other tests, if they are free."""
     folder = os.path.join(tempfile.gettempdir(), f"farshore-test-ports-{os.getuid()}")
     os.makedirs(folder, mode=0o700, exist_ok=True)
-    file = open(os.path.join(folder, str(port)), "w", encoding="utf-8")
+    file = open(os.path.join(folder, str(first)), "w", encoding="utf-8")
     try:
         fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        with socket.socket() as one:
-            one.bind(("127.0.0.1", port))
+        for port in range(first, first + count):
+            with socket.socket() as probe:
+                probe.bind(("127.0.0.1", port))
     except OSError:
         file.close()
         return False
@@ -49,24 +63,27 @@ def claim(port):
 
 def free_ports(count):
     """Ports that are free, and stay this test's: other tests run beside it."""
-    found = []
-    for port in random.sample(PORTS, len(PORTS)):
-        if len(found) == count:
-            break
-        if claim(port):
-            found.append(port)
-    return found
+    start = random.SystemRandom().randrange(len(PORTS))  # a seeded test keeps its own sequence
+    candidates = itertools.chain(PORTS[start:], PORTS[:start])
+    return list(itertools.islice(filter(claim, candidates), count))
 
 
-@contextlib.contextmanager
-def starting_lab():
-    """Encloses the start of a test's servers, and no check. The runner retries a test only if its first lab did not start."""
-    try:
-        yield
-    except (Exception, SystemExit) as error:
-        print(f"\nLAB NOT STARTED: {error}", file=sys.stderr, flush=True)
-        raise
-    print("\nLAB STARTED", file=sys.stderr, flush=True)
+def free_blocks(count=1):
+    """The first port of so many adjacent blocks, which stay this test's."""
+    found = 0
+    for first in BLOCKS:
+        found = found + 1 if claim(first, BLOCK) else 0
+        if found == count:
+            return first - (count - 1) * BLOCK
+    raise SystemExit(f"no block of free ports from {BLOCKS.start} on")
+
+
+starting_lab = contextlib.nullcontext  # DEPRECATED
+
+
+def urls(ports):
+    """As a server's config lists them."""
+    return json.dumps([f"nats://127.0.0.1:{port}" for port in ports])
 
 
 def die_with_parent():
@@ -136,15 +153,6 @@ def wait_for_port(port, seconds=60):
     raise SystemExit(f"nothing listens on {port}")
 
 
-failed = []  # titles; who has one ends with 1
-
-
-def check(title, is_good, *evidence):
-    print("ok  " if is_good else "FAIL", title, *([] if is_good else evidence), flush=True)
-    if not is_good:
-        failed.append(title)
-
-
 def connect(port, user=None, password=None, creds=None, ca=None, is_tls_first=False, timeout=60, **options):
     """A socket that is logged in to the server on the port, and a file that reads from it.
 
@@ -155,6 +163,7 @@ def connect(port, user=None, password=None, creds=None, ca=None, is_tls_first=Fa
         return ssl.create_default_context(cafile=ca).wrap_socket(plain, server_hostname="127.0.0.1")
 
     link = socket.create_connection(("127.0.0.1", port), timeout=timeout)
+    link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     if is_tls_first:
         link = secure(link)
     with link.makefile("rb", buffering=0) as file:
@@ -185,6 +194,12 @@ class Client:
         self.inbox, self.requests = "_INBOX." + os.urandom(8).hex(), 0
         self.send(f"SUB {self.inbox}.* 1\r\n")
 
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, value, trace):
+        self.close()
+
     def close(self):
         self.file.close()
         self.socket.close()
@@ -196,6 +211,13 @@ class Client:
         """One answer as JSON; None when nothing came in 5 s."""
         answer = self.request_text(subject, body)
         return json.loads(answer) if answer and answer.strip() else None
+
+    def request_ok(self, subject, body):
+        """The same, but raises ApiError for an error or no response."""
+        response = self.request(subject, body)
+        if not response or "error" in response:
+            raise ApiError(response)
+        return response
 
     def request_text(self, subject, body):
         """The same as it came."""
@@ -219,6 +241,30 @@ class Client:
         except (TimeoutError, socket.timeout):
             self.file = self.socket.makefile("rb")
             return None
+
+
+class JetStream(Client):
+    """A client that repeats a request until it succeeds."""
+
+    def must(self, subject, body=None, seconds=60):
+        return retry(subject, lambda: self.request_ok(subject, {} if body is None else body), seconds)
+
+    def add(self, name, cluster=None, **config):
+        placement = {"placement": {"cluster": cluster}} if cluster else {}
+        return self.must("$JS.API.STREAM.CREATE." + name, {"name": name, **placement, **config})
+
+    def update(self, name, **changes):
+        return self.must("$JS.API.STREAM.UPDATE." + name, {**self.info(name)["config"], **changes})
+
+    def info(self, name):
+        return self.must("$JS.API.STREAM.INFO." + name)
+
+    def publish(self, subject, count, body="x"):
+        for _ in range(count):
+            self.must(subject, body)
+
+    def wait_for_sequence(self, name, last_seq):
+        retry(f"sequence {last_seq} in {name}", lambda: self.info(name)["state"]["last_seq"] >= last_seq)
 
 
 KILL, TERM = signal.SIGKILL, signal.SIGTERM
