@@ -164,8 +164,9 @@ class Deployment(Testbed):
     def expire_lock(self):
         """Saves the 15 s that the lock of a dead run lasts."""
         self.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"})
+        dead = {region for region, names in self.regions.items() if self.running.keys().isdisjoint(names)}
         for name in self.regional_names():
-            if name.startswith("FARSHORE_LOCK_"):
+            if name.startswith("FARSHORE_LOCK_") and name.removeprefix("FARSHORE_LOCK_").lower() not in dead:
                 self.request("$JS.API.STREAM.PURGE." + name)
 
     def publish(self, subject, bodies, region="west"):
