@@ -17,8 +17,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "e2e"))
-from labs import Failure, Lab, Say, nats_servers  # noqa: E402
+from labs import Failure, Lab, Say  # noqa: E402
 from measuring import allow_all_probes, cpu_seconds, judge, proc_status  # noqa: E402
+from servers import server_path  # noqa: E402
 from terminal import Terminal  # noqa: E402
 
 MIRRORS = 40
@@ -70,7 +71,7 @@ def recorded_bytes(lab: Lab) -> int:
 
 def peers(options: argparse.Namespace) -> None:
     say = Say("peers")
-    with (Lab(options.farshore, nats_servers()[-1], say, "--streams", str(options.mirrors - 2), has_observer=True) as lab,
+    with (Lab(options.farshore, server_path(), say, "--streams", str(options.mirrors - 2), has_observer=True) as lab,
           contextlib.ExitStack() as stack):
         allow_all_probes(lab.config)
         commands = {
@@ -102,7 +103,7 @@ def peers(options: argparse.Namespace) -> None:
 
 
 def recording(options: argparse.Namespace) -> None:
-    with Lab(options.farshore, nats_servers()[-1], Say("recording"), has_observer=True) as lab, contextlib.ExitStack() as stack:
+    with Lab(options.farshore, server_path(), Say("recording"), has_observer=True) as lab, contextlib.ExitStack() as stack:
         terminals = {"farshore": start(stack, lab, [options.farshore, "--config", lab.config])}
         watch(terminals, options.warm_up)
         before, began = recorded_bytes(lab), time.monotonic()

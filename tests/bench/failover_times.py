@@ -21,9 +21,9 @@ from pathlib import Path
 
 import floor
 from floor import Connection, Json, Stream, side_by_side
-from labs import Failure, Lab, Say, nats_servers
+from labs import Failure, Lab, Say
 from measuring import allow_all_probes, cpu_seconds, judge, proc_status
-from servers import die_with_parent
+from servers import die_with_parent, server_path
 
 HOLD = "2s"
 MESSAGES = 3  # in each stream before the outage
@@ -60,7 +60,7 @@ class Outage:
         self.port = lab.nodes["rg2-n1"]["wan_client_port"]
         self.state = Path(lab.dir, "state")
         self.env = {**os.environ, "XDG_STATE_HOME": str(self.state)}
-        self.farshore = [lab.farshore, "--config", lab.config]
+        self.farshore = [lab.program, "--config", lab.config]
         self.options = ["--keep-names"] if row.keeps_names else []
         self.streams: list[Stream] = []
         self.plan: Json = {}
@@ -152,7 +152,7 @@ class Outage:
 @contextlib.contextmanager
 def outage_of(program: str, row: Row, kind: type[Outage] = Outage) -> Iterator[Outage]:
     say = Say(str(row))
-    with Lab(program, nats_servers()[-1], say, "--rate", "0", "--streams", str(kind.lab_streams(row))) as lab:
+    with Lab(program, server_path(), say, "--rate", "0", "--streams", str(kind.lab_streams(row))) as lab:
         config = Path(lab.config)
         config.write_text(config.read_text().replace("hold: 10s", "hold: " + HOLD))
         allow_all_probes(lab.config)
@@ -162,7 +162,7 @@ def outage_of(program: str, row: Row, kind: type[Outage] = Outage) -> Iterator[O
         if row.keeps_names:
             subprocess.run([*outage.farshore, "setup", "--tail-mirrors", "--yes"], env=outage.env, stdout=subprocess.DEVNULL, check=True)
         asyncio.run(outage.fill())
-        with subprocess.Popen([lab.farshore, "--config", outage.observer_config(), "observe"], env=outage.env, stdout=subprocess.DEVNULL,
+        with subprocess.Popen([lab.program, "--config", outage.observer_config(), "observe"], env=outage.env, stdout=subprocess.DEVNULL,
                               preexec_fn=die_with_parent) as observer:
             try:
                 say.wait("every mirror is caught up", outage.is_observed, 120)

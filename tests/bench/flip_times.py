@@ -25,7 +25,8 @@ sys.path[:0] = [os.path.join(HERE, "..", "integration", folder) for folder in ("
 import flip_clouds  # noqa: E402 # pylint: disable=wrong-import-position
 import dns_servers  # noqa: E402 # pylint: disable=wrong-import-position
 from failover_scene import Run, Scene  # noqa: E402 # pylint: disable=wrong-import-position
-from labs import Lab, Say, nats_servers  # noqa: E402 # pylint: disable=wrong-import-position
+from labs import Lab, Say  # noqa: E402 # pylint: disable=wrong-import-position
+from servers import server_path  # noqa: E402
 
 HOME, AWAY = "127.0.1.1", "127.0.2.1"
 DYNAMIC = "web.dyn.test."
@@ -159,7 +160,7 @@ def main():
     words.add_argument("--rounds", type=int, default=5)
     words.add_argument("--providers", type=lambda text: text.split(","), help="as in the table: PowerDNS,Route 53")
     options = words.parse_args()
-    farshore, server, say = os.path.abspath(options.farshore), nats_servers()[-1], Say("flip")
+    farshore, server, say = os.path.abspath(options.farshore), server_path(), Say("flip")
     with Lab(farshore, server, say, "--rate", "0", has_observer=True, has_dns=True) as lab, \
             Scene(farshore, None, None, lab, say) as scene:
         scene.wait_observed()

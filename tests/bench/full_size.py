@@ -21,9 +21,10 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "integration", "support"), os.path.join(HERE, "..", "e2e")]
 from labs import Lab, Say  # noqa: E402 # pylint: disable=wrong-import-position
-from servers import Servers, free_ports, wait_for_port  # noqa: E402 # pylint: disable=wrong-import-position
+from servers import free_ports, server_path, wait_for_port  # noqa: E402 # pylint: disable=wrong-import-position
 from measuring import cpu_seconds, judge, proc_status  # noqa: E402 # pylint: disable=wrong-import-position
 from terminal import Terminal  # noqa: E402 # pylint: disable=wrong-import-position
+from testbed import Testbed  # noqa: E402
 
 RSS_ANON_KIB = 44 * 1024
 HOLD_US = 20000
@@ -130,11 +131,11 @@ def main():
     tools = os.path.join(options.build, "tests", "bench")
     if options.nats_server:
         os.environ["FARSHORE_NATS_SERVER"] = options.nats_server
-    beside = Servers()
+    beside = Testbed.blank()
     port = free_ports(1)[0]
     say = Say("full size")
-    with Lab(program, beside.path, say) as lab:
-        beside.start("beside", "server_name: beside\nlisten: 127.0.0.1:%d\nmax_payload: 64MB\n%s"
+    with Lab(program, server_path(), say) as lab:
+        beside.launch("beside", "server_name: beside\nlisten: 127.0.0.1:%d\nmax_payload: 64MB\n%s"
                      % (port, ACCOUNTS))
         wait_for_port(port)
         # The lab's own two mirrors belong to the number, and 20,000 streams are the limit.

@@ -20,9 +20,11 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "integration", folder) for folder in ("support", "failover")]
 from failover_loss import come_back  # noqa: E402 # pylint: disable=wrong-import-position
 from failover_scene import Run, Scene, version_of  # noqa: E402 # pylint: disable=wrong-import-position
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE  # noqa: E402
-from labs import Lab, Say, nats_servers  # noqa: E402 # pylint: disable=wrong-import-position
+from guards import AFTER_LOSS, AFTER_RESTART  # noqa: E402
+from labs import Lab, Say  # noqa: E402 # pylint: disable=wrong-import-position
 from ledger import Roamer  # noqa: E402 # pylint: disable=wrong-import-position
+from measuring import UNDER_LOAD  # noqa: E402
+from servers import server_path  # noqa: E402
 from writer import Writer  # noqa: E402 # pylint: disable=wrong-import-position
 
 STREAM, HEIR, PROBED = "AGENTESE", "AGENTESE_MIRROR", "PROBED"
@@ -103,7 +105,7 @@ class Bench:
         self.scene.say("--", "%s: %s" % (title, dict(zip(COLUMNS, (round(value, 1) for value in row)))))
 
     def run(self, title, *words):
-        plan = self.scene.wait_plan(*words, limit_s=300, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
+        plan = self.scene.wait_plan(*words, limit_s=300, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART + UNDER_LOAD)
 
         def act():
             run = Run(self.scene, *words, "--confirm", plan["confirm"], *self.scene.waivers(plan))
@@ -143,7 +145,7 @@ class Bench:
         self.lose(tail)
         self.run("failover", "failover", "--assert-death", "the bench killed it")
         self.measure("the region returns", lambda: come_back(self.scene))
-        plan = self.scene.wait_plan("reconcile", limit_s=300, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
+        plan = self.scene.wait_plan("reconcile", limit_s=300, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART + UNDER_LOAD)
         missing = sum(row["missing"] for row in plan["tails"])
         self.scene.say.check(missing >= tail, "%d messages are only in the old region" % missing)
         self.run("reconcile", "reconcile")
@@ -166,7 +168,7 @@ def main():
     words.add_argument("--messages", type=int, default=10**6)
     words.add_argument("--tail", type=int, default=10000)
     options = words.parse_args()
-    farshore, server = os.path.abspath(options.farshore), nats_servers()[-1]
+    farshore, server = os.path.abspath(options.farshore), server_path()
     say = Say("large %s" % ".".join(map(str, version_of(server))))
     with Lab(farshore, server, say, "--rate", "0", has_observer=True) as lab, \
             Scene(farshore, None, version_of(server), lab, say) as scene:

@@ -16,11 +16,12 @@ import time
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "integration" / folder) for folder in ("support", "keep_names")]
 from crowd import Crowd, create_consumers  # noqa: E402
-from deployment import ACCOUNT, check, server_version  # noqa: E402
+from checks import check  # noqa: E402
+from deployment import ACCOUNT  # noqa: E402
 from guards import AFTER_LOSS  # noqa: E402
 from measuring import judge, proc_status  # noqa: E402
 from relay import Distant  # noqa: E402
-from servers import Client  # noqa: E402
+from servers import Client, server_version  # noqa: E402
 
 CPU_TARGET_S, FLOOR_TARGET, MEMORY_TARGET_MIB = 1, 2, 64
 

@@ -4,6 +4,8 @@ import os
 import time
 from pathlib import Path
 
+UNDER_LOAD = ("G26", "G27")  # for retry_on: a benchmark's workload may put a region or a mirror behind for a moment
+
 
 def allow_all_probes(config: str) -> None:
     """The lab's `observe` user may not probe the streams of --streams. With the application's login, farshore pays for every probe."""

@@ -20,9 +20,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from floor import Connection, Json, side_by_side
-from labs import Failure, Lab, Say, nats_servers
+from labs import Failure, Lab, Say
 from measuring import allow_all_probes, judge, proc_status
-from servers import die_with_parent
+from servers import die_with_parent, server_path
 
 MESSAGES = 3
 PATIENCE_S = 600
@@ -56,7 +56,7 @@ class Site:
         self.lab, self.port = lab, lab.nodes["rg2-n1"]["wan_client_port"]
         self.names = ["AGENTESE", "EVENTS", *(f"X{number:04}" for number in range(1, count - 1))]
         self.env = {**os.environ, "XDG_STATE_HOME": str(Path(lab.dir, "state"))}
-        self.farshore = [lab.farshore, "--config", lab.config]
+        self.farshore = [lab.program, "--config", lab.config]
         self.before: dict[str, Json] = {}  # each origin's state after the last write
         self.plan: Json = {}
 
@@ -151,7 +151,7 @@ def print_profile(lines: list[Json]) -> None:
 
 def measure(count: int, options: argparse.Namespace, results: dict[tuple[int, str], dict[str, Figures]]) -> None:
     say = Say(f"{count} streams")
-    with Lab(options.farshore, nats_servers()[-1], say, "--rate", "0") as lab:
+    with Lab(options.farshore, server_path(), say, "--rate", "0") as lab:
         allow_all_probes(lab.config)
         site = Site(lab, count)
         asyncio.run(site.create())

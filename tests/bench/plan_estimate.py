@@ -18,8 +18,9 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, *(os.path.join(HERE, "..", "integration", folder) for folder in ("support", "keep_names"))]
-from deployment import check  # noqa: E402
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE  # noqa: E402
+from checks import check  # noqa: E402
+from guards import AFTER_LOSS, AFTER_RESTART  # noqa: E402
+from measuring import UNDER_LOAD  # noqa: E402
 from reclaim_size import LIVE, OUTAGE_S, PUBLISHER, Site, successes  # noqa: E402
 from relay import OPERATOR_RTT, REGIONS_RTT  # noqa: E402
 
@@ -29,7 +30,7 @@ SLACK_S = 1  # estimates are rounded up to whole seconds
 
 def run(site, verb):
     """Returns the plan's estimate, when the first step began, and the run's steps, each with the seconds from then to its end."""
-    plan, steps = site.plan(verb, retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE), []
+    plan, steps = site.plan(verb, retry_on=AFTER_LOSS + AFTER_RESTART + UNDER_LOAD), []
     command = [site.program, "--config", site.config, *site.run_words(verb, plan, waive=["G13", "G23:*", "G33:*", "G37:*"]), "--json"]
     with subprocess.Popen(command, env=site.env, stdout=subprocess.PIPE, text=True) as process:
         steps += ({**line, "end": time.time()} for line in map(json.loads, process.stdout) if "ms" in line and "step" in line)

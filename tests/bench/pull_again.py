@@ -11,13 +11,12 @@ import os
 import sys
 import time
 
-from guards import BEFORE_MOVE
-from measuring import judge, proc_status
+from measuring import UNDER_LOAD, judge, proc_status
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration")
 sys.path[:0] = [os.path.join(FOLDER, folder) for folder in ("support", "failover", "keep_names")]
 from deployment import ORIGINS, Deployment  # noqa: E402
-from operator_mode import retry  # noqa: E402
+from checks import retry  # noqa: E402
 
 TARGET_S = 3
 # By its path, because the test has the name of this file.
@@ -37,7 +36,7 @@ def slowest_s(apps, loops, since):
 
 
 def reconnect_s(site, apps, loops):
-    for name in site.servers.running:
+    for name in site.running:
         listed = site.monitor(name, "connz")
         for connection in listed["connections"]:
             if connection.get("lang") == "go":
@@ -57,7 +56,7 @@ def measure(args, verb, count):
         if verb == "failover":
             test.fail_over(site, loops)
         else:
-            site.finish(verb, retry_on=BEFORE_MOVE)
+            site.finish(verb, retry_on=UNDER_LOAD)
         outcomes = test.read_outcomes(site)
         ready = outcomes["move.ORDERS" if verb == "switchover" else "consumers.ORDERS"].ended
         figure = slowest_s(apps, loops, ready)

@@ -1,6 +1,6 @@
 """Measures what a mirror does to a work queue or an interest stream. docs/SETUP.md has the conclusions.
 
-Usage: NATS_SERVER=PATH tests/integration/run tests/bench/queue_mirrors.py
+Usage: FARSHORE_NATS_SERVER=PATH tests/integration/run tests/bench/queue_mirrors.py
 
 Each line is one situation, with the result for a work queue and an interest stream of one and of three replicas.
 """
@@ -8,8 +8,9 @@ import json
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from operator_mode import SuperCluster, retry
+from checks import retry
 from servers import Client
+from testbed import Testbed
 
 COUNT = 60
 KINDS = [(retention, replicas) for retention in ("workqueue", "interest") for replicas in (1, 3)]
@@ -135,7 +136,7 @@ def standby_down(nats, pool):
 
 
 def main():
-    with SuperCluster({"east": 3, "west": 1}, accounts=("APP",), has_tls=False) as nats, ThreadPoolExecutor(24) as pool:
+    with Testbed({"east": 3, "west": 1}, accounts=("APP",), has_tls=False) as nats, ThreadPoolExecutor(24) as pool:
         print(f"nats-server {nats.monitor('east-n1', 'varz')['version']}, {COUNT} messages")
         runs = [(situation, kind) for situation in (offline, busy, backlog, no_consumer, second_consumer, recreated) for kind in KINDS]
 

@@ -20,11 +20,12 @@ import time
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "integration" / folder) for folder in ("support", "keep_names")]
 from clients import find_libraries  # noqa: E402
-from deployment import ORIGINS, Apps, Deployment, build_apps, check, server_version  # noqa: E402
+from checks import check, retry  # noqa: E402
+from deployment import ORIGINS, Apps, Deployment  # noqa: E402
 from guards import AFTER_LOSS  # noqa: E402
 from measuring import judge, proc_status  # noqa: E402
-from operator_mode import retry  # noqa: E402
 from relay import Distant  # noqa: E402
+from servers import server_version  # noqa: E402
 
 MESSAGE_BYTES, VALUE_BYTES = 16 * 1024, 100
 LIVE = "orders.new"  # the consumers get only this subject, so that they need not work off the bulk first
@@ -135,7 +136,6 @@ def measure(args):
     libraries, reader = None if args.keys else find_libraries(), f"get:PREFS:{args.keys}"
     consumers = {("ORDERS", "fetcher"): {"filter_subject": LIVE}}
     with Site(args.farshore, servers=args.replicas, origins={name: ORIGINS[name]}, consumers=consumers) as site:
-        build_apps(site.apps_path)
         if args.keys:
             site.fill_origin(name, "$KV.PREFS.{}", args.keys, VALUE_BYTES)
         else:

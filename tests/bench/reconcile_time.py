@@ -16,7 +16,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "integration" / folder) for folder in ("support", "keep_names", "failover")]
-from deployment import ACCOUNT, check  # noqa: E402
+from checks import check  # noqa: E402
+from deployment import ACCOUNT  # noqa: E402
 from measuring import judge  # noqa: E402
 from reconcile_far import Site  # noqa: E402
 from servers import Client  # noqa: E402

@@ -14,8 +14,10 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "integration", folder) for folder in ("support", "keep_names")]
-from deployment import Deployment, check, server_version  # noqa: E402
-from guards import BEFORE_MOVE  # noqa: E402
+from checks import check  # noqa: E402
+from deployment import Deployment  # noqa: E402
+from measuring import UNDER_LOAD  # noqa: E402
+from servers import server_version  # noqa: E402
 
 PAUSE = 0.1
 
@@ -23,7 +25,7 @@ PAUSE = 0.1
 def switch_over(site, apps):
     """Returns the gap, and the seconds of the origin's move."""
     began = time.time()
-    result = site.finish("switchover", waive=["G13", "G37:*"], retry_on=BEFORE_MOVE)
+    result = site.finish("switchover", waive=["G13", "G37:*"], retry_on=UNDER_LOAD)
     apps.wait_until_working()
     acks = [line["at"] for line in apps.results() if line["at"] > began and "error" not in line]
     move = next(line["ms"] for line in result["lines"] if line.get("step") == "move.ORDERS")

@@ -22,7 +22,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from measuring import judge
 from night import FARSHORE, Night
-from operator_mode import retry
+from checks import retry
 
 HOLD_S, TARGET_S = 60, 20
 ACCOUNTS = ("ORDERS", "BILLING")

@@ -14,10 +14,10 @@ import tempfile
 from collections.abc import Mapping, Sequence
 
 from charts import container_of
+from checks import retry
 from image import OUTER, Mount, confined, main_pid
 from kube import Json
 from labs import Failure
-from operator_mode import retry
 from servers import die_with_parent, server_path
 
 # chroot needs these three. None of them overrides a file's mode, or the check of a signal or of /proc.

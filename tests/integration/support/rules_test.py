@@ -1,15 +1,21 @@
-"""The rules by which a test may waive, retry (guards.py) and excuse (keep_names/matrix_compare.py). Needs no server."""
+"""The rules by which a test may assert (checks.py), waive, retry (guards.py) and excuse (keep_names/matrix_compare.py), and what a
+Testbed reserves and removes. Needs no server."""
 import contextlib
 import io
+import os
 import pathlib
+import subprocess
 import sys
 import unittest
 from unittest import mock
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "keep_names"))
 
+import checks  # noqa: E402
 from guards import NO_GUARD, Retries, Unstated  # noqa: E402
 from matrix_compare import Announcements, Difference  # noqa: E402
+from servers import BLOCK, claim, free_blocks, free_ports  # noqa: E402
+from testbed import Testbed  # noqa: E402
 
 DONE = {"result": "DONE"}
 
@@ -23,6 +29,54 @@ def plan(*findings):
 
 def refused(text):
     return {"result": "REFUSED", "text": text}
+
+
+class Checks(unittest.TestCase):
+    def setUp(self):
+        self.enterContext(mock.patch("checks.failed", []))
+        self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+
+    def test_a_failed_check_ends_the_test(self):
+        checks.check("true", True)
+        with self.assertRaisesRegex(SystemExit, "false: evidence"):
+            checks.check("false", False, "evidence")
+
+    def test_failed_expectations_fail_the_test_at_its_end(self):
+        for what, is_true in (("first", False), ("second", True), ("third", False)):
+            checks.expect(what, is_true)
+        with self.assertRaisesRegex(SystemExit, "first; third"):
+            checks.finish()
+
+    def test_a_wait_outlasts_request_errors_only(self):
+        self.assertEqual(checks.retry("it", mock.Mock(side_effect=[OSError(), checks.ApiError(), 7])), 7)
+        with self.assertRaises(KeyError):
+            checks.retry("it", mock.Mock(side_effect=[KeyError(), 7]))
+        with self.assertRaisesRegex(SystemExit, "it: not within"):
+            checks.retry("it", lambda: False, 0.01)
+
+
+class Resources(unittest.TestCase):
+    def test_ports_are_given_once(self):
+        first = free_blocks(2)
+        for taken in (*free_ports(3), first, first + BLOCK):
+            self.assertFalse(claim(taken))
+
+    def test_the_end_kills_only_its_own_children_and_watchdogs(self):
+        def start(*words):
+            process = subprocess.Popen([sys.executable, "-c", "print(flush=True); input()", *words], stdin=subprocess.PIPE,
+                                       stdout=subprocess.PIPE)
+            self.enterContext(process)
+            self.addCleanup(process.kill)
+            process.stdout.readline()
+            return process
+
+        with Testbed.blank() as other:
+            with Testbed.blank() as site:
+                child, watchdog, bystander = start(), start("--config", site.config, "keep"), start("--config", other.config, "keep")
+                site.children.append(child)
+                self.assertEqual(site.keepers(), [watchdog.pid])
+            self.assertEqual([child.wait(60), watchdog.wait(60), bystander.poll()], [-9, -9, None])
+            self.assertFalse(os.path.exists(site.dir))
 
 
 class Guards(unittest.TestCase):
