@@ -14,12 +14,11 @@ import threading
 import time
 
 import parts
-from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
-from operator_mode import ApiError, retry
+from checks import ApiError, check, retry
+from deployment import ACCOUNT, ORIGINS, Deployment
+from gate import ORDERS, check_local, local_subjects, pass_gates, start_cut_off, strand
+from guards import AFTER_LOSS, AFTER_RESTART
 from servers import TERM, die_with_parent, free_ports
-
-ORDERS = {"ORDERS": ORIGINS["ORDERS"]}
 
 
 class Watcher:
@@ -45,6 +44,7 @@ def wait(what, read, holds):
         line = read()
         if line and holds(line):
             return line
+        time.sleep(0.3)
         raise ApiError(line and {key: line.get(key) for key in ("summary", "next", "moved", "stream_alarms", "mirrors")})
     line = retry(what, attempt)
     check(what, True)
@@ -74,38 +74,41 @@ def place(site, stream, region):
     site.ask("STREAM.UPDATE." + stream, {**site.info(stream)["config"], "placement": {"cluster": region}})
 
 
-def a_move_without_a_run(farshore):
-    with Deployment(farshore, origins=ORDERS) as site:
-        site.publish("orders.new", range(20))
-        site.wait_until_observed()
-        watcher = Watcher(site)
-        place(site, "ORDERS", "west")
-        expected = [("MOVED", "ORDERS", "west", "east"), ("UNPROTECTED", "ORDERS", "west", None)]
-        line = watcher.wait("the watcher names the stream that moved", lambda line: alarms(line) == expected)
-        check("that is a warning", line["exit_code"] == 1 and line["next"]["text"].startswith("check placement"), line)
-        wait_anew(site, "a later process has it from the observer", lambda line: alarms(line) == expected)
-        metrics = site.farshore("status", "--prometheus").stdout
-        check("a metric names it", f'farshore_stream_alarm{{kind="MOVED",account="{ACCOUNT}",stream="ORDERS"}} 1' in metrics, metrics)
-        place(site, "ORDERS", "east")
-        watcher.wait("moving it back ends the alarms", lambda line: not alarms(line))
+def check_moves(site, watcher):
+    """An owner moves the stream without a run, and back. Then a switchover moves it."""
+    place(site, "ORDERS", "west")
+    expected = [("MOVED", "ORDERS", "west", "east"), ("UNPROTECTED", "ORDERS", "west", None)]
+    line = watcher.wait("the watcher names the stream that moved", lambda line: alarms(line) == expected)
+    check("that is a warning", line["exit_code"] == 1 and line["next"]["text"].startswith("check placement"), line)
+    wait_anew(site, "a later process has it from the observer", lambda line: alarms(line) == expected)
+    metrics = site.farshore("status", "--prometheus").stdout
+    check("a metric names it", f'farshore_stream_alarm{{kind="MOVED",account="{ACCOUNT}",stream="ORDERS"}} 1' in metrics, metrics)
+    place(site, "ORDERS", "east")
+    watcher.wait("moving it back ends the alarms", lambda line: not alarms(line))
+    retry("the end of the move", lambda: (group := site.info("ORDERS")["cluster"]).get("leader") == "east-n1" and not group.get("replicas"))
+    watcher.wait("the mirror follows again", is_healthy)
 
-        before = len(watcher.lines())
-        site.finish("switchover", waive=["G37:JOBS"], retry_on=BEFORE_MOVE)
-        count = len(watcher.lines())
-        watcher.wait("after a switchover all is well", lambda line: len(watcher.lines()) > count + 8 and not alarms(line))
-        raised = [line for line in watcher.lines()[before:] if line["exit_code"] == 2 or any(row[0] == "MOVED" for row in alarms(line))]
-        check("the switchover raised neither MOVED nor anything critical", not raised, raised[:1])
+    before = len(watcher.lines())
+    site.finish("switchover")
+    count = len(watcher.lines())
+    watcher.wait("after a switchover all is well", lambda line: len(watcher.lines()) > count + 8 and not alarms(line))
+    raised = [line for line in watcher.lines()[before:] if line["exit_code"] == 2 or any(row[0] == "MOVED" for row in alarms(line))]
+    check("the switchover raised neither MOVED nor anything critical", not raised, raised[:1])
 
 
-def clients_of_a_fenced_stream(farshore):
+def a_failover_that_renames(farshore):
+    """East returns through its gate. The fenced origin keeps its messages, and the clients that still name it."""
     with Deployment(farshore, origins={name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS")}, has_tails=False, keeps_names=False) as site:
         site.add_consumer("ORDERS", "pusher", deliver_subject="deliver.pusher")
         site.wait_until_observed("pusher")
-        site.lose("east")
-        site.finish("failover", retry_on=AFTER_LOSS)
+        strand(site)
+        site.finish("failover", waive=["G4"], retry_on=AFTER_LOSS + AFTER_RESTART)
         line = wait_anew(site, "NEXT offers reclaim", lambda line: line["next"]["step"] == "reclaim")
         check("it names the bucket that was left alone", "restores KV_PREFS" in line["next"]["cost"], line["next"])
-        site.start("east")
+        pass_gates(site)
+        start_cut_off(site)
+        check_local(site)
+        retry("the fenced origin", lambda: local_subjects(site, "east-n1").get("ORDERS") == ["_FENCED.ORDERS.>"])
         wait_anew(site, "east is fenced, and no client waits", lambda line: states(line) == {"east": "FENCED"} and not alarms(line))
         client = site.client(ACCOUNT, "east")
         client.send("SUB deliver.pusher 2\r\n")
@@ -116,6 +119,8 @@ def clients_of_a_fenced_stream(farshore):
         apps.stop()
         client.close()
         wait_anew(site, "it ends when they leave", lambda line: not alarms(line))
+        site.finish("reconcile", retry_on=AFTER_RESTART)
+        check("the origin kept its messages for reconcile", len(site.payloads("ORDERS_MIRROR")) == 21)
 
         watcher = Watcher(site)
         site.finish("reclaim")
@@ -124,15 +129,19 @@ def clients_of_a_fenced_stream(farshore):
         check("reclaim raised nothing critical", not critical, critical[:1])
 
 
+def is_healthy(line):
+    return {row["state"] for row in line["mirrors"]} == {"CAUGHT UP"} and {row["verdict"] for row in line["regions"]} == {"OK"}
+
+
 def is_reclaimed(line):
     mirrors = [(row["stream"], row["region"], row["origin_region"], row["state"], row["origin_break"]) for row in line["mirrors"]]
     return mirrors == [("ORDERS_MIRROR", "west", "west", "CAUGHT UP", None)] and alarms(line) == [("UNPROTECTED", "ORDERS", "west", None)]
 
 
-def start_cut_off(site):
+def start_without_gateways(site):
     """Starts east with no gateway to any region, so that it cannot learn of the delete."""
     config = re.sub(r"  gateways: \[.*?\n  \]\n", "", site.server_config("east", "east-n1"), flags=re.S)
-    site.servers.start("east-n1", config.replace(f':{site.ports["east-n1"]["gateway"]}"', f':{free_ports(1)[0]}"'))
+    site.launch("east-n1", config.replace(f':{site.ports["east-n1"]["gateway"]}"', f':{free_ports(1)[0]}"'))
 
 
 def is_ready_by_commands(site, commands):
@@ -169,7 +178,7 @@ def a_failover_that_keeps_names(farshore):
         wait_anew(site, "and one without a handover or a journal", lambda line: is_reclaimed(line) and line["next"]["step"] != "promote",
                   {"XDG_STATE_HOME": site.dir + "/elsewhere"})
 
-        start_cut_off(site)
+        start_without_gateways(site)
         for name, until in (("the watcher", watcher.wait), ("a later process", lambda *rest: wait_anew(site, *rest))):
             line = until(f"{name} reports the stale copy", lambda line: states(line) == {"east": "STALE COPY"} and is_reclaimed(line))
             check("the living stream keeps its row", line["mirrors"][0]["origin_last_seq"] == 30 and line["exit_code"] == 2, line)
@@ -177,7 +186,7 @@ def a_failover_that_keeps_names(farshore):
         without_health = re.sub(r"/healthz\?[^\"]*", "/varz", plan["commands"]["systemd"])
         check("the commands wait while the stream is listed", not is_ready_by_commands(site, without_health))
         site.kill("east", TERM)
-        site.servers.start("east-n1", site.server_config("east", "east-n1"))
+        site.launch("east-n1", site.server_config("east", "east-n1"))
         retry("the commands of plan return", lambda: is_ready_by_commands(site, plan["commands"]["systemd"]))
         watcher.wait("after the return NEXT is reconcile", lambda line: not states(line) and line["next"]["step"] == "reconcile")
         site.finish("reconcile", retry_on=AFTER_RESTART)
@@ -186,6 +195,10 @@ def a_failover_that_keeps_names(farshore):
         watcher.wait("after which no alarm is left",
                      lambda line: not alarms(line) and not states(line) and line["mirrors"][0]["origin_region"] == "east")
         check("the failback did not raise MOVED", not any(row[0] == "MOVED" for line in watcher.lines() for row in alarms(line)))
+        site.start_observer()
+        site.wait_until_observed()
+        watcher.wait("the new mirror catches up", is_healthy)
+        check_moves(site, watcher)
 
 
 def return_late(site):
@@ -195,7 +208,7 @@ def return_late(site):
         config = site.server_config("east", name)
         for other, detour in detours.items():
             config = config.replace(f':{site.ports[other]["gateway"]}"', f':{detour}"')
-        site.servers.start(name, config)
+        site.launch(name, config)
 
     def pump(source, target):
         with contextlib.suppress(OSError):
@@ -276,13 +289,6 @@ def a_return_without_a_gate(farshore):
               all(text in log for text in ("at least 7 writes", "had two writers", "has pulled from")), log)
 
 
-def main():
-    if server_version() < (2, 10):
-        print("keeping names needs nats-server 2.10: skipped")
-        sys.exit(77)
-    for part in parts.select([a_move_without_a_run, clients_of_a_fenced_stream, a_failover_that_keeps_names, a_return_without_a_gate]):
-        part(sys.argv[1])
-
-
 if __name__ == "__main__":
-    main()
+    for part in parts.select([a_failover_that_renames, a_failover_that_keeps_names, a_return_without_a_gate]):
+        part(sys.argv[1])

@@ -9,14 +9,14 @@ import sys
 
 import guards
 import parts
-from deployment import check
+from checks import ApiError, check, retry
 from on_call import DONE, FAILED_OVER, HOME, OWN_STREAMS, REFUSED, STREAMS, Hold, Incident, skip_old_servers
-from operator_mode import ApiError, retry
+from stranded import check_move_to_dead_region
 
 LOCKS = {"FARSHORE_LOCK_east", "FARSHORE_LOCK_west"}
 COPIES = {f"FARSHORE_{kind}_COPY_{region}" for kind in ("STATE", "JOURNAL") for region in ("east", "west")}
 OPEN_BUCKET = {"name": "KV_FARSHORE_LOCK", "subjects": ["$KV.FARSHORE_LOCK.>"], "max_msgs_per_subject": 1, "allow_direct": True,
-               "num_replicas": 3, "placement": {"cluster": "west"}}
+               "num_replicas": 2, "placement": {"cluster": "west"}}
 
 
 def journal(site):
@@ -79,8 +79,10 @@ def lose_own_streams(site):
     check("the state bucket has the observer's values", site.info("KV_FARSHORE_STATE")["state"]["messages"] > 3)
     site.start_observer()
     machine.follow_next(FAILED_OVER)
+    check_move_to_dead_region(site, machine)
     site.start("east")
     machine.follow_next(HOME)
+    check("ORDERS has every message at home", site.payloads("ORDERS") == [str(number) for number in range(22)], site.payloads("ORDERS"))
     check("the failback belongs to the same deployment", deployment_of(machine) == deployment)
     check_buckets(site, "with a lock and copies in each region")
 
@@ -114,6 +116,23 @@ def migrate(site):
     run = move_leader(site, machine)
     check("a run creates a lock stream if there is none", run.code == DONE and "FARSHORE_LOCK_west" in site.regional_names(), run.text)
     check("the deployment is the same", deployment_of(machine) == deployment)
+    retry("setup", lambda: site.farshore("setup", "--yes").returncode == 0)
+    check_buckets(site, "with a lock and copies in each region")
+
+
+def brief_silence(site):
+    """A region is silent for so long that a run deletes its lock stream, and returns before the run ends."""
+    site.wait_until_mirrored()
+    site.wait_until_observed()
+    hold, before = Hold(site, "leader"), site.regional_names()
+    run = move_leader(site, site.machine(), hold)
+    site.kill("east")
+    retry("the deletion of the silent lock stream", lambda: "FARSHORE_LOCK_east" not in site.regional_names(), 60)
+    site.start("east")
+    retry("east's return", lambda: {row["verdict"] for row in site.json("status")["regions"]} == {"OK"}, 90)
+    hold.release()
+    check("the run is DONE", run.wait().code == DONE, run.text)
+    check("both regions have their lock streams again", site.regional_names() == before, run.text)
 
 
 def exclude(site):
@@ -138,46 +157,30 @@ def exclude(site):
     check("it has not written the lock again", value["run"] == second.last_run(), value)
 
 
-def brief_silence(site):
-    """A region is silent for so long that a run deletes its lock stream, and returns before the run ends."""
-    site.wait_until_mirrored()
-    site.wait_until_observed()
-    hold, before = Hold(site, "leader"), site.regional_names()
-    run = move_leader(site, site.machine(), hold)
-    site.kill("east")
-    retry("the deletion of the silent lock stream", lambda: "FARSHORE_LOCK_east" not in site.regional_names(), 60)
-    site.start("east")
-    retry("east's return", lambda: {row["verdict"] for row in site.json("status")["regions"]} == {"OK"}, 90)
-    hold.release()
-    check("the run is DONE", run.wait().code == DONE, run.text)
-    check("both regions have their lock streams again", site.regional_names() == before, run.text)
-
-
 def late_server(site):
     """A server of the old region is silent for a few seconds of a switchover."""
     site.wait_until_mirrored()
     site.wait_until_observed()
     hold = Hold(site, "move-copy.ORDERS")
-    run = site.machine().begin("switchover", hold=hold, retry_on=guards.BEFORE_MOVE)
+    run = site.machine().begin("switchover", hold=hold)
     meta_leader = site.wait_for_meta_leader()
     server = next(name for name in site.regions["east"] if name != meta_leader)
-    site.servers.running[server].send_signal(signal.SIGSTOP)
+    site.running[server].send_signal(signal.SIGSTOP)
     site.pause(5)
     hold.release()
     site.pause(3)
-    site.servers.running[server].send_signal(signal.SIGCONT)
+    site.running[server].send_signal(signal.SIGCONT)
     check("the run waits for it, and is DONE", run.wait().code == DONE, run.text)
 
 
-PARTS = {part.__name__: part for part in (lose_own_streams, migrate, exclude, brief_silence, late_server)}
-
-
-def main():
-    for part in parts.select(PARTS):
-        skip_old_servers()
-        with Incident(*sys.argv[1:], origins={"ORDERS": STREAMS["ORDERS"]}) as site:
-            PARTS[part](site)
-
+# For each part, the servers in a region, and its checks in order.
+PARTS = {"outage": (3, (lose_own_streams, late_server)), "locks": (2, (migrate, brief_silence, exclude))}
 
 if __name__ == "__main__":
-    main()
+    for part in parts.select(PARTS):
+        skip_old_servers()
+        servers, steps = PARTS[part]
+        with Incident(*sys.argv[1:], servers=servers, origins={"ORDERS": STREAMS["ORDERS"]}) as incident:
+            for step in steps:
+                incident.note(step.__name__)
+                step(incident)

@@ -1,6 +1,8 @@
 """`farshore gate export` prints what real servers acknowledged, from the files that a crash leaves.
 
 Usage: gate_export.py FARSHORE
+
+Of the three servers of one cluster, one has a plain store, and the others have one cipher each.
 """
 import base64
 import contextlib
@@ -9,14 +11,16 @@ import pathlib
 import random
 import signal
 import subprocess
+import sys
 import time
 
-import scenario
-from operator_mode import retry
-from servers import check
+from checks import expect, finish, retry
+from servers import server_version
+from testbed import Testbed
 from writer import Writer
 
 KEY = "a key for this test"
+CIPHERS = {"east-n1": None, "east-n2": "chacha", "east-n3": "aes"}
 AFTER_SEQ = 3
 STREAMS = {
     "PLAIN": {"allow_rollup_hdrs": True},
@@ -28,6 +32,14 @@ STREAMS = {
 }
 
 
+class Cluster(Testbed):
+    def __init__(self, farshore):
+        super().__init__({"east": len(CIPHERS)}, accounts=None, has_tls=False, farshore=farshore)
+
+    def own_config(self, region, name, _jetstream):
+        return super().own_config(region, name, f'key: "{KEY}", cipher: {CIPHERS[name]}' if CIPHERS[name] else "")
+
+
 class Ledger:
     """What the streams must hold: {stream: {seq: (subject, headers, body)}}."""
 
@@ -36,7 +48,7 @@ class Ledger:
         self.connect()
 
     def connect(self):
-        self.api, self.writer = self.world.client("east"), Writer(self.world.ports["east-n1"])
+        self.api, self.writer = self.world.client("app", "east"), Writer(self.world.ports["east-n1"]["client"])
 
     def put(self, stream, rows):
         rows = [(f"{stream}.{subject}", headers, body) for subject, headers, body in rows]
@@ -122,13 +134,13 @@ def write_shaped(ledger, name, has_batches):
 
 
 def crash_in_burst(world, ledger):
-    wire, rows = Writer(world.ports["east-n2"]), [(f"BURST{1 + n % 2 * 2}.a", b"", b"%d" % n) for n in range(12000)]
+    wire, rows = Writer(world.ports["east-n2"]["client"]), [(f"BURST{1 + n % 2 * 2}.a", b"", b"%d" % n) for n in range(12000)]
     acks = []
     for number, row in enumerate(rows):
         wire.send(number, row)
         while number % 50 == 0 and number - len(acks) > 1000:
             acks += wire.wire.messages(1)
-    for process in world.servers.running.values():
+    for process in world.running.values():
         process.kill()
     world.kill("east")
     with contextlib.suppress(OSError):
@@ -168,28 +180,42 @@ def export(world, store, key):
 def compare(title, found, wanted, may_have_more=False):
     wrong = [seq for seq, row in wanted.items() if seq > AFTER_SEQ and found.get(seq) != row]
     extra = [seq for seq in found if seq <= AFTER_SEQ or (seq not in wanted and not may_have_more)]
-    check(title, len(wanted) > 1 and not wrong and not extra, "missing or different:", wrong[:9], "extra:", extra[:9])
+    expect(title, len(wanted) > 1 and not wrong and not extra, "missing or different:", wrong[:9], "extra:", extra[:9])
 
 
 def groups_of(world):
-    reply = world.client("east", "sys").must("$SYS.REQ.SERVER.PING.JSZ", {"accounts": True, "streams": True, "raft": True})
+    reply = world.client("sys", "east").must("$SYS.REQ.SERVER.PING.JSZ", {"accounts": True, "streams": True, "raft": True})
     return {stream["name"]: stream["stream_raft_group"] for account in reply["data"]["account_details"]
             for stream in account.get("stream_detail", []) if stream["name"].endswith("3")}
 
 
-def play(world, cipher):
-    key = KEY if cipher else None
-    world.super_cluster({"east": 3}, jetstream=f'key: "{KEY}", cipher: {cipher}' if cipher else "")
-    version = subprocess.run([world.servers.path, "-v"], capture_output=True, text=True, check=True).stdout
-    has_batches = int(version.split(".")[1]) >= 12
+def check_faults(world, store, key, ledger):
+    folders = store / "set-aside/streams/APP"
+    block = folders / "SHAPED3/stamp/stream/msgs/1.blk"
+    block.write_bytes(block.read_bytes()[:1000])  # as if it had not been flushed
+    _, heads, streams = export(world, store, key)
+    expect(f"{store.name}: the cut block lacks messages",
+           heads["SHAPED3"]["stored_seq"] == 7 < heads["SHAPED3"]["last_seq"], heads["SHAPED3"])
+    compare(f"{store.name}: the Raft log supplies them", streams["SHAPED3"], ledger.streams["SHAPED3"])
+    if key:
+        for wrong in (None, "wrong"):
+            done, heads, _ = export(world, store, wrong)
+            expect(f"{store.name}: the key {wrong} is refused",
+                   done.returncode != 0 and not heads and b"encryption key" in done.stderr, done.stderr)
+    else:
+        expect(f"{store.name}: a block is compressed",
+               any(file.read_bytes()[:3] == b"cmp" for file in folders.glob("PACKED3/stamp/stream/msgs/*.blk")))
+
+
+def play(world):
+    has_batches = server_version() >= (2, 12)
     ledger = Ledger(world)
     create(ledger, has_batches)
     for r in "13":
         write_before_restart(ledger, r)
     time.sleep(0.5)  # for the followers
-    for name in world.regions["east"]:
-        world.servers.signal(name, signal.SIGINT)
-    world.restart("east")
+    world.kill("east", signal.SIGINT)
+    world.start("east")
     ledger.connect()
     for name in (kind + r for kind in STREAMS for r in "13"):
         retry("a leader of " + name, lambda name=name: ledger.api.info(name)["cluster"].get("leader"))
@@ -200,48 +226,24 @@ def play(world, cipher):
     time.sleep(1)  # for the followers, and for compression
     crash_in_burst(world, ledger)
 
-    union, stores = {}, [pathlib.Path(world.dir, name) for name in world.regions["east"]]
-    for store in stores:
+    union = {}
+    for server, cipher in CIPHERS.items():
+        store, key = pathlib.Path(world.dir, server), cipher and KEY
         set_aside(store, groups)
         done, heads, streams = export(world, store, key)
-        check(f"{store.name}: the export succeeds", done.returncode == 0, done.stderr)
+        expect(f"{store.name}: the export succeeds", done.returncode == 0, done.stderr)
         for name, messages in streams.items():
             if name.startswith("BURST"):
                 union.setdefault(name, {}).update(messages)
                 print(f"     {name}: {heads[name]['last_seq'] - heads[name]['stored_seq']} messages only in the Raft log")
             else:
                 compare(f"{store.name}: {name} has exactly its messages", messages, ledger.streams[name])
+        check_faults(world, store, key, ledger)
     for name in ("BURST1", "BURST3"):
         compare(f"{name}: no acknowledged message is missing", union[name], ledger.streams[name], may_have_more=True)
-    check_faults(world, stores[0], key, ledger)
-
-
-def check_faults(world, store, key, ledger):
-    folders = store / "set-aside/streams/APP"
-    block = folders / "SHAPED3/stamp/stream/msgs/1.blk"
-    block.write_bytes(block.read_bytes()[:1000])  # as if it had not been flushed
-    _, heads, streams = export(world, store, key)
-    check("the cut block lacks messages", heads["SHAPED3"]["stored_seq"] == 7 < heads["SHAPED3"]["last_seq"], heads["SHAPED3"])
-    compare("the Raft log supplies them", streams["SHAPED3"], ledger.streams["SHAPED3"])
-    if key:
-        for wrong in (None, "wrong"):
-            done, heads, _ = export(world, store, wrong)
-            check(f"the key {wrong} is refused", done.returncode != 0 and not heads and b"encryption key" in done.stderr, done.stderr)
-    else:
-        check("a block is compressed", any(file.read_bytes()[:3] == b"cmp" for file in folders.glob("PACKED3/stamp/stream/msgs/*.blk")))
-
-
-def plain(world):
-    play(world, None)
-
-
-def chacha(world):
-    play(world, "chacha")
-
-
-def aes(world):
-    play(world, "aes")
 
 
 if __name__ == "__main__":
-    scenario.run(since_2_10=(plain, chacha, aes))
+    with Cluster(sys.argv[1]) as cluster:
+        play(cluster)
+    finish()

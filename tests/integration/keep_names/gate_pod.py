@@ -16,10 +16,10 @@ import urllib.request
 import charts
 import kube
 import parts
-from deployment import ORIGINS, Deployment, check
+from checks import check, retry
+from deployment import ORIGINS, Deployment
 from guards import AFTER_LOSS, AFTER_RESTART
 from image import Image
-from operator_mode import retry
 from pods import Pod, ServerImage
 from servers import free_ports, wait_for_port
 
@@ -61,7 +61,7 @@ class Site(Deployment):
         return pod
 
     def start_server(self, pod):
-        self.servers.running[NAME] = pod.start(SERVER)
+        self.running[NAME] = pod.start(SERVER)
         pod.wait_for_log(SERVER, "Server is ready")
         self.wait_for_meta_leader()
 
@@ -78,7 +78,7 @@ class Site(Deployment):
         self.publish("orders.new", ["stranded"], "east")
         time.sleep(2)  # for the observer's next sample
         os.kill(pod.pid(SERVER), number)
-        del self.servers.running[NAME]
+        del self.running[NAME]
         self.start("west")
         self.wait_for_meta_leader()
         self.wait_until_saving()

@@ -12,9 +12,10 @@ import shutil
 import subprocess
 import sys
 
-from deployment import ORIGINS, Deployment, check
+from checks import check, retry
+from deployment import ORIGINS, Deployment
 from guards import AFTER_LOSS
-from operator_mode import retry, write_private
+from operator_mode import write_private
 from servers import die_with_parent
 
 
@@ -31,7 +32,7 @@ def check_setup(site):
     config = write_private(os.path.join(folder, "gate.yaml"), text)
     shutil.copy(site.accounts["SYS"].creds, os.path.join(folder, "view.creds"))
     shutil.copy(site.ca, os.path.join(folder, "ca.pem"))
-    done = subprocess.run([site.program, "--config", config, "status", "--json"], env=site.env, capture_output=True, text=True, check=False)
+    done = site.farshore("status", "--json", config=config)
     verdicts = [row["verdict"] for row in json.loads(done.stdout)["regions"]]
     check("the gate's configuration reaches every region", verdicts == ["OK"] * 3, done)
 
@@ -43,8 +44,7 @@ def check_setup(site):
                      "nats": {"urls": site.urls("west"), "view": {"user": "viewer", "password": "hunter4"}}}]}))
 
     def setup(*words):
-        return subprocess.run([site.program, "--config", secret, "setup", "gate", *words], env=site.env,
-                              capture_output=True, text=True, check=False)
+        return site.farshore("setup", "gate", *words, config=secret)
 
     text = setup("--store", '/a b/"100%$x').stdout
     check("no secret is printed", "hunter" not in text and 'password_file: "1.0.view.password"' in text, text)

@@ -9,15 +9,15 @@ import json
 import pathlib
 import subprocess
 import sys
-import threading
 import time
 
-from deployment import ACCOUNT, ORIGINS, Deployment, check
+from checks import check, retry
+from deployment import ACCOUNT, ORIGINS, Deployment
+from gate import fail_over, unreplicated
 from guards import AFTER_RESTART
-from operator_mode import retry
 from reclaim import wait_for_return
 from relay import Distant
-from unrecovered import fail_over
+from unrecovered import rewritten
 
 BUCKET, KEYS, FEW = "KV_PREFS", 20, 2
 Command = collections.namedtuple("Command", "code out err seconds peak_mib read_mb")
@@ -31,42 +31,23 @@ class Site(Distant, Deployment):
         origins = {**{name: {"subjects": [name + ".>"]} for name in self.streams}, BUCKET: ORIGINS[BUCKET]}
         super().__init__(farshore, origins=origins)
 
-    def strand(self, replicated, unreplicated, size):
+    def strand(self, replicated, stranded, size):
         """Fails over, and lets east return with unreplicated messages in every tail mirror. Returns each stream's full count."""
-        def write():
-            self.fill("S00.late", unreplicated, size)
+        self.fill("S00.early", replicated, size)
+        with unreplicated(self):
+            self.fill("S00.late", stranded, size)
             for number in range(KEYS):
                 self.publish(f"$KV.PREFS.key{number}", ["old"], "east")
             for name in self.streams[1:]:
                 self.fill(name + ".late", FEW, size)
             retry("the tail mirror of S00", lambda: self.request("$JS.API.STREAM.INFO.FARSHORE_TAIL_S00", region="east")
-                  .get("state", {"messages": 0})["messages"] == replicated + unreplicated)
-
-        self.fill("S00.early", replicated, size)
-        self.wait_until_mirrored()
-        fail_over(self, write)
+                  .get("state", {"messages": 0})["messages"] == replicated + stranded)
+        fail_over(self)
         for name in self.streams:
             self.publish(name + ".new", ["new"])
         wait_for_return(self)
         self.plan("reconcile", retry_on=AFTER_RESTART)
-        return {**dict.fromkeys(self.streams, FEW + 1), "S00": replicated + unreplicated + 1}
-
-    @contextlib.contextmanager
-    def busy_key(self):
-        """An application rewrites a key that also has an unreplicated value, 20 times a second."""
-        def write():
-            with contextlib.closing(self.client(ACCOUNT, "west")) as client:
-                while not is_over.wait(0.05):
-                    client.request("$KV.PREFS.key0", "new")
-
-        is_over, writer = threading.Event(), threading.Thread(target=write)
-        self.publish("$KV.PREFS.key0", ["new"])
-        writer.start()
-        try:
-            yield
-        finally:
-            is_over.set()
-            writer.join()
+        return {**dict.fromkeys(self.streams, FEW + 1), "S00": replicated + stranded + 1}
 
     def measure(self, *words):
         """Nearly all that the command reads comes from its TLS connections."""
@@ -86,8 +67,8 @@ class Site(Distant, Deployment):
                        figures["VmHWM:"] / 1024, figures["rchar:"] / 1e6)
 
     def reconcile(self):
-        """Returns the two commands."""
-        with self.busy_key():
+        """Returns the two commands. Meanwhile an application rewrites a key that also has an unreplicated value."""
+        with rewritten(self, "$KV.PREFS.key0", 0.05):
             plan = self.measure("plan", "reconcile", "--json")
             run = self.measure(*self.run_words("reconcile", json.loads(plan.out)))
         check("the reconcile is DONE", run.code == 0, run)
@@ -114,9 +95,9 @@ def overheard(site):
 
 
 def main():
-    replicated, unreplicated, size = 2000, 1000, 10000
+    replicated, stranded, size = 2000, 1000, 10000
     with Site(sys.argv[1], streams=11) as site:
-        counts = site.strand(replicated, unreplicated, size)
+        counts = site.strand(replicated, stranded, size)
         site.set_distance(regions=0, operator=0.3)
         with overheard(site) as subjects:
             plan, run = site.reconcile()
@@ -128,11 +109,11 @@ def main():
         check("so does the run", in_run.index("DELETE") > len(site.origins) / 2, subjects)
         check("a tail mirror is read once by the plan, and twice by the run",
               subjects.count("$JS.API.CONSUMER.CREATE.FARSHORE_TAIL_S00") == 3, subjects)
-        payloads_mb = unreplicated * size / 1e6
+        payloads_mb = stranded * size / 1e6
         check("the plan downloads no payloads", plan.read_mb < payloads_mb / 2, plan.read_mb)
         check("the run downloads the missing ones once", payloads_mb < run.read_mb < payloads_mb * 1.5, run.read_mb)
         tail = next(tail for tail in json.loads(plan.out)["tails"] if tail["stream"] == "FARSHORE_TAIL_S00")
-        check("the plan counts them", tail["missing"] == unreplicated, tail)
+        check("the plan counts them", tail["missing"] == stranded, tail)
         check("the plan reports its progress", f"of {len(site.origins)} streams done" in plan.err, plan.err)
 
 

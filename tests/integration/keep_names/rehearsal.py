@@ -9,8 +9,10 @@ import subprocess
 import sys
 import time
 
-from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from checks import check
+from deployment import ACCOUNT, ORIGINS, Deployment
 from guards import AFTER_KILLED_RUN, AFTER_LOSS
+from servers import server_version
 
 PREFIX = "FARSHORE_REHEARSAL_"
 STREAMS = {
@@ -54,10 +56,11 @@ def start(site):
     process = subprocess.Popen([site.program, "--config", site.config, "drill", "streams", "--yes"], env=site.env, start_new_session=True,
                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     site.children.append(process)
-    while not temporary(site):
-        if process.poll() is not None:
-            sys.exit("the rehearsal ended without a stream: " + process.stdout.read())
-        time.sleep(0.02)
+    with site.client(ACCOUNT, "west") as client:
+        while PREFIX not in str(client.request("$JS.API.STREAM.NAMES", {})):
+            if process.poll() is not None:
+                sys.exit("the rehearsal ended without a stream: " + process.stdout.read())
+            time.sleep(0.02)
     return process
 
 

@@ -7,15 +7,14 @@ import json
 import os
 import shutil
 import signal
-import subprocess
 import sys
 import threading
 
 import parts
-from deployment import ACCOUNT, ORIGINS, Deployment, check
+from checks import check, retry
+from deployment import ACCOUNT, ORIGINS, Deployment
 from guards import AFTER_LOSS
-from operator_mode import retry, write_private
-from servers import die_with_parent
+from operator_mode import write_private
 
 PLAIN = {"EVENTS": {"subjects": ["events.>"]}}
 TAIL = "FARSHORE_TAIL_"
@@ -56,6 +55,32 @@ def await_copies(site):
         retry("the tail mirror", lambda name=name: count(site, TAIL + name) >= count(site, name))
 
 
+def check_under_load(site):
+    """Limits that drop messages all the time are no difference, between copies or between replicas."""
+    for name, config in {"AGED": {"subjects": ["aged"], "max_age": 2 * 10**9}, "RING": {"subjects": ["ring"], "max_msgs": 50}}.items():
+        site.add_pair(name, config, {})
+    retry("the new tail mirrors", lambda: site.farshore("setup", "--yes", "--tail-mirrors").returncode == 0)
+    site.finish("repair")
+    is_over = threading.Event()
+
+    def write():
+        client = site.client(ACCOUNT, "east")
+        while not is_over.wait(0.01):
+            for subject in ("aged", "ring", "$KV.PREFS.a", "$KV.PREFS.b"):
+                client.request(subject, 1)
+        client.close()
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    try:
+        for _ in range(3):
+            found = findings(site, "copies") + findings(site, "replicas")
+            check("no false alarm", not found and "nothing to repair" in (found := lack(site)), found)
+    finally:
+        is_over.set()
+        writer.join()
+
+
 def erased_data_stays_erased(farshore):
     with Deployment(farshore, servers=2, origins={name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS")}) as site:
         update(site, "KV_PREFS_MIRROR", deny_delete=True)
@@ -86,7 +111,6 @@ def erased_data_stays_erased(farshore):
         check("the phrase has the number", plan["confirm"] == "repair west 2 erase-up-to 305", plan)
         done = site.farshore("plan", "repair")
         check("the plan says what is lost", "305 removed messages" in done.stdout and "--max-erase 305" in done.stdout, done)
-        print(done.stdout)
         refused = site.json("run", "repair", "--confirm", "repair west 2", "--reason", "a test")
         check("a run without that number is refused", refused["result"] == "REFUSED", refused)
         site.finish("repair")
@@ -95,108 +119,87 @@ def erased_data_stays_erased(farshore):
         check("so has the bucket's mirror", texts(site, "KV_PREFS_MIRROR") == [8, 9], texts(site, "KV_PREFS_MIRROR"))
         check("and its tail mirror lacks the purged key", "secret" not in texts(site, TAIL + "KV_PREFS"))
         check("nothing differs", not (found := findings(site, "copies")) and "nothing to repair" in lack(site), found)
+        check_under_load(site)
         site.publish("orders.bob", ["later"], "east")
         await_copies(site)
-        site.wait_until_observed('max_msgs_per_subject\\":2')
+        site.wait_until_observed('max_msgs_per_subject\\":2', "AGED", "RING")
         site.lose("east")
         check("a dead origin's mirror is left alone", site.json("plan", "repair")["returncode"] in (2, 3))
         site.finish("failover", retry_on=AFTER_LOSS)
         check("the failover brings nothing back", texts(site, "ORDERS") == ["kept"] * 4 + ["later"], texts(site, "ORDERS"))
 
 
-def refusals(farshore):
+def check_observer(site):
+    site.publish("events.a", range(1, 11), "east")
+    await_copies(site)
+    configure(site, repair_interval="5s", repair_max_erase=2)
+    observer = site.spawn("observe")
+    site.ask("STREAM.MSG.DELETE.EVENTS", {"seq": 4})
+    update(site, "EVENTS", max_msgs=1000)
+    retry("the observer's repair", lambda: site.info("EVENTS_MIRROR")["config"]["max_msgs"] == 1000)
+    check("the observer repeats a delete", count(site, "EVENTS_MIRROR") == count(site, TAIL + "EVENTS") == 9)
+    site.ask("STREAM.PURGE.EVENTS")
+
+    def is_logged():
+        with open(observer.log, encoding="utf-8") as file:
+            return "exceed --max-erase" in file.read()
+
+    retry("the observer's warning", is_logged)
+    check("but no purge above its limit", count(site, "EVENTS_MIRROR") == 9)
+    observer.terminate()
+    observer.wait()
+    done = site.farshore("setup", "--repair", "--yes", "--max-erase", "9")
+    check("which setup repeats on request",
+          done.returncode == 0 and count(site, "EVENTS_MIRROR") == count(site, TAIL + "EVENTS") == 0, done)
+
+
+def check_refusals(site):
     origins = {name: {"subjects": [name.lower()]} for name in ("AGAIN", "DENIED", "ARCHIVED", "WIPED")}
-    with Deployment(farshore, origins={**origins, "JOBS": ORIGINS["JOBS"]}, has_tails=False) as site:
-        site.observer.kill()
-        for name in origins:
-            site.publish(name.lower(), range(1, 6), "east")
-        site.wait_until_mirrored()
-        update(site, "DENIED_MIRROR", deny_delete=True, deny_purge=True)
-        site.ask("STREAM.DELETE.AGAIN")
-        site.add_stream(ACCOUNT, "east", "AGAIN", **origins["AGAIN"])
-        site.publish("again", range(1, 9), "east")
-        for name in ("AGAIN", "DENIED", "ARCHIVED"):
-            site.ask("STREAM.PURGE." + name)
-        for name, options, reason in (("AGAIN", (), "recreated"), ("DENIED", (), "denies deletes and purges"),
-                                      ("JOBS", (), "mirrors of queues"),
-                                      ("ARCHIVED", ("--max-erase", "4"), "exceed --max-erase")):
-            check(f"{name}: {reason}", reason in (found := lack(site, "--streams", name, *options)), found)
-        check("a whole purge is planned", site.plan("repair", "--streams", "ARCHIVED")["erases"] == 5)
-        configure(site, archives=[f"{ACCOUNT}/ARCHIVED_*"])
-        check("an archive is not repaired", "copies.archives" in (found := lack(site, "--streams", "ARCHIVED")), found)
-        check("or reported", "ARCHIVED" not in (found := findings(site, "copies")) and "DENIED" in found, found)
+    for name, config in {**origins, "JOBS": ORIGINS["JOBS"]}.items():
+        site.add_pair(name, config, {})
+    site.origins = origins
+    for name in origins:
+        site.publish(name.lower(), range(1, 6), "east")
+    site.wait_until_mirrored()
+    update(site, "DENIED_MIRROR", deny_delete=True, deny_purge=True)
+    site.ask("STREAM.DELETE.AGAIN")
+    site.add_stream(ACCOUNT, "east", "AGAIN", **origins["AGAIN"])
+    site.publish("again", range(1, 9), "east")
+    for name in ("AGAIN", "DENIED", "ARCHIVED"):
+        site.ask("STREAM.PURGE." + name)
+    for name, options, reason in (("AGAIN", (), "recreated"), ("DENIED", (), "denies deletes and purges"),
+                                  ("JOBS", (), "mirrors of queues"),
+                                  ("ARCHIVED", ("--max-erase", "4"), "exceed --max-erase")):
+        check(f"{name}: {reason}", reason in (found := lack(site, "--streams", name, *options)), found)
+    check("a whole purge is planned", site.plan("repair", "--streams", "ARCHIVED")["erases"] == 5)
+    configure(site, archives=[f"{ACCOUNT}/ARCHIVED_*"])
+    check("an archive is not repaired", "copies.archives" in (found := lack(site, "--streams", "ARCHIVED")), found)
+    check("or reported", "ARCHIVED" not in (found := findings(site, "copies")) and "DENIED" in found, found)
 
-        site.add_consumer("WIPED", "reader")
-        site.request("$JS.API.CONSUMER.MSG.NEXT.WIPED.reader", {"batch": 5}, "east")
-        (server,) = site.regions["east"]
-        site.servers.signal(server, signal.SIGTERM)
-        for folder, _, _ in os.walk(os.path.join(site.dir, server)):
-            if folder.endswith(os.path.join("WIPED", "msgs")):
-                shutil.rmtree(folder)
-        site.start("east")
-        retry("the refusal for an origin without its messages", lambda: "lost its disks" in lack(site, "--streams", "WIPED"))
-        check("its consumer is ahead of it", "reader is at sequence 5" in (found := findings(site, "replicas")), found)
-        site.publish("wiped", range(11, 18), "east")
-        site.ask("STREAM.MSG.DELETE.WIPED", {"seq": 2})
-        found = lack(site, "--streams", "WIPED")
-        check("also once it has overtaken its mirror", "other messages under the same sequences" in found, found)
-        check("no mirror has lost a message", all(texts(site, name + "_MIRROR")[:5] == [1, 2, 3, 4, 5] for name in origins))
-
-
-def under_load(farshore):
-    """Limits that drop messages all the time are no difference, between copies or between replicas."""
-    origins = {"AGED": {"subjects": ["aged"], "max_age": 2 * 10**9}, "RING": {"subjects": ["ring"], "max_msgs": 50},
-               "KV_PREFS": ORIGINS["KV_PREFS"]}
-    with Deployment(farshore, servers=2, origins=origins) as site:
-        site.finish("repair")
-        is_over = threading.Event()
-
-        def write():
-            client = site.client(ACCOUNT, "east")
-            while not is_over.wait(0.01):
-                for subject in ("aged", "ring", "$KV.PREFS.a", "$KV.PREFS.b"):
-                    client.request(subject, 1)
-            client.close()
-
-        writer = threading.Thread(target=write)
-        writer.start()
-        try:
-            for _ in range(3):
-                found = findings(site, "copies") + findings(site, "replicas")
-                check("no false alarm", not found and "nothing to repair" in (found := lack(site)), found)
-        finally:
-            is_over.set()
-            writer.join()
+    site.add_consumer("WIPED", "reader")
+    site.request("$JS.API.CONSUMER.MSG.NEXT.WIPED.reader", {"batch": 5}, "east")
+    (server,) = site.regions["east"]
+    site.stop(server, signal.SIGTERM)
+    for folder, _, _ in os.walk(os.path.join(site.dir, server)):
+        if folder.endswith(os.path.join("WIPED", "msgs")):
+            shutil.rmtree(folder)
+    site.start("east")
+    retry("the refusal for an origin without its messages", lambda: "lost its disks" in lack(site, "--streams", "WIPED"))
+    check("its consumer is ahead of it", "reader is at sequence 5" in (found := findings(site, "replicas")), found)
+    site.publish("wiped", range(11, 18), "east")
+    site.ask("STREAM.MSG.DELETE.WIPED", {"seq": 2})
+    found = lack(site, "--streams", "WIPED")
+    check("also once it has overtaken its mirror", "other messages under the same sequences" in found, found)
+    check("no mirror has lost a message", all(texts(site, name + "_MIRROR")[:5] == [1, 2, 3, 4, 5] for name in origins))
 
 
-def observed(farshore):
+def limits_and_refusals(farshore):
     with Deployment(farshore, origins=PLAIN) as site:
         site.observer.kill()
-        site.publish("events.a", range(1, 11), "east")
-        await_copies(site)
-        configure(site, repair_interval="5s", repair_max_erase=2)
-        log = os.path.join(site.dir, "observer.log")
-        with open(log, "w", encoding="utf-8") as file:
-            site.children.append(subprocess.Popen([farshore, "--config", site.config, "observe"], env=site.env, stdout=file,
-                                                  preexec_fn=die_with_parent))
-        site.ask("STREAM.MSG.DELETE.EVENTS", {"seq": 4})
-        update(site, "EVENTS", max_msgs=1000)
-        retry("the observer's repair", lambda: site.info("EVENTS_MIRROR")["config"]["max_msgs"] == 1000)
-        check("the observer repeats a delete", count(site, "EVENTS_MIRROR") == count(site, TAIL + "EVENTS") == 9)
-        site.ask("STREAM.PURGE.EVENTS")
-
-        def is_logged():
-            with open(log, encoding="utf-8") as file:
-                return "exceed --max-erase" in file.read()
-
-        retry("the observer's warning", is_logged)
-        check("but no purge above its limit", count(site, "EVENTS_MIRROR") == 9)
-        site.children[-1].terminate()
-        done = site.farshore("setup", "--repair", "--yes", "--max-erase", "9")
-        check("which setup repeats on request",
-              done.returncode == 0 and count(site, "EVENTS_MIRROR") == count(site, TAIL + "EVENTS") == 0, done)
+        check_observer(site)
+        check_refusals(site)
 
 
 if __name__ == "__main__":
-    for play in parts.select([erased_data_stays_erased, refusals, under_load, observed]):
-        play(sys.argv[1])
+    for part in parts.select([erased_data_stays_erased, limits_and_refusals]):
+        part(sys.argv[1])

@@ -8,13 +8,15 @@ import json
 import os
 import re
 import sys
-import time
 
 import parts
-from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
-from guards import AFTER_LOSS, AFTER_RESTART
-from operator_mode import retry, write_private
+from checks import check, retry
+from deployment import ACCOUNT, ORIGINS, Deployment
+from gate import fail_over, unreplicated
+from guards import AFTER_RESTART
+from operator_mode import write_private
 from reclaim import wait_for_return
+from servers import server_version
 
 HOUR = 3600 * 10**9
 STREAMS = {
@@ -28,6 +30,8 @@ STREAMS = {
     "KV_PREFS": ORIGINS["KV_PREFS"],
 }
 WRITES = ("in.a.x", "in.b.y", "n.a", "n.again.b", "source.a", "source.b", "brief.a", "lasting.a", "jobs.a", "jobs.b", "$KV.PREFS.k")
+REFUSING = {"LIMITED": {"subjects": ["LIMITED"]}, "LIMITED_JOBS": {"subjects": ["LIMITED_JOBS"], "retention": "workqueue"}}
+SIZES = ["small", "large " * 150000, "last"]
 
 
 class Gated(Deployment):
@@ -47,19 +51,17 @@ def stored(site, stream, region="west"):
     return found
 
 
-def fail_over(site):
-    """Leaves messages in east alone, and fails over. Returns each origin's creation time and messages."""
-    site.wait_until_observed()
+def strand_and_fail_over(site):
+    """Leaves messages in east alone. Returns the creation time and the messages of each of STREAMS."""
     created = {name: site.info(name)["created"] for name in STREAMS}
-    site.lose("west")
-    for subject in WRITES:
-        site.publish(subject, [subject], "east")
-    time.sleep(3)  # for the tail mirrors, and the observer's next sample
-    had = {name: stored(site, name, "east") for name in STREAMS}
-    site.kill("east")
-    site.start("west")
-    site.wait_for_meta_leader()
-    site.finish("failover", waive=["G23:JOBS", "G33:*"], retry_on=AFTER_LOSS + AFTER_RESTART)
+    with unreplicated(site):
+        for name in set(REFUSING) & set(site.origins):
+            site.publish(name, SIZES, "east")
+        for subject in WRITES:
+            site.publish(subject, [subject], "east")
+        retry("the republished messages", lambda: len(stored(site, "ECHO", "east")) == 2)
+        had = {name: stored(site, name, "east") for name in STREAMS}
+    fail_over(site)
     return created, had
 
 
@@ -87,30 +89,60 @@ def write_folders(site, name, created, had, cut=0):
     return write_private(os.path.join(site.dir, name), "".join(json.dumps(line) + "\n" for line in lines))
 
 
+def reconcile_with_folders(site, created, had):
+    """Of STREAMS only. Returns the options that import the folders."""
+    site.finish("reconcile", "--streams", "SHARDS,JOBS,KV_PREFS,ECHO", retry_on=AFTER_RESTART)
+    for name in ("SHARDS", "NESTED", "JOBS", "KV_PREFS"):  # the last moment, which the tail mirrors missed
+        had[name].append({**had[name][-1], "seq": len(had[name]) + 1, "data": base64.b64encode(b'"last"').decode()})
+    short, whole = write_folders(site, "short", created, had, 1), write_folders(site, "whole", created, had)
+    older = write_folders(site, "older", dict.fromkeys(had, "2020-01-01T00:00:00Z"), {"JOBS": [{**had["JOBS"][0], "seq": 9}]})
+    options = ("--streams", ",".join(STREAMS), "--import", short)
+    plan = site.plan("reconcile", *options, "--import", older, retry_on=AFTER_RESTART)
+    check("the plan names the missing replica and the other incarnation",
+          "only 1 of its 2 replicas" in plan["import_notes"] and "an earlier stream" in plan["import_notes"], plan["import_notes"])
+    check("the plan counts what has expired", any(tail["expired"] == 1 for tail in plan["tails"]), plan["tails"])
+    site.finish("reconcile", *options, "--import", older, retry_on=AFTER_RESTART)
+    site.finish("reconcile", *options, "--import", whole, retry_on=AFTER_RESTART)
+    check_restored(site, had)
+    return "--import", whole, "--import", short
+
+
+def limit_size(site, size):
+    for name in REFUSING:
+        site.ask("STREAM.UPDATE." + name, {**site.info(name)["config"], "max_msg_size": size})
+
+
+def check_refused(site):
+    """The demote has replaced the tail mirrors that had the refused messages."""
+    advice = site.json("status")["next"]
+    check("NEXT does not loop", advice["step"] not in ("reconcile", "failback"), advice)
+    result = site.json(*site.run_words("reconcile", site.plan("reconcile", retry_on=AFTER_RESTART)))
+    check("they stay while the limit does", result["result"] != "DONE" and "stay in FARSHORE_REFUSED_" in json.dumps(result), result)
+    limit_size(site, -1)
+    site.finish("reconcile", retry_on=AFTER_RESTART)
+    for name in REFUSING:
+        texts = sorted(map(json.loads, site.payloads(name)))
+        check(f"{name} has each message once", texts == sorted(SIZES), [text[:9] for text in texts])
+    check("the streams that kept them are gone", not any("REFUSED" in name for name in site.names()), site.names())
+
+
 def mirrored(farshore):
-    with Deployment(farshore, origins=streams()) as site:
-        created, had = fail_over(site)
+    """With tail mirrors. Two of the new streams refuse a message of theirs."""
+    with Deployment(farshore, origins={**streams(), **REFUSING}, consumers={("LIMITED_JOBS", "runner"): {}}) as site:
+        created, had = strand_and_fail_over(site)
         wait_for_return(site)
-        site.finish("reconcile", "--streams", "SHARDS,JOBS,KV_PREFS,ECHO", retry_on=AFTER_RESTART)
-        for name in ("SHARDS", "NESTED", "JOBS", "KV_PREFS"):  # the last moment, which the tail mirrors missed
-            had[name].append({**had[name][-1], "seq": len(had[name]) + 1, "data": base64.b64encode(b'"last"').decode()})
-        short, whole = write_folders(site, "short", created, had, 1), write_folders(site, "whole", created, had)
-        older = write_folders(site, "older", dict.fromkeys(had, "2020-01-01T00:00:00Z"), {"JOBS": [{**had["JOBS"][0], "seq": 9}]})
-        plan = site.plan("reconcile", "--import", short, "--import", older, retry_on=AFTER_RESTART)
-        check("the plan names the missing replica and the other incarnation",
-              "only 1 of its 2 replicas" in plan["import_notes"] and "an earlier stream" in plan["import_notes"], plan["import_notes"])
-        check("the plan counts what has expired", any(tail["expired"] == 1 for tail in plan["tails"]), plan["tails"])
-        site.finish("reconcile", "--import", short, "--import", older, retry_on=AFTER_RESTART)
-        site.finish("reconcile", "--import", short, "--import", whole, retry_on=AFTER_RESTART)
-        check_restored(site, had)
-        site.finish("demote", "--import", whole, "--import", short, retry_on=AFTER_RESTART)
-        check_restored(site, had)
+        files = reconcile_with_folders(site, created, had)
+        limit_size(site, 1000)
+        result = site.finish("demote", *files, retry_on=AFTER_RESTART)
+        check("the run says where the refused messages are", "wait in FARSHORE_REFUSED_" in result["text"], result)
         check("the record is gone", "farshore.tail" not in site.info("JOBS_MIRROR")["config"].get("metadata", {}))
+        check_refused(site)
+        check_restored(site, had)
 
 
 def gated(farshore):
     with Gated(farshore, origins=streams(), has_tails=False) as site:
-        _, had = fail_over(site)
+        _, had = strand_and_fail_over(site)
         store = os.path.join(site.dir, site.regions["east"][0])
         retry("the gate", lambda: site.farshore("gate", "--store", store, "--region", "east").returncode == 0)
         wait_for_return(site)
@@ -128,13 +160,6 @@ def gated(farshore):
         check("a demote needs no waiver after the import", "G48" not in site.plan("demote", retry_on=AFTER_RESTART)["confirm"])
 
 
-def main():
-    for play in parts.select([mirrored, gated]):
-        if server_version() < (2, 10):
-            print("keeping names needs nats-server 2.10: skipped")
-            sys.exit(77)
-        play(sys.argv[1])
-
-
 if __name__ == "__main__":
-    main()
+    for part in parts.select([mirrored, gated]):
+        part(sys.argv[1])

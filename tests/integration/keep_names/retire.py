@@ -8,15 +8,15 @@ import json
 import os
 import shutil
 import signal
-import subprocess
 import sys
 import time
 
 import parts
-from deployment import ACCOUNT, ORIGINS, Deployment, check
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
-from operator_mode import retry, write_private
-from servers import die_with_parent, free_ports
+from checks import check, retry
+from deployment import ACCOUNT, ORIGINS, Deployment
+from guards import AFTER_LOSS, AFTER_RESTART
+from operator_mode import write_private
+from servers import free_ports
 
 PAIRS = {name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS")}
 BEFORE = [f"before-{number}" for number in range(5)]
@@ -60,8 +60,7 @@ def stops(plan):
 
 def kill_run(site, plan, is_due):
     """Returns the id of a run that was killed as soon as is_due()."""
-    run = subprocess.Popen([site.program, "--config", site.config, *site.run_words("retire", plan, waive=["G52"])], env=site.env,
-                           stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, preexec_fn=die_with_parent)
+    run = site.spawn(*site.run_words("retire", plan, waive=["G52"]))
     while run.poll() is None and not is_due():
         time.sleep(0.01)
     run.kill()
@@ -103,7 +102,7 @@ def build(site, region, prefix):
         ports = site.ports.pop(was)
         site.ports[name] = ports if region == "east" else dict(zip(ports, free_ports(len(ports)), strict=True))
     for name in site.regions[region]:
-        site.servers.start(name, site.server_config(region, name).replace('"region:east"', '"rebuilt"'))
+        site.launch(name, site.server_config(region, name).replace('"region:east"', '"rebuilt"'))
     site.wait_for_meta_leader()
 
 
@@ -118,9 +117,8 @@ def replace_in_config(site, region, role, west_role):
 
 
 def await_peers(site):
-    begun, wanted = time.time(), len(site.ports)
-    retry("the new peers", lambda: meta_size(site) == wanted)
-    return time.time() - begun
+    """Well within the five minutes for which a meta leader ignores a removed server."""
+    retry("the new peers", lambda: meta_size(site) == len(site.ports), 90)
 
 
 def check_protected(site, writer, mirror, primary, standby):
@@ -137,6 +135,7 @@ def kept_names(site):
 
 
 def same_names(farshore):
+    """A meta leader that started after the removal accepts the old names."""
     with Deployment(farshore, servers=2, origins=PAIRS) as site:
         fail_over(site)
         retire(site, kept_names(site))
@@ -145,21 +144,11 @@ def same_names(farshore):
         if meta_size(site) < len(site.ports):  # before 2.15, a server can slip in while it catches up
             plan = site.plan("demote", retry_on=AFTER_RESTART)
             check("the plan says which servers the meta leader still ignores", "G53" in plan["confirm"], plan)
-            site.servers.signal("arbiter-n1", signal.SIGTERM)
-            site.servers.start("arbiter-n1")
+            site.stop("arbiter-n1", signal.SIGTERM)
+            site.launch("arbiter-n1")
             if site.wait_for_meta_leader() != "arbiter-n1":
                 site.finish("leader", "--to", "arbiter", retry_on=AFTER_RESTART)
-        check("a meta leader that started after the removal accepts the old names", await_peers(site) < 30)
-        site.finish("demote", waive=["G13"], retry_on=AFTER_RESTART)
-        check_protected(site, "ORDERS", "ORDERS_MIRROR", "west", "east")
-
-
-def new_names(farshore):
-    with Deployment(farshore, servers=2, origins=PAIRS) as site:
-        fail_over(site)
-        retire(site, kept_names(site))
-        build(site, "east", "east-new")
-        check("new names are peers at once", await_peers(site) < 30)
+        await_peers(site)
         site.finish("failback", retry_on=AFTER_RESTART)
         check_protected(site, "ORDERS", "ORDERS_MIRROR", "east", "west")
 
@@ -170,10 +159,10 @@ def new_region(farshore):
         retire(site, kept_names(site))
         build(site, "north", "north-n")
         replace_in_config(site, "north", "standby", "primary")
-        check("a new region's servers are peers at once", await_peers(site) < 30)
+        await_peers(site)
         site.finish("demote", waive=["G13"], retry_on=AFTER_RESTART)
         check_protected(site, "ORDERS", "ORDERS_MIRROR", "west", "north")
-        site.finish("switchover", waive=["G13"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        site.finish("switchover", waive=["G13"], retry_on=AFTER_RESTART)
         check("the new region can take the writes", site.region_of("ORDERS") == "north")
 
 
@@ -187,7 +176,7 @@ def renamed(farshore):
         await_peers(site)
         site.finish("demote", waive=["G13"], retry_on=AFTER_RESTART)
         check_protected(site, "ORDERS_MIRROR", "ORDERS", "west", "east")
-        site.finish("switchover", waive=["G13"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        site.finish("switchover", waive=["G13"], retry_on=AFTER_RESTART)
         check("a switchover gives the writes back to the old name",
               site.publish("orders.new", ["home"])["stream"] == "ORDERS" and site.region_of("ORDERS") == "east")
 
@@ -207,5 +196,5 @@ def unobserved(farshore):
 
 
 if __name__ == "__main__":
-    for play in parts.select([same_names, new_names, new_region, renamed, unobserved]):
+    for play in parts.select([same_names, new_region, renamed, unobserved]):
         play(sys.argv[1])

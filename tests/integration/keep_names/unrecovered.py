@@ -7,19 +7,20 @@ import contextlib
 import glob
 import json
 import os
-import subprocess
 import sys
 import threading
 import time
 
 import parts
-from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
-from gate import gate, gate_command
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
-from operator_mode import retry, write_private
+from checks import check, retry
+from deployment import ACCOUNT, ORIGINS
+from gate import EAST, fail_over, gate, unreplicated
+from guards import AFTER_RESTART
+from operator_mode import write_private
 from reclaim import wait_for_return
 from restored import Gated
-from servers import die_with_parent
+from servers import server_version
+from watcher import watch
 
 LOG = [f"{number} " + "x" * 60000 for number in range(90)]  # three blocks of an encrypted store
 JOBS = [f"job-{number}" for number in range(10)]
@@ -42,18 +43,6 @@ def consume(site, stream, consumer, count, keep=()):
             if position not in keep:
                 client.send(f"PUB {words[3]} 4\r\n+ACK\r\n")
         time.sleep(0.5)
-
-
-def fail_over(site, write):
-    site.wait_until_observed()
-    site.lose("west")
-    write()
-    time.sleep(3)  # for the consumers' files, the tail mirrors, and the observer's next sample
-    site.kill("east")
-    site.start("west")
-    site.wait_for_meta_leader()
-    # G7: the observer could not save while west was down
-    site.finish("failover", waive=["G4", "G23:*", "G33:*"], retry_on=[*AFTER_LOSS, *AFTER_RESTART, "G7"])
 
 
 def export(site, name, lost_blocks):
@@ -81,13 +70,11 @@ def late(farshore):
     origins = {"LOG": {"subjects": ["log.>"]}, "JOBS": {**ORIGINS["JOBS"], "duplicate_window": 10**8}}
     with Gated(farshore, servers=2, origins=origins, has_tails=False, jetstream='cipher: chachapoly, key: "a test key"') as site:
         site.env["JS_KEY"] = "a test key"
-
-        def write():
+        with unreplicated(site):
             site.publish("log.a", LOG, "east")
             site.publish("jobs.a", JOBS, "east")
             consume(site, "JOBS", "runner", 7, keep=[2])
-
-        fail_over(site, write)
+        fail_over(site)
         for name in site.regions["east"]:
             check(f"{name} passes its gate", gate(site, name, *KEY).returncode == 0)
         wait_for_return(site)
@@ -106,7 +93,7 @@ def late(farshore):
         check("only the open jobs are back", bodies(site, "JOBS") == left, bodies(site, "JOBS"))
         wait_for_next(site, "reconcile", "the folders of 1 of 2 replicas were not read")
 
-        result = site.finish("failback", waive=["G13", "G37:*", "G48"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        result = site.finish("failback", waive=["G13", "G37:*", "G48"], retry_on=AFTER_RESTART)
         check("the failback says what it left behind", "2 STREAMS ARE NOT FULLY" in result["text"], result)
         advice = site.json("status")["next"]
         check("NEXT does not ask for what was waived", advice["step"] not in ("reconcile", "failback"), advice)
@@ -122,87 +109,53 @@ def late(farshore):
               and "gates' folders" not in text, text)
 
 
-def refused(farshore):
-    """The new streams refuse a message of their tail mirrors, which the demote replaces."""
-    texts = ["small", "large " * 150000, "last"]
-    with Deployment(farshore, origins={name: ORIGINS[name] for name in ("ORDERS", "JOBS")}) as site:
-        fail_over(site, lambda: [site.publish(subject, texts, "east") for subject in ("orders.new", "jobs.a")])
-        wait_for_return(site)
+@contextlib.contextmanager
+def rewritten(site, subject, interval_s):
+    """A client in west rewrites the key while the block runs."""
+    def write():
+        with contextlib.closing(site.client(ACCOUNT, "west")) as client:
+            while not is_over.wait(interval_s):
+                client.request(subject, "new")
 
-        def limit(size):
-            for name in site.origins:
-                site.ask("STREAM.UPDATE." + name, {**site.info(name)["config"], "max_msg_size": size})
-
-        limit(1000)
-        result = site.act("demote", waive=["G37:*"], retry_on=AFTER_RESTART + BEFORE_MOVE)
-        check("the run says where the messages are", result["result"] == "DONE" and "wait in FARSHORE_REFUSED_" in result["text"], result)
-        advice = site.json("status")["next"]
-        check("NEXT does not loop", advice["step"] not in ("reconcile", "failback"), advice)
-        result = site.json(*site.run_words("reconcile", site.plan("reconcile", retry_on=AFTER_RESTART)))
-        check("they stay while the limit does", result["result"] != "DONE" and "stay in FARSHORE_REFUSED_" in json.dumps(result), result)
-        limit(-1)
-        site.finish("reconcile", retry_on=AFTER_RESTART)
-        for name in site.origins:
-            check(f"{name} has each message once", sorted(bodies(site, name)) == sorted(texts), [text[:9] for text in bodies(site, name)])
-        check("the streams that kept them are gone", not any("REFUSED" in name for name in site.names()), site.names())
+    is_over, writer = threading.Event(), threading.Thread(target=write)
+    site.publish(subject, ["new"])
+    writer.start()
+    try:
+        yield
+    finally:
+        is_over.set()
+        writer.join()
 
 
-def interest(farshore):
-    """Watchers have the folders, and a tail mirror has every message."""
-    if server_version() < (2, 15):
-        return
-    consumers = {("FEED", name): {} for name in ("fast", "slow")}
-    with Gated(farshore, origins={"FEED": {"subjects": ["feed.>"], "retention": "interest"}}, consumers=consumers) as site:
-        def write():
+def obsolete(farshore):
+    """A reconcile leaves out what every consumer had acknowledged, and the old value of a key that a client has rewritten.
+
+    A watcher has the folders, and a tail mirror has every message. The client is faster than the comparison can begin, so its key is
+    never in the range that was planned.
+    """
+    origins = {"FEED": {"subjects": ["feed.>"], "retention": "interest"}, "KV_PREFS": {**ORIGINS["KV_PREFS"], "max_msgs_per_subject": 1}}
+    with Gated(farshore, origins=origins, consumers={("FEED", name): {} for name in ("fast", "slow")}) as site:
+        with unreplicated(site):
             site.publish("feed.a", JOBS, "east")
             consume(site, "FEED", "fast", 8)
             consume(site, "FEED", "slow", 4)
-
-        fail_over(site, write)
-        check("the server passes its gate", gate(site, "east-n1").returncode == 0)
+            for key in ("busy", "quiet"):
+                site.publish("$KV.PREFS." + key, ["stranded"], "east")
+        fail_over(site)
+        check("the server passes its gate", gate(site, EAST).returncode == 0)
         wait_for_return(site)
-        watch = gate_command(site, "east-n1")
-        watch.insert(watch.index("gate") + 1, "watch")
-        site.children.append(subprocess.Popen(watch, env=site.env, preexec_fn=die_with_parent))
-        retry("the watcher's folder", lambda: not site.plan("reconcile", retry_on=AFTER_RESTART)["tails"][0]["awaits_import"])
-        result = site.act("reconcile", retry_on=AFTER_RESTART)
+        watch(site, EAST)
+        retry("the watcher's folders",
+              lambda: not any(tail["awaits_import"] for tail in site.plan("reconcile", retry_on=AFTER_RESTART)["tails"]))
+        with rewritten(site, "$KV.PREFS.busy", 0):
+            result = site.finish("reconcile", retry_on=AFTER_RESTART)
         check("the run counts the finished messages", "4 left out, their consumers had acknowledged" in json.dumps(result)
               and "NOT FULLY" not in result["text"], result)
         check("what one consumer still needs is back", bodies(site, "FEED") == JOBS[4:], bodies(site, "FEED"))
+        check("only the quiet key has its old value", sorted(bodies(site, "KV_PREFS")) == ["new", "stranded"], bodies(site, "KV_PREFS"))
         wait_for_next(site, "failback")
 
 
-def busy_key(farshore):
-    """A client rewrites a key faster than the comparison can begin, so the key is never in the range that was planned."""
-    bucket = {**ORIGINS["KV_PREFS"], "max_msgs_per_subject": 1}
-    with Deployment(farshore, origins={"KV_PREFS": bucket}) as site:
-        fail_over(site, lambda: [site.publish("$KV.PREFS." + key, ["stranded"], "east") for key in ("busy", "quiet")])
-        for name in site.regions["east"]:
-            check("the gate passes", gate(site, name).returncode == 0)
-        site.start("east")
-        wait_for_return(site)
-        is_over = threading.Event()
-
-        def rewrite():
-            with contextlib.closing(site.client(ACCOUNT, "west")) as client:
-                while not is_over.is_set():
-                    client.request("$KV.PREFS.busy", "new")
-
-        writer = threading.Thread(target=rewrite, daemon=True)
-        writer.start()
-        site.finish("reconcile", retry_on=AFTER_RESTART)
-        is_over.set()
-        writer.join()
-        check("only the quiet key has its old value", sorted(bodies(site, "KV_PREFS")) == ["new", "stranded"], bodies(site, "KV_PREFS"))
-
-
-def main():
-    for play in parts.select([late, refused, interest, busy_key]):
-        if server_version() < (2, 10):
-            print("keeping names needs nats-server 2.10: skipped")
-            sys.exit(77)
-        play(sys.argv[1])
-
-
 if __name__ == "__main__":
-    main()
+    for part in parts.select([late, obsolete]):
+        part(sys.argv[1])
