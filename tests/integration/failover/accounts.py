@@ -9,28 +9,21 @@ Usage: accounts.py FARSHORE
 import base64
 import json
 import os
-import signal
-import subprocess
 import sys
 
-from guards import waivers
-from operator_mode import SuperCluster, retry, write_private
+from checks import check, retry
+from operator_mode import write_private
+from testbed import Testbed
 
 USER_INFO, CONNZ = "$SYS.REQ.USER.INFO", "$SYS.REQ.SERVER.PING.CONNZ"
 BUCKET = {"max_msgs_per_subject": 1, "allow_direct": True, "allow_rollup_hdrs": True, "deny_delete": True, "discard": "new"}
 
 
-def check(what, is_true, evidence=""):
-    print("ok  " if is_true else "FAIL", what, flush=True)
-    if not is_true:
-        sys.exit(f"{what}: {evidence}")
-
-
-class Deployment(SuperCluster):
+class Deployment(Testbed):
     """The accounts "first" and "second" are both named SHOP."""
 
     def __init__(self):
-        super().__init__({"east": 1, "west": 1, "arbiter": 1}, accounts=("SHOP", "SHOP", "OTHER"))
+        super().__init__({"east": 1, "west": 1, "arbiter": 1}, accounts=("SHOP", "SHOP", "OTHER"), farshore=sys.argv[1])
         self.accounts["first"], self.accounts["second"] = self.operator.accounts[1:3]
 
     def fill(self):
@@ -57,22 +50,19 @@ class Deployment(SuperCluster):
     def owners(self, account):
         return self.api(account, "west", "STREAM.NAMES", {"subject": "orders.new"})["streams"]
 
-    def configure(self, name, system_denied):
+    def write_config(self, name, system_denied):
         system = {"creds_file": self.accounts["SYS"].user(name, deny_publish=system_denied)}
         apps = [{"creds_file": self.accounts[account].user(name, deny_publish=[USER_INFO])} for account in ("first", "second")]
-        roles = {"east": "primary", "west": "standby", "arbiter": "arbiter"}
-        config = {"version": 1, "verdict": {"hold": "4s", "clear": "4s"},
-                  "nats": {"tls": {"ca": self.ca}, "view": system, "observe": apps, "operator": {"sys": system, "app": apps}},
-                  "regions": [{"name": region, "role": role, "nats": {"urls": self.urls(region)}} for region, role in roles.items()]}
-        return write_private(os.path.join(self.dir, name + ".yaml"), json.dumps(config))
+        settings = self.default_settings()
+        settings["nats"].update(view=system, observe=apps, operator={"sys": system, "app": apps})
+        return write_private(os.path.join(self.dir, name + ".yaml"), json.dumps(settings))
 
-    def farshore(self, config, *words):
-        done = subprocess.run([sys.argv[1], "--config", config, *words, "--json"], env=self.env, stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=300, check=False)
+    def json_with(self, config, *words):
+        done = self.farshore(*words, "--json", config=config)
         return {"stderr": done.stderr, **json.loads((done.stdout.splitlines() or ["{}"])[-1])}
 
     def run(self, config, plan, waive=()):
-        return self.farshore(config, "run", "failover", *waivers(plan, waive), "--confirm", plan["confirm"], "--reason", "a test")
+        return self.json_with(config, *self.run_words("failover", plan, waive=waive))
 
 
 def guards(plan, name):
@@ -83,7 +73,7 @@ def fail_over(nats, good, blind):
     keys = sorted(nats.accounts[account].key for account in ("first", "second"))
 
     def planned():
-        plan = nats.farshore(good, "plan", "failover")
+        plan = nats.json_with(good, "plan", "failover")
         return plan if plan.get("exit_code") in (0, 1) else print(plan, flush=True)
 
     plan = retry("a plan that can run", planned)
@@ -91,15 +81,13 @@ def fail_over(nats, good, blind):
           sorted(stream["account_key"] for stream in plan["streams"]) == keys, plan)
     check("G4 names the account without a login", any("OTHER" in guard["text"] for guard in guards(plan, "G4")), plan)
 
-    stopped = nats.farshore(blind, "plan", "failover")
+    stopped = nats.json_with(blind, "plan", "failover")
     check("a plan whose accounts no server confirms is a STOP",
           stopped["exit_code"] == 2 and any(guard["state"] == "STOP" for guard in guards(stopped, "G7")), stopped)
     result = nats.run(blind, stopped, waive=["G4"])  # no observer has sampled the origins
     check("its run sends nothing", result["result"] == "REFUSED" and nats.owners("first") == ["ORDERS"], result)
 
     result = nats.run(good, plan, waive=["G4"])
-    if result.get("keeper"):
-        os.kill(result["keeper"], signal.SIGTERM)
     check("one run moves both accounts", result["result"] == "DONE", result)
     for count, account in enumerate(("first", "second"), start=1):
         ack = retry("an ack", lambda account=account: (ack := nats.publish(account, "west")).get("seq") and ack)
@@ -112,19 +100,16 @@ def fail_over(nats, good, blind):
 def main():
     with Deployment() as nats:
         nats.fill()
-        good, blind = nats.configure("good", []), nats.configure("blind", [CONNZ])
-        with subprocess.Popen([sys.argv[1], "--config", good, "observe"], env=nats.env, stdout=subprocess.DEVNULL) as observer:
-            try:
-                def has_configs():
-                    reply = nats.api("first", "west", "STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.streams"})
-                    return base64.b64decode(reply["message"]["data"]).count(b"max_consumers") == 3
+        good, blind = nats.write_config("good", []), nats.write_config("blind", [CONNZ])
+        nats.spawn("observe", config=good)
 
-                retry("the observer's copy of all three configurations", has_configs)
-                nats.kill("east")
-                nats.wait_for_meta_leader()
-                fail_over(nats, good, blind)
-            finally:
-                observer.terminate()
+        def has_configs():
+            reply = nats.api("first", "west", "STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.streams"})
+            return base64.b64decode(reply["message"]["data"]).count(b"max_consumers") == 3
+
+        retry("the observer's copy of all three configurations", has_configs)
+        nats.lose("east")
+        fail_over(nats, good, blind)
 
 
 if __name__ == "__main__":

@@ -13,8 +13,8 @@ import time
 from collections.abc import Iterator
 
 from approval import PROMPT, as_person, read
-from scenario import ACCOUNTS, Scenario, run
-from servers import check
+from checks import expect
+from testbed import ACCOUNTS, Testbed, run
 
 KEY_S = 0.08  # a phrase that comes faster counts as pasted
 MAPPINGS = ", ".join(f'"farshore.told.{key}": "$JS.API.DIRECT.GET.KV_{bucket}.$KV.{bucket}.{key}"'
@@ -27,7 +27,7 @@ VIEW_READS_RUNS = (ACCOUNTS
 class Console:
     """farshore in a tmux server of its own."""
 
-    def __init__(self, scenario: Scenario, person: str, size: tuple[int, int], *words: str) -> None:
+    def __init__(self, scenario: Testbed, person: str, size: tuple[int, int], *words: str) -> None:
         self.name, self.socket = person, f"{scenario.dir}/{person}.tmux"
         self.env = {**as_person(scenario, person).env, "LC_ALL": "C.UTF-8"}
         self.tmux("-u", "-f", os.devnull, "new-session", "-d", "-x", str(size[0]), "-y", str(size[1]),
@@ -79,7 +79,7 @@ class Console:
 
 
 @contextlib.contextmanager
-def consoles(scenario: Scenario) -> Iterator[list[Console]]:
+def consoles(scenario: Testbed) -> Iterator[list[Console]]:
     opened = [Console(scenario, "ana", (120, 36)), Console(scenario, "bob", (80, 24)), Console(scenario, "wall", (120, 36), "wall")]
     try:
         yield opened
@@ -101,7 +101,7 @@ def start_switchover(ana: Console) -> str:
     return ana.wait(r'and type "(approve db \w+)"')[1]
 
 
-def consoles_approve_and_override(scenario: Scenario) -> None:
+def consoles_approve_and_override(scenario: Testbed) -> None:
     scenario.standard(accounts=VIEW_READS_RUNS)
     scenario.mirrored("ORDERS")
     scenario.move_meta_leader("east")
@@ -116,7 +116,7 @@ def consoles_approve_and_override(scenario: Scenario) -> None:
         wall.wait("WAITS FOR APPROVAL")
         wall.save("waiting")
         status = scenario.farshore("status").stdout
-        check("status says what to type", re.search(f'^approval: .*"{phrase}"', status, re.MULTILINE), status)
+        expect("status says what to type", re.search(f'^approval: .*"{phrase}"', status, re.MULTILINE), status)
 
         bob.command("run")
         bob.wait("review and approve")
@@ -127,7 +127,7 @@ def consoles_approve_and_override(scenario: Scenario) -> None:
         bob.wait("Type " + phrase)
         bob.save("approve")
         bob.press("Tab", "Enter")
-        check("keys without the phrase decide nothing", scenario.json("approve")["result"] == "WAITING")
+        expect("keys without the phrase decide nothing", scenario.json("approve")["result"] == "WAITING")
         bob.press("Escape")
         bob.wait("nothing was sent")
         bob.command("run")
@@ -147,7 +147,7 @@ def consoles_approve_and_override(scenario: Scenario) -> None:
         ana.wait("SWITCHOVER east -> west  DONE")
     journal = read(*glob.glob(f"{scenario.dir}/state-ana/farshore/runs/*.jsonl"))
     for decision in (r"approved by bob on \S+: lag is zero", r"OVERRIDDEN without approval by ana on \S+: bob is offline"):
-        check("the journal has: " + decision, re.search(decision, journal), journal)
+        expect("the journal has: " + decision, re.search(decision, journal), journal)
 
 
 if __name__ == "__main__":

@@ -14,9 +14,9 @@ import subprocess
 import sys
 import time
 
+from checks import expect, finish, retry
 from labs import SLOWER
-from operator_mode import SuperCluster, retry
-from servers import check, die_with_parent, failed
+from testbed import Testbed
 
 FARSHORE, STOP_AT = (os.path.abspath(word) for word in sys.argv[1:3])
 RD, OPS = "R&D", "o'ps, eu.1"
@@ -54,35 +54,24 @@ UNSENDABLE = [Pair(RD, "bell\a", "BELL", "c", "bell"), Pair(RD, "BIDI", "bidi\u2
 class Deployment:
     def __init__(self, cluster):
         self.cluster = cluster
-        self.env = dict(cluster.env, FARSHORE_CONFIG=os.path.join(cluster.dir, "farshore.yaml"),
-                        PATH=os.path.dirname(FARSHORE) + os.pathsep + os.environ["PATH"])
-        system, *apps = ({"creds_file": cluster.accounts[name].creds} for name in ("SYS", RD, OPS))
-        roles = {"east": "primary", "west": "standby", "arbiter": "arbiter"}
-        config = {"version": 1, "verdict": {"hold": "10s", "clear": "10s"}, "lock": {"region": "west"},
-                  "nats": {"view": system, "observe": apps, "operator": {"app": apps, "sys": system}},
-                  "regions": [{"name": name, "role": role, "nats": {"urls": cluster.urls(name)}}
-                              for name, role in roles.items()]}
-        with open(self.env["FARSHORE_CONFIG"], "w", encoding="utf-8") as file:
-            json.dump(config, file)
+        self.env = dict(cluster.env, PATH=os.path.dirname(FARSHORE) + os.pathsep + os.environ["PATH"])
+        cluster.configure(lock={"region": "west"})
 
     def call(self, words, **env):
         return subprocess.run(words, env=dict(self.env, **env), capture_output=True, text=True, check=False,
                               timeout=300 * SLOWER)
 
-    def farshore(self, *words):
-        return self.call([FARSHORE, *words])
-
     def printed_command(self, *words):
         """The command that the plan prints, once nothing but warnings are in its way."""
         until = time.monotonic() + 90 * SLOWER
-        while (done := self.farshore("plan", *words)).returncode > 1:
+        while (done := self.cluster.farshore("plan", *words)).returncode > 1:
             if time.monotonic() > until:
                 raise SystemExit(f"plan {words[0]} stays stopped:\n{done.stdout}{done.stderr}")
         return done.stdout.splitlines()[-1]
 
     def run(self, *words):
         done = self.call(["/bin/sh", "-c", self.printed_command(*words)])
-        check(f"run {words[0]} ends DONE", done.returncode == 0, done.stdout[-1500:], done.stderr)
+        expect(f"run {words[0]} ends DONE", done.returncode == 0, done.stdout[-1500:], done.stderr)
         if done.returncode != 0:
             raise SystemExit(1)
 
@@ -120,18 +109,7 @@ class Deployment:
     def expect(self, pair, stream, messages, title):
         """The stream takes the writes, and has the consumer and so many messages after one more."""
         found = (self.publish(pair), self.messages(pair, stream), self.api(pair, "CONSUMER.NAMES." + stream)["consumers"])
-        check(f"{title}: {pair}", found[:2] == (stream, messages) and pair.consumer in found[2], found)
-
-    def end_keepers(self):
-        """Keepers detach, so they are found by the environment that they inherited from this test."""
-        mark = f"FARSHORE_CONFIG={self.env['FARSHORE_CONFIG']}".encode()
-        for pid in filter(str.isdigit, os.listdir("/proc")):
-            try:
-                with open(f"/proc/{pid}/environ", "rb") as file:
-                    if mark in file.read().split(b"\0"):
-                        os.kill(int(pid), signal.SIGKILL)
-            except OSError:
-                pass
+        expect(f"{title}: {pair}", found[:2] == (stream, messages) and pair.consumer in found[2], found)
 
 
 def streams(pairs):
@@ -150,13 +128,13 @@ def wait_until_observed(deployment):
 
 
 def check_refusals(deployment):
-    done = deployment.farshore("plan", "switchover", "--streams", "R&D")
-    check("an ambiguous name lists its candidates", done.returncode == 3 and f"{RD}/R&D, {OPS}/R&D" in done.stdout,
-          done.stdout)
-    plan = json.loads(deployment.farshore("plan", "switchover", "--json", "--streams", "bell\\x07,BIDI").stdout)
+    done = deployment.cluster.farshore("plan", "switchover", "--streams", "R&D")
+    expect("an ambiguous name lists its candidates", done.returncode == 3 and f"{RD}/R&D, {OPS}/R&D" in done.stdout,
+           done.stdout)
+    plan = json.loads(deployment.cluster.farshore("plan", "switchover", "--json", "--streams", "bell\\x07,BIDI").stdout)
     lacks = [row["lack"] or "" for row in plan["streams"]]
-    check("names with control characters are refused", len(lacks) == 2 and plan["exit_code"] == 2 and not plan["steps"]
-          and all("control or invisible characters" in lack for lack in lacks), lacks, plan["steps"])
+    expect("names with control characters are refused", len(lacks) == 2 and plan["exit_code"] == 2 and not plan["steps"]
+           and all("control or invisible characters" in lack for lack in lacks), lacks, plan["steps"])
 
 
 def lose_east(deployment):
@@ -175,17 +153,17 @@ def fail_over(deployment):
     command = deployment.printed_command("failover", *streams(PAIRS), "--recipe", "restore")
     done = deployment.call(["/bin/sh", "-c", "exec " + command + " --parallel 1"], LD_PRELOAD=STOP_AT, FS_STOP_WHERE="behind",
                            FS_STOP_TEXT='"kind":"outcome","step":"fence.')
-    check("run failover is killed", done.returncode == -signal.SIGKILL, done.stdout, done.stderr)
+    expect("run failover is killed", done.returncode == -signal.SIGKILL, done.stdout, done.stderr)
     resume = ["run", "--resume", deployment.newest_run(), "--reason", "test"]
-    done = deployment.farshore(*resume, "--skip", "R&D")
-    check("an ambiguous --skip lists its candidates", done.returncode == 64 and f"{OPS}/R&D" in done.stderr, done.stderr)
+    done = deployment.cluster.farshore(*resume, "--skip", "R&D")
+    expect("an ambiguous --skip lists its candidates", done.returncode == 64 and f"{OPS}/R&D" in done.stderr, done.stderr)
     by_key = f"{deployment.cluster.accounts[OPS].key}/R&D"
-    done = deployment.farshore(*resume, "--skip", by_key, "--skip", PAIRS[3].origin)
+    done = deployment.cluster.farshore(*resume, "--skip", by_key, "--skip", PAIRS[3].origin)
     owners = [deployment.owner(pair) for pair in PAIRS]
-    check("both skipped streams stay, and the others move",
-          owners == [[pair.origin if pair.account == OPS else pair.mirror] for pair in PAIRS], owners, done.stdout[-1500:])
+    expect("both skipped streams stay, and the others move",
+           owners == [[pair.origin if pair.account == OPS else pair.mirror] for pair in PAIRS], owners, done.stdout[-1500:])
     done = deployment.call(["/bin/sh", "-c", done.stdout.splitlines()[-1].removeprefix("To resume: ")])
-    check("the printed resume command ends DONE", done.returncode == 0, done.stdout[-1500:], done.stderr)
+    expect("the printed resume command ends DONE", done.returncode == 0, done.stdout[-1500:], done.stderr)
     for pair in PAIRS:
         deployment.expect(pair, pair.mirror, 2, "failed over")
 
@@ -197,15 +175,15 @@ def promote_by_sources(deployment):
 
 def fail_back(deployment):
     deployment.run("reopen", *UNFENCED.streams_option())
-    check("fenced", not deployment.owner(UNFENCED), deployment.owner(UNFENCED))
+    expect("fenced", not deployment.owner(UNFENCED), deployment.owner(UNFENCED))
     deployment.cluster.start("east")
     retry("`plan return` shows every fence", lambda: json.loads(
-        deployment.farshore("plan", "return", "--region", "east", "--json").stdout)["moment"] == "SHOWN")
+        deployment.cluster.farshore("plan", "return", "--region", "east", "--json").stdout)["moment"] == "SHOWN")
     deployment.run("unfence", *UNFENCED.streams_option())
     deployment.expect(UNFENCED, UNFENCED.origin, 1, "unfenced")
     deployment.run("reconcile", *streams(PAIRS[:2]))
     for pair in PAIRS[:2]:
-        check(f"reconciled: {pair}", deployment.messages(pair, pair.mirror) == 3)
+        expect(f"reconciled: {pair}", deployment.messages(pair, pair.mirror) == 3)
     deployment.run("failback", *streams(PAIRS))
     for pair in PAIRS:
         deployment.expect(pair, pair.origin, 4, "failed back")
@@ -215,29 +193,24 @@ def fail_back(deployment):
 
 
 def main():
-    with SuperCluster(accounts=(RD, OPS), has_tls=False) as cluster:
+    with Testbed(accounts=(RD, OPS), has_tls=False, farshore=FARSHORE) as cluster:
         deployment = Deployment(cluster)
         for pair in (*PAIRS, SOURCED, UNFENCED, *UNSENDABLE):
             deployment.add(pair)
         for pair in (*PAIRS, SOURCED):
             deployment.publish(pair)
             retry(f"the mirror of {pair}", lambda pair=pair: deployment.messages(pair, pair.mirror) == 1)
-        done = deployment.farshore("setup", "--yes")
+        done = deployment.cluster.farshore("setup", "--yes")
         if done.returncode != 0:
             raise SystemExit(f"farshore setup failed:\n{done.stdout}{done.stderr}")
-        with subprocess.Popen([FARSHORE, "observe"], env=deployment.env, stdout=subprocess.DEVNULL,
-                              stderr=subprocess.DEVNULL, preexec_fn=die_with_parent) as observer:
-            try:
-                check_refusals(deployment)
-                wait_until_observed(deployment)
-                lose_east(deployment)
-                fail_over(deployment)
-                promote_by_sources(deployment)
-                fail_back(deployment)
-            finally:
-                observer.kill()
-                deployment.end_keepers()
-    sys.exit(1 if failed else 0)
+        cluster.spawn("observe")
+        check_refusals(deployment)
+        wait_until_observed(deployment)
+        lose_east(deployment)
+        fail_over(deployment)
+        promote_by_sources(deployment)
+        fail_back(deployment)
+    finish()
 
 
 if __name__ == "__main__":

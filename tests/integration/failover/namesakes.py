@@ -9,10 +9,10 @@ import sys
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "keep_names"))
 
 import parts  # noqa: E402
-from deployment import ACCOUNT, check  # noqa: E402
+from checks import check, retry  # noqa: E402
+from deployment import ACCOUNT  # noqa: E402
 from guards import AFTER_LOSS  # noqa: E402
 from on_call import DONE, KILLED, TAIL, Hold, Incident, skip_old_servers  # noqa: E402
-from operator_mode import retry  # noqa: E402
 
 # The loss comes before enough samples, other runs have stopped, and one deployment has no tail mirrors.
 GUARDS = {"waive": ["G4", "G13", "G33:*"], "retry_on": AFTER_LOSS}

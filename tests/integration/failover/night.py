@@ -16,8 +16,9 @@ import subprocess
 import sys
 
 import parts
-from operator_mode import SuperCluster, retry
+from checks import check, retry
 from servers import KILL, TERM
+from testbed import Testbed
 
 FARSHORE = os.path.abspath(sys.argv[1])
 # account, stream, subject, consumer, further config
@@ -27,29 +28,11 @@ STREAMS = (("ORDERS", "ORDERS", "orders", "worker", {"max_age": 72 * 3600 * 10**
 MESSAGES = 5
 
 
-def check(what, holds, evidence=None):
-    if not holds:
-        raise SystemExit(f"FAILED: {what}\n{evidence}")
-    print("ok:", what, flush=True)
-
-
-class Night(SuperCluster):
+class Night(Testbed):
     def __init__(self, regions=None):
-        super().__init__(regions)
+        super().__init__(regions, farshore=FARSHORE)
         self.config = os.path.join(self.dir, "the night.yaml")
         self.env["PATH"] = os.path.dirname(FARSHORE) + os.pathsep + self.env["PATH"]
-        self.keepers = []
-
-    def __exit__(self, kind, value, trace):
-        self.stop_keepers()
-        super().__exit__(kind, value, trace)
-
-    def stop_keepers(self):
-        while self.keepers:
-            try:
-                os.kill(self.keepers.pop(), signal.SIGTERM)
-            except ProcessLookupError:
-                pass
 
     def publish(self, account, region, subject):
         client = self.client(account, region)
@@ -100,10 +83,6 @@ class Night(SuperCluster):
         with open(self.config, "w", encoding="utf-8") as file:
             file.write(text.replace("keep_names: true", "keep_names: false") + "verdict: {hold: 8s, clear: 2s}\n")
 
-    def farshore(self, *words):
-        return subprocess.run([FARSHORE, "--config", self.config, *words], env=self.env, cwd=self.dir, text=True,
-                              capture_output=True, check=False, timeout=600)
-
     def plan(self, *words):
         done = self.farshore("plan", *words, "--json")
         check("plan prints JSON", done.stdout.startswith("{"), done)
@@ -120,7 +99,6 @@ class Night(SuperCluster):
                     run.send_signal(signal.SIGINT)
                     is_interrupted = False
         check("a run over TLS exits without a crash", run.returncode in (0, 2, 3), run.returncode)
-        self.keepers += [line["keeper"] for line in lines if "keeper" in line]
         return lines
 
     def paste(self, plan, is_interrupted=False):

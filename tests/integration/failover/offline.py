@@ -13,8 +13,8 @@ import types
 
 import parts
 from approval_console import Console
+from checks import retry
 from night import FARSHORE, MESSAGES, STREAMS, Night, check, guard
-from operator_mode import retry
 from servers import KILL
 
 
@@ -103,7 +103,6 @@ def waiting_run():
         with subprocess.Popen(words, env=nats.env, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as run:
             nats.shell(first_line(run, "farshore run offline").strip())
             end = json.loads(run.communicate(timeout=120)[0].splitlines()[-1])
-        nats.keepers += [end["keeper"]] if "keeper" in end else []
         check("a run that waited for the configs continues", end["result"] == "DONE", end)
         with open(f"{nats.env['XDG_STATE_HOME']}/farshore/runs/{end['run']}.jsonl", encoding="utf-8") as file:
             head = json.loads(file.readline())
@@ -139,8 +138,6 @@ def console():
             nats.check_names()
         finally:
             screen.tmux("kill-server")
-            for path in glob.glob(screen.env["XDG_STATE_HOME"] + "/farshore/runs/*-failover*.jsonl"):
-                nats.farshore("keep", os.path.basename(path).removesuffix(".jsonl"), "--stop")
 
 
 if __name__ == "__main__":

@@ -5,11 +5,12 @@ usage: old_evidence.py FARSHORE
 """
 import base64
 import json
+import os
 import subprocess
 
 import parts
+from checks import retry
 from night import FARSHORE, Night, check
-from operator_mode import retry
 from servers import KILL
 
 HOUR = 3600 * 10**9
@@ -67,7 +68,8 @@ def raised_limits():
             files += ["--stream-config", nats.save(name + ".json", {**info, "config": {**info["config"], **limits}})]
         nats.lose_east(KILL)
         nats.carry_out("reopen", *files, *DEATH)
-        nats.stop_keepers()  # the watchdog would resend the fence with the returning server's own config
+        for watchdog in nats.keepers():  # it would resend the fence with the returning server's own config
+            os.kill(watchdog, KILL)
         nats.start("east")
 
         def read(is_fenced):

@@ -9,10 +9,10 @@ import sys
 import time
 
 import parts
-from deployment import ACCOUNT, ORIGINS, check
+from checks import check, retry
+from deployment import ACCOUNT, ORIGINS
 from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART
 from on_call import DONE, KILLED, STOPPED, Hold, Incident, skip_old_servers
-from operator_mode import retry
 from reclaim import check_names, check_recovered, check_working, start, strand, wait_for_return
 from shared import Cases
 

@@ -7,10 +7,10 @@ import pathlib
 import sys
 
 import parts
-from deployment import ACCOUNT, ORIGINS, check
+from checks import check, retry
+from deployment import ACCOUNT, ORIGINS
 from guards import AFTER_LOSS, AFTER_RESTART
 from on_call import FAILED_OVER, HOME, KILLED, SWITCHED, TAIL, Incident, skip_old_servers
-from operator_mode import retry
 
 
 def streams(*names):

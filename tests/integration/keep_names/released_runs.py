@@ -16,10 +16,11 @@ import subprocess
 import sys
 from pathlib import Path
 
-from deployment import ACCOUNT, check
+from checks import check, retry
+from deployment import ACCOUNT
 from guards import AFTER_LOSS, AFTER_RESTART
 from on_call import DONE, KILLED, OWN_STREAMS, STREAMS, TAIL, Incident
-from operator_mode import retry, write_private
+from operator_mode import write_private
 from servers import Client, die_with_parent
 
 FIXTURES = Path(__file__).resolve().parents[2] / "fixtures" / "883cff82"

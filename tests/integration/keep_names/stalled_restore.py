@@ -8,11 +8,12 @@ import pathlib
 import sys
 
 import parts
-from deployment import ACCOUNT, check, server_version
+from checks import check, retry
+from deployment import ACCOUNT
 from guards import AFTER_LOSS
 from matrix_client import Connection
 from on_call import DONE, KILLED, Hold, Incident, skip_old_servers
-from operator_mode import retry
+from servers import server_version
 
 SENT, ACKED = 12, 5  # before the outage
 STALLED_S, ELECTED_S = 7, 14  # by then a server has dropped the restore, and the other replicas have a leader

@@ -14,14 +14,16 @@ import sys
 
 import parts
 import released_runs
-from deployment import ACCOUNT, check
+from checks import ApiError, check, retry
+from deployment import ACCOUNT
 from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART
 from on_call import DONE, FAILED_OVER, HOME, KILLED, STOPPED, STREAMS, SWITCHED, Hold, Incident, skip_old_servers, unfinished
-from operator_mode import ApiError, retry, write_private
+from operator_mode import write_private
 
 IN_ORDER = ("--parallel", "1")
 DESTRUCTIVE = ("erase", "remove", "delete-mirror")  # also killed between the intent and the request
-READ_ONLY = {"announce", "withdraw", "keep", "verify", "prove", "wake-clients"}  # these leave the streams as they are
+# After these, the servers have the same streams and consumers as before, so a new plan starts from the same state.
+UNCHANGING = {"announce", "withdraw", "keep", "verify", "prove", "trial", "consumers", "wake-clients"}
 MOVE_KINDS = {"delete-tail", "delete-mirror", "move", "mirror", "nudge", "move-mirror", "renew-tail", "verify"}
 KINDS = {  # of steps, which each verb must have been killed at
     "failover": {"fence", "promote", "hold", "trial", "erase", "mirror", "drain", "consumer", "remove"},
@@ -131,7 +133,7 @@ def check_messages(site):
 
 def kill_plan(site, verb, stop, *options):
     machine = site.machine()
-    command = machine.begin(verb, *options, **GUARDS[verb], more=IN_ORDER, stop=site.killed_at(*stop))
+    command = machine.begin(verb, *options, **GUARDS[verb], more=(*IN_ORDER, "--json"), stop=site.killed_at(*stop))
     run = machine.last_run()
     after_kill(site, machine, command, stop)
     site.purge_journal(run)
@@ -145,9 +147,8 @@ def kill_each_stream(site, verb, killed):
             continue
         sample = names.pop()
         plan = site.plan(verb, *options, "--streams", sample, retry_on=GUARDS[verb]["retry_on"])
-        while stop := next_stop([step for step in steps_of(plan) if sample in step], killed, READ_ONLY):
-            check(f"a stream is left for {stop[0]}", names)
-            name = names.pop(0)
+        while stop := next_stop([step for step in steps_of(plan) if sample in step], killed, UNCHANGING):
+            name = names.pop(0) if names else sys.exit(f"{family} has too few streams: none is left for {stop[0]}")
             kill_plan(site, verb, (stop[0].replace(sample, name), stop[1]), *options, "--streams", name)
             if stop == ("delete-mirror." + sample, "outcome"):
                 check_alarm(site, name)
@@ -168,9 +169,9 @@ def by_plan(site, verb, goal):
     if options:
         check("without a direction, the plan goes the same way", site.machine().plan(verb).get("to") == "west")
         kill_plan(site, verb, ("follow.FARSHORE_JOURNAL", "outcome"), *options)  # all streams have moved, but not the lock's bucket
-    command = site.machine().begin(verb, *options, **GUARDS[verb])
+    command = site.machine().begin(verb, *options, **GUARDS[verb], more=["--json"])
     check(f"a new plan finishes the {verb}", command.code == DONE, command.text)
-    check_kinds(verb, killed, KINDS[verb] - READ_ONLY - {"follow", "nudge"})  # a mirror with one replica needs no nudge
+    check_kinds(verb, killed, KINDS[verb] - UNCHANGING - {"follow", "nudge"})  # a mirror with one replica needs no nudge
     check_streams(site, goal)
     check_messages(site)
     site.start_observer()
@@ -225,7 +226,7 @@ def switchover_by_resume(start):
 
 
 def outage_by_plan(start):
-    with start_numbered(start, plain=19, queues=18, buckets=4) as site:
+    with start_numbered(start, plain=15, queues=15, buckets=3) as site:
         fill(site)
         site.lose_primary()
         site.wait_until_saving()

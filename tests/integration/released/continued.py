@@ -17,12 +17,14 @@ from story import ACKED, CONSUMERS, FIXTURES_0_3_0, FIXTURES_0_4_0, MESSAGES, OR
 
 # isort: split
 import parts
+from checks import check, retry
 from gate import pass_gates
 from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART, obstacles
-from leaf_deployment import ACCOUNT, PAIRS, Domains, check, server_version
+from leaf_deployment import ACCOUNT, PAIRS, Domains
 from on_call import DONE, FAILED_OVER, HOME, Incident
-from operator_mode import retry, write_private
+from operator_mode import write_private
 from released_runs import copy_to_stream, seal, store_in_file
+from servers import server_version
 
 
 def spellings(created):

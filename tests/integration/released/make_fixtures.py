@@ -18,8 +18,9 @@ from story import FIXTURES_0_3_0 as FIXTURES
 from story import ORIGINS, STRANDED, fill, identities
 
 # isort: split
+from checks import check
 from guards import AFTER_LOSS, AFTER_RESTART
-from leaf_deployment import Domains, check
+from leaf_deployment import Domains
 from on_call import Hold, Incident
 
 HOST = "ops-1"  # journals store the host name

@@ -21,13 +21,14 @@ from story import ORIGINS, REFUSED, STRANDED, TESTS, fill, identities
 
 # isort: split
 import parts
+from checks import check, retry
 from deployment import is_regional
 from gate import gate
 from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
-from leaf_deployment import ACCOUNT, PAIRS, Domains, check
+from leaf_deployment import ACCOUNT, PAIRS, Domains
 from make_fixtures import HOST
 from on_call import OWN_STREAMS, Hold, Incident
-from operator_mode import retry, write_private
+from operator_mode import write_private
 from reclaim import wait_for_return
 from watcher import EAST, blocks, report_of, wait_until_sound, watch
 
