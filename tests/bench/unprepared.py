@@ -66,7 +66,6 @@ class Deployment(Night):
     def run(self, command):
         end = json.loads(self.finish(self.spawn([*shlex.split(command), "--json"], stdout=subprocess.PIPE,
                                                 stderr=subprocess.DEVNULL)).splitlines()[-1])
-        self.keepers += [end["keeper"]] if "keeper" in end else []
         if end["result"] != "DONE":
             raise SystemExit(f"{command}: {end}")
 
