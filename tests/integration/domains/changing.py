@@ -86,6 +86,11 @@ def wait_for_next(site, text):
     check(f"NEXT says: {text}", retry("NEXT", lambda: text in site.json("status")["next"]["text"]))
 
 
+def old_streams(site):
+    accounts = site.monitor("east-n1", "jsz?accounts=true&streams=true").get("account_details", ())
+    return {row["name"] for account in accounts for row in account.get("stream_detail", ())} & set(site.origins)
+
+
 def bring_back(site, fenced=("ORDERS",)):
     if isinstance(site, Domains):
         site.bring_back("east")
@@ -93,11 +98,14 @@ def bring_back(site, fenced=("ORDERS",)):
     else:
         site.forget_meta_state("east")
         site.start("east")
+        # Without a gate, a server lists the streams that were deleted meanwhile until it erases them, up to 30 s after its start.
+        site.wait_for_meta_leader()
+        print(time.strftime("%T"), "old streams in east:", sorted(old_streams(site)), flush=True)
+        retry("east to erase its old streams", lambda: not old_streams(site))
 
 
 def move(site, verb, *options, waive=()):
-    """G11: the phrase counts the streams, and a region that has just returned is still erasing some."""
-    return site.finish(verb, *options, waive=[*WAIVED, *waive], retry_on=(*AFTER_RESTART, "G11"))
+    return site.finish(verb, *options, waive=[*WAIVED, *waive], retry_on=AFTER_RESTART)
 
 
 def change_before_outage(site):
