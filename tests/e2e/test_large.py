@@ -19,11 +19,14 @@ import sys
 import unittest
 
 from incident import PROGRAM, Screen
-from operator_mode import SuperCluster, retry, write_private
+from checks import retry
+from operator_mode import write_private
+from servers import server_version
+from testbed import Testbed
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration" / "keep_names"))
 
-from deployment import Deployment, server_version  # noqa: E402
+from deployment import Deployment  # noqa: E402
 from matrix_client import Connection  # noqa: E402
 
 PRIMARY, STANDBY = "aws-eu-central-1-prod", "aws-eu-west-1-prod"
@@ -48,7 +51,7 @@ class Site(Deployment):
     """One server in each region. Of Deployment it uses only the methods that run farshore, since those have no fixed regions."""
 
     def __init__(self):
-        SuperCluster.__init__(self, {PRIMARY: 1, STANDBY: 1, "arbiter": 1}, accounts=ACCOUNTS)
+        Testbed.__init__(self, {PRIMARY: 1, STANDBY: 1, "arbiter": 1}, accounts=ACCOUNTS)
         self.program, self.children = PROGRAM, []
         system, apps = {"creds_file": self.accounts["SYS"].creds}, [{"creds_file": self.accounts[name].creds} for name in ACCOUNTS]
         self.config = write_private(os.path.join(self.dir, "farshore.yaml"), json.dumps({

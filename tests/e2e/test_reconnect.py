@@ -12,7 +12,7 @@ import tempfile
 import time
 import unittest
 
-from servers import server_path
+from servers import free_blocks, server_path
 from terminal import Terminal
 import labs
 
@@ -30,7 +30,7 @@ class Reconnect(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.mkdtemp(prefix="farshore-reconnect-")
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
-        self.base = labs.blocks.take()
+        self.base = free_blocks()
         self.config = os.path.join(self.folder, "farshore.yaml")
         self.environment = {"VIEW_PASSWORD": "view"}
         with open(self.config, "w", encoding="utf-8") as file:

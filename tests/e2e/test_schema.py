@@ -14,6 +14,7 @@ from typing import Any
 
 import labs
 import parts
+from servers import free_blocks
 
 DEBIAN_PYTHON = "/usr/bin/python3"
 try:
@@ -122,7 +123,7 @@ class Schema(unittest.TestCase):
         folder = str(self.path.parent / "lab")
         self.addCleanup(labs.run_lab, PROGRAM, folder, "down")
         dns = [] if os.environ.get("FARSHORE_DNS_SERVERS") else ["--no-dns"]
-        labs.run_lab(PROGRAM, folder, "up", "--nats-server", server, "--base-port", str(labs.blocks.take()),
+        labs.run_lab(PROGRAM, folder, "up", "--nats-server", server, "--base-port", str(free_blocks()),
                      "--rate", "0", "--no-observer", *dns)
         done = run("env", f"XDG_CONFIG_HOME={folder}", PROGRAM, "--config", str(self.path), "config", "init",
                    "--context", "sys-rg2", "--context", "app-rg2")

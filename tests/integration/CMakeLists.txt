@@ -6,6 +6,7 @@
 #   QUICK places…      where it runs in every tier. With --quick it gets the nats-server of `scripts/servers lab` and DNS servers.
 #   DEFAULT places…    where it runs in CI. That tier has 30 minutes: add only what no other test covers.
 #   EXTENDED places…   where else it runs with --extended. That tier also runs each part that no place names for the newest server.
+#   FULL places…       where else it runs with --full
 #   FULL_ONLY          it belongs to the checklist before a release, and runs alone
 #   STATIC             it runs the static programs, and waits for their build
 #   TIMEOUT seconds    default 900; under plain ctest this is for all parts together
@@ -28,12 +29,13 @@ function(fs_add_script name script)
 endfunction()
 
 function(fs_lab_test name script)
-    cmake_parse_arguments(T "PARTS;FULL_ONLY;STATIC" "TIMEOUT" "RUNS;QUICK;DEFAULT;EXTENDED" ${ARGN})
+    cmake_parse_arguments(T "PARTS;FULL_ONLY;STATIC" "TIMEOUT" "RUNS;QUICK;DEFAULT;EXTENDED;FULL" ${ARGN})
     get_filename_component(kind ${CMAKE_CURRENT_SOURCE_DIR} NAME)
     list(TRANSFORM T_QUICK PREPEND quick=)
     list(TRANSFORM T_DEFAULT PREPEND default=)
     list(TRANSFORM T_EXTENDED PREPEND extended=)
-    set(labels ${kind} ${T_QUICK} ${T_DEFAULT} ${T_EXTENDED})
+    list(TRANSFORM T_FULL PREPEND full=)
+    set(labels ${kind} ${T_QUICK} ${T_DEFAULT} ${T_EXTENDED} ${T_FULL})
     if(T_FULL_ONLY)
         list(APPEND labels rest=full)
     else()

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 from aws_site import ADDRESS, KEYS, Site, aws, route53
-from servers import check, failed
+from checks import expect, failed
 
 KEY_LINES = f"aws_access_key_id = {route53.KEY}\naws_secret_access_key = {route53.SECRET}\n"
 WRONG_LINES = "aws_access_key_id = WRONG\naws_secret_access_key = wrong\n"
@@ -56,8 +56,8 @@ def process(site: Site) -> None:
     site.write(".aws/config", f"[default]\ncredential_process = '{helper(site, 'my helper')}' \"a b\" $HOME;\n")
     with site.reader() as read:
         lines = [read(), read()]
-    check("one run of credential_process, without a shell, serves all requests",
-          lines == [ADDRESS] * 2 and calls(site) == ["a b|$HOME;|"], lines, calls(site))
+    expect("one run of credential_process, without a shell, serves all requests",
+           lines == [ADDRESS] * 2 and calls(site) == ["a b|$HOME;|"], lines, calls(site))
     helper(site, "my helper", f"echo hunter2; printf 'Session expired\\n\\033[2J hunter2 %s\\n' '{route53.SECRET}' >&2; exit 3")
     site.fails("its stderr is shown, cleaned and without secrets", "status 3: Session expired \\x1b[2J *** ***")
     helper(site, "my helper", Version=2)
@@ -78,9 +78,9 @@ def refresh(site: Site) -> None:
         count = len(calls(site))
         helper(site, "get", SessionToken="revoked")
         line = read()
-        check("expired credentials are fetched again", len(calls(site)) > count and "InvalidClientTokenId" in line, line)
+        expect("expired credentials are fetched again", len(calls(site)) > count and "InvalidClientTokenId" in line, line)
         helper(site, "get")
-        check("credentials that AWS rejected are not kept", read() == ADDRESS)
+        expect("credentials that AWS rejected are not kept", read() == ADDRESS)
 
 
 def failed_refresh(site: Site) -> None:
@@ -91,11 +91,11 @@ def failed_refresh(site: Site) -> None:
         helper(site, "get", "exit 1")
         site.api.clock_off_s = 3600 - 280
         line = read()
-        check("shortly before the expiry a refresh is tried, and its failure does no harm",
-              line == ADDRESS and len(calls(site)) == 2, line, calls(site))
+        expect("shortly before the expiry a refresh is tried, and its failure does no harm",
+               line == ADDRESS and len(calls(site)) == 2, line, calls(site))
         site.api.clock_off_s = 3600 + 600
         line = read()
-        check("after the expiry the failure is reported", "failed with status 1" in line, line)
+        expect("after the expiry the failure is reported", "failed with status 1" in line, line)
 
 
 def cli(site: Site) -> None:
@@ -107,19 +107,19 @@ def cli(site: Site) -> None:
     site.reads("SSO goes through the AWS CLI", AWS_PROFILE="sso")
     site.reads("so does an assumed role", "aws_profile: role, aws_credentials: instance")
     start = "configure|export-credentials|--format|process|--profile|"
-    check("the CLI may use only the endpoints that the configuration selects",
-          calls(site) == [start + "sso|", "true,", start + "role|", ","], calls(site))
+    expect("the CLI may use only the endpoints that the configuration selects",
+           calls(site) == [start + "sso|", "true,", start + "role|", ","], calls(site))
 
 
 def web_identity(site: Site) -> None:
     token = site.write("token", aws.WEB_TOKEN + "\n", 0o644)
     with site.reader(AWS_WEB_IDENTITY_TOKEN_FILE=token, AWS_ROLE_ARN=aws.ROLE_ARN) as read:
         lines = [read(), read()]
-    check("a web identity is exchanged once", lines == [ADDRESS] * 2 and site.source.requests == 1, lines)
+    expect("a web identity is exchanged once", lines == [ADDRESS] * 2 and site.source.requests == 1, lines)
     site.write(".aws/config", f"[profile web]\nrole_arn = {aws.ROLE_ARN}\nweb_identity_token_file = {token}\n"
                               "role_session_name = anna\n")
     site.reads("a profile may name it too", AWS_PROFILE="web")
-    check("the session has its name", site.source.session_names == ["farshore", "anna"], site.source.session_names)
+    expect("the session has its name", site.source.session_names == ["farshore", "anna"], site.source.session_names)
     site.write("token", "hunter2.hunter3")
     site.fails("a refusal of STS is shown without the token", "HTTP 400: InvalidIdentityToken: Cannot verify", AWS_PROFILE="web")
     site.fails("a token without a role is an error", "AWS_ROLE_ARN", AWS_WEB_IDENTITY_TOKEN_FILE=token)
@@ -128,7 +128,7 @@ def web_identity(site: Site) -> None:
 def roles(site: Site) -> None:
     agent = {"AWS_CONTAINER_AUTHORIZATION_TOKEN": aws.AGENT_TOKEN}
     site.fails("without credentials the error says what to do", "set `aws_credentials`", **agent)
-    check("endpoints that are not selected get no request", site.source.requests == 0)
+    expect("endpoints that are not selected get no request", site.source.requests == 0)
     site.reads("a container role logs in", "aws_credentials: container", **agent, **WRONG_KEYS)
     site.reads("its token may be in a file", "aws_credentials: container",
                AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=site.write("agent", aws.AGENT_TOKEN))
@@ -173,14 +173,14 @@ def large_zone(site: Site) -> None:
         site.names = [f"n{i:04}.example.org." for i in range(0, 3732, step)][::-1]
         with site.reader("", "failover", **KEYS) as read:
             line = read()
-        check(title, line == ADDRESS, line)
+        expect(title, line == ADDRESS, line)
 
     for i in range(3732):
         site.api.add(f"n{i:04}.example.org.", "A", [ADDRESS if i in (3421, 3675) else "192.0.2.11"])  # the first of `names`
     reads("12 names on different pages are read", 311)
     site.api.operations.clear()
     reads("so are 50 names", 75)
-    check("neighbours share a request", site.api.operations.count("ListResourceRecordSets") <= 13, site.api.operations)
+    expect("neighbours share a request", site.api.operations.count("ListResourceRecordSets") <= 13, site.api.operations)
     site.api.fault("slow", 12, seconds=0.6)
     reads("a distant API gets more time while it keeps answering", 311)
     site.api.fault("none")
@@ -192,8 +192,8 @@ def wallboard(site: Site) -> None:
     for more in ("", "aws_credentials: instance"):
         with site.reader(more, "wall", **KEYS) as read:
             line = read()
-        check(f"the wallboard finds no credentials ({more or 'environment'})",
-              line.startswith("error: ") and site.api.requests + site.source.requests == 0, line)
+        expect(f"the wallboard finds no credentials ({more or 'environment'})",
+               line.startswith("error: ") and site.api.requests + site.source.requests == 0, line)
 
 
 def partitions(site: Site) -> None:

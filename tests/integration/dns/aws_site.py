@@ -6,7 +6,8 @@ import sys
 import tempfile
 from collections.abc import Callable, Iterator
 
-from servers import check, die_with_parent
+from checks import expect
+from servers import die_with_parent
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "doubles"))
 import aws
@@ -64,21 +65,21 @@ class Site:
                     print(file=process.stdin, flush=True)
                 line = process.stdout.readline().strip()
                 if any(secret in line for secret in (route53.SECRET, route53.TOKEN, aws.WEB_TOKEN, "hunter")):
-                    check("no secret is printed", False, line)
+                    expect("no secret is printed", False, line)
                 return line
 
             yield read
             rest = process.communicate(timeout=60)[0]
             if rest or process.returncode != 0:
-                check("read_records ends cleanly", False, process.returncode, rest)
+                expect("read_records ends cleanly", False, process.returncode, rest)
 
     def reads(self, title: str, more: str = "", **env: str) -> None:
         with self.reader(more, **env) as read:
             line = read()
-        check(title, line == ADDRESS, line)
+        expect(title, line == ADDRESS, line)
 
     def fails(self, title: str, text: str, more: str = "", **env: str) -> str:
         with self.reader(more, **env) as read:
             line = read()
-        check(title, line.startswith("error: ") and text in line, line)
+        expect(title, line.startswith("error: ") and text in line, line)
         return line

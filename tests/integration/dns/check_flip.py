@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 import dns_servers
-from servers import check, failed
+from checks import expect, failed
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "doubles"))
 import cloudflare  # noqa: E402
@@ -67,10 +67,10 @@ class Checker:
         return found
 
 
-def expect(title: str, found: Json, result: str, *parts: str) -> None:
+def check_result(title: str, found: Json, result: str, *parts: str) -> None:
     text = json.dumps(found)
     is_honest = ("1 of 1 records can be flipped" in text) == (result == "GO" and found["check"] == "CHECKED")
-    check(title, found["result"] == result and is_honest and all(part in text for part in parts), found)
+    expect(title, found["result"] == result and is_honest and all(part in text for part in parts), found)
 
 
 def with_powerdns(checker: Checker) -> None:
@@ -78,44 +78,45 @@ def with_powerdns(checker: Checker) -> None:
     provider = {"type": "powerdns", "url": f"http://127.0.0.1:{server.control_port}", "zone": ZONE}
     key = {"KEY": server.api_key}
     before = server.api("GET", f"/zones/{ZONE}")
-    expect("a login that may write is proof", checker.dns(provider, key), "GO", "1 of 1 records can be flipped")
-    expect("a wrong key stops", checker.dns(provider, {"KEY": "another-key"}), "STOP", "HTTP 401", "credentials")
-    expect("a key that is not set stops", checker.dns(provider, {}), "STOP", "KEY", "credentials")
-    expect("an API that is down stops", checker.dns({**provider, "url": f"http://127.0.0.1:{checker.closed_port}"}, key),
+    check_result("a login that may write is proof", checker.dns(provider, key), "GO", "1 of 1 records can be flipped")
+    check_result("a wrong key stops", checker.dns(provider, {"KEY": "another-key"}), "STOP", "HTTP 401", "credentials")
+    check_result("a key that is not set stops", checker.dns(provider, {}), "STOP", "KEY", "credentials")
+    check_result("an API that is down stops", checker.dns({**provider, "url": f"http://127.0.0.1:{checker.closed_port}"}, key),
            "STOP", "the proxy and the firewall")
     with socket.create_server(("127.0.0.1", 0)) as silent:  # the kernel accepts connections, and nothing answers
-        expect("an API that never answers stops", checker.dns({**provider, "url": f"http://127.0.0.1:{silent.getsockname()[1]}"}, key),
+        check_result("an API that never answers stops", checker.dns({**provider, "url": f"http://127.0.0.1:{silent.getsockname()[1]}"},
+                     key),
                "STOP", "the proxy and the firewall")
-    expect("a record without a target in the standby stops", checker.dns(provider, key, {"rg1": [HOME]}), "STOP",
+    check_result("a record without a target in the standby stops", checker.dns(provider, key, {"rg1": [HOME]}), "STOP",
            "no target in rg2")
-    expect("after a flip the way back is tested", checker.dns(provider, key, {"rg2": [HOME]}), "STOP", "no target in rg1")
-    check("the zone and its serial are unchanged", before[0] == 200 and server.api("GET", f"/zones/{ZONE}") == before)
+    check_result("after a flip the way back is tested", checker.dns(provider, key, {"rg2": [HOME]}), "STOP", "no target in rg1")
+    expect("the zone and its serial are unchanged", before[0] == 200 and server.api("GET", f"/zones/{ZONE}") == before)
 
 
 def with_route53(checker: Checker, double: route53.Route53) -> None:
     provider = {"type": "route53", "url": f"http://127.0.0.1:{double.port}", "zone": route53.ZONE, "secret_env": "SECRET"}
     keys = {"KEY": route53.KEY, "SECRET": route53.SECRET}
     double.add(API, "A", [HOME])
-    expect("a wrong secret stops", checker.dns(provider, {**keys, "SECRET": "another-secret"}), "STOP", "Signature")
+    check_result("a wrong secret stops", checker.dns(provider, {**keys, "SECRET": "another-secret"}), "STOP", "Signature")
     double.fault("throttle", 2)
-    expect("a read that Route 53 throttles is repeated", checker.dns(provider, keys), "GO")
-    check("the throttled requests were sent", double.faults["throttle"] == 0)
+    check_result("a read that Route 53 throttles is repeated", checker.dns(provider, keys), "GO")
+    expect("the throttled requests were sent", double.faults["throttle"] == 0)
     double.remove(API, "A")
     double.add(API, "A", ["192.0.2.99"])
-    expect("an API that differs from the answers warns", checker.dns(provider, keys), "WARN", "API has 192.0.2.99")
+    check_result("an API that differs from the answers warns", checker.dns(provider, keys), "WARN", "API has 192.0.2.99")
     double.remove(API, "A")
     double.add(API, "A", [HOME], Region="eu-central-1", SetIdentifier="eu")
-    expect("latency routing stops", checker.dns(provider, keys), "STOP", "cannot plan the flip")
+    check_result("latency routing stops", checker.dns(provider, keys), "STOP", "cannot plan the flip")
     double.remove(API, "A")
     double.add(API, "A", [HOME], Failover="PRIMARY", SetIdentifier="eu")
     double.add(API, "A", ["203.0.113.7"], Failover="SECONDARY", SetIdentifier="us")
-    expect("a target that no record has stops", checker.dns(provider, keys), "STOP", "cannot plan the flip", AWAY)
+    check_result("a target that no record has stops", checker.dns(provider, keys), "STOP", "cannot plan the flip", AWAY)
     edge = {"HostedZoneId": route53.CLOUDFRONT, "DNSName": "d111111abcdef8.cloudfront.net.", "EvaluateTargetHealth": "false"}
     double.remove(API, "A")
     double.add(API, "A", [HOME], Failover="PRIMARY", SetIdentifier="eu")
     double.add(API, "A", [], Failover="SECONDARY", SetIdentifier="us", AliasTarget=edge)
     targets = {"rg1": [HOME], "rg2": ["alias:{HostedZoneId}/{DNSName}".format(**edge)]}
-    expect("a pin onto CloudFront stops, and names the remedy", checker.dns(provider, keys, targets), "STOP", "CloudFront", "switch")
+    check_result("a pin onto CloudFront stops, and names the remedy", checker.dns(provider, keys, targets), "STOP", "CloudFront", "switch")
     for words in (("check",), ("plan", "flip", "--to", "rg2")):
         double.fault("throttle", 100)
         process = checker.start(provider, keys, None, *words, "--for", "500ms")
@@ -124,18 +125,18 @@ def with_route53(checker: Checker, double: route53.Route53) -> None:
         finally:
             process.send_signal(signal.SIGINT)
             out, errors = finish(process)
-        check(f"Ctrl-C ends a {words[0]} that is being throttled", (process.returncode, out) == (3, ""), out, errors)
+        expect(f"Ctrl-C ends a {words[0]} that is being throttled", (process.returncode, out) == (3, ""), out, errors)
 
 
 def with_cloudflare(checker: Checker, double: cloudflare.Cloudflare) -> None:
     provider = {"type": "cloudflare", "url": f"http://127.0.0.1:{double.port}/client/v4", "zone": ZONE}
     double.add(API, "A", HOME)
     before = json.dumps(double.records)
-    expect("a token that may only read stops", checker.dns(provider, {"KEY": cloudflare.READER}), "STOP",
+    check_result("a token that may only read stops", checker.dns(provider, {"KEY": cloudflare.READER}), "STOP",
            "would refuse the flip")
     double.fault("throttle", 1)
-    expect("a read that Cloudflare answers with 429 is repeated", checker.dns(provider, {"KEY": cloudflare.TOKEN}), "GO")
-    check("the records are unchanged", double.faults["throttle"] == 0 and json.dumps(double.records) == before)
+    check_result("a read that Cloudflare answers with 429 is repeated", checker.dns(provider, {"KEY": cloudflare.TOKEN}), "GO")
+    expect("the records are unchanged", double.faults["throttle"] == 0 and json.dumps(double.records) == before)
 
 
 def main() -> int:

@@ -5,7 +5,7 @@ import sys
 import time
 
 import dns_servers
-from servers import check, failed
+from checks import expect, failed
 
 OLD, NEW, UPDATED = "192.0.2.10", "198.51.100.10", "198.51.100.99"
 NAME = "api.corp.test."
@@ -20,7 +20,7 @@ def update(server, value):
 
 def follows(what, server, value):
     dns_servers.wait_for(what, lambda: server.ask(NAME).values == {value})
-    check(what, True)
+    expect(what, True)
 
 
 def test_powerdns():
@@ -28,21 +28,21 @@ def test_powerdns():
             dns_servers.PowerDNS(same_database_as=main) as node, dns_servers.Unbound(main, second) as resolver:
         for server in (main, second, node):
             answer = server.ask(NAME)
-            check("%s answers with authority" % type(server).__name__, answer.values == {OLD} and "aa" in answer.flags, answer)
+            expect("%s answers with authority" % type(server).__name__, answer.values == {OLD} and "aa" in answer.flags, answer)
         first = resolver.ask(NAME)
         begun = time.monotonic()
         main.change(NAME, "A", [NEW])
         main.notify()
         follows("a secondary follows a notify", second, NEW)
         follows("the resolver has the new answer when the old one has run out", resolver, NEW)
-        check("not before", time.monotonic() - begun > first.ttl - 1.5, first)
+        expect("not before", time.monotonic() - begun > first.ttl - 1.5, first)
         update(main, UPDATED)
         follows("PowerDNS takes a signed update", main, UPDATED)
         resolver.kill()
-        check("who is dead answers nothing", resolver.ask(NAME).rcode == "")
+        expect("who is dead answers nothing", resolver.ask(NAME).rcode == "")
         folders = [server.folder for server in (main, second, node, resolver)]
         processes = [server.process for server in (main, second, node)]
-    check("nothing is left", not any(map(os.path.exists, folders)) and all(one.poll() is not None for one in processes))
+    expect("nothing is left", not any(map(os.path.exists, folders)) and all(one.poll() is not None for one in processes))
 
 
 def test_bind():
@@ -50,7 +50,7 @@ def test_bind():
         before = main.serial()
         update(main, UPDATED)
         follows("BIND takes a signed update", main, UPDATED)
-        check("its serial rises", main.serial() > before)
+        expect("its serial rises", main.serial() > before)
         follows("PowerDNS follows it", second, UPDATED)
 
 

@@ -12,7 +12,7 @@ import time
 
 import dns_servers
 import servers
-from servers import check, failed
+from checks import expect, failed
 
 OLD, NEW, NAME = "192.0.2.10", "198.51.100.10", "api.corp.test."
 CONFIG = """version: 1
@@ -59,9 +59,9 @@ class Watch:
                 break
             self.last = json.loads(line)
             if condition(self.last):
-                check(what, True)
+                expect(what, True)
                 return self.last
-        check(what, False, json.dumps(self.last))
+        expect(what, False, json.dumps(self.last))
         return self.last
 
     def outcome(self, server):
@@ -77,19 +77,19 @@ def follow_a_change(watch, main, second, resolver):
     watch.until("all answer alike", stands("PRIMARY", [2, 2], [1, 1]))
     main.change(NAME, "A", [NEW])
     half = watch.until("a secondary that was not told lags", lambda now: now["auth"] == [1, 2] and now["values"] == NEW)
-    check("and gives the old answer away", half["old_ms"] == -1 and half["verdict"] == "MIXED", half)
+    expect("and gives the old answer away", half["old_ms"] == -1 and half["verdict"] == "MIXED", half)
     main.notify()
     both = watch.until("then it has it, too", lambda now: now["auth"] == [2, 2])
-    check("old answers live as long as their TTL", 0 < both["old_ms"] <= 5000, both)
+    expect("old answers live as long as their TTL", 0 < both["old_ms"] <= 5000, both)
     done = watch.until("the resolver is done after three new answers", stands("STANDBY", [2, 2], [1, 1]))
-    check("and by then nobody has the old one", done["old_ms"] == 0 and not done["answers"][local(resolver)]["is_old"], done)
-    check("serials are told", done["answers"][local(second)]["serial"] == main.serial(), done)
+    expect("and by then nobody has the old one", done["old_ms"] == 0 and not done["answers"][local(resolver)]["is_old"], done)
+    expect("serials are told", done["answers"][local(second)]["serial"] == main.serial(), done)
 
 
 def name_what_is_wrong(watch, main, second, resolver):
     main.change(NAME, "A", ["198.51.100.%d" % number for number in range(1, 151)])
     big = watch.until("a cut answer is fetched whole", lambda now: len(now["values"].split()) == 150)
-    check("a set of one known address and many others is mixed", big["verdict"] == "MIXED", big["verdict"])
+    expect("a set of one known address and many others is mixed", big["verdict"] == "MIXED", big["verdict"])
     main.change(NAME, "A", [])
     watch.until("an empty zone is the worst", lambda now: now["verdict"] == "EMPTY" and watch.outcome(main) == "NXDOMAIN")
     main.change(NAME, "A", [OLD])
@@ -103,7 +103,7 @@ def name_what_is_wrong(watch, main, second, resolver):
     main.kill()
     watch.until("nobody listens", lambda now: watch.outcome(main) == watch.outcome(second) == "unreachable")
     watch.until("a resolver that finds nobody says so", lambda now: watch.outcome(resolver) == "SERVFAIL")
-    check("what was known stands", watch.last["values"] == OLD and watch.last["auth"] == [0, 2], watch.last)
+    expect("what was known stands", watch.last["values"] == OLD and watch.last["auth"] == [0, 2], watch.last)
 
 
 def test_observed(program):
@@ -131,16 +131,16 @@ def test_cloud_zones(program: str) -> None:
 
         now = first("a flattened CNAME is queried", 2, Watch(
             program, (main,), (inside,), "type: cloudflare", ("www.corp.test.", "CNAME", "a.example.", "b.example.")))
-        check("it is unknown, not missing", now["verdict"] == "UNKNOWN" and "flattened" in now["remark"], now)
-        check("a wildcard's ownership record is not its own", now["owner"] == "-", now)
+        expect("it is unknown, not missing", now["verdict"] == "UNKNOWN" and "flattened" in now["remark"], now)
+        expect("a wildcard's ownership record is not its own", now["owner"] == "-", now)
         now = first("weighted records are queried", 3, Watch(
             program, (main, other), (outside,), "type: route53", (NAME, "A", OLD + ", 192.0.2.11", NEW)))
-        check("servers with different records of one region agree", stands("PRIMARY", [2, 2], [1, 1])(now), now)
+        expect("servers with different records of one region agree", stands("PRIMARY", [2, 2], [1, 1])(now), now)
         now = first("a private zone is queried", 1, Watch(program, (inside,), (outside,), "type: route53, private: true"))
-        check("its resolver counts, and the public zone does not", stands("PRIMARY", [1, 1], [0, 0])(now), now)
-        check("external-dns's record names the owner", now["owner"] == "rg1", now)
+        expect("its resolver counts, and the public zone does not", stands("PRIMARY", [1, 1], [0, 0])(now), now)
+        expect("external-dns's record names the owner", now["owner"] == "rg1", now)
         now = first("a zone with a TXT prefix is queried", 2, Watch(program, (main,), (inside,), "type: powerdns, txt_prefix: own."))
-        check("the prefix selects the record", now["owner"] == "prefixed", now)
+        expect("the prefix selects the record", now["owner"] == "prefixed", now)
 
 
 test_observed(sys.argv[1])

@@ -5,8 +5,8 @@ import shlex
 import sys
 from typing import Any
 
+from checks import expect
 from provider_row import Row
-from servers import check
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 DOUBLES = ROOT / "tests" / "doubles"
@@ -85,11 +85,11 @@ class FileRow(Row):
         changes = [dict(zip(("before", "after"), flipped(main.read(API)[0], NEW), strict=True))]
         records = self.records()
         answer = main.ask("access", changes=changes)
-        check("write permission is confirmed", answer.get("access") == "GRANTED", answer)
+        expect("write permission is confirmed", answer.get("access") == "GRANTED", answer)
         with suite.open(**self.reader) as reader:
             answer = reader.ask("access", changes=changes)
-        check("a login that may only read is denied", answer.get("access") == "DENIED", answer)
-        check("and neither check changed a record", self.records() == records)
+        expect("a login that may only read is denied", answer.get("access") == "DENIED", answer)
+        expect("and neither check changed a record", self.records() == records)
 
     def run_parts(self, suite: Any, *parts: Any) -> None:
         for part in (self.access_is_checked_without_a_change, *parts):
@@ -116,14 +116,14 @@ class ExampleRow(FileRow):
             with self.state() as state:
                 state.race = [name, "A", 30, values]
             answer = main.swap(flipped(before, NEW))
-            check(f"a change of {name} to {values} between the program's read and its write is kept",
-                  answer.get("outcome") == "STALE" and suite.values(name) == values, answer)
+            expect(f"a change of {name} to {values} between the program's read and its write is kept",
+                   answer.get("outcome") == "STALE" and suite.values(name) == values, answer)
 
     def resent(self, suite: Any, main: Any) -> None:
         before = main.read(API)[0]
         self.fault("resent")
         answer = main.swap(flipped(before, NEW))
-        check("a write that the CLI sent twice is not reported as stale", answer.get("outcome") == "OK" and suite.values() == NEW, answer)
+        expect("a write that the CLI sent twice is not reported as stale", answer.get("outcome") == "OK" and suite.values() == NEW, answer)
 
     def there_and_back(self, _: Any, main: Any) -> None:
         def contents() -> Json:
@@ -138,10 +138,10 @@ class ExampleRow(FileRow):
             there = main.swap(flipped(before, away))
             after = main.ask("read", wanted=[[name, kind]])["sets"][0]
             back = main.swap(flipped(after, before["values"]))
-            check(f"there and back leaves {name} {kind} {home} as it was",
-                  after["values"] == away and contents() == original, there, back, contents())
+            expect(f"there and back leaves {name} {kind} {home} as it was",
+                   after["values"] == away and contents() == original, there, back, contents())
 
     def steered(self, _: Any, main: Any) -> None:
         self.put(API, "A", 30, [], steering={"id": "elsewhere"})
         answer = main.ask("read", wanted=[[API, "A"]])
-        check("a record that the service steers is unsupported, not empty", answer["status"] == UNSUPPORTED, answer)
+        expect("a record that the service steers is unsupported, not empty", answer["status"] == UNSUPPORTED, answer)

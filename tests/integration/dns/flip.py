@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """`farshore run flip` with a real PowerDNS: users follow the writes, whatever comes between.
 
-usage: flip.py FARSHORE STOP_AT [--rows NAME,...]
+usage: flip.py FARSHORE STOP_AT
 
 Both records lead to rg1 at first. A switchover takes them along to rg2; then they are led back by hand, again and
 again, and each row flips them over with something in its way. In the end rg2 dies, and a failover takes them home.
@@ -15,7 +15,6 @@ import socketserver
 import threading
 
 import dns_servers
-import failover_stops
 import plays
 from failover_loss import come_back
 from failover_scene import Run
@@ -161,7 +160,8 @@ def lost(scene, names):
 def killed(scene, names):
     """At each line of its journal; another process goes on to the same end."""
     count = 0
-    for text, where in failover_stops.points(False):
+    for number in range(1, 100):
+        text, where = '{"n":%d,' % number, ("before", "torn", "behind")[number % 3]
         names.lead_home()
         asked, _ = words(scene)
         title = "killed %s %s" % (where, text.replace('"', ""))
@@ -230,5 +230,4 @@ def play_home(scene):
 
 
 if __name__ == "__main__":
-    plays.main([("flip", ["--rate", "0"], True, play, True), ("home", ["--rate", "20"], True, play_home, True, True),
-                ("kills", ["--rate", "0"], True, play_kills, False)], 1)
+    plays.run(plays.Row("flip", play), plays.Row("home", play_home, ["--rate", "20"], has_dns=True), plays.Row("kills", play_kills))

@@ -89,4 +89,4 @@ def play(scene: Any) -> None:
 
 
 if __name__ == "__main__":
-    plays.main([("arc", ["--rate", "0"], True, play, True)], 1)
+    plays.run(plays.Row("arc", play))

@@ -258,4 +258,4 @@ def play(scene: Scene) -> None:
 
 
 if __name__ == "__main__":
-    plays.main([("back", ["--rate", "0"], True, play, True)], 1)
+    plays.run(plays.Row("back", play))

@@ -84,4 +84,4 @@ def play(scene: Scene) -> None:
 
 
 if __name__ == "__main__":
-    plays.main([("exec", ["--rate", "0"], True, play, True)], 1)
+    plays.run(plays.Row("exec", play))

@@ -86,4 +86,4 @@ def play(scene: Scene) -> None:
 
 
 if __name__ == "__main__":
-    plays.main([("interrupted", ["--rate", "0"], True, play, True)], 1)
+    plays.run(plays.Row("interrupted", play))

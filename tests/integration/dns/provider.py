@@ -14,8 +14,9 @@ import subprocess
 import sys
 import tempfile
 
+from checks import expect, failed
 from provider_row import Missing, wait_until
-from servers import check, die_with_parent, failed
+from servers import die_with_parent
 
 OK, AGAIN, INVALID, NOT_FOUND, REFUSED, TIMEOUT, UNSUPPORTED = 0, 2, 3, 5, 10, 9, 11
 OLD, NEW, OTHER = ["192.0.2.10"], ["198.51.100.10"], ["203.0.113.66"]
@@ -46,7 +47,7 @@ class Provider:
         self.said.append(rest)
         code = self.process.wait(60)
         if kind is None and (code != 0 or rest):
-            check(f"test_provider ends with {code}", False, rest)
+            expect(f"test_provider ends with {code}", False, rest)
 
     def ask(self, word, **words):
         self.process.stdin.write(json.dumps({"do": word, **words}) + "\n")
@@ -102,78 +103,78 @@ class Suite:
 
     def read(self, main):
         api, none, web = main.read(API, NONE, WEB)
-        check("what is there is read", api["values"] == OLD and api["ttl_s"] == self.ttl_s, api)
-        check("names come in the order asked for", [api["name"], none["name"], web["name"]] == [API, NONE, WEB])
-        check("values are a sorted set", web["values"] == ["192.0.2.10", "192.0.2.11"], web)
-        check("a name that is missing has no values", none["values"] == [], none)
+        expect("what is there is read", api["values"] == OLD and api["ttl_s"] == self.ttl_s, api)
+        expect("names come in the order asked for", [api["name"], none["name"], web["name"]] == [API, NONE, WEB])
+        expect("values are a sorted set", web["values"] == ["192.0.2.10", "192.0.2.11"], web)
+        expect("a name that is missing has no values", none["values"] == [], none)
         text = main.ask("snapshot")
-        check("the snapshot has the whole zone", text["status"] == OK and
-              all(word in text["text"] for word in ("api", "web", "192.0.2.11")), text)
+        expect("the snapshot has the whole zone", text["status"] == OK and
+               all(word in text["text"] for word in ("api", "web", "192.0.2.11")), text)
 
     def swap(self, main):
         before = main.read(API)[0]
         pair = before, to(before, NEW)
         printed = main.ask("print", note=NOTE, changes=[dict(zip(("before", "after"), pair))])
-        check("a change is printed before it is made", printed["status"] == OK and NEW[0] in printed["text"], printed)
-        check("and printing makes nothing", self.values() == OLD)
+        expect("a change is printed before it is made", printed["status"] == OK and NEW[0] in printed["text"], printed)
+        expect("and printing makes nothing", self.values() == OLD)
         answer = main.swap(pair)
-        check("a change is made", answer["status"] == OK and answer["outcome"] == "OK", answer)
-        check("and is there", self.row.look(API, "A") == (self.ttl_s, NEW), self.row.look(API, "A"))
+        expect("a change is made", answer["status"] == OK and answer["outcome"] == "OK", answer)
+        expect("and is there", self.row.look(API, "A") == (self.ttl_s, NEW), self.row.look(API, "A"))
         self.settle(main, answer["change"])
         after = main.read(API)[0]
         if self.row.has_notes:
-            check("with its note", after.get("note") == NOTE, after)
+            expect("with its note", after.get("note") == NOTE, after)
         else:
             told("no note can be left beside a record")
         answer = main.swap((after, back(before)), note="back")
         now = main.read(API)[0]
-        check("a snapshot is put back", answer.get("outcome") == "OK" and self.values() == OLD, answer)
-        check("with its note, or without one", now.get("note") == before.get("note"), before, now)
+        expect("a snapshot is put back", answer.get("outcome") == "OK" and self.values() == OLD, answer)
+        expect("with its note, or without one", now.get("note") == before.get("note"), before, now)
 
     def settle(self, main, change):
         answer = main.ask("settle", change=change)
         if not self.honesty["is_told"]:
-            check("only answers show that it is everywhere", answer["status"] == UNSUPPORTED, answer)
+            expect("only answers show that it is everywhere", answer["status"] == UNSUPPORTED, answer)
             return
         last = []
 
         def is_settled():
             last[:] = [main.ask("settle", change=change)]
             return last[0]["status"] != AGAIN
-        check("it comes to be everywhere", wait_until(is_settled) and last[0]["status"] == OK, last)
+        expect("it comes to be everywhere", wait_until(is_settled) and last[0]["status"] == OK, last)
 
     def sizes(self, main):
         before = main.read(WEB)[0]
         answer = main.swap((before, to(before, NEW)))
-        check("two values become one", answer.get("outcome") == "OK" and self.values(WEB) == NEW, answer)
+        expect("two values become one", answer.get("outcome") == "OK" and self.values(WEB) == NEW, answer)
         answer = main.swap((main.read(WEB)[0], back(before)))
-        check("one becomes two", answer.get("outcome") == "OK" and self.values(WEB) == before["values"], answer)
+        expect("one becomes two", answer.get("outcome") == "OK" and self.values(WEB) == before["values"], answer)
         none = main.read(NONE)[0]
         answer = main.swap((none, to(none, NEW, ttl_s=self.ttl_s)))
-        check("a record that was missing is made", answer.get("outcome") == "OK" and self.values(NONE) == NEW, answer)
+        expect("a record that was missing is made", answer.get("outcome") == "OK" and self.values(NONE) == NEW, answer)
 
     def stale(self, main):
         before = main.read(API)[0]
         for what, values in (("changed", OTHER), ("removed", []), ("given another value", OLD + OTHER)):
             self.row.put(API, "A", self.ttl_s, values)
             answer = main.swap((before, to(before, NEW)))
-            check(f"a record that was {what} behind our back is left alone",
-                  is_unchanged(answer) and self.values() == values, answer, self.values())
+            expect(f"a record that was {what} behind our back is left alone",
+                   is_unchanged(answer) and self.values() == values, answer, self.values())
         none = main.read(NONE)[0]
         self.row.put(NONE, "A", self.ttl_s, OTHER)
         answer = main.swap((none, to(none, NEW, ttl_s=self.ttl_s)))
-        check("so is one that was made", is_unchanged(answer) and self.values(NONE) == OTHER, answer)
+        expect("so is one that was made", is_unchanged(answer) and self.values(NONE) == OTHER, answer)
 
     def several(self, main):
         api, web = main.read(API, WEB)
         answer = main.swap((api, to(api, NEW)), (web, to(web, NEW)))
-        check("several names change at once", answer.get("outcome") == "OK" and
-              (self.values(), self.values(WEB)) == (NEW, NEW), answer)
+        expect("several names change at once", answer.get("outcome") == "OK" and
+               (self.values(), self.values(WEB)) == (NEW, NEW), answer)
         api, web = main.read(API, WEB)
         self.row.put(WEB, "A", self.ttl_s, OTHER)
         answer = main.swap((api, to(api, OLD)), (web, to(web, OLD)))
-        check("one of them was changed: none is written", is_unchanged(answer) and
-              (self.values(), self.values(WEB)) == (NEW, OTHER), answer, self.values(), self.values(WEB))
+        expect("one of them was changed: none is written", is_unchanged(answer) and
+               (self.values(), self.values(WEB)) == (NEW, OTHER), answer, self.values(), self.values(WEB))
         if not self.honesty["is_atomic"]:
             told("several names do not change in one moment")
         if not self.honesty["is_compared"]:
@@ -181,14 +182,14 @@ class Suite:
 
     def lost(self, main):
         before = main.read(API)[0]
-        check("an answer can be lost", self.row.fault("lost"))
+        expect("an answer can be lost", self.row.fault("lost"))
         _, writes = self.row.counts()
         answer = main.swap((before, to(before, NEW)))
-        check("a lost answer is UNKNOWN", answer.get("outcome") == "UNKNOWN" and not answer["is_unsent"], answer)
-        check("and the change sent once", self.row.counts()[1] == writes + 1, writes, self.row.counts())
-        check("reading settles it", main.read(API)[0]["values"] == NEW and self.values() == NEW)
+        expect("a lost answer is UNKNOWN", answer.get("outcome") == "UNKNOWN" and not answer["is_unsent"], answer)
+        expect("and the change sent once", self.row.counts()[1] == writes + 1, writes, self.row.counts())
+        expect("reading settles it", main.read(API)[0]["values"] == NEW and self.values() == NEW)
         answer = main.swap((before, to(before, NEW)))
-        check("it is not made twice", is_unchanged(answer) and self.values() == NEW, answer)
+        expect("it is not made twice", is_unchanged(answer) and self.values() == NEW, answer)
 
     def fails(self, main):
         before = main.read(API)[0]
@@ -196,8 +197,8 @@ class Suite:
             told("it has no answer for a fault of its own")
             return
         answer = main.swap((before, to(before, NEW)))
-        check("a fault of the server is UNKNOWN", answer.get("outcome") == "UNKNOWN", answer)
-        check("reading settles that, too", main.read(API)[0] == before and self.values() == OLD)
+        expect("a fault of the server is UNKNOWN", answer.get("outcome") == "UNKNOWN", answer)
+        expect("reading settles that, too", main.read(API)[0] == before and self.values() == OLD)
 
     def transient(self, main):
         before = main.read(API)[0]
@@ -205,16 +206,16 @@ class Suite:
             if not self.row.fail_reads(kind, 2):
                 return
             answer = main.ask("read", wanted=[[API, "A"]])
-            check(f"a read is retried after {kind}", answer.get("sets") == [before], answer)
+            expect(f"a read is retried after {kind}", answer.get("sets") == [before], answer)
         self.row.fail_reads("5xx", 99)
         requests = self.row.counts()[0]
         answer = main.ask("read", wanted=[[API, "A"]])
-        check("a read gives up after 5 attempts, and says that the API failed", answer["status"] == TIMEOUT and
-              "the API failed 5 times: HTTP 5" in answer["err"] and self.row.counts()[0] == requests + 5, answer)
+        expect("a read gives up after 5 attempts, and says that the API failed", answer["status"] == TIMEOUT and
+               "the API failed 5 times: HTTP 5" in answer["err"] and self.row.counts()[0] == requests + 5, answer)
         self.row.fault("none")
         self.row.fail_reads("reset", 1)
         answer = main.swap((before, to(before, NEW)))
-        check("one failed read does not cost the change", answer.get("outcome") == "OK" and self.values() == NEW, answer)
+        expect("one failed read does not cost the change", answer.get("outcome") == "OK" and self.values() == NEW, answer)
         self.row.fault("none")
 
     def throttled(self, main):
@@ -223,40 +224,40 @@ class Suite:
             told("it never asks to wait")
             return
         answer = main.swap((before, to(before, NEW)))
-        check("its limit is a refusal that says how long to wait", answer.get("outcome") == "REFUSED" and
-              answer["retry_s"] > 0 and self.values() == OLD, answer)
+        expect("its limit is a refusal that says how long to wait", answer.get("outcome") == "REFUSED" and
+               answer["retry_s"] > 0 and self.values() == OLD, answer)
         self.row.fault("none")
         answer = main.swap((before, to(before, NEW)))
-        check("afterwards it is taken", answer.get("outcome") == "OK" and self.values() == NEW, answer)
+        expect("afterwards it is taken", answer.get("outcome") == "OK" and self.values() == NEW, answer)
 
     def never(self, main):
         """What is refused here, without asking anybody."""
         before = main.read(API)[0]
         counts = self.row.counts()
         answer = main.swap((before, to(before, [])))
-        check("an empty set is never sent", answer["status"] == INVALID and answer["err"], answer)
+        expect("an empty set is never sent", answer["status"] == INVALID and answer["err"], answer)
         for ttl_s in {0, -1, 2 ** 31, int(self.honesty["least_ttl_s"]) - 1}:
             if 0 < ttl_s < self.honesty["least_ttl_s"] or ttl_s < 0 or ttl_s >= 2 ** 31:
                 answer = main.swap((before, to(before, NEW, ttl_s=ttl_s)))
-                check(f"nor a TTL of {ttl_s}", answer["status"] == INVALID and answer["err"], answer)
-        check("nobody was asked", self.row.counts() == counts, counts, self.row.counts())
-        check("nothing has changed", self.values() == OLD)
+                expect(f"nor a TTL of {ttl_s}", answer["status"] == INVALID and answer["err"], answer)
+        expect("nobody was asked", self.row.counts() == counts, counts, self.row.counts())
+        expect("nothing has changed", self.values() == OLD)
 
     def strangers(self, before):
         with self.open(**self.row.wrong) as main:
             answer = main.ask("read", wanted=[[API, "A"]])
-            check("a wrong key reads nothing", answer["status"] == REFUSED, answer)
+            expect("a wrong key reads nothing", answer["status"] == REFUSED, answer)
             answer = main.swap((before, to(before, NEW)))
-            check("and writes nothing", answer.get("outcome") == "REFUSED" and self.values() == OLD, answer)
+            expect("and writes nothing", answer.get("outcome") == "REFUSED" and self.values() == OLD, answer)
         with self.open(**self.row.nowhere) as main:
             answer = main.ask("read", wanted=[[API, "A"]])
-            check("a zone that is not there is said", answer["status"] == NOT_FOUND, answer)
+            expect("a zone that is not there is said", answer["status"] == NOT_FOUND, answer)
 
     def quiet(self):
         secrets = {*self.row.secrets, *(self.row.options.get(name) for name in ("key", "secret")),
                    *(self.row.wrong.get(name) for name in ("key", "secret"))} - {None, ""}
-        check("no secret stands in any text", bool(secrets) and
-              not [one for one in secrets if one in "".join(Provider.said)])
+        expect("no secret stands in any text", bool(secrets) and
+               not [one for one in secrets if one in "".join(Provider.said)])
 
     def run(self):
         if not self.row.has_records:
@@ -267,7 +268,7 @@ class Suite:
                      self.transient, self.throttled, self.never):
             self.fill()
             with self.open() as main:
-                check(f"{part.__name__}: it opens", main.opened["status"] == OK, main.opened)
+                expect(f"{part.__name__}: it opens", main.opened["status"] == OK, main.opened)
                 part(main)
         self.fill()
         with self.open() as main:
@@ -277,8 +278,8 @@ class Suite:
         self.row.stop()
         with self.open() as main:
             answer = main.swap((before, to(before, NEW)))
-            check("a server that is not there got nothing", answer.get("outcome") == "REFUSED" and
-                  answer["is_unsent"], answer)
+            expect("a server that is not there got nothing", answer.get("outcome") == "REFUSED" and
+                   answer["is_unsent"], answer)
         self.quiet()
 
 
@@ -288,7 +289,7 @@ def main():
     here = os.path.dirname(os.path.abspath(__file__))
     if len(sys.argv) < 3:
         for kind in table:
-            check(f"{kind} has a row", os.path.exists(os.path.join(here, f"provider_{kind}.py")))
+            expect(f"{kind} has a row", os.path.exists(os.path.join(here, f"provider_{kind}.py")))
         sys.exit(1 if failed else 0)
     row = importlib.import_module("provider_" + sys.argv[2]).ROW()
     if row.type not in table:

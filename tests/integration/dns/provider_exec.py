@@ -4,8 +4,8 @@ import pathlib
 import signal
 from typing import Any
 
+from checks import expect
 from exec_rows import API, DOUBLES, NEW, OK, OLD, FileRow, Json, flipped, write_launcher
-from servers import check
 
 RECORD = {"name": API, "type": "A", "ttl_s": 30, "values": OLD}
 
@@ -36,15 +36,15 @@ class ROW(FileRow):
         answer = main.swap((before, after), note="run 7")
         with self.state() as state:
             request = state.last_request
-        check("a swap's request is as documented", request == {
-            "version": 1, "operation": "swap", "provider": "main", "zone": "example.org.", "timeout_ms": 300_000, "note": "run 7",
-            "changes": [{"name": API, "type": "A", "before": {"ttl_s": 30, "values": OLD, "detail": detail},
-                         "after": {"ttl_s": 30, "values": NEW, "detail": detail}}]}, request)
-        check("the plan prints that request", json.loads(printed.split("\n")[1]) == request, printed)
-        check("the program's request id is kept", answer["request"].startswith("request-"), answer)
+        expect("a swap's request is as documented", request == {
+             "version": 1, "operation": "swap", "provider": "main", "zone": "example.org.", "timeout_ms": 300_000, "note": "run 7",
+             "changes": [{"name": API, "type": "A", "before": {"ttl_s": 30, "values": OLD, "detail": detail},
+                          "after": {"ttl_s": 30, "values": NEW, "detail": detail}}]}, request)
+        expect("the plan prints that request", json.loads(printed.split("\n")[1]) == request, printed)
+        expect("the program's request id is kept", answer["request"].startswith("request-"), answer)
         self.put(API, "A", 30, NEW, detail="later")
         main.swap((main.read(API)[0], before))
-        check("an earlier reading is put back with its detail", main.read(API)[0] == before)
+        expect("an earlier reading is put back with its detail", main.read(API)[0] == before)
 
     def broken_swaps(self, suite: Any, main: Any) -> None:
         before = main.read(API)[0]
@@ -62,8 +62,8 @@ class ROW(FileRow):
             self.put(API, "A", 30, OLD)
             self.script(script)
             answer = main.swap(flipped(before, NEW))
-            check(f"the swap of a program that {what} is UNKNOWN", answer.get("outcome") == "UNKNOWN" and
-                  not answer["is_unsent"] and text in answer["text"] and suite.values() == NEW, answer)
+            expect(f"the swap of a program that {what} is UNKNOWN", answer.get("outcome") == "UNKNOWN" and
+                   not answer["is_unsent"] and text in answer["text"] and suite.values() == NEW, answer)
 
     def timeout(self, suite: Any, main: Any) -> None:
         before = main.read(API)[0]
@@ -71,7 +71,7 @@ class ROW(FileRow):
         with suite.open(timeout_ms=300) as hasty:
             answer = hasty.swap(flipped(before, NEW))
         self.script({})
-        check("a swap that times out is UNKNOWN", answer.get("outcome") == "UNKNOWN" and "timed out" in answer["text"], answer)
+        expect("a swap that times out is UNKNOWN", answer.get("outcome") == "UNKNOWN" and "timed out" in answer["text"], answer)
 
     def broken_reads(self, _: Any, main: Any) -> None:
         for what, records in (
@@ -84,14 +84,14 @@ class ROW(FileRow):
                 ("has a detail that is not printable", [{**RECORD, "detail": "\x1b"}])):
             self.script(response(records=records))
             answer = main.ask("read", wanted=[[API, "A"]])
-            check(f"a read that {what} fails", answer["status"] != OK and f"{API} A: expected" in answer["err"], answer)
+            expect(f"a read that {what} fails", answer["status"] != OK and f"{API} A: expected" in answer["err"], answer)
         self.script(response(later=1, records=[{**RECORD, "name": "other.example.org."}, {**RECORD, "name": "API.example.org"}]))
-        check("other members, records and spellings are accepted", main.read(API)[0]["values"] == OLD)
+        expect("other members, records and spellings are accepted", main.read(API)[0]["values"] == OLD)
 
     def texts_are_cleaned(self, _: Any, main: Any) -> None:
         self.script(response(result="denied", message="no\x1b[2J"))
         answer = main.ask("read", wanted=[[API, "A"]])
-        check("a message is cleaned", answer["err"] == r"provider main: no\x1b[2J", answer)
+        expect("a message is cleaned", answer["err"] == r"provider main: no\x1b[2J", answer)
         self.script(response(text="a\tb\x1b\nc"))
         answer = main.ask("snapshot")
-        check("a snapshot is cleaned, and keeps its lines", answer["text"] == "a\tb\\x1b\nc\n", answer)
+        expect("a snapshot is cleaned, and keeps its lines", answer["text"] == "a\tb\\x1b\nc\n", answer)

@@ -1,7 +1,7 @@
 """PowerDNS for provider.py: a real one, its answers lost on the way."""
 import dns_servers
+from checks import expect
 from provider_row import HttpWay, Row
-from servers import check
 
 API, WEB, NEW = "api.example.org.", "web.example.org.", ["198.51.100.10"]
 
@@ -98,26 +98,26 @@ class ROW(Row):
             read = lambda kind=kind: main.ask("read", wanted=[[API, kind]])["sets"][0]
             was, before = self.zone_set(API, kind), read()
             answer = main.swap((before, {"name": API, "type": kind, "ttl_s": 30, "values": [target]}))
-            check(f"a disabled {kind} record can be the target",
-                  answer.get("outcome") == "OK" and self.look(API, kind) == (30, [new]), answer)
+            expect(f"a disabled {kind} record can be the target",
+                   answer.get("outcome") == "OK" and self.look(API, kind) == (30, [new]), answer)
             answer = main.swap((read(), {"note": "", **before}))
             now = self.zone_set(API, kind)
-            check("and is disabled again on the way back",
-                  sorted(map(str, now["records"])) == sorted(map(str, was["records"])), answer, now)
+            expect("and is disabled again on the way back",
+                   sorted(map(str, now["records"])) == sorted(map(str, was["records"])), answer, now)
 
     def access(self, suite, main):
         before = main.read(API)[0]
         changes = [{"before": before, "after": {**before, "values": NEW}}]
         zone = self.server.must("GET", "/zones/" + self.zone)
         answer = main.ask("access", changes=changes)
-        check("write permission is proven without a change",
-              answer["access"] == "GRANTED" and self.server.must("GET", "/zones/" + self.zone) == zone, answer)
+        expect("write permission is proven without a change",
+               answer["access"] == "GRANTED" and self.server.must("GET", "/zones/" + self.zone) == zone, answer)
         self.way.faults = {"read-only": 1}
         answer = main.ask("access", changes=changes)
-        check("a gateway that allows only reads is found", answer["access"] == "DENIED", answer)
+        expect("a gateway that allows only reads is found", answer["access"] == "DENIED", answer)
         self.fault("5xx")
         answer = main.ask("access", changes=changes)
-        check("a fault of the server proves nothing", answer["access"] == "NOT_CHECKED", answer)
+        expect("a fault of the server proves nothing", answer["access"] == "NOT_CHECKED", answer)
 
     def zone_set(self, name, kind="A"):
         """A set as the API has it, disabled records and comments with it."""
@@ -131,16 +131,16 @@ class ROW(Row):
             "records": [{"content": "192.0.2.10", "disabled": False}, {"content": "192.0.2.9", "disabled": True}],
             "comments": [{"content": "ask bert first", "account": "bert"}]}]})
         before = main.read(API)[0]
-        check("a disabled record is no value", before["values"] == ["192.0.2.10"] and "note" not in before, before)
+        expect("a disabled record is no value", before["values"] == ["192.0.2.10"] and "note" not in before, before)
         answer = main.swap((before, {"name": API, "type": "A", "ttl_s": 30, "values": NEW}), note="epoch 7")
         now = self.zone_set(API)
-        check("it survives a change, and the comments of others", answer.get("outcome") == "OK" and
-              {(one["content"], one["disabled"]) for one in now["records"]} == {(NEW[0], False), ("192.0.2.9", True)} and
-              {one["content"] for one in now["comments"]} == {"ask bert first", "epoch 7"}, answer, now)
+        expect("it survives a change, and the comments of others", answer.get("outcome") == "OK" and
+               {(one["content"], one["disabled"]) for one in now["records"]} == {(NEW[0], False), ("192.0.2.9", True)} and
+               {one["content"] for one in now["comments"]} == {"ask bert first", "epoch 7"}, answer, now)
         answer = main.swap((main.read(API)[0], {"note": "", **before}))
         now = self.zone_set(API)
-        check("and the way back", answer.get("outcome") == "OK" and len(now["records"]) == 2 and
-              [one["content"] for one in now["comments"]] == ["ask bert first"], answer, now)
+        expect("and the way back", answer.get("outcome") == "OK" and len(now["records"]) == 2 and
+               [one["content"] for one in now["comments"]] == ["ask bert first"], answer, now)
 
     def told(self, suite, main):
         """Secondaries are notified; a node on the same database forgets what it has cached."""
@@ -150,25 +150,25 @@ class ROW(Row):
             peers = [node.url]
             with suite.open(peers=peers) as other:
                 before = other.read(API)[0]
-                check("the node has the old answer cached", node.ask(API).values == {"192.0.2.10"})
+                expect("the node has the old answer cached", node.ask(API).values == {"192.0.2.10"})
                 answer = other.swap((before, {"name": API, "type": "A", "ttl_s": 30, "values": NEW}))
-                check("a node of the same database has the new one at once", answer.get("outcome") == "OK" and
-                      answer["text"] == "" and node.ask(API).values == set(NEW), answer, node.ask(API))
+                expect("a node of the same database has the new one at once", answer.get("outcome") == "OK" and
+                       answer["text"] == "" and node.ask(API).values == set(NEW), answer, node.ask(API))
                 dns_servers.wait_for("the secondary follows", lambda: second.ask(API).values == set(NEW), 20)
-                check("a secondary follows before it would have asked", True)
+                expect("a secondary follows before it would have asked", True)
                 node.kill()
                 answer = other.swap((other.read(API)[0], {**before, "note": ""}))
-                check("a peer that was not told is named", answer.get("outcome") == "OK" and
-                      node.url in answer["text"], answer)
-                check("and not waited for", other.ask("settle", change=answer["change"])["status"] == 0)
+                expect("a peer that was not told is named", answer.get("outcome") == "OK" and
+                       node.url in answer["text"], answer)
+                expect("and not waited for", other.ask("settle", change=answer["change"])["status"] == 0)
         self.server.must("PUT", f"/zones/{self.zone}/metadata/ALSO-NOTIFY", {"metadata": []})
 
     def serial(self, suite, main):
         """PowerDNS takes any word for soa_edit_api, and then its serial stands still."""
         self.server.must("PUT", "/zones/" + self.zone, {"soa_edit_api": "NONSENSE"})
         answer = main.swap((main.read(API)[0], {"name": API, "type": "A", "ttl_s": 30, "values": NEW}))
-        check("a serial that does not move is said", answer.get("outcome") == "OK" and answer["change"] == "" and
-              "NONSENSE" in answer["text"], answer)
+        expect("a serial that does not move is said", answer.get("outcome") == "OK" and answer["change"] == "" and
+               "NONSENSE" in answer["text"], answer)
         self.server.must("PUT", "/zones/" + self.zone, {"soa_edit_api": "INCREASE"})
 
     def copy(self, suite, main):
@@ -176,7 +176,7 @@ class ROW(Row):
         before = main.read(API)[0]
         self.server.must("PUT", "/zones/" + self.zone, {"kind": "Slave", "masters": ["127.0.0.1:1"]})
         answer = main.swap((before, {"name": API, "type": "A", "ttl_s": 30, "values": NEW}))
-        check("a copy is not changed", answer.get("outcome") == "REFUSED" and suite.values() == ["192.0.2.10"], answer)
+        expect("a copy is not changed", answer.get("outcome") == "REFUSED" and suite.values() == ["192.0.2.10"], answer)
         answer = main.ask("access", changes=[{"before": before, "after": {**before, "values": NEW}}])
-        check("and the permission check says so", answer["access"] == "DENIED" and "secondary" in answer["text"], answer)
+        expect("and the permission check says so", answer["access"] == "DENIED" and "secondary" in answer["text"], answer)
         self.server.must("PUT", "/zones/" + self.zone, {"kind": "Master", "masters": []})

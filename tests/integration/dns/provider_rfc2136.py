@@ -3,8 +3,8 @@ import select
 import subprocess
 
 import dns_servers
+from checks import expect
 from provider_row import DatagramWay, Row
-from servers import check
 
 API, MANY = "api.example.org.", "many.example.org."
 
@@ -95,8 +95,8 @@ class ROW(Row):
         server.must("PUT", "/zones/" + self.zone, {"master_tsig_key_ids": []})
         with suite.open() as main:
             answer = main.ask("snapshot")
-            check("a transfer that is refused is said", answer["status"] != 0 and
-                  "refuses this key a transfer" in answer["err"], answer)
+            expect("a transfer that is refused is said", answer["status"] != 0 and
+                   "refuses this key a transfer" in answer["err"], answer)
         server.must("PUT", "/zones/" + self.zone, {"master_tsig_key_ids": [dns_servers.TSIG_NAME + "."]})
 
     def access(self, suite, main):
@@ -105,8 +105,8 @@ class ROW(Row):
         wanted = [[API, "A"], [API, "AAAA"], ["alias.example.org.", "CNAME"]]
         sets, serial = main.ask("read", wanted=wanted)["sets"], self.server.serial()
         answer = main.ask("access", changes=[{"before": one, "after": one} for one in sets])
-        check("write permission is proven without a change", answer["access"] == "GRANTED" and
-              self.server.serial() == serial and main.ask("read", wanted=wanted)["sets"] == sets, answer)
+        expect("write permission is proven without a change", answer["access"] == "GRANTED" and
+               self.server.serial() == serial and main.ask("read", wanted=wanted)["sets"] == sets, answer)
 
     def wildcards(self, _, main):
         for kind, old, new in (("A", "192.0.2.10", "198.51.100.10"), ("CNAME", API, "web.example.org.")):
@@ -116,11 +116,11 @@ class ROW(Row):
                 self.put(name, kind, 30, [old])
             for name in ("shop." + parent, "deep.shop." + parent, "shop.parent." + parent):
                 answer = main.ask("read", wanted=[[name, kind]])
-                check(f"{name} has only a wildcard, and is refused", answer["status"] == 11 and "wildcard" in answer["err"], answer)
+                expect(f"{name} has only a wildcard, and is refused", answer["status"] == 11 and "wildcard" in answer["err"], answer)
             for name in real:
                 before = main.ask("read", wanted=[[name, kind]]).get("sets", [{}])[0]
                 answer = before and main.swap((before, {**before, "values": [new]}))
-                check(f"{name} has its own record, and flips", answer.get("outcome") == "OK", before, answer)
+                expect(f"{name} has its own record, and flips", answer.get("outcome") == "OK", before, answer)
 
     def key_files(self, suite, _):
         """Keys as tsig-keygen writes them, in one file. The server lets each update only API."""
@@ -134,33 +134,33 @@ class ROW(Row):
                 with suite.open(url=url, **key) as main:
                     before, values = main.read(API)[0], [f"198.51.100.{number + 1}"]
                     answer = main.swap((before, {**before, "values": values}))
-                    check(f"a tsig-keygen file with hmac-{name} flips",
-                          answer.get("outcome") == "OK" and server.ask(API).values == set(values), answer)
+                    expect(f"a tsig-keygen file with hmac-{name} flips",
+                           answer.get("outcome") == "OK" and server.ask(API).values == set(values), answer)
             with suite.open(url=url, key=keys["sha256"], key_name=None) as main:
                 for name, access in ((API, "GRANTED"), (MANY, "DENIED")):
                     before = main.read(name)[0]
                     answer = main.ask("access", changes=[{"before": before, "after": {**before, "ttl_s": 30, "values": ["198.51.100.10"]}}])
-                    check(f"the update policy for {name} is {access}", answer["access"] == access, answer)
+                    expect(f"the update policy for {name} is {access}", answer["access"] == access, answer)
 
     def many(self, suite, main):
         """An answer that a datagram cannot hold comes by a connection; a long update goes by one."""
         values = sorted(f"192.0.2.{i}" for i in range(60))
         self.put(MANY, "A", 30, values)
         before = main.read(MANY)[0]
-        check("a set that no datagram holds is read whole", before["values"] == values, before)
+        expect("a set that no datagram holds is read whole", before["values"] == values, before)
         answer = main.swap((before, {"name": MANY, "type": "A", "ttl_s": 30, "values": ["198.51.100.10"]}))
-        check("and compared whole", answer.get("outcome") == "OK" and self.look(MANY, "A") == (30, ["198.51.100.10"]), answer)
+        expect("and compared whole", answer.get("outcome") == "OK" and self.look(MANY, "A") == (30, ["198.51.100.10"]), answer)
 
     def hidden(self, suite, main):
         """A server ignores an address beside a CNAME, and says that all is well."""
         before = main.read("none.example.org.")[0]
         self.put("none.example.org.", "CNAME", 30, [API])
         answer = main.swap((before, {"name": before["name"], "type": "A", "ttl_s": 30, "values": ["198.51.100.10"]}))
-        check("nothing is put beside a CNAME", answer.get("outcome") == "STALE", answer)
+        expect("nothing is put beside a CNAME", answer.get("outcome") == "STALE", answer)
         alias = main.ask("read", wanted=[["none.example.org.", "CNAME"]])["sets"][0]
         answer = main.swap((alias, {"name": alias["name"], "type": "CNAME", "ttl_s": 30, "values": ["web.example.org"]}))
-        check("a CNAME is led elsewhere", alias["values"] == [API] and answer.get("outcome") == "OK" and
-              self.look(alias["name"], "CNAME") == (30, ["web.example.org."]), alias, answer)
+        expect("a CNAME is led elsewhere", alias["values"] == [API] and answer.get("outcome") == "OK" and
+               self.look(alias["name"], "CNAME") == (30, ["web.example.org."]), alias, answer)
         self.put("none.example.org.", "CNAME", 30, [])
 
     def datagram(self, suite, main):
@@ -169,7 +169,7 @@ class ROW(Row):
             with suite.open(url=f"dns://127.0.0.1:{way.port}") as other:
                 before = other.read(API)[0]
                 answer = other.swap((before, {"name": API, "type": "A", "ttl_s": 30, "values": ["198.51.100.10"]}))
-                check("without connections a datagram does", answer.get("outcome") == "OK" and
-                      suite.values() == ["198.51.100.10"] and way.writes == 1, answer, way.writes)
+                expect("without connections a datagram does", answer.get("outcome") == "OK" and
+                       suite.values() == ["198.51.100.10"] and way.writes == 1, answer, way.writes)
         finally:
             way.close()

@@ -14,7 +14,7 @@ import sys
 import threading
 
 from aws_site import KEYS, Site, aws
-from servers import check, failed
+from checks import expect, failed
 
 CA = "ca_file: ca.pem"
 
@@ -69,7 +69,7 @@ def serve_tls(site: Site, server: socketserver.TCPServer) -> str:
 def plain_http(site: Site, proxy: Proxy, url: str) -> None:
     every = dict.fromkeys(("https_proxy", "http_proxy", "all_proxy", "HTTP_PROXY"), url)
     site.reads("an http URL is read directly", "aws_credentials: instance", **every)
-    check("neither that nor IMDS uses a proxy", not proxy.take())
+    expect("neither that nor IMDS uses a proxy", not proxy.take())
 
 
 def tunnels(site: Site, proxy: Proxy, url: str) -> None:
@@ -81,11 +81,11 @@ def tunnels(site: Site, proxy: Proxy, url: str) -> None:
     for name in ("https_proxy", "HTTPS_PROXY"):
         site.reads(f"the API is read with {name}", CA, **KEYS, **{name: url})
         heads = proxy.take()
-        check("the proxy sees a tunnel and no signature", heads and all(
-            head.startswith("CONNECT ") and "AWS4" not in head for head in heads), heads)
+        expect("the proxy sees a tunnel and no signature", heads and all(
+             head.startswith("CONNECT ") and "AWS4" not in head for head in heads), heads)
     for name in ("no_proxy", "NO_PROXY"):
         site.reads(f"the API is read with {name}", CA, **KEYS, HTTPS_PROXY=url, **{name: "example.org,127.0.0.1"})
-        check("the proxy sees nothing", not proxy.take())
+        expect("the proxy sees nothing", not proxy.take())
 
 
 def failures(site: Site, proxy: Proxy) -> None:
@@ -106,12 +106,12 @@ def credential_endpoints(site: Site, proxy: Proxy, url: str) -> None:
     proxy.targets.append(host)
     site.reads("STS is reached with the provider's CA file", CA, HTTPS_PROXY=url, AWS_ENDPOINT_URL_STS=f"https://{host}/sts",
                AWS_WEB_IDENTITY_TOKEN_FILE=site.write("token", aws.WEB_TOKEN), AWS_ROLE_ARN=aws.ROLE_ARN)
-    check("and through the proxy", any(head.startswith("CONNECT " + host) for head in proxy.take()))
+    expect("and through the proxy", any(head.startswith("CONNECT " + host) for head in proxy.take()))
     site.reads("or with AWS_CA_BUNDLE", AWS_CA_BUNDLE=str(site.home / "ca.pem"), AWS_ENDPOINT_URL_STS=f"https://{host}/sts",
                AWS_WEB_IDENTITY_TOKEN_FILE=site.write("token", aws.WEB_TOKEN), AWS_ROLE_ARN=aws.ROLE_ARN)
     site.fails("a container endpoint with https is verified", "certificate", "aws_credentials: container", HTTPS_PROXY=url,
                AWS_CONTAINER_CREDENTIALS_FULL_URI=f"https://{host}/container")
-    check("and never reached through the proxy", not proxy.take())
+    expect("and never reached through the proxy", not proxy.take())
 
 
 def main() -> int:

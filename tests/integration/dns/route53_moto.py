@@ -16,9 +16,10 @@ import tempfile
 import xml.etree.ElementTree as tree
 from typing import Any
 
+from checks import expect, failed
 from provider import NOTE, OK, Provider, to
 from provider_row import wait_until
-from servers import check, die_with_parent, failed, free_ports
+from servers import die_with_parent, free_ports
 
 SPACE = "https://route53.amazonaws.com/doc/2013-04-01/"
 WITHIN = {"": SPACE}
@@ -114,11 +115,11 @@ def flip(main: Provider, name: str, kind: str, how: str, before: list[str], afte
         return main.ask("read", wanted=[[f"{name}.example.org.", kind]])["sets"][0]
 
     found = read()
-    check(f"{name}: the record is read", (found["how"], found["values"]) == (how, before), found)
+    expect(f"{name}: the record is read", (found["how"], found["values"]) == (how, before), found)
     answer = main.swap((found, to(found, after)))
-    check(f"{name}: moto accepts the flip", answer.get("outcome") == "OK", answer)
+    expect(f"{name}: moto accepts the flip", answer.get("outcome") == "OK", answer)
     found = read()
-    check(f"{name}: the new values are read", found["values"] == after, found)
+    expect(f"{name}: the new values are read", found["values"] == after, found)
     return answer
 
 
@@ -129,16 +130,16 @@ def test_flips(moto: Moto, main: Provider) -> None:
               *(record("weighted", address, routed(name, "Weight", weight))
                 for name, address, weight in (("a", HERE, "90"), ("b", BESIDE, "10"), ("c", THERE, "0"))))
     answer = flip(main, "simple", "A", "simple", [HERE], [THERE])
-    check("simple: moto has the new value", moto.look("simple", "TTL", value) == [("60", THERE)])
-    check("simple: the change is INSYNC", main.ask("settle", change=answer.get("change", ""))["status"] == OK, answer)
+    expect("simple: moto has the new value", moto.look("simple", "TTL", value) == [("60", THERE)])
+    expect("simple: the change is INSYNC", main.ask("settle", change=answer.get("change", ""))["status"] == OK, answer)
     flip(main, "alias", "A", "alias", ["alias:" + EU], ["alias:" + US])
     found = moto.look("alias", "AliasTarget/HostedZoneId", "AliasTarget/DNSName", "AliasTarget/EvaluateTargetHealth")
-    check("alias: moto has the new target", found == [(*US.split("/"), "true")], found)
+    expect("alias: moto has the new target", found == [(*US.split("/"), "true")], found)
     flip(main, "www", "CNAME", "alias", [f"alias:{moto.zone}/eu.example.org."], [f"alias:{moto.zone}/us.example.org."])
-    check("www: moto has the new target", moto.look("www", "Type", "AliasTarget/DNSName") == [("CNAME", "us.example.org.")])
+    expect("www: moto has the new target", moto.look("www", "Type", "AliasTarget/DNSName") == [("CNAME", "us.example.org.")])
     flip(main, "weighted", "A", "weighted", [HERE, BESIDE], [THERE])
     found = moto.look("weighted", "SetIdentifier", "Weight", value)
-    check("weighted: moto has the new weights", found == [("a", "0", HERE), ("b", "0", BESIDE), ("c", "90", THERE)], found)
+    expect("weighted: moto has the new weights", found == [("a", "0", HERE), ("b", "0", BESIDE), ("c", "90", THERE)], found)
 
 
 def test_failover(moto: Moto, main: Provider) -> None:
@@ -148,10 +149,10 @@ def test_failover(moto: Moto, main: Provider) -> None:
               record("pair", THERE, routed("pair-us", "Failover", "SECONDARY"), us))
     before = main.read("pair.example.org.")[0]
     doubts = main.ask("doubt", note=NOTE, changes=[{"before": before, "after": before}])["doubts"]
-    check("pair: the primary's health check is read as healthy", doubts[0].get("answering") == "PRIMARY", doubts)
+    expect("pair: the primary's health check is read as healthy", doubts[0].get("answering") == "PRIMARY", doubts)
     flip(main, "pair", "A", "failover", [HERE], [THERE])
     found = moto.look("pair", "SetIdentifier", "Failover", "HealthCheckId", "ResourceRecords/ResourceRecord/Value")
-    check("pair: moto has it pinned", found == [("pair-eu", "PRIMARY", eu, THERE), ("pair-us", "SECONDARY", us, THERE)], found)
+    expect("pair: moto has it pinned", found == [("pair-eu", "PRIMARY", eu, THERE), ("pair-us", "SECONDARY", us, THERE)], found)
 
 
 def test_switch(moto: Moto) -> None:
@@ -160,19 +161,19 @@ def test_switch(moto: Moto) -> None:
               record("switched", THERE, routed("switched-us", "Failover", "SECONDARY")))
     with moto.open(switches=[switch]) as main:
         flip(main, "switched", "A", "switch", [HERE], [THERE])
-    check("switched: moto has the health check inverted",
-          moto.call(f"healthcheck/{switch}").findtext("HealthCheck/HealthCheckConfig/Inverted", "", WITHIN) == "true")
+    expect("switched: moto has the health check inverted",
+           moto.call(f"healthcheck/{switch}").findtext("HealthCheck/HealthCheckConfig/Inverted", "", WITHIN) == "true")
 
 
 def test_pages(moto: Moto, main: Provider) -> None:
     moto.seed(*(record(f"n{i:03}", f"203.0.113.{i % 250}") for i in range(FILLERS)))
     numbers = (0, 299, 300, 301, FILLERS - 1)
     *found, missing = main.read(*(f"n{i:03}.example.org." for i in numbers), "none.example.org.")
-    check("names on different pages are read", [one["values"] for one in found] == [[f"203.0.113.{i % 250}"] for i in numbers], found)
-    check("a missing name has no values", missing["values"] == [], missing)
+    expect("names on different pages are read", [one["values"] for one in found] == [[f"203.0.113.{i % 250}"] for i in numbers], found)
+    expect("a missing name has no values", missing["values"] == [], missing)
     text = main.ask("snapshot")["text"]
-    check("the snapshot has every record of three pages once",
-          all(text.count(f"<Name>n{i:03}.example.org.</Name>") == 1 for i in range(FILLERS)))
+    expect("the snapshot has every record of three pages once",
+           all(text.count(f"<Name>n{i:03}.example.org.</Name>") == 1 for i in range(FILLERS)))
 
 
 def test_access(moto: Moto, main: Provider) -> None:
@@ -180,8 +181,8 @@ def test_access(moto: Moto, main: Provider) -> None:
     for name in ("simple", "alias"):
         before, was = main.read(f"{name}.example.org.")[0], moto.look(name, "Type", "SetIdentifier")
         answer = main.ask("access", note=NOTE, changes=[{"before": before, "after": before}])
-        check(f"{name}: the permission test proves nothing here, and changes nothing",
-              answer.get("access") == "NOT_CHECKED" and moto.look(name, "Type", "SetIdentifier") == was, answer)
+        expect(f"{name}: the permission test proves nothing here, and changes nothing",
+               answer.get("access") == "NOT_CHECKED" and moto.look(name, "Type", "SetIdentifier") == was, answer)
 
 
 def test_all(moto: Moto) -> None:
@@ -189,7 +190,7 @@ def test_all(moto: Moto) -> None:
         moto.zone = moto.create_zone(is_private)
         with moto.open() as main:
             found = main.read("none.example.org.")[0]
-            check(f"a zone with PrivateZone {is_private} is read so", found["is_private"] == is_private, found)
+            expect(f"a zone with PrivateZone {is_private} is read so", found["is_private"] == is_private, found)
     with moto.open() as main:
         for test in (test_flips, test_failover, test_access, test_pages):
             test(moto, main)

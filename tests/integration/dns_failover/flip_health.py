@@ -194,4 +194,4 @@ def play(scene: Scene) -> None:
 
 
 if __name__ == "__main__":
-    plays.main([("health", ["--rate", "0"], False, play, True)], 1)
+    plays.run(plays.Row("health", play, has_observer=False))

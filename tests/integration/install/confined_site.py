@@ -11,7 +11,8 @@ import sys
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "keep_names"))
 
 from approval_console import Console  # noqa: E402
-from deployment import ACCOUNT, Deployment, check  # noqa: E402
+from checks import check  # noqa: E402
+from deployment import ACCOUNT, Deployment  # noqa: E402
 from image import Mount  # noqa: E402
 from operator_mode import Certificates  # noqa: E402
 from servers import die_with_parent  # noqa: E402

@@ -12,10 +12,10 @@ import tempfile
 import urllib.request
 
 import parts
+from checks import check, retry
 from confined_site import USER, ConfinedSite, Window, journals
-from deployment import ORIGINS, check
+from deployment import ORIGINS
 from image import SOURCE, Image, Mount, leave_network, main_pid, require, static_folder
-from operator_mode import retry
 
 ORDERS = {"ORDERS": ORIGINS["ORDERS"]}
 ELF_MACHINES = {"amd64": 62, "arm64": 183}

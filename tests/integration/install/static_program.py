@@ -15,12 +15,14 @@ import sys
 import tempfile
 
 import parts
+from checks import check
 from confined_site import NAMES, UID, USER, ConfinedSite, Window, give, journals
-from deployment import build_apps, check
+from deployment import apps_program
 from guards import AFTER_LOSS
 from image import NATIVE, Mount, confined, leave_network, require, static_folder
 from operator_mode import Certificates
-from servers import Servers, free_ports, starting_lab, wait_for_port
+from servers import free_ports, wait_for_port
+from testbed import Testbed
 from webhooks import Receiver
 
 ENV = {"FARSHORE_CONFIG": "/etc/farshore/farshore.yaml", "XDG_STATE_HOME": "/var/lib"}
@@ -28,7 +30,6 @@ HOSTS = {"/etc/hosts": "127.0.0.1 nats.corp.test hooks.corp.test nats.other.test
 BUNDLES = {"Debian": "/etc/ssl/certs/ca-certificates.crt", "RHEL": "/etc/pki/tls/certs/ca-bundle.crt", "SUSE": "/etc/ssl/ca-bundle.pem",
            "Alpine": "/etc/ssl/cert.pem"}
 FOLDER = tempfile.TemporaryDirectory(prefix="farshore-static-")
-APPS = os.path.join(FOLDER.name, "apps")
 
 
 def alone(words, files=None, mounts=(), env=None, arch=NATIVE):
@@ -51,14 +52,13 @@ class Services(contextlib.ExitStack):
 
     def __init__(self, tls_options=""):
         super().__init__()
-        self.servers, (self.port,) = Servers(), free_ports(1)
+        self.servers, (self.port,) = Testbed.blank(), free_ports(1)
         self.callback(self.servers.end)
         self.dir, self.tls = self.servers.dir, Certificates(self.servers.dir, NAMES)
         self.ca = pathlib.Path(self.tls.ca).read_text()
-        with starting_lab():
-            self.servers.start("one", f"listen: 127.0.0.1:{self.port}\n{self.tls.server_config(tls_options)}"
-                                      "accounts {SYS {users: [{user: view, password: view}]}}\nsystem_account: SYS\n")
-            wait_for_port(self.port)
+        self.servers.launch("one", f"listen: 127.0.0.1:{self.port}\n{self.tls.server_config(tls_options)}"
+                                  "accounts {SYS {users: [{user: view, password: view}]}}\nsystem_account: SYS\n")
+        wait_for_port(self.port)
         self.receiver = self.enter_context(Receiver((self.tls.cert, self.tls.key)))
 
     def command(self, words, files, env=None, domain=".corp.test", tls=None, mounts=()):
@@ -159,7 +159,6 @@ def dns():
 
 def fail_over(arch, files, operator):
     with ConfinedSite(lambda site, words: alone(words, files, site.mounts, arch=arch)) as site:
-        site.apps_path = APPS
         apps = site.start_apps("a")
         apps.wait_until_working()
         site.wait_until_observed()
@@ -189,7 +188,7 @@ def main():
     chosen = parts.select([terminals, trust, handshake_first, dns, failover_amd64, failover_arm64])
     static_folder()
     if {failover_amd64, failover_arm64} & set(chosen):
-        build_apps(APPS)
+        apps_program()  # Go needs the network
     leave_network()
     for part in chosen:
         part()

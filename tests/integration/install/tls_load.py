@@ -4,7 +4,7 @@ Before 3.11, nats.c reads and writes one SSL object from two threads. Plain data
 an abrupt end makes the reading thread change the writing state. nats-server starts no key update, so a proxy ends TLS in front
 of real servers, as a load balancer may.
 
-Usage: tls_load.py FARSHORE
+Usage: tls_load.py FARSHORE|static
 """
 import base64
 import collections
@@ -21,11 +21,14 @@ import threading
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "keep_names"))
 
 import parts  # noqa: E402
-from deployment import ORIGINS, Deployment, check, server_version  # noqa: E402
+import plays  # noqa: E402
+from checks import check, retry  # noqa: E402
+from deployment import ORIGINS, Deployment  # noqa: E402
 from guards import AFTER_LOSS  # noqa: E402
-from image import skip, static_folder  # noqa: E402
-from operator_mode import Certificates, retry, write_private  # noqa: E402
-from servers import Servers, die_with_parent, free_ports, starting_lab  # noqa: E402
+from image import static_folder  # noqa: E402
+from operator_mode import Certificates, write_private  # noqa: E402
+from servers import die_with_parent, free_ports, server_version  # noqa: E402
+from testbed import Testbed  # noqa: E402
 
 REQUESTS, ABRUPT_ENDS = 300, 5
 MESSAGES, MESSAGE_BYTES = 400, 100_000
@@ -159,10 +162,9 @@ class Proxy:
 
 def polls(program):
     """The console's requests meet a flood of key updates, and then abrupt ends."""
-    servers, (port,) = Servers(), free_ports(1)
+    servers, (port,) = Testbed.blank(), free_ports(1)
     tls = Certificates(servers.dir)
-    with starting_lab():
-        servers.start_one(port)
+    servers.start_one(port)
     proxy = Proxy(tls, port, floods=True)
     nats = {"urls": [proxy.url], "tls": {"ca": tls.ca}, "view": {"user": "view", "password_env": "PASSWORD"}}
     config = write_private(os.path.join(servers.dir, "farshore.yaml"),
@@ -196,9 +198,6 @@ class Proxied(Deployment):
 
 def copy(program):
     """Before nats-server 2.12, a failover downloads a snapshot of the mirror, and uploads it again."""
-    os.environ["FARSHORE_NATS_SERVER"] = [*os.environ.get("FARSHORE_NATS_SERVER", "").split(), ""][0]
-    if server_version() >= (2, 12):
-        skip("the oldest nats-server promotes a mirror without a snapshot")
     keeps_names = server_version() >= (2, 10)
     promoted = "ORDERS" if keeps_names else "ORDERS_MIRROR"
     with Proxied(str(program), origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False, keeps_names=keeps_names) as site:
@@ -220,8 +219,8 @@ def copy(program):
 
 
 def main(farshore):
-    for load, build in parts.select([(load, build) for load in (polls, copy) for build in ("shared", "static")]):
-        load(farshore if build == "shared" else static_folder() / "farshore")
+    for load in parts.select([polls, copy] if plays.is_2_9() else [polls]):
+        load(static_folder() / "farshore" if farshore == "static" else farshore)
 
 
 if __name__ == "__main__":

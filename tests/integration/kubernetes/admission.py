@@ -13,8 +13,8 @@ import kube
 import parts
 import yaml
 from charts import LOCKED, NOT_ROOT, container_of, pod_of, render_nats, restricted
+from checks import expect, failed
 from labs import Failure
-from servers import check, failed
 
 ALL = ("cpu", "memory", "ephemeral-storage")
 RESTRICTED = {"labels": {"pod-security.kubernetes.io/enforce": "restricted"}}
@@ -86,18 +86,18 @@ def check_own_values(gate):
     objects = render_nats(team, gate, {"farshore": {"image": "dr/farshore:1"}, "podTemplate": {"patch": patch}})
     pod = pod_of(objects)
     server, watcher, copier = (container_of(pod, name) for name in ("nats", "farshore", "farshore-copy"))
-    check("the registry and the pull policy apply", (copier["image"], copier["imagePullPolicy"], watcher["imagePullPolicy"]) ==
-          ("registry.test/dr/farshore:1", "Always", "Always"), pod)
-    check("init containers and patches stay", (pod["initContainers"][0]["name"], pod["hostname"]) == ("default", "default"), pod)
-    check("tags stay", '["zone:a","default","farshore:gate"]' in "".join(objects["ConfigMap"]["data"]["nats.conf"].split()), objects)
-    check("the watcher has the server's image, variables and volumes", watcher["env"][:-1] == server["env"] and
-          all(watcher[key] == server[key] for key in ("image", "envFrom", "volumeMounts")), pod)
-    check("both get the store", "--store=/my store" in set(server["command"]) & set(watcher["command"]), pod)
+    expect("the registry and the pull policy apply", (copier["image"], copier["imagePullPolicy"], watcher["imagePullPolicy"]) ==
+           ("registry.test/dr/farshore:1", "Always", "Always"), pod)
+    expect("init containers and patches stay", (pod["initContainers"][0]["name"], pod["hostname"]) == ("default", "default"), pod)
+    expect("tags stay", '["zone:a","default","farshore:gate"]' in "".join(objects["ConfigMap"]["data"]["nats.conf"].split()), objects)
+    expect("the watcher has the server's image, variables and volumes", watcher["env"][:-1] == server["env"] and
+           all(watcher[key] == server[key] for key in ("image", "envFrom", "volumeMounts")), pod)
+    expect("both get the store", "--store=/my store" in set(server["command"]) & set(watcher["command"]), pod)
     for merge, wanted in (({"args": ["-DV"]}, ["nats-server", "-DV"]), ({"args": ["nats-server", "-DV"]}, ["nats-server", "-DV"]),
                           ({"command": ["sh", "-c"], "args": ["a, b"]}, ["sh", "-c", "a, b"])):
         server = container_of(pod_of(render_nats({"container": {"merge": merge}}, gate)), "nats")
         words = server["command"] + server["args"]
-        check(f"the gate executes {wanted}", words[words.index("--") + 1:] == wanted, words)
+        expect(f"the gate executes {wanted}", words[words.index("--") + 1:] == wanted, words)
 
 
 def error_of(render, *values):
@@ -119,26 +119,26 @@ def check_own_patches(gate):
         objects = render_nats(*files)
         pod = pod_of(objects)
         command = container_of(pod, "nats")["command"]
-        check(f"patches {name}: the gate executes the team's command",
-              command[:2] + command[-3:] == ["/farshore/bin/farshore", "gate", "--", "wrapper", "nats-server"], command)
-        check(f"patches {name}: both have their init containers and tags",
-              [container["name"] for container in pod["initContainers"]] == ["own", "farshore-copy"] and
-              '["zone:a","farshore:gate"]' in "".join(objects["ConfigMap"]["data"]["nats.conf"].split()), objects)
+        expect(f"patches {name}: the gate executes the team's command",
+               command[:2] + command[-3:] == ["/farshore/bin/farshore", "gate", "--", "wrapper", "nats-server"], command)
+        expect(f"patches {name}: both have their init containers and tags",
+               [container["name"] for container in pod["initContainers"]] == ["own", "farshore-copy"] and
+               '["zone:a","farshore:gate"]' in "".join(objects["ConfigMap"]["data"]["nats.conf"].split()), objects)
     objects = render_nats(gate, {"addFarshore": None})
-    check("without the gate there is no tag", "command" not in container_of(pod_of(objects), "nats") and
-          "farshore:gate" not in objects["ConfigMap"]["data"]["nats.conf"], objects)
+    expect("without the gate there is no tag", "command" not in container_of(pod_of(objects), "nats") and
+           "farshore:gate" not in objects["ConfigMap"]["data"]["nats.conf"], objects)
 
 
 def check_image(gate):
     def image(*values):
         return container_of(pod_of(render_nats(gate, *values)), "farshore-copy")["image"]
-    check("the default image is not Docker Hub's", image().startswith("localhost/"))
+    expect("the default image is not Docker Hub's", image().startswith("localhost/"))
     for name in ("own.test/farshore:1", "own:5000/farshore:1"):
         found = image({"global": {"image": {"registry": "registry.test"}}, "farshore": {"image": name}})
-        check(f"{name} keeps its registry", found == name, found)
+        expect(f"{name} keeps its registry", found == name, found)
     for values, wanted in (({"imgae": "a"}, "farshore.imgae is unknown"), ({"image": ""}, "farshore.image is empty")):
         error = error_of(image, {"farshore": values})
-        check(f"{values} is an error", wanted in error, error)
+        expect(f"{values} is an error", wanted in error, error)
 
 
 def servers(farshore):
@@ -148,17 +148,17 @@ def servers(farshore):
     check_own_patches(gate)
     check_image(gate)
     objects = render_nats(watcher_only)
-    check("domains get no gate and no tag", "command" not in container_of(pod_of(objects), "nats") and
-          "server_tags" not in objects["ConfigMap"]["data"]["nats.conf"], objects)
+    expect("domains get no gate and no tag", "command" not in container_of(pod_of(objects), "nats") and
+           "server_tags" not in objects["ConfigMap"]["data"]["nats.conf"], objects)
     (cluster,) = kube.start("admission", flags=["--allow-privileged"])
     for name, (rules, team, qos) in TEAMS.items():
         add_namespace(cluster, name, **rules)
         pods = [pod_of(render_nats(team, *values)) for values in ((), (gate,), (watcher_only,))]
         found = [admit(cluster, name, pod) for pod in pods]
-        check(f"{name}: {qos} without farshore, with the gate, and with only the watcher", found == [qos] * 3, found)
+        expect(f"{name}: {qos} without farshore, with the gate, and with only the watcher", found == [qos] * 3, found)
         users = [[container_of(pods[1], container).get("securityContext", {}).get(key) for key in ("runAsUser", "runAsGroup")]
                  for container in ("nats", "farshore")]
-        check(f"{name}: the watcher has the server's user", users[0] == users[1], users)
+        expect(f"{name}: the watcher has the server's user", users[0] == users[1], users)
 
 
 def observer(farshore):
@@ -172,16 +172,16 @@ def observer(farshore):
         objects = charts.render(charts.OBSERVER, values)
         cluster.kubectl("-n", "strict", "create", "--dry-run=server", "-f", "-", text=yaml.safe_dump_all(objects.values()))
         found = admit(cluster, "strict", pod_of(objects))
-        check(f"the pod is admitted, beside {sorted(kinds)}", (found, set(objects)) == ("Burstable", {"Deployment", *kinds}), found)
+        expect(f"the pod is admitted, beside {sorted(kinds)}", (found, set(objects)) == ("Burstable", {"Deployment", *kinds}), found)
     for values, wanted in (({"imgae": "a"}, "imgae"), ({"persistence": {"enable": True}}, "enable"),
                            ({"resources": {"limits": {"memroy": "1Gi"}}}, "memroy"), ({"podSecurityContext": {"runAsUsr": 5}}, "runAsUsr"),
                            ({"replicas": 2, "persistence": {"enabled": True}}, "only one observer")):
         error = error_of(charts.render, charts.OBSERVER, values)
-        check(f"{values} is an error", wanted in error, error)
+        expect(f"{values} is an error", wanted in error, error)
     version = subprocess.check_output([farshore, "--version"], text=True).split()[1]
     chart, values = (yaml.safe_load(pathlib.Path(charts.OBSERVER, name).read_text()) for name in ("Chart.yaml", "values.yaml"))
-    check("the chart has farshore's version", {chart["version"], chart["appVersion"], values["image"].partition(":")[2]} == {version})
-    check("the default image is not Docker Hub's", values["image"].startswith("localhost/"))
+    expect("the chart has farshore's version", {chart["version"], chart["appVersion"], values["image"].partition(":")[2]} == {version})
+    expect("the default image is not Docker Hub's", values["image"].startswith("localhost/"))
 
 
 for part in parts.select([observer, servers]):

@@ -146,4 +146,4 @@ def failback(scene: Scene) -> None:
 
 if __name__ == "__main__":
     kube.program(kube.API)
-    plays.main([(play.__name__, LAB, True, play, True, True) for play in (failover, names, dead_standby, switchover, failback)], 1)
+    plays.run(*(plays.Row(play.__name__, play, LAB, has_dns=True) for play in (failover, names, dead_standby, switchover, failback)))

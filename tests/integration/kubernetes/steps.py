@@ -16,8 +16,7 @@ import parts
 from failover_scene import Run, Scene
 from guards import AFTER_KILLED_RUN
 from labs import Say, moment
-from scenario import Scenario
-from servers import server_path
+from testbed import Testbed
 
 Json = dict[str, Any]
 INTENT = '"kind":"intent"'
@@ -29,7 +28,7 @@ SCALE, READY = "kube-scale.west/shop/web", "kube-ready.west/shop/web"
 class Site(Scene):
     """Three NATS servers for the lock, and a Kubernetes cluster in the standby."""
 
-    def __init__(self, scenario: Scenario, say: Say) -> None:
+    def __init__(self, scenario: Testbed, say: Say) -> None:
         super().__init__(scenario.program, os.path.abspath(sys.argv[2]), None,
                          types.SimpleNamespace(dir=scenario.dir, config=scenario.config), say)
         self.scenario, self.plans = scenario, {}
@@ -272,7 +271,7 @@ def main() -> None:
     cases: list[Callable[[Site], None]] = parts.select([faults, crashes, not_ready, operators])
     kube.program(kube.API)
     for case in cases:
-        with Scenario(os.path.abspath(sys.argv[1]), server_path()) as scenario, Site(scenario, Say(case.__name__)) as site:
+        with Testbed.blank(os.path.abspath(sys.argv[1])) as scenario, Site(scenario, Say(case.__name__)) as site:
             case(site)
             site.west.end()
 
