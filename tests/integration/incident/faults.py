@@ -7,7 +7,7 @@ import signal
 import sys
 import time
 
-from deployment import check
+from checks import check
 from on_call import REFUSED
 from starvation import pick_starvation
 from tenants import DURING_RUNS, pick_tenants
@@ -108,7 +108,7 @@ def majority_dies(site):
     site.kills.append(time.time())
     for name in site.regions["east"][:2]:
         site.note(f"{name} is killed")
-        site.servers.signal(name, signal.SIGKILL)
+        site.stop(name, signal.SIGKILL)
 
 
 def disks_fail(site):
@@ -116,7 +116,7 @@ def disks_fail(site):
     site.kills.append(time.time())
     site.note("the disks of east refuse writes")
     for name in site.regions["east"]:
-        resource.prlimit(site.servers.running[name].pid, resource.RLIMIT_FSIZE, (0, 0))
+        resource.prlimit(site.running[name].pid, resource.RLIMIT_FSIZE, (0, 0))
 
 
 PARTIAL_FAULTS = {fault.__name__: fault for fault in (minority_dies, majority_dies, disks_fail)}

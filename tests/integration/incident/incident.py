@@ -27,11 +27,11 @@ import time
 sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("keep_names", "domains")]
 
 import parts  # noqa: E402
-from deployment import server_version  # noqa: E402
 from faults import OLD_LIMIT, OUTAGES, Schedule, pick_schedule  # noqa: E402
 from isolation import WatchedSite  # noqa: E402
 from mid_move import Death, pick_death, play_mid_move  # noqa: E402
 from on_call import skip_old_servers  # noqa: E402
+from servers import server_version  # noqa: E402
 from sites import DistantSite, DomainSite, GatewaySite  # noqa: E402
 from stories import IsolationStory, Story  # noqa: E402
 from workload import pick_large_streams, pick_streams  # noqa: E402

@@ -9,10 +9,10 @@ import random
 import sys
 import time
 
-from deployment import check, server_version
+from checks import check, retry
 from guards import AFTER_RESTART
 from on_call import FAILED_OVER, HOME, STOPPED, STREAMS, SWITCHED, Hold, Incident, check_resume_hint, skip_old_servers
-from operator_mode import retry
+from servers import server_version
 
 LARGE, LARGE_MESSAGES, LARGE_BYTES = "S0", 60, 500_000  # its move takes long enough to be hit
 STOP_S = 40  # the hold-down time, and the timeouts of the requests in flight

@@ -46,7 +46,7 @@ def restart_server(responder, step, line):
     """As in "restart east-n1 if this lasts over a minute"."""
     site = responder.site
     if not line and time.monotonic() > responder.progressed + (20 if step["step"] == "restart" else 55):
-        for name in set(re.findall(r"restart (\w+-n\d)", f"{step['text']} {step['cost']}")) & set(site.servers.running):
+        for name in set(re.findall(r"restart (\w+-n\d)", f"{step['text']} {step['cost']}")) & set(site.running):
             site.bounce(name, 0)
             responder.progressed = time.monotonic()
     return line

@@ -13,10 +13,11 @@ import subprocess
 import sys
 import time
 
+from checks import ApiError, retry
 from deployment import ACCOUNT, Deployment, is_regional
 from leaf_deployment import Domains, other_of
 from on_call import FAILED_OVER, OWN_STREAMS, TAIL, Incident, portable
-from operator_mode import ApiError, retry, write_private
+from operator_mode import write_private
 from relay import Distant, Relay
 from servers import KILL, wait_for_port
 from tenants import PATTERNS
@@ -41,7 +42,7 @@ class Site(Incident):
     def __exit__(self, kind, value, trace):
         self.workload.kill()
         if kind and self.keep:
-            shutil.copytree(self.dir, self.keep, ignore=shutil.ignore_patterns("jetstream", "links", "app", "bin", "hold-*", "*.frec"),
+            shutil.copytree(self.dir, self.keep, ignore=shutil.ignore_patterns("jetstream", "links", "bin", "hold-*", "*.frec"),
                             dirs_exist_ok=True)
         super().__exit__(kind, value, trace)
 
@@ -58,7 +59,7 @@ class Site(Incident):
 
     def list_configs(self, region):
         """Of the streams that the running servers of the region have, with repeats."""
-        for server in set(self.regions[region]) & set(self.servers.running):
+        for server in set(self.regions[region]) & set(self.running):
             report = retry(server, lambda server=server: self.monitor(server, "jsz?accounts=true&streams=true&config=true"))
             yield from (row["config"] for account in report.get("account_details", ()) for row in account.get("stream_detail", ())
                         if row.get("config"))
@@ -143,7 +144,7 @@ class SuperClusterSite(Site):
 
     def declaring(self, _region):
         """The places from which applications declare the streams of that region."""
-        return [place for place in self.places if self.regions[place][0] in self.servers.running]
+        return [place for place in self.places if self.regions[place][0] in self.running]
 
     def read_copies(self):
         def comparable(config):
@@ -158,16 +159,6 @@ class SuperClusterSite(Site):
             if TAIL + name in infos and origin.get("retention") == "limits":
                 tail_messages[name] = infos[TAIL + name]["state"]["messages"]
         return configs, tail_messages
-
-    def move_meta_leader(self, region):
-        def is_there():
-            if self.wait_for_meta_leader() in self.regions[region]:
-                return True
-            with contextlib.closing(self.client("SYS", region)) as client:
-                client.request("$JS.API.META.LEADER.STEPDOWN", {"placement": {"cluster": region}})
-            time.sleep(1)
-            return False
-        retry(f"a meta leader in {region}", is_there)
 
     def problems(self, goal, _names=None):
         """What keeps the streams from the goal, by the JetStream API alone."""
@@ -240,19 +231,19 @@ class GatewaySite(SuperClusterSite):
 
     def crash(self):
         self.workload.kill("service-east", "pod-east")
-        for name in set(self.regions["east"]) & set(self.servers.running):
-            self.servers.signal(name, KILL)
+        for name in set(self.regions["east"]) & set(self.running):
+            self.stop(name, KILL)
 
     def return_primary(self):
         """Each server starts as soon as its gate has ended."""
         self.muted.clear()
         host = self.machine()
         gates = {name: host.paste(f"farshore --config {self.gate_config} gate --store {self.dir}/{name} --region east --name {name}")
-                 for name in self.regions["east"] if name not in self.servers.running}
+                 for name in self.regions["east"] if name not in self.running}
         for name, gate in gates.items():
             if gate.wait().code != 0:
                 sys.exit(f"the gate of {name} exits with {gate.code}: {gate.text}")
-            self.servers.start(name)
+            self.launch(name)
             wait_for_port(self.ports[name]["client"])
         if gates:
             self.note("east has started through its gates")

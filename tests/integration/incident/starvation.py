@@ -69,7 +69,7 @@ class Starvation:
 
     def find_processes(self, victim):
         if victim in self.site.regions:
-            processes = map(self.site.servers.running.get, self.site.regions[victim])
+            processes = map(self.site.running.get, self.site.regions[victim])
         else:
             processes = self.find_runs() if victim == "run" else [self.site.observer]
         return [process for process in processes if process and process.poll() is None]

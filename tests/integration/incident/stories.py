@@ -7,11 +7,11 @@ import sys
 import time
 
 from audit import LAGGING, Books, Evidence, Isolation, Outage, audit, summarize
-from deployment import server_version
 from faults import PARTIAL_FAULTS, RUN_FAULTS, change_configs_unobserved
 from isolation import BOTH_WAYS, INSIDE
 from on_call import FAILED_OVER, HOME, SWITCHED
 from responder import Responder, Trap
+from servers import server_version
 from starvation import Starvation
 from tenants import Tenants
 

@@ -9,9 +9,9 @@ import sys
 import time
 
 from audit import Copies, find_misplaced
+from checks import retry
 from deployment import ACCOUNT
 from on_call import FAILED_OVER, TAIL
-from operator_mode import retry
 from workload import bucket, stream
 
 MOMENTS = (

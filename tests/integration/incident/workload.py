@@ -4,11 +4,11 @@ import itertools
 import json
 import os
 import pathlib
-import shutil
 import signal
 import subprocess
 import sys
 
+import go_programs
 from servers import die_with_parent
 
 DECLARE = ("create", "update", "both")  # see app/main.go
@@ -57,14 +57,6 @@ def pick_large_streams(dice, version):
     return [{**entry, "ballast": BALLAST, "declare": dice.choice(DECLARE)} for entry in streams]
 
 
-def build_app(path):
-    if not shutil.which("go"):
-        print("no go to build the nats.go applications: skipped")
-        sys.exit(77)
-    subprocess.run(["go", "build", "-buildvcs=false", "-o", path, "."], cwd=os.path.join(os.path.dirname(os.path.abspath(__file__)), "app"),
-                   env={**os.environ, "CGO_ENABLED": "0"}, check=True)
-
-
 def read_lines(path, offset=0):
     """The events from the offset on, and the offset after them. A last line may still be incomplete."""
     with open(path, "rb") as file:
@@ -78,12 +70,12 @@ class Workload:
 
     def __init__(self, folder, streams, urls, login, seed):
         self.folder, self.streams, self.urls, self.login, self.seed = os.path.join(folder, "ledger"), streams, urls, login, seed
-        self.program, self.streams_path = os.path.join(self.folder, "app"), os.path.join(self.folder, "streams.json")
+        self.program = go_programs.build(pathlib.Path(__file__).resolve().parent / "app")
+        self.streams_path = os.path.join(self.folder, "streams.json")
         self.running, self.numbers = {}, itertools.count(1)
         self.ledgers, self.known_events = {}, []  # how far each file has been read, and what it had
         self.tenants = []  # their entries, which tenants.py adds
         os.mkdir(self.folder)
-        build_app(self.program)
 
     def spawn(self, place, mode, *words, streams=None, urls=None):
         """streams and urls replace the deployed streams and the place's servers."""

@@ -9,9 +9,10 @@ import sys
 import time
 
 import parts
-from deployment import ORIGINS, Apps, Deployment, check, server_version
+from checks import ApiError, check, retry
+from deployment import ORIGINS, Apps, Deployment
 from guards import AFTER_LOSS
-from operator_mode import ApiError, retry
+from servers import server_version
 
 SHOP = ["publish:orders.new", "consume:ORDERS:worker", "push:ORDERS:mailer"]
 BILLING = ["consume:ORDERS:invoices"]

@@ -18,12 +18,14 @@ import threading
 import time
 
 import parts
+from checks import check, retry
 from clients import find_libraries
-from deployment import ACCOUNT, ORIGINS, Apps, check, server_version
+from deployment import ACCOUNT, ORIGINS, Apps
 from guards import AFTER_LOSS
 from on_call import DONE, KILLED, Hold, Incident
-from operator_mode import retry, write_private
+from operator_mode import write_private
 from pull_again import wait_until_inboxes_are_stored
+from servers import server_version
 from shared import Cases
 
 APPS = pathlib.Path(__file__).resolve().parent / "apps"

@@ -8,11 +8,11 @@ Usage: declaring.py FARSHORE STOP_AT
 import json
 import sys
 
-from deployment import ACCOUNT, check
+from checks import check, retry
+from deployment import ACCOUNT
 from guards import AFTER_LOSS
 from matrix_client import Connection
 from on_call import KILLED, Hold, Incident, skip_old_servers
-from operator_mode import retry
 
 OVERLAP = 10065
 SENT, ACKED = 12, 5  # before the outage

@@ -10,10 +10,12 @@ import sys
 import threading
 import time
 
-from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from checks import check
+from deployment import ACCOUNT, ORIGINS, Deployment
 from guards import AFTER_LOSS
 from pull_again import read_outcomes, start, wait_until_inboxes_are_stored
 from relay import Distant
+from servers import server_version
 
 ROUND_TRIP_S = 0.3
 LOOP = "consume:ORDERS:worker"

@@ -7,7 +7,7 @@ Every WARN or STOP of the failover's plan must have been in `farshore check` too
 
 Usage: matrix.py FARSHORE [SEED...]
 
-Without seeds, the parts are `quick` with 30 streams and `seed-1` with 100. A SEED is `quick`, or a number for a soak by hand.
+Without seeds, the parts `quick` and `rare` run. A SEED is such a name, or a number, which has 100 streams and is for a soak by hand.
 
     FARSHORE_MATRIX_STREAMS   only the streams with these numbers, such as 7,12-15 for S007, KV_S012 and so on; each is as in the whole seed
     FARSHORE_MATRIX_KEEP      a folder for the output of check, the plans and the runs, and for the servers' logs
@@ -26,13 +26,14 @@ import time
 
 import guards
 import parts
-from deployment import server_version
+from checks import ApiError
 from matrix_compare import Announcements, Difference, State, compare, compare_messages, compare_waiting
 from matrix_generate import generate
 from matrix_lab import Lab
-from operator_mode import ApiError
+from servers import server_version
 
-QUICK_SEED, QUICK_STREAMS, STREAMS = 0, 30, 100
+PARTS = {"quick": range(1, 31), "rare": (31, 36, 47, 56, 70)}  # streams of seed 0; together they have each kind, history and setting
+STREAMS = range(1, 101)  # of a seed
 # Seven servers share a small machine: with 64 streams at a time they answer so late that steps time out.
 RUN_OPTIONS = {"failover": ("--parallel", "8"), "failback": ("--parallel", "16", "--parallel-moves", "16")}
 
@@ -301,10 +302,10 @@ class Trial:
 
 
 def play(farshore, label, make_lab, make_trial):
-    seed, count = (QUICK_SEED, QUICK_STREAMS) if label == "quick" else (int(label.removeprefix("seed-")), STREAMS)
-    cases = restrict(generate(seed, count, server_version()))
+    seed, numbers = (0, PARTS[label]) if label in PARTS else (int(label.removeprefix("seed-")), STREAMS)
+    cases = restrict(generate(seed, numbers, server_version()))
     if not cases:
-        sys.exit(f"FARSHORE_MATRIX_STREAMS matches none of the {count} streams of {label}")
+        sys.exit(f"FARSHORE_MATRIX_STREAMS matches none of the streams of {label}")
     log(f"{label}: {len(cases)} streams on nats-server {'.'.join(map(str, server_version()))}")
     with make_lab(farshore) as lab:
         trial = make_trial(lab, label, cases)
@@ -318,8 +319,8 @@ def play(farshore, label, make_lab, make_trial):
 
 def main(make_lab=Lab, make_trial=Trial):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # reports what it has, and ends the run and its keeper
-    given = [word if word == "quick" else f"seed-{int(word)}" for word in sys.argv[2:]]
-    labels = parts.select(given or ["quick", "seed-1"])
+    given = [word if word in PARTS else f"seed-{int(word)}" for word in sys.argv[2:]]
+    labels = parts.select(given or PARTS)
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)

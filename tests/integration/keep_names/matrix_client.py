@@ -4,7 +4,7 @@ import json
 import os
 import time
 
-from operator_mode import ApiError
+from checks import ApiError
 
 Message = collections.namedtuple("Message", "sid subject reply status payload")
 TRANSIENT = (10008, 10009, 10118)  # JetStream is not available; no leader; the stream is offline

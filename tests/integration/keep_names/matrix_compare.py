@@ -4,8 +4,8 @@ import collections
 import dataclasses
 import re
 
+from checks import ApiError
 from matrix_generate import SHORT_AGE, SHORT_TTL
-from operator_mode import ApiError
 
 NO_MESSAGE, NO_CONSUMER = 10037, 10014
 LIMITS = {"max_age", "max_msgs", "max_bytes", "max_msgs_per_subject", "max_msg_size", "discard", "discard_new_per_subject",

@@ -376,5 +376,5 @@ def update_of_limits_stream(rng, case, root):
     return update
 
 
-def generate(seed, count, version):
-    return [case for number in range(1, count + 1) for case in make_cases(seed, number, version)]
+def generate(seed, numbers, version):
+    return [case for number in numbers for case in make_cases(seed, number, version)]

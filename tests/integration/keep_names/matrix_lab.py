@@ -5,11 +5,10 @@ import queue
 import sys
 import time
 
+from checks import ApiError, retry
 from deployment import ACCOUNT, Deployment
 from matrix_client import Connection
 from matrix_compare import State, read_state
-from operator_mode import ApiError, retry
-from servers import Client
 
 WORKERS = 12
 WRONG_LAST_SEQUENCE, STORE_FAILED = 10071, 10077
@@ -31,8 +30,7 @@ class Lab(Deployment):
             try:
                 connection = idle.get_nowait()
             except queue.Empty:
-                port = self.ports[self.regions[region][0]]["client"]
-                connection = Connection(Client(port, creds=self.accounts[ACCOUNT].creds, ca=self.ca, headers=True, no_responders=True))
+                connection = Connection(self.client(ACCOUNT, region, headers=True, no_responders=True))
             try:
                 return case.name, action(connection, case)
             finally:
@@ -54,7 +52,7 @@ class Lab(Deployment):
         self.wait_for_mirrors(early)
         self.each("east", lambda connection, case: self.play(connection, case, case.writes), cases)
         self.wait_for_mirrors(early)
-        retry("a meta leader with a store", self.leave_arbiter)
+        self.leave_arbiter()
         self.each("east", self.change, cases)
         self.read(cases, "east")  # until what expires is gone, so that a late mirror never sees it
         self.each("east", self.use_consumers, cases)
@@ -65,13 +63,8 @@ class Lab(Deployment):
 
     def leave_arbiter(self):
         """The meta leader refuses to raise a stream's max_bytes beyond its own store, and the arbiter has none."""
-        if self.wait_for_meta_leader() not in self.regions["arbiter"]:
-            return True
-        client = self.client("SYS", "west")
-        client.request("$JS.API.META.LEADER.STEPDOWN", {"placement": {"cluster": "east"}})
-        client.close()
-        time.sleep(2)
-        return None
+        if self.wait_for_meta_leader() in self.regions["arbiter"]:
+            self.move_meta_leader("east")
 
     def attempt(self, connection, subject, body):
         try:

@@ -7,9 +7,9 @@ import sys
 
 import guards
 import parts
-from deployment import check, server_version
+from checks import check, retry
 from on_call import AFTER_MOVE, HOME, SWITCHED, Incident, skip_old_servers
-from operator_mode import retry
+from servers import server_version
 
 KINDS = {
     "ORDERS": {"subjects": ["orders.>"]},

@@ -9,9 +9,10 @@ import threading
 import time
 
 import parts
-from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from checks import check, retry
+from deployment import ACCOUNT, ORIGINS, Deployment
 from on_call import AFTER_MOVE, skip_old_servers
-from operator_mode import retry
+from servers import server_version
 
 HOME = "farshore.home"
 NONE = {"placement": None}

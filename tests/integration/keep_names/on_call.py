@@ -25,9 +25,9 @@ import threading
 import time
 
 import guards
-from deployment import ACCOUNT, CLIENTS, ORIGINS, Deployment, check, is_regional, server_version
-from operator_mode import ApiError, retry
-from servers import KILL, Client, die_with_parent, wait_for_port
+from checks import ApiError, check, retry
+from deployment import ACCOUNT, CLIENTS, ORIGINS, Deployment, is_regional
+from servers import KILL, die_with_parent, server_version, wait_for_port
 
 RECREATE_MIRROR = r"if this lasts, run `nats stream rm (\w+)`, then `(farshore setup [^`]*)`"
 STREAMS = {name: ORIGINS[name] for name in ("ORDERS", "JOBS", "KV_PREFS")}
@@ -214,7 +214,7 @@ class Machine:
                 progressed = time.monotonic()
             elif time.monotonic() > restarted + (20 if step == "restart" else 75):  # "restart east-n1 if this lasts over a minute"
                 advice = f"{status['next']['text']} {status['next']['cost']}"
-                for name in set(re.findall(r"restart (\w+-n\d)", advice)) & set(site.servers.running):
+                for name in set(re.findall(r"restart (\w+-n\d)", advice)) & set(site.running):
                     site.bounce(name, 0)
                     restarted = time.monotonic()
             site.pause(2)
@@ -322,10 +322,10 @@ class Incident(Deployment):
     def bounce(self, name, seconds):
         def start():
             self.note(f"{name} starts")
-            self.servers.start(name)
+            self.launch(name)
             wait_for_port(self.ports[name]["client"])
         self.note(f"{name} is killed")
-        self.servers.signal(name, KILL)
+        self.stop(name, KILL)
         self.later(seconds, start)
 
     def kill_observer(self):
@@ -347,15 +347,15 @@ class Incident(Deployment):
             self.stated_loss[stream["stream"]] = stream["loss"]["high"]
 
     def return_primary(self):
-        if "east-n1" not in self.servers.running:
+        if "east-n1" not in self.running:
             self.note("east starts")
             self.start("east")
 
     # ---- what the servers say ----
 
     def connect(self):
-        name = next(name for name in self.regions["west"] if name in self.servers.running)
-        return Client(self.ports[name]["client"], creds=self.accounts[ACCOUNT].creds, ca=self.ca)
+        name = next(name for name in self.regions["west"] if name in self.running)
+        return self.client(ACCOUNT, name)
 
     def read(self, subject, body=None):
         """One request to the JetStream API, over a connection that stays open. Raises ApiError."""

@@ -8,10 +8,10 @@ import sys
 import time
 
 import parts
-from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from checks import ApiError, check, retry
+from deployment import ACCOUNT, ORIGINS, Deployment
 from guards import AFTER_LOSS, AFTER_RESTART
-from operator_mode import ApiError, retry
-from servers import TERM
+from servers import TERM, server_version
 
 
 def own_config(site, stream):
