@@ -87,6 +87,8 @@ class Command:
         if self.code != REFUSED:
             return {}
         text = self.json().get("text") or re.split(r"^\s*REFUSED\W*", self.text, flags=re.MULTILINE)[-1]
+        if not self.json() and (guard := re.search(r"\((G\d+[^\s)]*)\)", text)):
+            return {guard[1]: text}
         return guards.refusal({"result": "REFUSED", "text": text})
 
     def wait(self, seconds=600):
