@@ -13,10 +13,12 @@ import sys
 import time
 
 import parts
+from checks import check, retry
 from failover import is_fenced, take
 from guards import AFTER_LOSS, AFTER_RESTART
-from leaf_deployment import ORIGINS, Deployment, Domains, check, other_of, require_domains, server_version
-from operator_mode import retry, write_private
+from leaf_deployment import ORIGINS, Deployment, Domains, other_of, require_domains
+from operator_mode import write_private
+from servers import server_version
 
 WAIVED = ["G13", "G60", "G63"]
 RECREATED = "was deleted and created again"

@@ -9,10 +9,11 @@ import shutil
 import signal
 import sys
 
-from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, require_domains  # isort: skip (it puts keep_names on the path)
+from checks import check, retry
+from leaf_deployment import ACCOUNT, ORIGINS, Domains, require_domains  # isort: skip (it puts keep_names on the path)
 
 import parts
-from operator_mode import retry, write_private
+from operator_mode import write_private
 from repair import count, findings, lack, texts
 
 EVENTS = {"subjects": ["events.>"]}
@@ -98,7 +99,7 @@ def refusals(farshore):
         site.add_consumer("WIPED", "reader")
         site.request("$JS.API.CONSUMER.MSG.NEXT.WIPED.reader", {"batch": 5}, "east")
         (server,) = site.regions["east"]
-        site.servers.signal(server, signal.SIGTERM)
+        site.stop(server, signal.SIGTERM)
         for folder, _, _ in os.walk(os.path.join(site.dir, server)):
             if folder.endswith(os.path.join("WIPED", "msgs")):
                 shutil.rmtree(folder)

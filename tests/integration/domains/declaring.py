@@ -11,11 +11,12 @@ import sys
 import threading
 
 import parts
+from checks import check, retry
 from failback import add_front_steps, bring_back_east, check_roles, repeats
 from failover import config_of, set_subjects, stop_watchdogs, take
 from guards import AFTER_LOSS, AFTER_RESTART
-from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, require_domains, server_version
-from operator_mode import retry
+from leaf_deployment import ACCOUNT, ORIGINS, Domains, require_domains
+from servers import server_version
 
 STREAMS = {"ORDERS": ORIGINS["ORDERS"], "KV_PREFS": ORIGINS["KV_PREFS"], "OBJ_FILES": {**ORIGINS["OBJ_FILES"], "max_bytes": 8 << 20},
            "MAIL": {"subjects": ["mail"], "retention": "workqueue", "max_msgs": 500},

@@ -10,6 +10,7 @@ import sys
 import time
 
 import parts
+from checks import check, retry
 from failover import (
     ORDERS,
     check_queues,
@@ -24,8 +25,8 @@ from failover import (
     take,
 )
 from guards import AFTER_LOSS, AFTER_RESTART
-from leaf_deployment import Domains, check, other_of, require_domains
-from operator_mode import retry, write_private
+from leaf_deployment import Domains, other_of, require_domains
+from operator_mode import write_private
 
 STATE_STREAMS = "$KV.FARSHORE_STATE.streams"
 

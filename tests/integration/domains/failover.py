@@ -9,9 +9,10 @@ import pathlib
 import sys
 
 import parts
+from checks import check, retry
 from guards import AFTER_LOSS
-from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, require_domains
-from operator_mode import retry, write_private
+from leaf_deployment import ACCOUNT, ORIGINS, Domains, require_domains
+from operator_mode import write_private
 
 ORDERS = {"ORDERS": ORIGINS["ORDERS"]}
 QUEUES = {"ORDERS": ORIGINS["ORDERS"], "MAIL": {"subjects": ["mail.>"], "retention": "workqueue"},

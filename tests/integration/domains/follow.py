@@ -7,8 +7,8 @@ import sys
 
 import guards
 import parts
-from leaf_deployment import ACCOUNT, ORIGINS, PAIRS, Domains, check, other_of, require_domains
-from operator_mode import retry
+from checks import check, retry
+from leaf_deployment import ACCOUNT, ORIGINS, PAIRS, Domains, other_of, require_domains
 
 FARSHORE = sys.argv[1]
 ORDERS = {"ORDERS": ORIGINS["ORDERS"]}

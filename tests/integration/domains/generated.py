@@ -6,9 +6,9 @@ import time
 from leaf_deployment import DOMAINS, Domains, require_domains  # isort: skip (it puts keep_names on the path)
 
 import matrix
+from checks import ApiError, retry
 from matrix_compare import EXCUSES, State
 from matrix_lab import Lab
-from operator_mode import ApiError, retry
 
 OTHER_LIMITS = ("copies/other-settings", "retention/other-settings")
 LOSES_SETTING = ("G62/setting",)  # its sources, its counters or the retention workqueue

@@ -13,10 +13,11 @@ import sys
 import threading
 
 import parts
+from checks import check, retry
 from failover import state_folder, stop_watchdogs
 from guards import AFTER_LOSS, AFTER_RESTART
-from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, other_of, require_domains
-from operator_mode import retry, write_private
+from leaf_deployment import ACCOUNT, ORIGINS, Domains, other_of, require_domains
+from operator_mode import write_private
 from relay import Relay
 
 REGIONS = ("east", "west")

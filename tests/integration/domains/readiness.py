@@ -11,9 +11,10 @@ import os
 import sys
 
 import parts
-from leaf_deployment import ACCOUNT, DOMAINS, ORIGINS, REPLICATION, Domains, check, require_domains, server_version
-from operator_mode import ApiError, retry, write_private
-from servers import Client
+from checks import ApiError, check, retry
+from leaf_deployment import ACCOUNT, DOMAINS, ORIGINS, REPLICATION, Domains, require_domains
+from operator_mode import write_private
+from servers import Client, server_version
 from verdict import check_verdicts
 
 DENIED = ["orders.>", "$O.>", "$JS.ACK.>", "$JS.*.API.$KV.>"]
@@ -58,22 +59,18 @@ class Site(Domains):
         for region in leaves:
             self.kill(region)
             for name in self.regions[region]:
-                self.servers.start(name, self.server_config(region, name))
+                self.launch(name, self.server_config(region, name))
         self.wait_for_meta_leader()
         self.wait_for_link()
 
     def snapshot(self):
         """What a check must leave as it is: the links, and the streams' messages."""
-        links = {name: sorted(leaf["id"] for leaf in self.monitor(name, "leafz")["leafs"] or ()) for name in self.servers.running}
+        links = {name: sorted(leaf["id"] for leaf in self.monitor(name, "leafz")["leafs"] or ()) for name in self.running}
         return links, [self.info(name, "east")["state"]["last_seq"] for name in self.origins]
 
 
-def read_checks(site):
-    return {row["id"]: row for row in json.loads(site.farshore("check", "--json").stdout)["checks"]}
-
-
 def is_healthy(site):
-    checks = read_checks(site)
+    checks = site.checks()
     if bad := [row for row in checks.values() if row["result"] != "GO"]:
         raise ApiError(bad)
     return checks
@@ -88,7 +85,7 @@ def check_g60(site, what, state, text):
 
 def versions(farshore):
     with Site(farshore, origins=STREAMS) as site:
-        row, is_old = read_checks(site)["versions"], server_version() < (2, 12)
+        row, is_old = site.checks()["versions"], server_version() < (2, 12)
         check("a standby is STOP if it is older than 2.12", (row["result"] == "STOP" and "needs 2.12" in row["evidence"]) == is_old, row)
 
 
@@ -109,7 +106,7 @@ def healthy(farshore):
               "link" in checks and not {"tails", "gate", "reclaim"} & set(checks), list(checks))
         check("the test of the link closed no connection and stored no message", site.snapshot() == before, (before, site.snapshot()))
         site.lose("east")
-        check("without the primary the link is UNKNOWN", read_checks(site)["link"]["result"] == "UNKNOWN")
+        check("without the primary the link is UNKNOWN", site.checks()["link"]["result"] == "UNKNOWN")
         check_g60(site, "the failover knows that the link was closed, and needs no waiver for it", "GO", "was closed")
 
 
@@ -117,7 +114,7 @@ def check_links(site, links):
     for allow, remote, receivers in links:
         site.relink(allow, remote)
         before = site.snapshot()
-        link = read_checks(site)["link"]
+        link = site.checks()["link"]
         found = {item["name"].partition("/")[2] for item in link["items"] if item["result"] == "STOP"}
         check(f"{site.hub} is the hub, allowed {allow and allow[len(REPLICATION):]}, {remote}: messages cross to {sorted(receivers)}",
               found == receivers and link["result"] == ("STOP" if receivers else "GO") and site.snapshot() == before, link)
@@ -150,7 +147,7 @@ def check_users(site):
 
     site.drop_reservations()
     clients = [connect("west", "careful", deny_publish=["$JS.API.STREAM.UPDATE.>"])]
-    row = read_checks(site)["updaters"]
+    row = site.checks()["updaters"]
     check("a user that may not update streams is GO", row["result"] == "GO" and len(row["items"]) == 1, row)
     clients += [connect("west", "web"), connect("east", "batch")]
     site.wait_until_observed()
@@ -161,12 +158,12 @@ def check_users(site):
           and "--deny-pub" in row["remedy"] and "waive" not in report["confirm"], report)
 
     site.stall_link()
-    check("a stalled link is UNKNOWN", read_checks(site)["link"]["result"] == "UNKNOWN")
+    check("a stalled link is UNKNOWN", site.checks()["link"]["result"] == "UNKNOWN")
     site.heal_link()
     settings = copy.deepcopy(site.settings)
     settings["nats"]["operator"]["app"] = {"creds_file": account.user("blind", deny_subscribe=["orders.>"])}
     write_private(site.config, json.dumps(settings))
-    row = read_checks(site)["link"]
+    row = site.checks()["link"]
     write_private(site.config, json.dumps(site.settings))
     check("so is one that the login may not test", row["result"] == "UNKNOWN" and "may not subscribe" in str(row["items"]), row)
     for client in clients:

@@ -12,12 +12,14 @@ import sys
 import time
 
 import parts
-from leaf_deployment import ACCOUNT, DOMAINS, ORIGINS, PAIRS, REPLICATION, Domains, check, other_of, require_domains, server_version
-from operator_mode import Certificates, retry, write_context, write_private
-from readiness import is_healthy, read_checks
-from servers import Client, Servers, die_with_parent, free_ports, wait_for_port
+from checks import check, retry
+from leaf_deployment import ACCOUNT, DOMAINS, ORIGINS, PAIRS, REPLICATION, Domains, other_of, require_domains
+from operator_mode import Certificates, write_context, write_private
+from readiness import is_healthy
+from servers import Client, die_with_parent, free_ports, server_version, wait_for_port
+from testbed import Testbed
 
-from deployment import Apps, build_apps  # isort: skip  # leaf_deployment puts its folder on the path
+from deployment import Apps, apps_program  # isort: skip  # leaf_deployment puts its folder on the path
 
 FARSHORE = sys.argv[1]
 BUCKETS = {"KV_FARSHORE_LOCK", "KV_FARSHORE_STATE", "FARSHORE_JOURNAL"}
@@ -133,8 +135,8 @@ class Printed:
     """Single servers whose link and mapping are farshore's output: in config mode, or through nsc and with TLS."""
 
     def __init__(self, hub, has_nsc):
-        self.servers, self.hub, self.has_nsc = Servers(), hub, has_nsc
-        self.dir = self.servers.dir
+        self.testbed, self.hub, self.has_nsc = Testbed.blank(), hub, has_nsc
+        self.dir = self.testbed.dir
         self.env = {"PATH": os.environ["PATH"], "HOME": self.dir}
         self.config = os.path.join(self.dir, "farshore.yaml")
         self.regions = ["east", "west"] + ["third"] * (hub == "third")
@@ -148,7 +150,7 @@ class Printed:
         self.denial = self.link.splitlines()[-1].lstrip("# ")
         self.accounts_of = self.run_nsc() if has_nsc else self.write_accounts()
         for region in self.regions:
-            self.servers.start(region, self.server_config(region))
+            self.testbed.launch(region, self.server_config(region))
             wait_for_port(self.ports[region][0])
         for region in self.regions:
             retry("the link", lambda region=region: self.count_links(region) >= (len(self.regions) - 1 if region == hub else 1))
@@ -159,6 +161,9 @@ class Printed:
     def farshore(self, *words):
         return subprocess.run([FARSHORE, *(() if words[0] == "--context" else ("--config", self.config)), *words], env=self.env,
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300, check=False)
+
+    def checks(self):
+        return {row["id"]: row for row in json.loads(self.farshore("check", "--json").stdout)["checks"]}
 
     def shell(self, script, *words):
         done = subprocess.run(["sh", "-ec", script, "sh", *words], env=self.env, cwd=self.dir, capture_output=True, text=True, check=False)
@@ -325,12 +330,12 @@ def check_readiness(site):
     retry("every check to be GO", lambda: is_healthy(site))
     check(f"{site.hub} is the hub: check exits with 0", site.farshore("check").returncode == 0)
     client = site.client("west")
-    check("reserved subjects make the users' permissions irrelevant", read_checks(site)["updaters"]["check"] == "CHECKED")
+    check("reserved subjects make the users' permissions irrelevant", site.checks()["updaters"]["check"] == "CHECKED")
     observer.kill()
     observer.wait()
     site.ask("west", "STREAM.DELETE." + PAIRS, {})
     if not site.has_nsc:
-        row = read_checks(site)["updaters"]
+        row = site.checks()["updaters"]
         check("a user whose permissions are not reported is named, with the permission",
               row["check"] != "CHECKED" and "app in WEST" in row["evidence"] and "STREAM.UPDATE" in row["remedy"], row)
     client.close()
@@ -349,13 +354,12 @@ def check_denial(site):
 
 def check_applications(site):
     """They name the primary's domain, and the mapping has been in place since the start."""
-    site.apps_path, site.accounts = os.path.join(site.dir, "apps"), {ACCOUNT: type("Account", (), site.login("app", "west"))}
-    build_apps(site.apps_path)
+    site.accounts = {ACCOUNT: type("Account", (), site.login("app", "west"))}
     clients = ["publish:orders.new", "consume-5s:ORDERS:worker", "kv:PREFS", "object:FILES"]
-    apps = Apps(site, "a", clients, command=[site.apps_path, "-domain", "EAST", "-in-order"])
+    apps = Apps(site, "a", clients, command=[apps_program(), "-domain", "EAST", "-in-order"])
     apps.wait_until_working()
     retry("the mirrors", lambda: all(site.count("west", name) for name in ("ORDERS", "KV_PREFS", "OBJ_FILES")))
-    site.servers.signal("east", 9)
+    site.testbed.stop("east", 9)
     for name in ("ORDERS", "KV_PREFS", "OBJ_FILES"):
         site.ask("west", "STREAM.UPDATE." + name, {"name": name, **ORIGINS[name]})
     site.ask("west", "CONSUMER.CREATE.ORDERS.worker",
@@ -381,7 +385,7 @@ def printed(hub, has_nsc):
         return
     reply = site.request("west", "$JS.EAST.API.STREAM.INFO.ORDERS")
     check("the standby answers for the primary's domain", "mirror" in reply.get("config", {}), reply)
-    site.servers.signal("east", 9)
+    site.testbed.stop("east", 9)
     code, said, regions = init(site)
     check("a dead primary is found through the mirrors and its contexts",
           code == 0 and regions == [("EAST", "primary", "EAST"), ("WEST", "standby", "WEST")] and "plan failover" in said, said)

@@ -2,8 +2,7 @@
 import signal
 import time
 
-from leaf_deployment import check
-from operator_mode import retry
+from checks import check, retry
 
 HOLDS_S = 14  # over three holds
 
@@ -29,7 +28,7 @@ def is_refused(site):
 
 def signal_east(site, number):
     for name in site.regions["east"]:
-        site.servers.running[name].send_signal(number)
+        site.running[name].send_signal(number)
 
 
 def check_verdicts(site):

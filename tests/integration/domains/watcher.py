@@ -15,10 +15,11 @@ import subprocess
 import sys
 
 import parts
+from checks import check, retry
 from failover import is_fenced, stop_watchdogs
 from guards import AFTER_LOSS, AFTER_RESTART
-from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, require_domains
-from operator_mode import retry, write_private
+from leaf_deployment import ACCOUNT, ORIGINS, Domains, require_domains
+from operator_mode import write_private
 from servers import die_with_parent
 
 STREAMS = {"ORDERS": ORIGINS["ORDERS"], "NEWS": {"subjects": ["news.>"]}}

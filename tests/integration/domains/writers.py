@@ -8,10 +8,10 @@ import sys
 import time
 
 import parts
+from checks import check, retry
 from failback import check_roles
 from failover import ORDERS, config_of, is_fenced, set_subjects, stops_of, take
-from leaf_deployment import Domains, check, require_domains
-from operator_mode import retry
+from leaf_deployment import Domains, require_domains
 
 WEST, EAST = (("--from", region, "--streams", "ORDERS") for region in ("west", "east"))
 

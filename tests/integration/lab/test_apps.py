@@ -37,7 +37,7 @@ def clients(lab):
 
 
 def audit_exit_code(lab):
-    return subprocess.run([lab.farshore, "lab", "audit", "--dir", lab.dir], check=False, timeout=300, capture_output=True).returncode
+    return subprocess.run([lab.program, "lab", "audit", "--dir", lab.dir], check=False, timeout=300, capture_output=True).returncode
 
 
 def check_intact(lab, say):

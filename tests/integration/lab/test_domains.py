@@ -20,7 +20,7 @@ def connect(lab, region):
 
 
 def audit(lab, *options):
-    return subprocess.run([lab.farshore, "lab", "audit", "--dir", lab.dir, *options], check=False, timeout=300, capture_output=True,
+    return subprocess.run([lab.program, "lab", "audit", "--dir", lab.dir, *options], check=False, timeout=300, capture_output=True,
                           text=True)
 
 

@@ -18,7 +18,7 @@ import parts
 import returns
 from guards import AFTER_LOSS
 from labs import Lab, Say
-from servers import server_path
+from servers import free_blocks, server_path
 
 FARSHORE = os.path.abspath(sys.argv[1])
 SCRIPT = pathlib.Path(__file__).resolve().parents[3] / "scripts/kubernetes"
@@ -178,7 +178,7 @@ def programs(say: Say) -> None:
 
         def up(**env: str) -> subprocess.CompletedProcess:
             return subprocess.run([FARSHORE, "lab", "up", "--kubernetes", "--dir", folder / "lab", "--no-dns", "--topology", "3+3",
-                                   "--nats-server", server_path(), "--base-port", str(labs.blocks.take(2))],
+                                   "--nats-server", server_path(), "--base-port", str(free_blocks(2))],
                                   env={**os.environ, **env}, capture_output=True, text=True, timeout=300)
         done = up(FARSHORE_KUBERNETES="", XDG_CACHE_HOME=name)
         say.check(done.returncode == 1 and "Run scripts/kubernetes" in done.stderr and not (folder / "lab").exists(),
