@@ -54,6 +54,22 @@ def login(user):
     return {"user": user, "password_env": "PASSWORD_" + user.upper()}
 
 
+def has_start_race():
+    """nats-server 2.10 starts its Raft send queue just before it stores the system account that the queue reads.
+
+    If the queue's thread wins, that process never sends a Raft message. It wins mostly by preempting the thread that wakes it, which
+    SCHED_BATCH forbids. So these servers run under that policy until they listen.
+    """
+    return server_version()[:2] == (2, 10)
+
+
+def set_policy(pid, policy):
+    """Of all threads of the process."""
+    for thread in os.listdir(f"/proc/{pid}/task"):
+        with contextlib.suppress(ProcessLookupError):
+            os.sched_setscheduler(int(thread), policy, os.sched_param(0))
+
+
 def find_watchdogs(text):
     """The pids of the `farshore keep` processes with an argument that starts with this text."""
     found = []
@@ -192,8 +208,9 @@ class Testbed:
         if config is not None:
             with open(path, "w", encoding="utf-8") as file:
                 file.write(config)
+        command = [*(["chrt", "--batch", "0"] if has_start_race() else []), server_path(), "-c", path]
         with open(os.path.join(self.dir, name + ".log"), "a", encoding="utf-8") as log:
-            self.running[name] = subprocess.Popen([server_path(), "-c", path], stdout=log, stderr=log, preexec_fn=die_with_parent)
+            self.running[name] = subprocess.Popen(command, stdout=log, stderr=log, preexec_fn=die_with_parent)
 
     def stop(self, name, number=signal.SIGKILL):
         """Ends one server with this signal. Its store stays."""
@@ -208,6 +225,8 @@ class Testbed:
         except SystemExit as error:
             with open(os.path.join(self.dir, name + ".log"), encoding="utf-8", errors="replace") as log:
                 sys.exit(f"{error}; {name} has the exit code {self.running[name].poll()}, and logged:\n{log.read()[-3000:]}")
+        if has_start_race() and name in self.running:
+            set_policy(self.running[name].pid, os.SCHED_OTHER)
 
     def server(self, region, more="", name=None, jetstream="", accounts=None):
         """Starts the region's next server, with no links but those in `more`. Returns its key; `name` is its server_name, if another."""
@@ -274,24 +293,27 @@ class Testbed:
         return leader
 
     def wait_until_joined(self, names):
-        """Waits until the meta leader of these new servers lists them all.
-
-        nats-server 2.10 has a race between two goroutines of one process, which no order of starts avoids: the Raft send queue may read
-        the system account before it is stored. That process never sends a Raft message, so it is replaced, as `farshore lab up` does.
-        """
+        """Waits until the meta leader of these new servers lists them all. A 2.10 server that has lost its start race is replaced."""
         def find_unlisted():
             leader = retry("a meta leader", lambda: self.find_leader(names))
             peers = self.monitor(leader, "jsz")["meta_cluster"].get("replicas", ())
             return set(names) - {leader, *(peer["name"] for peer in peers)}
 
-        if server_version()[:2] == (2, 10) and find_unlisted():
-            until = time.monotonic() + JOIN_S
-            retry("the end of the time to join", lambda: not find_unlisted() or time.monotonic() > until)
-            for name in find_unlisted():
-                print(f"{name} has not joined the meta group (a race in nats-server 2.10): restarting it", flush=True)
-                self.stop(name)
-                self.launch(name)
-        retry("a meta group of all servers", lambda: not find_unlisted())
+        def have_joined():
+            nonlocal until
+            unlisted = find_unlisted()
+            if unlisted and has_start_race() and time.monotonic() > until:
+                for name in unlisted:
+                    print(f"{name} has not joined the meta group (a race in nats-server 2.10): restarting it", flush=True)
+                    self.stop(name)
+                    self.launch(name)
+                    self.wait_until_listening(name)
+                until = time.monotonic() + JOIN_S
+            return not unlisted
+
+        retry("a meta leader", lambda: self.find_leader(names))
+        until = time.monotonic() + JOIN_S
+        retry("a meta group of all servers", have_joined)
 
     def move_meta_leader(self, region):
         """After this, killing another region causes no election."""
