@@ -90,7 +90,8 @@ def check_releases(site):
     site.ask("STREAM.DELETE.SMALL")
     retry("the release of a deleted stream",
           lambda: not glob.glob(os.path.join(site.dir, EAST, "set-aside/**/SMALL"), recursive=True))
-    shutil.rmtree(os.path.join(site.dir, EAST, "set-aside"))
+    with frozen(watcher):  # which is still removing the stream's empty folders
+        shutil.rmtree(os.path.join(site.dir, EAST, "set-aside"))
     retry("new links after the folder's deletion", lambda: blocks(site, "set-aside/links/now", "ORDERS"))
     watcher.terminate()
     check("the watcher ends on SIGTERM, and its server never got a signal",
@@ -114,7 +115,7 @@ def check_misconfigured(site):
         watcher.kill()
         watcher.wait()
         site.wait_for_meta_leader()
-    shutil.rmtree(os.path.join(site.dir, EAST, "set-aside"))
+    shutil.rmtree(os.path.join(site.dir, EAST, "set-aside"))  # so that new links show when the next watcher works
 
 
 def check_self_fence(site):
@@ -242,7 +243,7 @@ def check_moves_by_owner(site):
     retry("the replica's links", lambda: blocks(site, "set-aside/links/now", "ORDERS"))
     move("west")
     check_released("a replica that moved away")
-    check("its links are released", not os.path.exists(os.path.join(site.dir, EAST, "set-aside/unidentified")))
+    check("its links are released", not glob.glob(os.path.join(site.dir, EAST, "set-aside/unidentified/*/ORDERS")), log_of(site, EAST))
     move("east")
     retry("the replica's links", lambda: blocks(site, "set-aside/links/now", "ORDERS"))
     site.ask("STREAM.DELETE.ORDERS")
