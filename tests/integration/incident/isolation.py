@@ -13,7 +13,8 @@ import subprocess
 import threading
 import time
 
-from operator_mode import retry, write_private
+from checks import retry
+from operator_mode import write_private
 from relay import Relay
 from servers import die_with_parent
 from sites import SuperClusterSite
@@ -101,7 +102,7 @@ class Supervisor(threading.Thread):
                 self.tend(name)
 
     def tend(self, name):
-        site, gate, server = self.site, self.gates.get(name), self.site.servers.running.get(name)
+        site, gate, server = self.site, self.gates.get(name), self.site.running.get(name)
         if not gate and server and server.poll() is not None:
             site.note(f"{name} has ended with {server.returncode}, and its gate starts")
             self.ends.append((time.time(), name))
@@ -109,7 +110,7 @@ class Supervisor(threading.Thread):
         elif gate and gate.poll() == 0:
             site.note(f"{name} has passed its gate, and starts")
             del self.gates[name]
-            site.servers.start(name)
+            site.launch(name)
 
     def problems(self):
         """A gate that has failed keeps its server down."""
@@ -153,7 +154,7 @@ class WatchedSite(SuperClusterSite):
         def find_events(connection):
             if name in self.regions["east"]:
                 return self.is_open["inbound"], self.is_open["outbound"]
-            east = (server.pid for server in map(self.servers.running.get, self.regions["east"]) if server)
+            east = (server.pid for server in map(self.running.get, self.regions["east"]) if server)
             if kind == "client" or is_caller(connection, east):
                 return self.is_open["outbound"], self.is_open["inbound"]
             return self.is_open["outside"], self.is_open["outside"]
@@ -206,7 +207,7 @@ class WatchedSite(SuperClusterSite):
         """The network is cut as well, because the kernel of a frozen machine does not respond either."""
         names = self.regions["east"]
         self.frozen = {"watchers": {f"the watcher of {name}": self.supervisor.watchers[name] for name in names if self.has_watchers},
-                       "servers": {name: self.servers.running[name] for name in names},
+                       "servers": {name: self.running[name] for name in names},
                        "applications": {name: self.workload.running[name] for name in self.workload.names(INSIDE)}}
         for processes in self.frozen.values():
             for process in processes.values():
