@@ -55,4 +55,5 @@ def killed_at_end(scene, streams):
     scene.say.check(code == -signal.SIGKILL, "the process is killed")
     _, last = Run(scene, "--resume", scene.runs()[-1]).end()
     scene.say.check("the run has ended" in last["text"], f"the resume has nothing to do: {last}")
+    streams.plans.clear()
     check_finished(scene)

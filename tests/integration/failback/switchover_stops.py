@@ -56,8 +56,9 @@ def aborted(scene, streams, text, where):
     scene.say("--", "%s: %s" % (title, last))
     streams.check_back(name, title)
     if scene.owner(name.lower() + ".a") == name:
-        streams.words(name)  # waits until the mirror follows again
+        streams.plan(name)  # waits until the mirror follows again
     go_on(scene, streams, name, title)
+    streams.plans.clear()
 
 
 def written_meanwhile(scene, streams):
@@ -73,6 +74,7 @@ def written_meanwhile(scene, streams):
     code, last = run.end()
     scene.say.check(code == 2 and "was written to it" in last["text"], "the origin is not deleted: %s" % last["text"])
     scene.say.check(scene.ask("STREAM.INFO." + name)["state"]["messages"] == 2, "it has the message")
+    streams.plans.clear()
 
 
 def deleted_by_hand(scene, streams):
@@ -87,6 +89,7 @@ def deleted_by_hand(scene, streams):
     code, last = run.end()
     scene.say.check(code != 0 and "1 more message than" in last["text"], "the run names the difference: %s" % last)
     scene.say.check("fence." + name not in run.steps() and scene.owner(name.lower() + ".a") == name, "nothing was fenced %s" % run.steps())
+    streams.plans.clear()
 
 
 def give_back(scene, streams, title, hinder, mend):
@@ -98,8 +101,9 @@ def give_back(scene, streams, title, hinder, mend):
     let_go()
     check_given_back(scene, run, name, title)
     mend()
-    streams.words(name)  # waits until the mirror follows again
+    streams.plan(name)  # waits until the mirror follows again
     go_on(scene, streams, name, title)
+    streams.plans.clear()
 
 
 def check_given_back(scene, run, name, title):

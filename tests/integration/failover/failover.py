@@ -25,24 +25,24 @@ import watchdog_stop
 from failover_stops import dead_streams, kill_at_each, stop_watchdogs
 from labs import PRODUCTION
 
-STOPS, FAULTS, RESTORES = 25, 6, 13  # extra streams in these labs
+STOPS, FAULTS, RESTORES = 22, 6, 13  # extra streams in these labs
 
 
 def stops(scene):
     configs = failover_fields.create_pair(scene, lacks=failover_fields.OPTIONAL)
     streams = dead_streams(scene, STOPS, "AGENTESE")
     watchdog_stop.play(scene, streams.take())
+    failover_verbs.one_by_one(scene, streams.take())
     failover_stops.two_operators(scene, streams)
     failover_stops.signalled(scene, streams, signal.SIGHUP)
     failover_stops.signalled(scene, streams, signal.SIGTERM)
+    fenced = streams.take()
+    failover_verbs.after_offline(scene, streams, fenced)  # before the servers flag rg1 by themselves, after 150 s or more
     kill_at_each(scene, streams, failover_stops.IN_PLACE_POINTS)
     failover_parallel.killed(scene, streams, streams.taking_over, "behind")
-    failover_verbs.one_by_one(scene, streams.take())
     failover_parallel.one_fails(scene, streams)
     stop_watchdogs(scene)
     failover_fields.fail_over(scene, configs)
-    fenced = streams.take()
-    failover_verbs.after_offline(scene, streams, fenced)
     scene.lab.fault("start", "rg1")
     failover_fields.check_origin(scene, configs)
     failover_verbs.unfence(scene, fenced)

@@ -45,6 +45,7 @@ def finish(scene, streams, name, title, code, last):
     """The fault is over. The run's result must be true, and a stopped run must go on."""
     wait_for_survivors(scene)
     wait_down(scene)  # its witnesses were away, so the hold may run again
+    streams.plans.clear()
     if last["result"] == "DONE":
         scene.say.check(code == 0, f"{title}: done")
         streams.check(name, title)

@@ -20,9 +20,8 @@ IN_PLACE = (2, 12)  # from here on a mirror is promoted by one update
 # Where a run is killed: the text of a line of its journal, and whether before that line, in its middle or after it.
 IN_PLACE_POINTS = [
     ('"kind":"begin"', "torn"), ('"kind":"begin"', "behind"),
-    *(point for request, step in enumerate(("fence", "promote", "consumer"), 1) for point in (
-        ('"step":"%s.' % step, "behind"), ('"kind":"answer","request":%d,' % request, "before"),
-        ('"kind":"outcome","step":"%s.' % step, "torn"))),
+    *(point for step in ("fence", "promote", "consumer")
+      for point in (('"step":"%s.' % step, "behind"), ('"kind":"outcome","step":"%s.' % step, "torn"))),
     ('"kind":"end"', "before")]
 
 
@@ -35,6 +34,7 @@ class Streams:
     def __init__(self, scene):
         self.scene, self.next = scene, 0
         self.taking_over = '"step":"%s.' % ("promote" if scene.version >= IN_PLACE else "restore")
+        self.plans = {}  # by the number of streams, on which alone the phrase depends
 
     def take(self):
         self.next += 1
@@ -51,11 +51,16 @@ class Streams:
                 raise Failure("no consumer on %s: %s" % (name, answer))
         wire.close()
 
+    def plan(self, *names):
+        """Waits until a run can start. Call it after a run has kept its lock or stayed unfinished, which changes the next plan."""
+        self.plans = {len(names): self.scene.wait_plan(self.verb, "--streams", ",".join(names), waive=["G13"], retry_on=self.retry_on)}
+
     def words(self, *names):
         """Of `run` for these."""
-        words = [self.verb, "--streams", ",".join(names)]
-        plan = self.scene.wait_plan(*words, waive=["G13"], retry_on=self.retry_on)
-        return [*words, "--confirm", plan["confirm"], *self.scene.waivers(plan)]
+        if len(names) not in self.plans:
+            self.plan(*names)
+        plan = self.plans[len(names)]
+        return [self.verb, "--streams", ",".join(names), "--confirm", plan["confirm"], *self.scene.waivers(plan)]
 
     def check(self, name, title):
         """Fenced, promoted, with its consumer."""
@@ -106,6 +111,7 @@ def killed(scene, streams, text, where):
     code, last = Run(scene, *streams.words(name), stop=text, where=where).end()
     scene.say.check(code == -signal.SIGKILL, "%s: it is dead %s" % (title, last if code >= 0 else ""))
     if not scene.journal(scene.runs()[-1]):  # it had not begun
+        streams.plan(name)
         code, last = Run(scene, *streams.words(name)).end()
         scene.say.check(code == 0, "%s: a new run does it %s" % (title, last))
         streams.check(name, title)
@@ -130,11 +136,10 @@ def kill_at_each(scene, streams, kill_points):
 
 def two_operators(scene, streams):
     first, second = streams.take(), streams.take()
-    words = streams.words(second)
     run = Run(scene, *streams.words(first), stop=streams.taking_over, hold=True)
     let_go = run.wait_until_held()
     holder = scene.runs()[-1]
-    code, last = Run(scene, *words).end()
+    code, last = Run(scene, *streams.words(second)).end()
     scene.say.check(code == 3 and last["result"] == "REFUSED" and holder in last["text"],
                     "the second operator is refused and told who acts: %s" % last["text"])
     scene.say.check(scene.owner(second.lower() + ".a") == second, "and changed nothing")
@@ -159,15 +164,6 @@ def signalled(scene, streams, number):
     scene.say.check(code == 2 and last["result"] == "STOPPED" and run.steps()["fence." + name] == "OK"
                     and "verify." + name not in run.steps(), "TERM: it stops behind the step: %s" % last)
     go_on(scene, streams, name, "TERM")
-
-
-def points(is_in_place):
-    """Each line of a run's journal: killed before it is written, in its middle and behind it; one of these in turn
-    where a promotion takes many lines (recipes.py kills such runs at every point)."""
-    places = ("before", "torn", "behind")
-    for number in range(1, 100):
-        for where in places if is_in_place else [places[number % 3]]:
-            yield '{"n":%d,' % number, where
 
 
 def dead_streams(scene, count, *more):

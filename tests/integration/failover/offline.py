@@ -5,7 +5,6 @@ usage: offline.py FARSHORE
 """
 import glob
 import json
-import os
 import shutil
 import subprocess
 import sys

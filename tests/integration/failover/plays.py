@@ -30,7 +30,3 @@ def run(*rows: Row) -> None:
         with Lab(farshore, server, say, "--no-gate", *row.options, has_observer=row.has_observer, has_dns=row.has_dns) as lab, \
                 Scene(farshore, stop_at, version_of(server), lab, say) as scene:
             row.play(scene)
-
-
-def main(rows, _at_once):
-    run(*(Row(name, play, options, has_observer, any(has_dns)) for name, options, has_observer, play, _, *has_dns in rows))
