@@ -1,67 +1,66 @@
 #!/usr/bin/env python3
-"""Record rows of situations.py in real labs, as fixtures for replay_situations.py.
+"""Record situations in real labs, as fixtures for replay_situations.py.
 
-usage: record_situations.py FARSHORE [ROW...]      default: every row that replay_situations.py expects
+usage: record_situations.py FARSHORE [NAME...]      default: all that are recorded on the server in FARSHORE_NATS_SERVER
 
-Each row runs as it does in situations.py while `farshore --plain --record` watches the same lab. The recording goes to
-tests/fixtures/situations/ROW.frec, and the times of its fault and of its repair to ROW.json. A row that fails is not saved.
-Run this on an idle machine. The recorder gets a neutral user and host name, so the files say nothing about the machine.
+Each situation is played while `farshore --plain --record` watches. The recording goes to tests/fixtures/situations/NAME.frec, and
+the test's own facts, such as the time of the fault, to NAME.json. Use an idle machine, and replay a fixture before you commit it.
 """
-import concurrent.futures
+import itertools
 import json
 import os
+import pathlib
 import shutil
 import subprocess
 import sys
 import time
 
-from labs import Lab, Pulse, Say, nats_servers
-from replay_situations import EXPECTED, FIXTURES, HOLD_S
-from situations import groups
-from situations_row import CALM_S, Scene, play
+from labs import Lab, Say
+from replay_situations import FIXTURES, SITUATIONS
+from servers import server_path
+from situation import CALM_S, Scene, play
 
+# With the user name below, this keeps the files from saying anything about the machine.
 NEUTRAL_HOST = ["unshare", "--user", "--map-root-user", "--uts", "sh", "-c", 'hostname console-1 && exec "$@"', "sh"]
 
 
-def record(farshore, lab, say, row):
-    """Run one row and save its fixture. False if the row failed."""
-    scene = Scene(farshore, lab, say, row.hold_s or HOLD_S)
-    name = row.name + ".frec"
-    pulse = Pulse()
-    with subprocess.Popen([*NEUTRAL_HOST, farshore, "--config", scene.config, "--plain", "--record", name], cwd=lab.dir,
-                          env={"USER": "operator", "XDG_STATE_HOME": lab.dir, "PATH": os.environ["PATH"]},
-                          stdout=subprocess.DEVNULL) as recorder:
-        try:
-            failed, _ = play(row, lambda: scene, os.devnull, pulse)
-            time.sleep(CALM_S)  # the recorder polls on its own schedule, and may see the recovery later than `status`
-        finally:
-            recorder.terminate()
-            pulse.end()
-    if failed:
-        return False
-    to_wall_clock = time.time() - time.monotonic()
-    times = {"fault": round(scene.begun + to_wall_clock, 3), "repair": round(scene.mending + to_wall_clock, 3)}
-    shutil.copyfile(os.path.join(lab.dir, name), FIXTURES / name)
-    (FIXTURES / (row.name + ".json")).write_text(json.dumps(times) + "\n", encoding="ascii")
-    return True
+class RecordedScene(Scene):
+    def __init__(self, lab, say, situation):
+        super().__init__(lab, say, situation.hold_s)
+        self.recording = pathlib.Path(lab.dir, situation.name + ".frec")
+
+    def start_watching(self):
+        """The recorder connects first, and replaces an earlier recording."""
+        self.recording.unlink(missing_ok=True)
+        recorder = self.enter_context(subprocess.Popen(
+            [*NEUTRAL_HOST, self.lab.program, "--config", self.config, "--plain", "--record", self.recording.name], cwd=self.lab.dir,
+            env={"USER": "operator", "XDG_STATE_HOME": self.lab.dir, "PATH": os.environ["PATH"]}, stdout=subprocess.DEVNULL))
+        self.callback(recorder.terminate)
+        self.processes.append(recorder)
+        time.sleep(1)
+        super().start_watching()
 
 
-def record_group(farshore, group, wanted):
-    name, topology, rate, rows = group
-    rows = [row for row in rows if row.name in wanted]
-    if not rows:
-        return True
-    say = Say(name)
-    with Lab(farshore, nats_servers()[-1], say, "--no-gate", "--rate", str(rate), "--topology", topology) as lab:
-        return all([record(farshore, lab, say, row) for row in rows])
+def record(lab, say, situation):
+    with RecordedScene(lab, say, situation) as scene:
+        play(situation, scene, situation.dwell_s)
+        time.sleep(CALM_S)  # the recorder polls on its own schedule, and may see the recovery later than `status`
+    shutil.copyfile(scene.recording, FIXTURES / scene.recording.name)
+    (FIXTURES / f"{situation.name}.json").write_text(json.dumps(scene.facts) + "\n", encoding="ascii")
 
 
 def main():
-    farshore, wanted = os.path.abspath(sys.argv[1]), sys.argv[2:] or EXPECTED
-    FIXTURES.mkdir(exist_ok=True)
-    with concurrent.futures.ThreadPoolExecutor(3) as pool:
-        return 0 if all(list(pool.map(lambda group: record_group(farshore, group, wanted), groups(HOLD_S)))) else 1
+    farshore, server, say = os.path.abspath(sys.argv[1]), server_path(), Say("record")
+    version = subprocess.run([server, "--version"], capture_output=True, text=True, check=True).stdout
+    possible = {name: situation for name, situation in SITUATIONS.items() if f"v{situation.server}." in version}
+    if unknown := set(sys.argv[2:]) - set(possible):
+        sys.exit(f"{sorted(unknown)} cannot be recorded on {version.strip()}; these can: {' '.join(possible)}")
+    wanted = sorted((possible[name] for name in sys.argv[2:] or possible), key=lambda situation: situation.lab_options)
+    for options, situations in itertools.groupby(wanted, lambda situation: situation.lab_options):
+        with Lab(farshore, server, say, "--no-gate", *options) as lab:
+            for situation in situations:
+                record(lab, say, situation)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -1,3 +1,3 @@
-fs_lab_test(situations situations.py RUNS farshore PARTS)
-fs_script_test(recorded_situations replay_situations.py farshore)
-set_tests_properties(recorded_situations PROPERTIES ENVIRONMENT FARSHORE_TEST_CUT=full)
+fs_lab_program(replay_status fs_report)
+fs_script_test(recorded_situations replay_situations.py replay_status)
+fs_lab_test(situations situations.py RUNS farshore PARTS EXTENDED release:outages@2.9)
