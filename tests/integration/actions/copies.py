@@ -8,11 +8,13 @@ import subprocess
 import sys
 import time
 
+from checks import expect, failed
 from ledger import Wire, read_stream
-from servers import Client, Servers, check, failed, free_ports
+from servers import Client, free_ports
+from testbed import Testbed
 from writer import Writer
 
-servers = Servers()
+servers = Testbed.blank()
 port = free_ports(1)[0]
 HAD = 20     # messages that the successor had of the old stream
 LARGE = 1 << 20  # as much as a server takes
@@ -74,20 +76,20 @@ def check_odd():
     both = [("ODD.both", b"", b"twice"), ("ODD.both", b"", b"twice")]
     make_pair("ODD", named("ODD", 30, HAD) + odd + both, both[:1] + named("ODD", 10, HAD) + [("ODD.new", b"", b"new")])
     _, lines = call("count", "ODD", "ODD_DR", "count")
-    check("the tail is counted", lines[0] == "OK 37 messages 11 there 26 missing 0 old 0 others"
-          and "odd.ODD.plain 2 0" in lines and "ODD.both 2 1" in lines, lines)
+    expect("the tail is counted", lines[0] == "OK 37 messages 11 there 26 missing 0 old 0 others"
+           and "odd.ODD.plain 2 0" in lines and "ODD.both 2 1" in lines, lines)
     _, rows = call("export", "ODD", "ODD_DR", "export")
     rows = [json.loads(row) for row in rows]
-    check("and exported", len(rows) == 26 and any(["X-Odd", {"base64": "//4gw6k="}] in row["headers"] for row in rows),
-          len(rows))
+    expect("and exported", len(rows) == 26 and any(["X-Odd", {"base64": "//4gw6k="}] in row["headers"] for row in rows),
+           len(rows))
     before = last_seq("ODD_DR")
     _, lines = call("odd", "ODD", "ODD_DR", "0")
-    check("it is copied", lines[-1].startswith("DONE") and last_seq("ODD_DR") == before + 26, lines, last_seq("ODD_DR"))
+    expect("it is copied", lines[-1].startswith("DONE") and last_seq("ODD_DR") == before + 26, lines, last_seq("ODD_DR"))
     for subject in {row[0] for row in odd}:
         old, new = message("ODD", subject), message("ODD_DR", subject)
-        check(f"{subject} has its bytes", old.get("data") == new.get("data"), len(new.get("data", "")))
+        expect(f"{subject} has its bytes", old.get("data") == new.get("data"), len(new.get("data", "")))
     _, lines = call("again", "ODD", "ODD_DR", "0")
-    check("a second run adds nothing", lines[-1].startswith("DONE") and last_seq("ODD_DR") == before + 26, lines)
+    expect("a second run adds nothing", lines[-1].startswith("DONE") and last_seq("ODD_DR") == before + 26, lines)
 
 
 def check_bucket():
@@ -98,11 +100,11 @@ def check_bucket():
     Writer(port).put([("KV.b", b"", b"new")])
     _, lines = call("bucket", "KV", "KV_DR", "0")
     values = {key: message("KV_DR", "KV." + key)["data"] for key in "abc"}
-    check("a bucket's newest values stand", lines[-1].startswith("DONE") and values == {"a": "b2xk", "b": "bmV3", "c": "b2xk"},
-          lines, values)
+    expect("a bucket's newest values stand", lines[-1].startswith("DONE") and values == {"a": "b2xk", "b": "bmV3", "c": "b2xk"},
+           lines, values)
     before = last_seq("KV_DR")
     _, lines = call("bucket2", "KV", "KV_DR", "0")
-    check("and a second run leaves them", lines[-1].startswith("DONE") and last_seq("KV_DR") == before, lines)
+    expect("and a second run leaves them", lines[-1].startswith("DONE") and last_seq("KV_DR") == before, lines)
 
 
 def make_tail(stream, messages):
@@ -131,12 +133,12 @@ def check_overtaken():
         tail = make_tail(stream, [(stream + ".a", b"", b"old"), (stream + ".b", b"", b"old")])
         Writer(port).put([(stream + ".b", b"", b"new")])
         with subprocess.Popen(command(stream, tail, stream, "pause", 0), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as run:
-            check("the run has compared the streams", run.stdout.readline() == "paused\n")
+            expect("the run has compared the streams", run.stdout.readline() == "paused\n")
             change(tail)
             lines = run.communicate("\n", timeout=60)[0].strip().split("\n")
         left = ask("STREAM.INFO." + tail)["state"]["messages"]
-        check(f"a key that is {stream.lower()} meanwhile stops no run", lines[-1].startswith("DONE") and left == 0, lines, left)
-    check("the client's value stands", message("REWRITTEN", "REWRITTEN.a")["data"] == "bmV3")
+        expect(f"a key that is {stream.lower()} meanwhile stops no run", lines[-1].startswith("DONE") and left == 0, lines, left)
+    expect("the client's value stands", message("REWRITTEN", "REWRITTEN.a")["data"] == "bmV3")
 
 
 def check_busy():
@@ -145,23 +147,24 @@ def check_busy():
     make_pair("BUSY", [(key, b"", value) for key in [*keys, "BUSY.quiet"] for value in (b"older", b"old")], [], max_msgs_per_subject=5)
     spy = Wire(port)
     with subprocess.Popen(command("busy", "BUSY", "BUSY_DR", "pause"), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as run:
-        check("the run has compared the streams", run.stdout.readline() == "paused\n")
+        expect("the run has compared the streams", run.stdout.readline() == "paused\n")
         spy.send("SUB $JS.API.CONSUMER.CREATE.BUSY_DR 2\r\n")
         spy.request("$JS.API.INFO")
         Writer(port).put([(key, b"", b"new") for key in keys])
         lines = run.communicate("\n", timeout=60)[0].strip().split("\n")
-    check("busy keys stop no run", lines[-1].startswith("DONE") and "400 left out" in lines[-2], lines)
-    check("only the quiet key is copied", last_seq("BUSY_DR") == HAD + len(keys) + 2 and message("BUSY_DR", "BUSY.quiet")["data"] == "b2xk",
-          last_seq("BUSY_DR"))
-    check("the bucket is not read again", not spy.messages(0.1))
+    expect("busy keys stop no run", lines[-1].startswith("DONE") and "400 left out" in lines[-2], lines)
+    expect("only the quiet key is copied", last_seq("BUSY_DR") == HAD + len(keys) + 2 and
+           message("BUSY_DR", "BUSY.quiet")["data"] == "b2xk",
+           last_seq("BUSY_DR"))
+    expect("the bucket is not read again", not spy.messages(0.1))
 
 
 def check_history():
     """A tail mirror has every value of a busy key, and the bucket would keep only the last."""
     tail = make_tail("LEASE", [("LEASE.a", b"", b"%d" % number) for number in range(100)])
     _, lines = call("lease", tail, "LEASE", "0", 0)
-    check("replaced values are not copied", lines[-1].startswith("DONE") and last_seq("LEASE") == 1
-          and message("LEASE", "LEASE.a")["data"] == "OTk=", lines, last_seq("LEASE"))
+    expect("replaced values are not copied", lines[-1].startswith("DONE") and last_seq("LEASE") == 1
+           and message("LEASE", "LEASE.a")["data"] == "OTk=", lines, last_seq("LEASE"))
 
 
 def check_markers():
@@ -177,8 +180,8 @@ def check_markers():
         time.sleep(0.1)
     _, lines = call("markers", "TTL", "TTL_DR", "0")
     values = {key: message("TTL_DR", "TTL." + key).get("data") for key in "ab"}
-    check("a marker of the old server deletes nothing", lines[-1].startswith("DONE") and values == {"a": "bGl2aW5n", "b": "a2VwdA=="},
-          lines, values)
+    expect("a marker of the old server deletes nothing", lines[-1].startswith("DONE") and values == {"a": "bGl2aW5n", "b": "a2VwdA=="},
+           lines, values)
 
 
 def check_schedules():
@@ -193,9 +196,9 @@ def check_schedules():
             raise SystemExit("nothing was sent")
         time.sleep(0.1)
     _, lines = call("jobs", "JOBS", "JOBS_DR", "count")
-    check("what a schedule sent is none of the tail", lines[0].startswith("OK 1 messages 0 there 1 missing"), lines)
+    expect("what a schedule sent is none of the tail", lines[0].startswith("OK 1 messages 0 there 1 missing"), lines)
     _, lines = call("jobs2", "JOBS", "JOBS_DR", "0")
-    check("and the schedule itself is copied", lines[-1].startswith("DONE") and message("JOBS_DR", "JOBS.timer"), lines)
+    expect("and the schedule itself is copied", lines[-1].startswith("DONE") and message("JOBS_DR", "JOBS.timer"), lines)
 
 
 def check_ids():
@@ -203,22 +206,22 @@ def check_ids():
     make_pair("IDS", [("IDS.a", b"Nats-Msg-Id: 1\r\n", b"old")], [("IDS.a", b"Nats-Msg-Id: 1\r\n", b"another")])
     before = last_seq("IDS_DR")
     _, lines = call("ids", "IDS", "IDS_DR", "0")
-    check("one whose id is taken is copied all the same", lines[-1].startswith("DONE") and last_seq("IDS_DR") == before + 1 and
-          message("IDS_DR", "IDS.a")["data"] == "b2xk", lines, last_seq("IDS_DR"))
+    expect("one whose id is taken is copied all the same", lines[-1].startswith("DONE") and last_seq("IDS_DR") == before + 1 and
+           message("IDS_DR", "IDS.a")["data"] == "b2xk", lines, last_seq("IDS_DR"))
     _, lines = call("ids2", "IDS", "IDS_DR", "0")
-    check("once", lines[-1].startswith("DONE") and last_seq("IDS_DR") == before + 1, lines)
+    expect("once", lines[-1].startswith("DONE") and last_seq("IDS_DR") == before + 1, lines)
 
 
 def check_refused():
     ask("STREAM.CREATE.WORK", {"name": "WORK", "subjects": ["_FENCED.WORK.>"], "retention": "workqueue", "storage": "file"})
     ask("STREAM.CREATE.WORK_DR", {"name": "WORK_DR", "subjects": ["WORK.>"], "retention": "workqueue", "storage": "file"})
     _, lines = call("work", "WORK", "WORK_DR", "0")
-    check("a work queue is refused", lines[-1].startswith("REFUSED") and "consumed" in lines[-1], lines)
+    expect("a work queue is refused", lines[-1].startswith("REFUSED") and "consumed" in lines[-1], lines)
     make_pair("OPEN", named("OPEN", 3, HAD), [])
     config = ask("STREAM.INFO.OPEN")["config"]
     ask("STREAM.UPDATE.OPEN", {**config, "subjects": ["other.>"]})
     _, lines = call("open", "OPEN", "OPEN_DR", "0")
-    check("a stream that is not fenced, too", lines[-1].startswith("REFUSED") and "fence" in lines[-1], lines)
+    expect("a stream that is not fenced, too", lines[-1].startswith("REFUSED") and "fence" in lines[-1], lines)
 
 
 def check_kill(stop):
@@ -230,8 +233,8 @@ def check_kill(stop):
         _, lines = call(name, stream, stream + "_DR", "resume")
     found = read_stream(port, stream + "_DR")
     wanted = {f"{stream}-{number}" for number in range(HAD + 50)} | {f"recon:{stream}:{HAD + 51 + number}" for number in range(20)}
-    check(f"killed at point {stop}: each message is there once", lines[-1].startswith("DONE") and
-          sorted(found.values(), key=str) == sorted(wanted), lines, len(found))
+    expect(f"killed at point {stop}: each message is there once", lines[-1].startswith("DONE") and
+           sorted(found.values(), key=str) == sorted(wanted), lines, len(found))
     return code != 0
 
 
@@ -257,7 +260,7 @@ def measure(messages, tail):
     begin = time.time()
     _, lines = call("big2", "BIG", "BIG_DR", "0", limit_s=600)
     print(f"     a second run: {time.time() - begin:.1f} s; {lines[-2:]}")
-    check("all of it", lines[-1].startswith("DONE") and last_seq("BIG_DR") == HAD + messages + tail, last_seq("BIG_DR"))
+    expect("all of it", lines[-1].startswith("DONE") and last_seq("BIG_DR") == HAD + messages + tail, last_seq("BIG_DR"))
 
 
 def main():
@@ -279,7 +282,7 @@ def main():
     stop = 1
     while check_kill(stop):
         stop += 1
-    check("each point was tried", stop > 4, stop)
+    expect("each point was tried", stop > 4, stop)
     sys.exit(1 if failed else 0)
 
 

@@ -4,10 +4,12 @@ import json
 import subprocess
 import sys
 
-from servers import Client, Servers, check, failed, free_ports, wait_for_port
+from checks import expect, failed
+from servers import Client, free_ports, wait_for_port
+from testbed import Testbed
 
 MANY = 300  # subjects; of a whole plan 256 are asked for
-servers = Servers()
+servers = Testbed.blank()
 port = free_ports(1)[0]
 
 
@@ -26,7 +28,7 @@ def known_config(client, stream):
 
 
 def main():
-    servers.start("one", f"""
+    servers.launch("one", f"""
         server_name: one
         listen: 127.0.0.1:{port}
         jetstream {{ store_dir: "{servers.dir}/one" }}
@@ -44,10 +46,10 @@ def main():
     done = subprocess.run([sys.argv[1], f"nats://127.0.0.1:{port}", "MANY", json.dumps(subjects)],
                           capture_output=True, text=True, timeout=60, check=False)
     lines = done.stdout.split("\n")
-    check("each subject of one stream is asked for", lines[0] == str(MANY), lines[0])
+    expect("each subject of one stream is asked for", lines[0] == str(MANY), lines[0])
     known = known_config(Client(port, "sys"), "MANY_DR")
-    check("the config that is asked for is the one that is told by itself", lines[1] == known, lines[1], known)
-    check("and stays known", lines[2] == known, lines[2:])
+    expect("the config that is asked for is the one that is told by itself", lines[1] == known, lines[1], known)
+    expect("and stays known", lines[2] == known, lines[2:])
     sys.exit(1 if failed else 0)
 
 

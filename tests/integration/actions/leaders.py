@@ -3,29 +3,26 @@
 
 usage: leaders.py FARSHORE
 
-For each server of FARSHORE_NATS_SERVER a lab. `farshore run leader` moves the meta leader into each region and back, by
-the servers' own word, and sends nothing when it is there already. Then region 1 is killed and returns after 60 s (the fast
-cut: 20 s): its mirrors in region 2 sleep until their servers retry. `farshore run nudge` must wake them all, and its end must
-be true: each mirror hears its origin. The full cut first plays the same without a nudge, for the time that it saves.
+`farshore run leader` moves the meta leader into each region, and sends nothing when it is there already. Then rg1 is killed and
+returns after 20 s, which leaves its mirrors in back-off. `farshore run nudge` must reconnect them all.
 """
 import sys
 import time
 
-import parts
-from failover_scene import Run, Scene, version_of
-from labs import CUT, ORIGINS, Failure, Lab, Say, nats_servers
+from labs import ORIGINS, Lab, Say
+from servers import server_path
 
 FARSHORE = sys.argv[1]
-AWAY_S = 60 if CUT == "full" else 20
+AWAY_S = 20
 FRESH_NS = 1500 * 10 ** 6  # a healthy mirror hears something each second
+say = Say("leaders")
 
 
-def run(scene, *words):
-    """A run that must be DONE; its steps."""
-    made = Run(scene, *words)
-    code, last = made.end()
-    scene.say.check(code == 0 and last["result"] == "DONE", "%s: %s" % (" ".join(words[:3]), last["text"]))
-    return made.steps()
+def run(lab, *words):
+    """A run that must be DONE. Returns the outcome of each step."""
+    last = lab.json("run", *words, "--reason", "a test")
+    say.check(last["returncode"] == 0 and last["result"] == "DONE", f"{' '.join(words[:3])}: {last.get('text') or last['stderr']}")
+    return {line["step"]: line["outcome"] for line in last["lines"] if "step" in line}
 
 
 def leader_region(lab):
@@ -34,14 +31,14 @@ def leader_region(lab):
     return lab.nodes[leaders.pop()]["region"] if len(leaders) == 1 else None
 
 
-def check_leader(scene):
+def check_leader(lab):
     for region in ("rg1", "rg2", "rg3", "rg2"):
-        steps = run(scene, "leader", "--to", region, "--confirm", "leader %s 0" % region)
-        scene.say.check(steps == {"leader": "OK"}, "its one step is OK: %s" % steps)
-        scene.say.check(leader_region(scene.lab) == region, "the meta leader is in %s" % region)
-    leaders, _ = scene.lab.meta_leaders()
-    run(scene, "leader", "--to", "rg2", "--confirm", "leader rg2 0")
-    scene.say.check(scene.lab.meta_leaders()[0] == leaders, "%s is there already, and leads on" % leaders)
+        steps = run(lab, "leader", "--to", region, "--confirm", "leader %s 0" % region)
+        say.check(steps == {"leader": "OK"}, "its one step is OK: %s" % steps)
+        say.check(leader_region(lab) == region, "the meta leader is in %s" % region)
+    leaders, _ = lab.meta_leaders()
+    run(lab, "leader", "--to", "rg2", "--confirm", "leader rg2 0")
+    say.check(lab.meta_leaders()[0] == leaders, "%s is there already, and leads on" % leaders)
 
 
 def origins(lab):
@@ -57,62 +54,23 @@ def hear(lab, least):
             and 0 <= rows[name]["mirror"]["active"] < FRESH_NS}
 
 
-def be_away(scene):
-    """Region 1 dies and returns; what its streams hold as soon as they have leaders, and when that was."""
-    lab = scene.lab
+def check_nudge(lab):
     lab.fault("kill", "rg1")
-    until = time.monotonic() + AWAY_S  # it is this time that makes them sleep
-    while time.monotonic() < until:
-        time.sleep(0.2)
+    time.sleep(AWAY_S)
     lab.fault("start", "rg1")
-    found = {}
-    scene.say.wait("the origins have leaders", lambda: found.update(origins(lab)) or found, 60)
-    return found, time.monotonic()
-
-
-def check_nudge(scene, has_nudge):
-    lab = scene.lab
-    least, back = be_away(scene)
-    if has_nudge:
-        scene.say.check(not hear(lab, least), "every mirror sleeps")
-        sentence = "nudge rg2 %d" % len(ORIGINS)
-        made = Run(scene, "nudge", "--confirm", sentence)
-        code, last = made.end()
-        asked = time.monotonic()
-        if "nothing to nudge" in last["text"]:  # servers of 2.9 try again within seconds, and a run looks first
-            scene.say.check(code == 3 and hear(lab, least) == set(ORIGINS), "they woke before it: %s" % last["text"])
-        else:
-            woken = {name for name in ORIGINS if "nudge." + name in made.steps()}
-            scene.say.check(code == 0 and woken and set(made.steps().values()) == {"OK"},
-                            "it woke %s: %s" % (sorted(woken), last["text"]))
-        scene.say.wait("they all have caught up", lambda: hear(lab, least) == set(ORIGINS), 5)
-        scene.say("--", "nudged %.1f s behind the return" % (asked - back))
-    else:
-        scene.say.wait("they all have caught up by themselves", lambda: hear(lab, least) == set(ORIGINS), 120)
-    scene.say("--", "%s a nudge, %d s away: caught up %.1f s after the origins had leaders" % (
-        "with" if has_nudge else "without", AWAY_S, time.monotonic() - back))
-
-
-def check(server):
-    version = version_of(server)
-    say = Say(".".join(str(part) for part in version))
-    with Lab(FARSHORE, server, say) as lab, Scene(FARSHORE, None, version, lab, say) as scene:
-        lab.streams("rg2", ORIGINS)
-        check_leader(scene)
-        if CUT == "full":
-            check_nudge(scene, False)
-        check_nudge(scene, True)
+    least = {}
+    say.wait("the origins have leaders", lambda: least.update(origins(lab)) or least, 60)
+    say.check(not hear(lab, least), "every mirror is in back-off")
+    steps = run(lab, "nudge", "--confirm", f"nudge rg2 {len(ORIGINS)}")
+    say.check(any("nudge." + name in steps for name in ORIGINS) and set(steps.values()) == {"OK"}, f"its steps are OK: {steps}")
+    say.wait("all mirrors have caught up", lambda: hear(lab, least) == set(ORIGINS), 5)
 
 
 def main():
-    failed = []
-    for server in parts.select(nats_servers()):
-        try:
-            check(server)
-        except Failure as failure:
-            failed.append("%s: %s" % (server, failure))
-    print("\n".join(failed) or "all held")
-    sys.exit(1 if failed else 0)
+    with Lab(FARSHORE, server_path(), say, "--no-gate", "--rate", "10") as lab:
+        lab.streams("rg2", ORIGINS)
+        check_leader(lab)
+        check_nudge(lab)
 
 
 if __name__ == "__main__":

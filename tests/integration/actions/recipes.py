@@ -8,12 +8,13 @@ import os
 import subprocess
 import sys
 
-from servers import Client, Servers, check, failed, free_ports
+from checks import expect, failed
+from servers import Client, free_ports
+from testbed import Testbed
 
-CUT = os.environ.get("FARSHORE_TEST_CUT", "fast")
 FIRST, LAST, DONE = 301, 1000, 700  # what the origin holds, and what `work` acknowledged
 GAP = range(401, 411)
-servers = Servers()
+servers = Testbed.blank()
 port = free_ports(1)[0]
 
 
@@ -107,13 +108,13 @@ def check_run(client, recipe, stop):
     before = info(client, stream + "_DR")["config"]
     code, lines = run(stream, recipe, stream, str(stop))
     if code == 0:
-        check(f"{recipe}: nobody kills it", lines[-1].startswith("DONE"), lines)
+        expect(f"{recipe}: nobody kills it", lines[-1].startswith("DONE"), lines)
     else:
         before = recipe == "restore" and raise_limit(client, stream + "_DR") or before
         code, lines = run(stream, recipe, stream, "resume")
-        check(f"{recipe}: killed at point {stop}, then done", lines[-1].startswith("DONE"), code, lines)
+        expect(f"{recipe}: killed at point {stop}, then done", lines[-1].startswith("DONE"), code, lines)
     wrong = faults(client, recipe, stream, before)
-    check(f"{recipe}: {stop}: all of it is there", not wrong, wrong)
+    expect(f"{recipe}: {stop}: all of it is there", not wrong, wrong)
     return code != 0 or any(line["kind"] == "resume" for line in lines_of(stream))
 
 
@@ -124,19 +125,19 @@ def check_refusals(client):
     with open(servers.dir + "/runs/full", "w", encoding="utf-8"):
         pass  # where the folder of its snapshots would be
     _, lines = run("full", "restore", "full", "0")
-    check("no place for the snapshot: nothing is deleted", not lines[-1].startswith("DONE")
-          and "mirror" in info(client, "full_DR")["config"], lines)
+    expect("no place for the snapshot: nothing is deleted", not lines[-1].startswith("DONE")
+           and "mirror" in info(client, "full_DR")["config"], lines)
     make_pair(client, "torn")
     code, _ = run("torn", "restore", "torn", "3")
     told = [line["step"] for line in lines_of("torn") if line["kind"] == "outcome"]
-    check("killed behind the snapshot", code == 9 and told == ["snapshot"], code, told)
+    expect("killed behind the snapshot", code == 9 and told == ["snapshot"], code, told)
     path = servers.dir + "/runs/torn/snapshot.tar.s2"
     with open(path, "r+b") as file:
         file.seek(100)
         file.write(b"damaged")
     _, lines = run("torn", "restore", "torn", "resume")
-    check("a damaged snapshot: nothing is deleted", "checksum does not match" in lines[-1]
-          and "mirror" in info(client, "torn_DR")["config"], lines)
+    expect("a damaged snapshot: nothing is deleted", "checksum does not match" in lines[-1]
+           and "mirror" in info(client, "torn_DR")["config"], lines)
 
 
 def main():
@@ -148,8 +149,8 @@ def main():
         check_run(client, recipe, 0)
         stop = 1
         while check_run(client, recipe, stop):
-            stop += 1 if CUT == "full" else 2
-        check(f"{recipe}: each point was tried", stop > 10, stop)
+            stop += 1
+        expect(f"{recipe}: each point was tried", stop > 10, stop)
     check_refusals(client)
     sys.exit(1 if failed else 0)
 

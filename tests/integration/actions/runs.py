@@ -5,9 +5,11 @@ import subprocess
 import sys
 import time
 
-from servers import Client, Servers, check, failed, free_ports
+from checks import expect, failed
+from servers import Client, free_ports
+from testbed import Testbed
 
-servers = Servers()
+servers = Testbed.blank()
 port = free_ports(1)[0]
 
 
@@ -54,13 +56,13 @@ def check_looks(name, stream):
     """
     before = kinds(name).count("intent")
     _, lines = run(name, stream, "reread")
-    check("reading again leaves it open", lines[-1].startswith("STOPPED") and
-          ("without changing anything" in lines[-1] or "no step is UNSURE" in lines[-1]), lines)
+    expect("reading again leaves it open", lines[-1].startswith("STOPPED") and
+           ("without changing anything" in lines[-1] or "no step is UNSURE" in lines[-1]), lines)
     _, lines = run(name, stream, "skip")
     is_over = lines[-1].startswith("DONE") and kinds(name).count("outcome") >= 3
-    check("so does skipping its stream", is_over or
-          lines[-1].startswith("STOPPED") and "skipped" in lines[-1], lines)
-    check("and nothing was sent", kinds(name).count("intent") == before, kinds(name))
+    expect("so does skipping its stream", is_over or
+           lines[-1].startswith("STOPPED") and "skipped" in lines[-1], lines)
+    expect("and nothing was sent", kinds(name).count("intent") == before, kinds(name))
     return lines if is_over else None
 
 
@@ -70,20 +72,20 @@ def check_kill(client, stop):
     make_pair(client, stream)
     code, lines = run(name, stream, str(stop))
     if code == 0:
-        check("a run that nobody kills", lines[-1].startswith("DONE") and len(lines) == 4, lines)
-        check("two requests in its journal", kinds(name).count("intent") == 2, kinds(name))
+        expect("a run that nobody kills", lines[-1].startswith("DONE") and len(lines) == 4, lines)
+        expect("two requests in its journal", kinds(name).count("intent") == 2, kinds(name))
         return False
     ended = check_looks(name, stream) if stop % 3 == 0 else None
     limits = {each: raise_limit(client, each) for each in (stream, stream + "_DR")}
     code, lines = (0, ended) if ended else run(name, stream, "resume")
     state = subjects(client, stream), subjects(client, stream + "_DR")
     wanted = ([f"_FENCED.{stream}.>"], False), ([stream + ".>"], False)
-    check(f"killed at point {stop}, then done", lines[-1].startswith("DONE") and state == wanted,
-          code, lines, state)
+    expect(f"killed at point {stop}, then done", lines[-1].startswith("DONE") and state == wanted,
+           code, lines, state)
     for each, limit in limits.items():
         config = client.request("$JS.API.STREAM.INFO." + each, {})["config"]
-        check("no limit of before comes back", config["max_age"] == limit, config)
-    check("no request too many", kinds(name).count("intent") <= 3, kinds(name))
+        expect("no limit of before comes back", config["max_age"] == limit, config)
+    expect("no request too many", kinds(name).count("intent") <= 3, kinds(name))
     return True
 
 
@@ -96,25 +98,25 @@ def main():
     begin = time.time()
     _, lines = run("old", "OLD", "0")
     if any("10055" in line or "older than 2.12" in line for line in lines):
-        check("a server below 2.12 refuses, and the run stops", lines[-1].startswith("STOPPED"), lines)
+        expect("a server below 2.12 refuses, and the run stops", lines[-1].startswith("STOPPED"), lines)
         _, lines = run("back", "OLD", "unfence")
-        check("unfence takes it back", subjects(client, "OLD")[0] == ["OLD.>"], lines)
+        expect("unfence takes it back", subjects(client, "OLD")[0] == ["OLD.>"], lines)
         sys.exit(1 if failed else 0)
-    check("fence, promote and verify", lines[-1].startswith("DONE"), lines)
+    expect("fence, promote and verify", lines[-1].startswith("DONE"), lines)
     print(f"     in {time.time() - begin:.2f} s with its start")
     make_pair(client, "LATE")
     _, lines = run("early", "LATE", "early")
-    check("a guard that wants time refuses a run that sent nothing", lines[-1].startswith("REFUSED")
-          and lines[-1].endswith("not yet"), lines)
+    expect("a guard that wants time refuses a run that sent nothing", lines[-1].startswith("REFUSED")
+           and lines[-1].endswith("not yet"), lines)
     _, lines = run("patient", "LATE", "late")
-    check("and is waited for by one that did", lines[-1].startswith("DONE"), lines)
+    expect("and is waited for by one that did", lines[-1].startswith("DONE"), lines)
     stop = 1
     while check_kill(client, stop):
         stop += 1
-    check("each point was tried", stop > 10, stop)
+    expect("each point was tried", stop > 10, stop)
     _, lines = run("late", "OLD", "unfence")
-    check("no unfence over another owner", lines[-1].startswith("STOPPED") and "10065" not in lines[-1]
-          and "overlap with another stream" in lines[-1], lines)
+    expect("no unfence over another owner", lines[-1].startswith("STOPPED") and "10065" not in lines[-1]
+           and "overlap with another stream" in lines[-1], lines)
     sys.exit(1 if failed else 0)
 
 

@@ -8,14 +8,15 @@ import subprocess
 import sys
 import threading
 
-from servers import Servers, free_ports, wait_for_port
+from servers import free_ports, wait_for_port
+from testbed import Testbed
 
 # The example pair of the NATS documentation; it opens nothing but this test's server.
 SEED = "SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY"
 PUBLIC = "UDXU4RCSJNZOIQHZNWXHXORDPRTGNJAHAHFRGZNEEJCPQTT2M7NLCNF4"
 ZERO_NONCE = "nonce80"  # its signature by SEED starts with a zero byte
 
-servers = Servers()
+servers = Testbed.blank()
 failed = []
 
 
@@ -69,12 +70,12 @@ def main():
     make_certificates()
     cert = 'tls {{ cert_file: "{0}/{1}.pem", key_file: "{0}/{1}.key" }}\n'
     user = "authorization { user: u, password: s3cret }\n"
-    servers.start("plain", f"listen: 127.0.0.1:{plain}\n{user}")
-    servers.start("token", f"listen: 127.0.0.1:{token}\nauthorization {{ token: s3cret }}\n")
-    servers.start("nkey", f"listen: 127.0.0.1:{nkey}\n"
+    servers.launch("plain", f"listen: 127.0.0.1:{plain}\n{user}")
+    servers.launch("token", f"listen: 127.0.0.1:{token}\nauthorization {{ token: s3cret }}\n")
+    servers.launch("nkey", f"listen: 127.0.0.1:{nkey}\n"
                           f"authorization {{ users: [{{nkey: {PUBLIC}}}] }}\n")
-    servers.start("tls", f"listen: 127.0.0.1:{tls}\n{user}" + cert.format(servers.dir, "good"))
-    servers.start("other", f"listen: 127.0.0.1:{other}\n{user}" + cert.format(servers.dir, "other"))
+    servers.launch("tls", f"listen: 127.0.0.1:{tls}\n{user}" + cert.format(servers.dir, "good"))
+    servers.launch("other", f"listen: 127.0.0.1:{other}\n{user}" + cert.format(servers.dir, "other"))
     for port in (plain, token, nkey, tls, other):
         wait_for_port(port)
     seed = os.path.join(servers.dir, "seed.nk")

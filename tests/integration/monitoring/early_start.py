@@ -3,9 +3,8 @@
 
 usage: early_start.py FARSHORE
 
-The log of each command says which of the two happened, and why, so no duration is asserted. A loaded machine may
-always make a command observe for the full time: the early cases are repeated until they occur. The same lab
-shows that failover.priority orders a run.
+The log of each command says which of the two happened, and why, so no duration is asserted. An early start needs
+a fresh verdict from the observer, so those commands wait for one. The same lab shows that failover.priority orders a run.
 """
 import contextlib
 import json
@@ -19,7 +18,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from labs import Failure, Lab, Say, nats_servers
+from labs import Failure, Lab, Say
+from servers import server_path
 
 FARSHORE = sys.argv[1]
 EARLY = "the replies confirm the observer's verdicts"
@@ -38,9 +38,7 @@ class Result:
 
 def farshore(lab: Lab, *words: str, config: str | None = None) -> Result:
     with tempfile.NamedTemporaryFile("r", dir=lab.dir, suffix=".log") as log:
-        done = subprocess.run([FARSHORE, *words, "--json", "--config", config or lab.config, "--log", log.name],
-                              env={**os.environ, "XDG_STATE_HOME": os.path.join(lab.dir, "test-state")},
-                              text=True, capture_output=True, check=False, timeout=300)
+        done = lab.farshore(*words, "--json", "--log", log.name, config=config)
         found = re.search(r"(?:going ahead after \d+ ms|observed for the full time): (.*)", log.read())
     if found is None or not done.stdout:
         raise Failure(f"{words}: exit {done.returncode}: {done.stderr[-300:]}")
@@ -64,14 +62,12 @@ def verdict_of(result: Result) -> str | None:
 
 
 @contextlib.contextmanager
-def frozen_observer(lab: Lab) -> Iterator[None]:
-    with open(os.path.join(lab.dir, "processes"), encoding="ascii") as file:
-        pid = [int(line.split()[1]) for line in file if line.startswith("observer")][-1]
-    os.kill(pid, signal.SIGSTOP)
+def frozen(process: subprocess.Popen) -> Iterator[None]:
+    process.send_signal(signal.SIGSTOP)
     try:
         yield
     finally:
-        os.kill(pid, signal.SIGCONT)
+        process.send_signal(signal.SIGCONT)
 
 
 def known_keys(value: Any, path: str = "") -> set[str]:
@@ -84,9 +80,9 @@ def known_keys(value: Any, path: str = "") -> set[str]:
 
 
 def check_healthy(lab: Lab) -> None:
+    early = until(lab, EARLY, "status", verdict="OK")
     full = farshore(lab, "status", "--for", "3s")
     say.check(full.why == "--for was given", "--for is never cut short")
-    early = until(lab, EARLY, "status", verdict="OK")
     for table in ("regions", "servers", "mirrors"):
         missing = known_keys(full.last[table]) - known_keys(early.last[table])
         say.check(len(early.last[table]) == len(full.last[table]) and not missing - {".change", ".dissent"},
@@ -95,8 +91,8 @@ def check_healthy(lab: Lab) -> None:
     say.check(until(lab, EARLY, "plan", "switchover").last["lack"] is None, "a switchover can be planned")
 
 
-def check_outage(lab: Lab) -> None:
-    with frozen_observer(lab):
+def check_outage(lab: Lab, observer: subprocess.Popen) -> None:
+    with frozen(observer):
         lab.fault("kill", "rg1")
         say.check(farshore(lab, "status").why != EARLY, "the observer's OK is not believed of a dead region")
         until(lab, "the observer's verdict is stale", "status")
@@ -106,7 +102,7 @@ def check_outage(lab: Lab) -> None:
     say.check(early["loss"]["known"], "its loss has a range")
 
 
-def check_run(lab: Lab) -> None:
+def check_run(lab: Lab, observer: subprocess.Popen) -> None:
     config = os.path.join(lab.dir, "priority.yaml")
     with open(lab.config, encoding="utf-8") as source, open(config, "w", encoding="utf-8") as file:
         file.write(source.read() + "failover: {priority: [APP/EVENTS, APP/TYPO]}\n")
@@ -123,7 +119,7 @@ def check_run(lab: Lab) -> None:
     say.check(len(later.last["moved"]) == 1, "so does a later one, which still observes for the full time")
     again = farshore(lab, "plan", "failover").last
     say.check("already failed over" in (again["lack"] or ""), f"so does a plan, whose steps are {[step['id'] for step in again['steps']]}")
-    with frozen_observer(lab):
+    with frozen(observer):
         lab.fault("start", "rg1")
         back = farshore(lab, "status")
         say.check(back.why != EARLY, f"the observer's DOWN is not believed of a region that is back: {back.why}")
@@ -131,12 +127,12 @@ def check_run(lab: Lab) -> None:
 
 def main() -> int:
     try:
-        with Lab(FARSHORE, nats_servers()[-1], say, "--no-gate", "--rate", "20", has_observer=True) as lab:
-            check_healthy(lab)
-            check_outage(lab)
-            check_run(lab)
-        with Lab(FARSHORE, nats_servers()[-1], say, "--no-gate", "--rate", "0") as lab:
+        with Lab(FARSHORE, server_path(), say, "--no-gate", "--rate", "20") as lab:
             say.check(farshore(lab, "status").why == "there is no verdict from an observer", "no observer: a full look")
+            observer = lab.spawn("observe", env={"XDG_STATE_HOME": os.path.join(lab.dir, "observer-state")})
+            check_healthy(lab)
+            check_outage(lab, observer)
+            check_run(lab, observer)
     except Failure as failure:
         say("FAIL", str(failure))
         return 1

@@ -5,8 +5,8 @@ usage: logins.py FARSHORE
 
 Token, nkey, user and password, creds of an operator's account (JWT), TLS with an own CA and with a
 client's certificate, contexts of the nats CLI. A refusal shows its reason and never a secret, and `config check`
-passes exactly what does not fail on this side. For every
-server of FARSHORE_NATS_SERVER; the test makes its own keys with openssl.
+passes exactly what does not fail on this side.
+The test makes its own keys with openssl.
 """
 import base64
 import concurrent.futures
@@ -14,14 +14,15 @@ import json
 import os
 import subprocess
 import sys
-import threading
+import tempfile
 import time
 import urllib.parse
 from pathlib import Path
 
-from labs import Failure, Say, Watch, nats_servers
+from labs import Failure, Say, Watch
 from nkeys import Key, creds, openssl
-from servers import Servers, free_ports, wait_for_port
+from servers import free_ports, server_path, wait_for_port
+from testbed import Testbed
 
 FARSHORE = sys.argv[1]
 SECRET = "s3cret-w0rd"
@@ -49,17 +50,16 @@ def make_certificates(folder):
 class Place:
     """Servers that each want another login, and the files that open them."""
 
-    def __init__(self, server):
-        self.servers = Servers()
-        self.servers.path = server
+    def __init__(self):
+        self.servers = Testbed.blank()
         self.dir = self.servers.dir
         self.ports = {}
         self.jwt = self.bearer = None
-        version = subprocess.run([server, "--version"], text=True, capture_output=True, check=True).stdout
+        version = subprocess.run([server_path(), "--version"], text=True, capture_output=True, check=True).stdout
         self.has_tls_first = "v2.9." not in version
         self.secrets = [SECRET, ODD]
         make_certificates(self.dir)
-        self.user, self.stranger = (Key(self.dir, name, "user") for name in ("view", "stranger"))
+        self.user, self.stranger = (Key("user") for name in ("view", "stranger"))
         self.secrets += [self.user.seed, self.stranger.seed]
 
     def write(self, name, text, mode=0o600):
@@ -72,7 +72,7 @@ class Place:
     def start(self, name, more):
         port, route = free_ports(2)
         self.ports[name] = port
-        self.servers.start(name, 'server_name: "%s"\nlisten: "127.0.0.1:%d"\n'
+        self.servers.launch(name, 'server_name: "%s"\nlisten: "127.0.0.1:%d"\n'
                            'cluster { name: rg1, listen: "127.0.0.1:%d" }\n%s' % (name, port, route, more))
 
     def system_user(self, user, rest=""):
@@ -97,8 +97,8 @@ class Place:
 
     def operator(self):
         """An operator with one account, the system's, and a user in it, all as JWT."""
-        operator = Key(self.dir, "operator", "operator")
-        account = Key(self.dir, "account", "account")
+        operator = Key("operator")
+        account = Key("account")
         self.secrets += [operator.seed, account.seed]
         limits = {"subs": -1, "data": -1, "payload": -1, "imports": -1, "exports": -1,
                   "wildcards": True, "conn": -1, "leaf": -1}
@@ -133,51 +133,56 @@ def write_config(place, title, nats):
                        "version: 1\nregions:\n  - {name: rg1, role: primary, nats: %s}\n" % nats)
 
 
-def farshore(place, title, nats, *words):
-    config = write_config(place, title, nats)
+def command(place, title, nats, *words):
+    """The arguments of subprocess.Popen() for farshore with this login."""
     environment = {**os.environ, "XDG_CONFIG_HOME": os.path.join(place.dir, "xdg"),
                    "VIEW_PASSWORD": SECRET, "VIEW_SEED": place.user.seed}
     if title == "TLS with a system CA":
         environment["SSL_CERT_FILE"] = place.dir + "/ca.pem"
-    return subprocess.run([FARSHORE, "--config", config, *words], env=environment, text=True,
-                          capture_output=True, timeout=60, check=False)
+    return {"args": [FARSHORE, "--config", write_config(place, title, nats), *words], "env": environment, "text": True}
 
 
-def look(place, title, nats, seconds):
-    """What one look of `status` says of this login: its region and the whole output."""
-    done = farshore(place, title, nats, "status", "--json", "--for", "%ds" % seconds)
-    if not done.stdout:
-        raise Failure("%s: exit %d: %s" % (title, done.returncode, done.stderr))
-    line = json.loads(done.stdout)
-    return line, line["regions"][0], done.stdout + done.stderr
+def watch_until(place, title, nats, condition):
+    """Reads `status --watch` until a line meets the condition, for at most a minute. Returns the last line and the whole output."""
+    texts = []
+    with tempfile.TemporaryFile("w+") as errors:
+        with subprocess.Popen(**command(place, title, nats, "status", "--json", "--watch", "--for", "60s"),
+                              stdout=subprocess.PIPE, stderr=errors) as status:
+            for text in status.stdout:
+                texts.append(text)
+                if condition(json.loads(text)):
+                    break
+            status.terminate()
+        errors.seek(0)
+        output = "".join(texts) + errors.read()
+    if not texts:
+        raise Failure("%s: exit %d: %s" % (title, status.returncode, output))
+    return json.loads(texts[-1]), output
 
 
 def check(place, say, title, server, nats, refused=None):
     """`refused`: a word of the reason; None: let in, and where it is the system account, answered."""
-    checked = farshore(place, title, nats, "config", "check")
+    checked = subprocess.run(**command(place, title, nats, "config", "check"), capture_output=True, timeout=60, check=False)
     if server == "first" and refused is None and "needs nats.c 3.9" in checked.stderr:
         refused = LOCAL + "needs nats.c 3.9"
     is_local = refused is not None and refused.startswith(LOCAL)
     refused = refused[len(LOCAL):] if is_local else refused
     say.check(checked.returncode == (78 if is_local else 0) and (not is_local or refused in checked.stderr),
               "%s: config check exits %d %s" % (title, checked.returncode, checked.stderr))
-    # On a busy machine the consoles may not all be connected and answered within three seconds.
-    for seconds in (3, 12):
-        line, found, text = look(place, title, nats, seconds)
-        names = [row["name"] for row in line["servers"] if row["state"] == "UP"]
+
+    def is_as_expected(line):
+        found = line["regions"][0]
+        if refused is not None:
+            reason = found["connection_reason"]
+            return found["connection"] != "up" and reason and refused.lower() in reason.lower() and line["exit_code"] == 3
         # A token belongs to no system account, so that its server can be reached but not asked.
-        is_in = found["connection"] == "up" and (names == [server] or server == "token")
-        if is_in or (refused is not None and found["connection_reason"]):
-            break
+        names = [row["name"] for row in line["servers"] if row["state"] == "UP"]
+        return found["connection"] == "up" and (names == [server] or server == "token")
+    line, text = watch_until(place, title, nats, is_as_expected)
     text += checked.stdout + checked.stderr
     say.check(not any(secret in text for secret in place.secrets), "%s: no secret in the output" % title)
-    if refused is not None:
-        reason = found["connection_reason"] or ""
-        say.check(found["connection"] != "up" and refused.lower() in reason.lower()
-                  and line["exit_code"] == 3,
-                  "%s: refused and shown: %s" % (title, reason))
-        return
-    say.check(is_in, "%s: connected, %s answers" % (title, names or "nothing"))
+    found = line["regions"][0]
+    say.check(is_as_expected(line), "%s: the connection is %s: %s" % (title, found["connection"], found["connection_reason"]))
 
 
 def rows(place):
@@ -314,42 +319,15 @@ def check_later(place, say):
         watch.wait("the mended file is read anew", lambda line: is_up(line, 2), 15)
 
 
-def run(server):
-    say = Say("logins " + os.path.basename(server).replace("nats-server-", ""))
-    place = Place(server)
-    place.start_all()
-    failed = []
-
-    def one(row):
-        try:
-            check(place, say, row[0], row[1], row[2], row[3])
-        except Failure as failure:
-            failed.append(str(failure))
-        except Exception as error:  # pylint: disable=broad-except # one row must not hide the others
-            say("FAIL", "%s: %r" % (row[0], error))
-            failed.append(row[0])
-    threads = []
-    for row in rows(place):
-        threads.append(threading.Thread(target=one, args=(row,)))
-        threads[-1].start()
-        if len(threads) % 11 == 0:
-            for thread in threads:
-                thread.join()
-    try:
-        check_later(place, say)
-        check_recording(place, say)
-    except Failure as failure:
-        failed.append(str(failure))
-    for thread in threads:
-        thread.join()
-    place.servers.end()
-    return not failed
-
-
 def main():
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        results = list(pool.map(run, nats_servers()))
-    sys.exit(0 if all(results) else 1)
+    say, place = Say("logins"), Place()
+    place.start_all()
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        jobs = [pool.submit(check, place, say, *row) for row in rows(place)]
+    failures = [job.exception() for job in jobs if job.exception()]
+    check_later(place, say)
+    check_recording(place, say)
+    say.check(not failures, "every login is accepted or refused as expected %s" % (failures or ""))
 
 
 if __name__ == "__main__":

@@ -10,8 +10,9 @@ import pathlib
 import subprocess
 import sys
 
-from guards import AFTER_LOSS, AFTER_RESTART, Retries
-from labs import Lab, Say, nats_servers
+from guards import AFTER_LOSS, Retries
+from labs import Lab, Say
+from servers import server_path
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "doubles"))
 from webhooks import Json, Receiver
@@ -67,7 +68,7 @@ class Scene(contextlib.ExitStack):
         return json.loads((done.stdout.splitlines() or [done.stderr])[-1])
 
     def run_words(self, verb: str) -> list[str]:
-        plan = Retries(f"the {verb}", AFTER_LOSS + AFTER_RESTART).plan(lambda: self.command("plan", verb), waive=())
+        plan = Retries(f"the {verb}", AFTER_LOSS).plan(lambda: self.command("plan", verb), waive=())
         return ["run", verb, "--confirm", plan["confirm"], "--reason", REASON]
 
 
@@ -119,7 +120,7 @@ def recovery(scene: Scene, say: Say, observer: subprocess.Popen) -> None:
 
 def main() -> int:
     say = Say("notifications")
-    with Receiver() as receiver, Lab(FARSHORE, nats_servers()[-1], say, "--no-gate", "--rate", "5") as lab, \
+    with Receiver() as receiver, Lab(FARSHORE, server_path(), say, "--no-gate", "--rate", "5") as lab, \
             Scene(lab, say, receiver) as scene:
         try:
             observer = outage(scene, say)

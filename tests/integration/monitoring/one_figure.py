@@ -15,7 +15,8 @@ import subprocess
 import sys
 import time
 
-from labs import ORIGINS, Failure, Lab, Say, Watch, is_well, nats_servers, region, verdict
+from labs import ORIGINS, Failure, Lab, Say, Watch, is_well, region, verdict
+from servers import server_path
 
 AT_RISK = re.compile(r"at risk: ([\d,]+)-([\d,]+) m")
 ON_WALL = re.compile(r"([\d,]+)-([\d,]+) messages")
@@ -140,7 +141,7 @@ def main():
     parser.add_argument("--no-observer", action="store_true")
     parser.add_argument("--against")
     options = parser.parse_args()
-    with Lab(options.farshore, nats_servers()[-1], say, "--keep-names", "--no-gate", has_observer=not options.no_observer) as lab:
+    with Lab(options.farshore, server_path(), say, "--keep-names", "--no-gate", has_observer=not options.no_observer) as lab:
         config = os.path.join(lab.dir, "short-hold.yaml")
         with open(lab.config, encoding="utf-8") as source, open(config, "w", encoding="utf-8") as file:
             file.write(re.sub(r"(?m)^verdict: .*$", "verdict: {hold: 4s, clear: 4s}", source.read()))

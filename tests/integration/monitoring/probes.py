@@ -3,9 +3,8 @@
 
 usage: probes.py FARSHORE PROBE_WATCH
 
-What a probe finds depends on no nats-server, so that one server is enough. Each fault must be seen as its own
-result and no other; the time from the fault to the first right word is printed and
-bounded. Beside the lab's configuration one with text, pin and names that only a pin can reach.
+Each fault must be seen as its own result and no other.
+Beside the lab's configuration one with text, pin and names that only a pin can reach.
 """
 import json
 import os
@@ -15,10 +14,11 @@ import sys
 import threading
 import time
 
-from labs import IS_TIMED, Failure, Lab, Say, nats_servers, patience
+from labs import Failure, Lab, Say, patience
+from servers import server_path
 
 FARSHORE, PROBE_WATCH = sys.argv[1:3]
-WELL = ["ok"] if IS_TIMED else ["ok", "slow", "timeout"]  # of who has no fault, while this machine stands still
+WELL = ["ok", "slow", "timeout"]  # of a probe without a fault; the last two while this machine is busy
 SEEN_S = 3.0  # a region that falls silent is known to by then
 
 
@@ -146,9 +146,9 @@ def wishes(lab, say):
 
 def main():
     say = Say("probes")
-    server = nats_servers()[-1]
+    server = server_path()
     try:
-        with Lab(FARSHORE, server, say, "--topology", "3+3", "--rate", "0") as lab:
+        with Lab(FARSHORE, server, say, "--topology", "3+3", "--no-gate", "--rate", "0") as lab:
             with Probes(lab.config, say) as probes:
                 start = time.monotonic()
                 for key in (RG1, RG2, CONTROL):

@@ -11,7 +11,8 @@ import sys
 import urllib.request
 
 import promtool
-from labs import Failure, Lab, Say, nats_servers
+from labs import Failure, Lab, Say
+from servers import server_path
 
 FARSHORE = sys.argv[1]
 
@@ -49,7 +50,7 @@ def play(lab: Lab, say: Say, log: pathlib.Path) -> None:
 def main() -> int:
     promtool.program()
     say = Say("scrape")
-    with Lab(FARSHORE, nats_servers()[-1], say, "--rate", "20") as lab:
+    with Lab(FARSHORE, server_path(), say, "--no-gate", "--rate", "10") as lab:
         log = pathlib.Path(lab.dir, "logs", "scraped.log")
         with log.open("w") as file:
             observer = subprocess.Popen([FARSHORE, "--config", lab.config, "observe", "--listen", "0"], stdout=file,

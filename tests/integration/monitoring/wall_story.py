@@ -7,20 +7,17 @@ With an observer it takes the verdict and the origins from the state bucket, wit
 says so. Each board has a state folder of its own, so that it cannot learn from a journal or a recording.
 """
 import contextlib
-import json
-import os
 import re
-import subprocess
 import sys
 
 import parts
-from guards import AFTER_LOSS, Retries
-from labs import PRODUCTION, Failure, Lab, Say, Watch, nats_servers, verdict
-from servers import Client
+from guards import AFTER_LOSS
+from labs import PRODUCTION, Lab, Say, Watch, verdict
+from servers import server_path
 from wall import MAY_ASK, Board, halves
 
 FARSHORE = sys.argv[1]
-OPTIONS = {"password": (), "production": PRODUCTION, "names": ("--keep-names",), "unobserved": ()}
+OPTIONS = {"observed": (*PRODUCTION, "--keep-names"), "unobserved": ()}
 
 
 @contextlib.contextmanager
@@ -35,30 +32,14 @@ def new_board(lab, say):
     say.check(not other, "the wallboard sent only read requests %s" % other)
 
 
-def fail_over(lab, say, waive):
-    def farshore(*words):
-        return subprocess.run([FARSHORE, "--config", lab.config, *words, "--json"], text=True, capture_output=True,
-                              check=False, timeout=240, env={**os.environ, "XDG_STATE_HOME": lab.dir + "/state"})
-
-    def run(plan, waivers):
-        done = farshore("run", "failover", *waivers, "--confirm", plan["confirm"], "--reason", "wall_story.py")
-        return json.loads(done.stdout.splitlines()[-1])
-    result = Retries("the failover", AFTER_LOSS).run(lambda: json.loads(farshore("plan", "failover").stdout), run, waive)
-    say.check(result["result"] == "DONE", "the failover is done: %s" % result["text"])
-
-
 def check_mapping(lab, say):
     """A value in several parts can be read, and a request with a body stores nothing."""
-    def client(user):
-        with open(os.path.join(lab.dir, "password." + user), encoding="utf-8") as file:
-            return Client(lab.nodes["rg2-n1"]["client_port"], user, file.read().strip())
-
     def read():
         view.send(f"PUB farshore.told.state.test.2 {view.inbox}.0 0\r\n\r\n")
         while not (line := view.file.readline()).startswith(b"MSG"):
             assert line and not line.startswith(b"-ERR"), line
         return view.file.read(int(line.split()[-1]))
-    app, view = client("app"), client("view")
+    app, view = lab.client("app", "rg2"), lab.client("view", "rg2")
     app.request("$KV.FARSHORE_STATE.test.2", "second part")
     view.request_text("farshore.told.state.test.2", "overwritten")
     say.wait("the view login reads a second part, and has not changed it", lambda: b"second part" in read(), 10)
@@ -84,36 +65,28 @@ def check_outage(lab, say, watch, has_observer):
         say.wait("it knows the loss and the observer", lambda: re.search(r"(?s)\d messages.*observer OK", board.screen()), 8)
 
 
-def play(name, server):
+def play(name):
     say = Say("wall_story " + name)
-    has_observer = name != "unobserved"
-    with Lab(FARSHORE, server, say, "--rate", "20", *OPTIONS[name], has_observer=has_observer) as lab:
+    has_observer = name == "observed"
+    with Lab(FARSHORE, server_path(), say, "--no-gate", "--rate", "10", *OPTIONS[name], has_observer=has_observer) as lab:
         with Watch(FARSHORE, lab.config, say) as watch:
             watch.wait("the mirrors have caught up", lambda line: line["mirrors"] and all(
                 row["state"] == "CAUGHT UP" and row["origin_config_age_ms"] is not None for row in line["mirrors"]), 30)
-            if name == "password":
+            if not has_observer:
                 check_mapping(lab, say)
             watch.see(4)  # the loss is unknown until the observer has several samples of each origin
             lab.fault("kill", "rg1")
             check_outage(lab, say, watch, has_observer)
-        fail_over(lab, say, [] if has_observer else ["G4", "G25"])  # only an observer knows the loss and the ack floors
+        # Only an observer knows the loss and the ack floors.
+        lab.finish("failover", waive=[] if has_observer else ["G4", "G25"], retry_on=AFTER_LOSS)
         with new_board(lab, say) as board:
             say.wait("it shows the failover", lambda: "FAILED OVER TO rg2, UNPROTECTED" in board.screen(), 20)
-            if name == "names":
+            if has_observer:
                 say.wait("and lists streams, not tail mirrors", lambda: re.search(r"and \d+ more", board.screen()) and
                          "FARSHORE_TAIL" not in board.screen(), 20)
                 return
             say.wait("and the state of each stream", lambda: re.search(r"AGENTESE +PROMOTED", board.screen()), 20)
 
 
-def main():
-    servers = nats_servers()
-    jobs = [("password", servers[0]), ("production", servers[-1]), ("names", servers[-1]), ("unobserved", servers[-1])]
-    try:
-        for job in parts.select(jobs, lambda name, _: (name,)):
-            play(*job)
-    except Failure as failure:
-        sys.exit("wall_story: %s" % failure)
-
-
-main()
+for part in parts.select(OPTIONS):
+    play(part)

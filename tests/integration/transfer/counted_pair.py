@@ -9,8 +9,10 @@ import socket
 import threading
 import time
 
-from operator_mode import Certificates, retry
-from servers import Client, Servers, free_ports, wait_for_port
+from checks import retry
+from operator_mode import Certificates
+from servers import Client, free_ports, wait_for_port
+from testbed import Testbed
 
 OTHER = {"east": "west", "west": "east"}
 
@@ -18,9 +20,8 @@ OTHER = {"east": "west", "west": "east"}
 class CountedPair:
     """The regions east and west; sent[region] is what the proxy has passed on from that region."""
 
-    def __init__(self, server: str, has_tls: bool) -> None:
-        self.servers = Servers()
-        self.servers.path = server
+    def __init__(self, has_tls: bool) -> None:
+        self.servers = Testbed.blank()
         self.sent = dict.fromkeys(OTHER, 0)
         self.connected_at = 0.0  # when east first connected to west
         self.lock = threading.Lock()
@@ -30,7 +31,7 @@ class CountedPair:
         for name in OTHER:
             listener = socket.create_server(("127.0.0.1", self.ports[name]["proxy"]))
             threading.Thread(target=self.accept, args=(listener, name), daemon=True).start()
-            self.servers.start(name, self.config(name, tls))
+            self.servers.launch(name, self.config(name, tls))
         for name in OTHER:
             wait_for_port(self.ports[name]["client"])
 

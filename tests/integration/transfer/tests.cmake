@@ -1,1 +1,1 @@
-fs_lab_test(transfer transfer.py RUNS farshore PARTS)
+fs_lab_test(transfer transfer.py RUNS farshore)
