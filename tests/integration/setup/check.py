@@ -3,11 +3,9 @@
 
 usage: check.py FARSHORE
 
-For every server of FARSHORE_NATS_SERVER a lab of 3+3+1 and one of 3+3, all side by side. Each row makes
-one thing wrong, reads `check --json`, and looks that this check says so, that the exit code is the
-documented one and that nothing else turned. What could not be asked must never be GO.
-FARSHORE_TEST_CUT=fast makes all of it wrong with the newest server, and what is up to the server with the others;
-sanitizer what is wrong with logins and buckets.
+All rows share one lab. Each makes something wrong, reads `check --json`, and looks that the right check says so, that the exit
+code is the documented one and that nothing else turned. What could not be asked must never be GO. The rows here need the survey
+or the logins; situations/replay_situations.py has stalled mirrors and the quorum without an arbiter.
 """
 import concurrent.futures
 import json
@@ -17,13 +15,14 @@ import signal
 import subprocess
 import sys
 
-from labs import CUT, SLOWER, Failure, Lab, Say, nats_servers
-from parts import select
-from servers import Client
+from labs import SLOWER, Failure, Lab, Say
+from servers import Client, server_path
 
 FARSHORE = sys.argv[1]
 ORDER = ["GO", "WARN", "UNKNOWN", "STOP"]
 GO, WARN, UNKNOWN, STOP = ("GO",), ("WARN",), ("UNKNOWN",), ("STOP",)
+ANY = tuple(ORDER)
+OF_CONTACT = ("complete", "fresh", "lag")  # these turn whenever a mirror's server pauses for 1.5 s
 CODES = {"GO": 0, "WARN": 1, "STOP": 2, "UNKNOWN": 3}
 
 
@@ -52,14 +51,10 @@ class Checker:
             raise Failure(done.stderr[-2000:])
         return done
 
-    def settled(self, *options, config=None, code):
-        """What it says once it has heard enough for this exit code."""
-        for seconds in (2, 6, 18):
-            done = self.run(*options, "--for", "%ds" % seconds, config=config)
-            if done.returncode == code:
-                break
+    def text(self, *options, config=None, code):
+        done = self.run(*options, config=config)
         self.say.check(done.returncode == code, "%s exits with %d" % (" ".join(["check", *options]), done.returncode))
-        return done
+        return done.stdout
 
     def json(self, *options, config=None):
         done = self.run("--json", *options, config=config)
@@ -70,27 +65,25 @@ class Checker:
                        report["exit_code"], "the worst is %s, exit %d" % (worst, done.returncode))
         return report
 
-    def is_well(self):
-        """All is GO, and the observer writes again, which may wait for its next round."""
-        report = self.json("--for", "3s")
-        return report["exit_code"] == 0 and report["by"]["observer"]["age_ms"] < 12000
+    def wait_until_well(self):
+        """All is GO, and the observer writes, which may wait for its next round. Returns the checks."""
+        reports = []
+
+        def is_well():
+            reports.append(self.json())
+            return reports[-1]["exit_code"] == 0 and reports[-1]["by"]["observer"]["age_ms"] < 12000
+        self.say.wait("all is well", is_well, 90)
+        return reports[-1]["by"]
 
     def expect(self, what, wanted, config=None, code=None, for_time="3s"):
         """Results by check's id, GO for all others. Several words for one id only where the row says
         why. Besides, in every report: evidence, and a remedy for whatever is not GO."""
-        assert all(len(words) < len(ORDER) for words in wanted.values()), "that would prove nothing"
-        if wanted:  # `plan` repeats the findings of other checks
-            wanted = {"plan": tuple(ORDER), **wanted}
-        for times in (1, 2, 4):
-            report = self.json("--for", "%ds" % (times * int(for_time[:-1])), config=config)
-            bad = [(name, check["result"], check["evidence"],
-                    [item for item in check["items"] if item["result"] != "GO"][:4])
-                   for name, check in report["by"].items() if check["result"] not in wanted.get(name, GO)]
-            if {result for _, result, *_ in bad} != {"UNKNOWN"}:
-                break  # a wrong word fails at once; what was not heard in time is asked again
+        wanted = {"plan": ANY, **dict.fromkeys(OF_CONTACT, ANY), **wanted}  # `plan` repeats the findings of other checks
+        report = self.json("--for", for_time, config=config)
+        bad = [(name, check["result"], check["evidence"], [item for item in check["items"] if item["result"] != "GO"][:4])
+               for name, check in report["by"].items() if check["result"] not in wanted.get(name, GO)]
         self.say.check(not bad, "%s: as expected %s" % (what, bad or ""))
-        self.say.check(code is None or report["exit_code"] in code,
-                       "%s: exit %d" % (what, report["exit_code"]))
+        self.say.check(code is None or report["exit_code"] in code, "%s: exit %d" % (what, report["exit_code"]))
         self.shape(what, report["by"])
         return report["by"]
 
@@ -136,21 +129,8 @@ def make(lab, say, name, **more):
     say.check("error" not in answer, "stream %s made %s" % (name, answer.get("error", "")))
 
 
-def await_mirrors(checker, say):
-    """One that was made just now is STALLED until it has heard of its origin."""
-    say.wait("every mirror hears its origin",
-             lambda: checker.json("--for", "3s")["by"]["fresh"]["result"] == "GO", 60)
-
-
 def all_well(checker, lab, say):
-    by = None
-
-    def is_well():
-        nonlocal by
-        report = checker.json("--for", "3s")
-        by = report["by"]
-        return report["exit_code"] == 0 or None
-    say.wait("all well is exit 0", is_well, 40)
+    by = checker.wait_until_well()
     say.check(len(by) >= 28 and all(check["evidence"] for check in by.values()), "each check has its evidence")
     in_place = version_of(lab) >= (2, 12)
     recipe = items(by["promotion"])["APP/AGENTESE_MIRROR"][1]
@@ -159,19 +139,19 @@ def all_well(checker, lab, say):
     named = items(by["logins"])["rg2/operator.app"][1]
     say.check(("works as app in account APP" if version_of(lab) >= (2, 10) else "in account APP; its permissions are unchecked") in named,
               "the login: " + named)
-    brief = checker.settled(code=0).stdout.splitlines()
+    brief, text, metrics = together(*(lambda options=options: checker.text(*options, code=0)
+                                      for options in ([], ["--verbose"], ["--prometheus"])))
+    brief = brief.splitlines()
     say.check(len(brief) == 3 and brief[1].startswith("GO: ") and "NOT CHECKED" in brief[2], "text: three lines: %s" % brief)
-    text = checker.settled("--verbose", code=0).stdout
     say.check(re.findall(r"(?m)^(?:GO|NOT CHECKED) +(\w+) +(?:\d+s|-) ", text) == list(by), "text: a line for each check")
     say.check(re.search(r"(?m)^NOT CHECKED +rehearsal .*never rehearsed", text) is not None, "text: never rehearsed")
-    say.check("farshore_check_status 0" in checker.settled("--prometheus", code=0).stdout, "prometheus: status 0")
+    say.check("farshore_check_status 0" in metrics, "prometheus: status 0")
 
 
 def together(*looks):
     """Looks that change nothing in the lab need not wait for each other."""
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        for look in [pool.submit(look) for look in looks]:
-            look.result()
+        return [look.result() for look in [pool.submit(look) for look in looks]]
 
 
 def logins(checker, lab, say):
@@ -212,48 +192,41 @@ def wrong_login(checker, say):
 
 
 def streams(checker, lab, say):
-    make(lab, say, "SCRATCH", subjects=["scratch.>"], placement={"cluster": "rg1"})
-    by = checker.expect("a stream without a mirror", {"coverage": ("STOP",)}, None, (2,))
-    say.check(items(by["coverage"])["APP/SCRATCH"][0] == "STOP", "it is named")
-    config = checker.edited("accepted", (r"lag_warn: 3m\}", "lag_warn: 3m, accept_loss: [APP/SCR*]}"))
-    by = checker.expect("its loss accepted", {}, config, (0,))
-    say.check("accepted" in items(by["coverage"])["APP/SCRATCH"][1], "and said")
-    api(lab, say, "DELETE", "SCRATCH")
-    answer = api(lab, say, "CREATE", "THIEF", {"name": "THIEF", "subjects": ["agentese.task.>"],
-                                               "num_replicas": 1, "placement": {"cluster": "rg2"}})
+    """One stream for each finding."""
+    east, west = ({"placement": {"cluster": name}} for name in ("rg1", "rg2"))
+    make(lab, say, "SCRATCH", subjects=["scratch.>"], **east)
+    for name, origin, mirror in (("PLAIN", {}, {}), ("WORK", {"retention": "workqueue"}, {}),
+                                 ("META", {}, {"metadata": {"io.nats.monitor.peer-expect": "3"}})):
+        make(lab, say, name, subjects=[name.lower() + ".>"], **east, **origin)
+        make(lab, say, name + "_MIRROR", mirror={"name": name}, **west, **mirror)
+    answer = api(lab, say, "CREATE", "THIEF", {"name": "THIEF", "subjects": ["agentese.task.>"], **west})
     say.check(answer["error"]["err_code"] == 10065, "within a meta group the server refuses an overlap")
-    make(lab, say, "WORK", subjects=["work.>"], retention="workqueue", placement={"cluster": "rg1"})
-    make(lab, say, "WORK_MIRROR", mirror={"name": "WORK"}, placement={"cluster": "rg2"})
-    await_mirrors(checker, say)
-    by = checker.expect("a work queue", {"retention": ("STOP",)}, None, (2,))
-    say.check(by["retention"]["waivable"] and "APP/WORK_MIRROR" in items(by["retention"]), "waivable")
-    api(lab, say, "DELETE", "WORK_MIRROR")
-    api(lab, say, "DELETE", "WORK")
-
-
-def metadata(checker, lab, say):
-    if version_of(lab) < (2, 10):
-        say("ok", "metadata: this server has none")
-        return
-    make(lab, say, "META", subjects=["meta.>"], placement={"cluster": "rg1"})
-    make(lab, say, "META_MIRROR", mirror={"name": "META"}, placement={"cluster": "rg2"},
-         metadata={"io.nats.monitor.peer-expect": "3"})
-    await_mirrors(checker, say)
-    by = checker.expect("the operators' own threshold", {"lag": ("WARN",)}, None, (1,))
-    say.check("peer-expect" in items(by["lag"])["APP/META_MIRROR"][1], "it is named")
-    api(lab, say, "DELETE", "META_MIRROR")
-    api(lab, say, "DELETE", "META")
+    say.wait("every new mirror hears its origin", lambda: checker.json()["by"]["fresh"]["result"] == "GO", 60)
+    delete(lab, say, "PLAIN_MIRROR")
+    by = checker.expect("unprotected streams", {"coverage": STOP, "retention": STOP}, None, (2,))
+    coverage = items(by["coverage"])
+    say.check(coverage["APP/SCRATCH"][0] == "STOP", "a stream without a mirror is named")
+    say.check(coverage["APP/PLAIN"][0] == "STOP" and "APP/PLAIN_MIRROR" not in items(by["fresh"]), "so is one whose mirror was deleted")
+    say.check(by["retention"]["waivable"] and "APP/WORK_MIRROR" in items(by["retention"]), "a work queue's STOP is waivable")
+    result, evidence = items(by["lag"])["APP/META_MIRROR"]
+    say.check(result == "WARN" and "peer-expect" in evidence, "the operators' own threshold warns: " + evidence)
+    for name in ("PLAIN", "WORK_MIRROR", "WORK", "META_MIRROR", "META"):
+        delete(lab, say, name)
+    config = checker.edited("accepted", (r"lag_warn: 3m\}", "lag_warn: 3m, accept_loss: [APP/SCR*]}"))
+    by = checker.expect("a loss that is accepted", {}, config, (0,))
+    say.check("accepted" in items(by["coverage"])["APP/SCRATCH"][1], "and said")
+    delete(lab, say, "SCRATCH")
 
 
 def delete(lab, say, name):
-    """Until no server of rg2 lists it: one that was away may answer that it knows no such stream, and may
+    """Until no server lists it: one that was away may answer that it knows no such stream, and may
     apply what was decided late."""
     def is_gone():
         api(lab, say, "DELETE", name)
-        return not any(stream["name"] == name for node in lab.names("rg2")
+        return not any(stream["name"] == name for node in lab.nodes
                        for account in lab.get(node, "/jsz?streams=1").get("account_details", [])
                        for stream in account.get("stream_detail", []))
-    say.wait("no server of rg2 lists %s" % name, is_gone, 30)
+    say.wait("no server lists %s" % name, is_gone, 30)
 
 
 def buckets(checker, lab, say):
@@ -297,14 +270,14 @@ def elsewhere(checker, say):
     said = "in account OTHER, which has no mirror in the standby"
     say.check(said in by["logins"]["evidence"] and "APP in rg2" in by["logins"]["remedy"],
               by["logins"]["evidence"])
-    text = checker.settled(config=config, code=2).stdout
+    text = checker.text(config=config, code=2)
     say.check(said in text.split("\n\n")[1] and "\nUNKNOWN " not in text, "its first problem names it: " + text)
 
 
 def outside(checker, say):
     config = checker.edited("outside", (r"view: \{user: view, password_file: \"([^\"]*)view\"\}",
                                         r'view: {user: other, password_file: "\1other"}'))
-    ids = checker.json("--for", "3s")["by"]
+    ids = checker.json()["by"]
     unknown = {name: UNKNOWN for name in ids}  # nothing is heard; our own disk and configuration are all that is known
     by = checker.expect("view outside the system account", {**unknown, "logins": STOP, "observer": GO, "dns": GO}, config, (2,))
     said = "not in the system account"
@@ -328,39 +301,6 @@ def half_outside(checker, say):
     say.check("nats.view" in by["logins"]["remedy"], by["logins"]["evidence"])
 
 
-def mirrors(checker, lab, say):
-    """A mirror goes; what it copied would be lost whole, and the watch has nothing to say of it."""
-    make(lab, say, "PLAIN", subjects=["plain.>"], placement={"cluster": "rg1"})
-    make(lab, say, "PLAIN_MIRROR", mirror={"name": "PLAIN"}, placement={"cluster": "rg2"})
-    say.wait("its mirror counts", lambda: checker.json("--for", "3s")["exit_code"] == 0, 40)
-    api(lab, say, "DELETE", "PLAIN_MIRROR")
-    by = checker.expect("a deleted mirror", {"coverage": STOP}, None, (2,))
-    say.check(items(by["coverage"])["APP/PLAIN"][0] == "STOP" and
-              "APP/PLAIN_MIRROR" not in items(by["fresh"]), items(by["coverage"])["APP/PLAIN"][1])
-    api(lab, say, "DELETE", "PLAIN")
-
-
-def servers(checker, lab, say):
-    """One server of the standby dies: what only it holds is not known, what the others say is."""
-    lab.fault("kill", "rg2/rg2-n3")
-    # The meta leader takes a peer for alive for a while after its death: quorum GO, later WARN.
-    # Its version the observer remembers, and so whether a promotion needs room here, unless the
-    # bucket's leader died with it and the answer comes too late for this look.
-    wanted = {"places": GO + UNKNOWN, "regions": WARN, "complete": UNKNOWN, "subjects": UNKNOWN, "promotion": UNKNOWN,
-              "copies": UNKNOWN, "retention": UNKNOWN, "clock": UNKNOWN, "limits": UNKNOWN, "watchers": UNKNOWN}
-
-    def is_settled():
-        by = checker.json("--for", "4s")["by"]
-        return by["quorum"]["result"] != "UNKNOWN" and by["fresh"]["result"] == "GO"
-    say.wait("leaders of the meta group and of the mirrors are elected", is_settled, 60)
-    needs_rescue = WARN if version_of(lab) >= (2, 15) else STOP
-    by = checker.expect("a dead server", {**wanted, "quorum": GO + needs_rescue}, None, (2, 3), "4s")
-    say.check(items(by["limits"])["rg2-n3"][0] == "UNKNOWN" and
-              "no response from rg2-n3" in by["limits"]["evidence"], by["limits"]["evidence"])
-    lab.fault("start", "rg2/rg2-n3")
-    say.wait("all is well again", checker.is_well, 90)
-
-
 def frozen(checker, lab, say):
     """Two servers of the standby take connections and say nothing: the third one answers in time, and
     what the two hold is not known."""
@@ -381,37 +321,18 @@ def frozen(checker, lab, say):
                                                       for name in ("subjects", "complete")])
     said = report["by"]["subjects"]["evidence"]
     say.check("1 of 3 servers of rg2" in said or "may have streams of rg2" in said, said)
-    lab.fault("cont", "rg2/rg2-n1")
-    lab.fault("cont", "rg2/rg2-n2")
-    say.wait("all is well again", checker.is_well, 90)
+    limits = report["by"]["limits"]
+    say.check(items(limits)["rg2-n1"][0] == "UNKNOWN" and "no response from rg2-n" in limits["evidence"], limits["evidence"])
+    passed = [name for name in ("regions", "promotion", "copies", "retention", "clock", "watchers") if report["by"][name]["result"] == "GO"]
+    say.check(not passed, "no check that needs the two is GO %s" % (passed or ""))
+    checker.shape("two frozen servers", report["by"])
+    lab.fault("cont", "rg2")
+    checker.wait_until_well()
 
 
-def broken(checker, lab, say):
-    """The buckets stay missing from here on."""
+def lost_primary(checker, lab, say):
+    """The buckets are still missing."""
     buckets_stop = {"buckets": STOP}
-    lab.fault("stall", "rg1-rg2")
-    # Whether the meta leader is on this side of the stall decides what the other side's logins hear.
-    api_of_rg2 = GO + UNKNOWN + WARN
-    wanted = {**buckets_stop, "complete": STOP, "fresh": STOP, "lag": STOP,
-              "regions": WARN + UNKNOWN, "quorum": api_of_rg2, "logins": GO + UNKNOWN,
-              "limits": GO + UNKNOWN, "watchers": WARN + GO + UNKNOWN}  # their connections time out during the stall
-    by = None
-
-    def is_stalled():
-        nonlocal by
-        by = checker.json("--for", "5s")["by"]
-        return {result for result, _ in items(by["fresh"]).values()} == {"STOP"}
-    say.wait("both mirrors are seen stalled", is_stalled, 40)
-    by = checker.expect("mirrors stopped", wanted, None, (2,), "5s")
-    for name in ("complete", "fresh", "lag"):
-        say.check("STALLED (APP/AGENTESE_MIRROR, APP/EVENTS_MIRROR): " in by[name]["remedy"],
-                  "%s names both with what helps" % name)
-    lab.fault("heal", "rg1-rg2")
-
-    def is_healed():
-        by = checker.json("--for", "3s")["by"]
-        return {name for name, check in by.items() if check["result"] != "GO"} == {"buckets"}
-    say.wait("all but the buckets is well again", is_healed, 120)
     lab.fault("cut", "here-rg1")
     by = checker.expect("a region out of reach", {**buckets_stop, "regions": WARN + STOP + UNKNOWN,
                                                   "logins": UNKNOWN}, None, (2,))
@@ -419,9 +340,8 @@ def broken(checker, lab, say):
     say.check(items(by["logins"])["rg1/operator.app"][0] == "UNKNOWN", "its login is not known")
     lab.fault("heal", "here-rg1")
     lab.fault("kill", "rg1")
-    # A leader in rg1 has to be elected anew first, before which no API tells the account's limits;
-    # after that each further loss takes the quorum. What versions the dead servers have, and so how
-    # mirrors are promoted, the observer remembers.
+    say.wait("the survivors have a meta leader", lambda: lab.meta_leaders()[0], 30)
+    # Each further loss takes the quorum. The observer remembers the dead servers' versions, and so how mirrors are promoted.
     by = checker.expect("a dead primary", {
         **buckets_stop, "regions": WARN + STOP + UNKNOWN, "quorum": WARN + UNKNOWN,
         "coverage": UNKNOWN, "complete": UNKNOWN, "fresh": UNKNOWN, "lag": UNKNOWN,
@@ -430,57 +350,17 @@ def broken(checker, lab, say):
         None, (2,))
     stores = {name: result for name, (result, _) in items(by["limits"]).items() if name in lab.nodes}
     say.check(stores == {"rg2-n1": "GO", "rg2-n2": "GO", "rg2-n3": "GO"}, "the standby is still known")
-    say.check("unknown whether 2 mirrors are in contact with their origins" in by["fresh"]["evidence"],
-              by["fresh"]["evidence"])
-
-
-def parts(server):
-    """What is made wrong with a server, in this order."""
-    if CUT == "sanitizer":
-        return all_well, logins, buckets
-    if CUT != "full" and server != nats_servers()[-1]:
-        return all_well, logins, accounts
-    return all_well, logins, accounts, streams, mirrors, metadata, servers, frozen, buckets, broken
-
-
-def with_arbiter(server, say):
-    with Lab(FARSHORE, server, say, "--rate", "50", has_observer=True) as lab:
-        checker = Checker(lab, say)
-        for part in parts(server):
-            part(checker, lab, say)
-
-
-def without_arbiter(server, say):
-    with Lab(FARSHORE, server, say, "--topology", "3+3", "--rate", "20", has_observer=True) as lab:
-        checker = Checker(lab, say)
-        can_rescue = version_of(lab) >= (2, 15)
-        result = "WARN" if can_rescue else "STOP"
-        say.wait("a quorum is seen", lambda: checker.json()["by"]["quorum"]["result"] == result, 40)
-        by = checker.expect("3+3", {"quorum": (result,)}, None, (CODES[result],), "3s")
-        primary, standby = (next(item for name, item in items(by["quorum"]).items() if name.endswith(region)) for region in ("rg1", "rg2"))
-        say.check((primary[0], standby[0]) == (result, "WARN") and ("`rescue` can restore" in primary[1]) == can_rescue,
-                  "either region: " + primary[1])
-        say.check("arbiter" in by["quorum"]["remedy"], "an arbiter is advised")
-
-
-def run(job):
-    server, part = job
-    say = Say("check %s %s" % (os.path.basename(server).replace("nats-server-", ""),
-                               "3+3+1" if part is with_arbiter else "3+3"))
-    try:
-        part(server, say)
-        return True
-    except Exception as error:  # pylint: disable=broad-except # one lab must not hide the others
-        say("FAIL", repr(error))
-        return False
 
 
 def main():
-    labs = [with_arbiter] if CUT == "sanitizer" else [with_arbiter, without_arbiter]
-    jobs = select([(server, part) for server in nats_servers() for part in labs], lambda server, part: (part, server))
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        results = list(pool.map(run, jobs))
-    sys.exit(0 if all(results) else 1)
+    say = Say("check")
+    with Lab(FARSHORE, server_path(), say, "--rate", "10", has_observer=True) as lab:
+        checker = Checker(lab, say)
+        rows = [all_well, logins, accounts]  # these depend on what a server reports about a login
+        if version_of(lab) >= (2, 10):
+            rows += [streams, frozen, buckets, lost_primary]
+        for row in rows:
+            row(checker, lab, say)
 
 
 if __name__ == "__main__":

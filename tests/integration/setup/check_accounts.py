@@ -6,13 +6,11 @@ Both accounts have a stream ORDERS on the subjects orders.>, and BILLING also ha
 """
 import json
 import os
-import signal
-import subprocess
 import sys
 
-import servers
-from operator_mode import SuperCluster, retry, write_private
-from servers import check
+from checks import expect, failed, retry
+from operator_mode import write_private
+from testbed import Testbed
 
 FARSHORE = sys.argv[1]
 USER_INFO, CONNZ = "$SYS.REQ.USER.INFO", "$SYS.REQ.SERVER.PING.CONNZ"
@@ -43,20 +41,19 @@ class Deployment:
                              json.dumps({"version": 1, "name": name, "nats": shared, "regions": regions}))
 
     def run(self, config, *words):
-        return subprocess.run([FARSHORE, "--config", config, *words], env=self.nats.env, stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=120, check=False)
+        return self.nats.farshore(*words, config=config)
 
-    def expect(self, title, config, **results):
-        """Checks until exactly these checks are not GO, as a busy machine makes others UNKNOWN. Returns all by id."""
-        for _ in range(8):
-            done = self.run(config, "check", "--json")
-            checks = {row["id"]: row for row in json.loads(done.stdout or sys.exit(done.stderr))["checks"]}
-            bad = {name: row["result"] for name, row in checks.items() if row["result"] != "GO"}
-            if results and not any(item["result"] != "GO" and not is_repeated(checks, item) for item in checks["plan"]["items"]):
-                bad.pop("plan", None)
-            if bad == results:
-                break
-        check(title, bad == results, [(name, checks[name]["result"], checks[name]["evidence"]) for name in {*bad, *results}])
+    def checks(self, config):
+        done = self.run(config, "check", "--json")
+        return {row["id"]: row for row in json.loads(done.stdout or sys.exit(done.stderr))["checks"]}
+
+    def check_finds(self, title, config, **results):
+        """Exactly these checks must not be GO. Returns all by id."""
+        checks = self.checks(config)
+        bad = {name: row["result"] for name, row in checks.items() if row["result"] != "GO"}
+        if results and not any(item["result"] != "GO" and not is_repeated(checks, item) for item in checks["plan"]["items"]):
+            bad.pop("plan", None)
+        expect(title, bad == results, [(name, checks[name]["result"], checks[name]["evidence"]) for name in {*bad, *results}])
         return checks
 
 
@@ -70,52 +67,47 @@ def items(row):
 
 
 def two_accounts_pass(place):
-    checks = place.expect("two accounts pass", place.config("stock", place.stock))
+    checks = place.check_finds("two accounts pass", place.config("stock", place.stock))
     login = items(checks["logins"])["west/operator.app[1]"]
-    check("a login has its account's name and key", (login["account"], login["account_key"]) == ("BILLING", place.billing.key), login)
+    expect("a login has its account's name and key", (login["account"], login["account_key"]) == ("BILLING", place.billing.key), login)
     keys = {name: item["account_key"] for name, item in items(checks["coverage"]).items()}
-    check("so has each stream", keys == {f"{account}/{stream}": place.nats.accounts[account].key for account, stream in STREAMS}, keys)
+    expect("so has each stream", keys == {f"{account}/{stream}": place.nats.accounts[account].key for account, stream in STREAMS}, keys)
 
 
 def user_info_denied(place):
-    place.expect("without USER.INFO the view establishes the accounts, but the permissions are unchecked",
+    place.check_finds("without USER.INFO the view establishes the accounts, but the permissions are unchecked",
                  place.config("denied", place.denied), logins="WARN")
-    checks = place.expect("without CONNZ as well they are unknown", place.config("unknown", place.denied, view=place.no_connz),
+    checks = place.check_finds("without CONNZ as well they are unknown", place.config("unknown", place.denied, view=place.no_connz),
                           logins="UNKNOWN", limits="UNKNOWN", buckets="UNKNOWN")
-    check("the remedy names both subjects", USER_INFO in checks["logins"]["remedy"] and CONNZ in checks["logins"]["remedy"])
+    expect("the remedy names both subjects", USER_INFO in checks["logins"]["remedy"] and CONNZ in checks["logins"]["remedy"])
 
 
 def login_missing(place):
-    checks = place.expect("an account without a login stops", place.config("missing", place.denied[:1]),
+    checks = place.check_finds("an account without a login stops", place.config("missing", place.denied[:1]),
                           logins="STOP", limits="UNKNOWN")
-    check("it is named", items(checks["logins"])["west/account/BILLING"]["result"] == "STOP"
-          and "BILLING in west" in checks["logins"]["remedy"], checks["logins"])
+    expect("it is named", items(checks["logins"])["west/account/BILLING"]["result"] == "STOP"
+           and "BILLING in west" in checks["logins"]["remedy"], checks["logins"])
 
 
 def wrong_order(place):
-    checks = place.expect("buckets in the second login's account stop", place.config("swapped", place.stock[::-1]),
+    checks = place.check_finds("buckets in the second login's account stop", place.config("swapped", place.stock[::-1]),
                           buckets="STOP")
-    check("the remedy is the order", "list the login of account SHOP first" in checks["buckets"]["remedy"], checks["buckets"])
-    checks = place.expect("observe that begins elsewhere warns", place.config("mixed", place.stock, place.stock[::-1]),
+    expect("the remedy is the order", "list the login of account SHOP first" in checks["buckets"]["remedy"], checks["buckets"])
+    checks = place.check_finds("observe that begins elsewhere warns", place.config("mixed", place.stock, place.stock[::-1]),
                           buckets="WARN")
-    check("the remedy is the order", "account SHOP first under nats.observe" in checks["buckets"]["remedy"], checks["buckets"])
+    expect("the remedy is the order", "account SHOP first under nats.observe" in checks["buckets"]["remedy"], checks["buckets"])
 
 
 def region_without_urls(place):
-    checks = place.expect("a region without URLs passes", place.config("no-urls", place.stock, without_urls="east"))
-    check("with advice", "nats.urls of east" in checks["regions"]["remedy"], checks["regions"])
+    checks = place.check_finds("a region without URLs passes", place.config("no-urls", place.stock, without_urls="east"))
+    expect("with advice", "nats.urls of east" in checks["regions"]["remedy"], checks["regions"])
 
 
 def probes(place, title, config, expected):
     """expected: the sorted names of the streams that answer probes through the standby."""
-    def taken(seconds):
-        writes = json.loads(place.run(config, "status", "--json", "--for", f"{seconds}s").stdout)["writes"]
-        return sorted(f'{row["account"]}/{row["stream"]}' for row in writes if row["via"] == "west" and row["result"] == "taken")
-    found = None
-    for seconds in (3, 6, 12, 24, 48):  # a busy machine takes long to connect
-        if (found := taken(seconds)) == expected:
-            break
-    check(title, found == expected, found)
+    writes = json.loads(place.run(config, "status", "--json", "--for", "5s").stdout)["writes"]
+    found = sorted(f'{row["account"]}/{row["stream"]}' for row in writes if row["via"] == "west" and row["result"] == "taken")
+    expect(title, found == expected, found)
 
 
 def receive_until_pong(client):
@@ -137,31 +129,26 @@ def probes_stay_in_their_account(place):
     if not place.nats.monitor("west-n1", "varz")["version"].startswith("2.9."):  # there an only login probes every subject
         probes(place, "one login probes its own account only", place.config("probes-one", place.stock[:1]), ["SHOP/ORDERS"])
     received = receive_until_pong(spy)
-    check("no probe is published in another account", b"invoices" not in received, received)
+    expect("no probe is published in another account", b"invoices" not in received, received)
 
 
 def main():
-    with SuperCluster(accounts=("SHOP", "BILLING")) as nats:
+    with Testbed(accounts=("SHOP", "BILLING"), farshore=FARSHORE) as nats:
         place = Deployment(nats)
         config = place.config("observer", place.stock)
-        log = os.path.join(nats.dir, "observer.log")
+        observer = nats.spawn("observe", config=config)
 
         def observed():
-            with open(log, encoding="utf-8") as file:
+            with open(observer.log, encoding="utf-8") as file:
                 return file.read()
-        with open(log, "w", encoding="utf-8") as out, subprocess.Popen(
-                [FARSHORE, "--config", config, "observe"], env=nats.env, stdout=out, stderr=out,
-                preexec_fn=servers.die_with_parent) as observer:
-            try:
-                retry("the observer misses its bucket", lambda: "bucket FARSHORE_STATE" in observed())
-                retry("setup", lambda: place.run(config, "setup", "--yes").returncode == 0)
-                two_accounts_pass(place)  # which includes that the observer found the new bucket
-                for part in (user_info_denied, login_missing, wrong_order, region_without_urls, probes_stay_in_their_account):
-                    part(place)
-            finally:
-                observer.send_signal(signal.SIGTERM)
-        check("stock credentials cause no note", "not probed" not in observed() and "another account" not in observed(), observed())
-    return 1 if servers.failed else 0
+        retry("the observer misses its bucket", lambda: "bucket FARSHORE_STATE" in observed())
+        done = place.run(config, "setup", "--yes")
+        expect("setup succeeds", done.returncode == 0, done.stdout, done.stderr)
+        retry("the observer has found the new bucket", lambda: place.checks(config)["observer"]["result"] == "GO")
+        for part in (two_accounts_pass, user_info_denied, login_missing, wrong_order, region_without_urls, probes_stay_in_their_account):
+            part(place)
+        expect("stock credentials cause no note", "not probed" not in observed() and "another account" not in observed(), observed())
+    return 1 if failed else 0
 
 
 if __name__ == "__main__":

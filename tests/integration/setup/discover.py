@@ -15,8 +15,10 @@ import sys
 import termios
 import time
 
-from operator_mode import SuperCluster, retry, write_context
-from servers import Servers, check, failed, free_ports, wait_for_port
+from checks import expect, failed, retry
+from operator_mode import write_context
+from servers import free_ports, wait_for_port
+from testbed import Testbed
 
 FARSHORE = sys.argv[1]
 ROLES = {"west": "primary", "east": "standby", "arbiter": "arbiter"}  # not the order of the alphabet
@@ -57,43 +59,37 @@ def listed(text):
     return re.findall(r'^      - {context: "(.*?)"}', text or "", re.MULTILINE)
 
 
-def verdicts(nats, *words, **env):
-    _, out, errors = run(nats, *words, "status", "--json", **env)
-    if not out.startswith("{"):
-        return errors
-    return {region["name"]: region["verdict"] for region in json.loads(out)["regions"]}
+def check_verdicts(nats, title, want, *words, **env):
+    _, out, errors = run(nats, "status", "--json", *words, **env)
+    regions = json.loads(out)["regions"] if out.startswith("{") else []
+    expect(title, {region["name"]: region["verdict"] for region in regions} == want, regions, errors)
 
 
-def await_verdicts(nats, title, want, *words, seconds=2, **env):
-    """On a busy machine a short look may miss a server, so longer ones follow."""
-    got = None
-    for look in (seconds, 2 * seconds, 4 * seconds, 8 * seconds):
-        got = verdicts(nats, *words, "--for", f"{look}s", **env)
-        if got == want:
-            break
-    check(title, got == want, got)
+def has_gateways(nats):
+    """A restarted server can follow the meta leader before the other servers have all reconnected to it."""
+    return all(len(nats.monitor(name, "gatewayz")["outbound_gateways"] or ()) == len(ROLES) - 1 for name in nats.ports)
 
 
 def without_mirrors(nats, all_three):
     code, said, text = init(nats, *all_three)
-    check("without mirrors, the region with the streams is the primary", code == 0 and roles(text) == ROLES, said, text)
-    check("the standby is called a guess", "role standby of east is a guess" in said, said)
+    expect("without mirrors, the region with the streams is the primary", code == 0 and roles(text) == ROLES, said, text)
+    expect("the standby is called a guess", "role standby of east is a guess" in said, said)
 
 
 def healthy(nats, all_three):
     code, said, text = init(nats, *all_three)
-    check("roles follow origins and mirrors", code == 0 and roles(text) == ROLES and "guess" not in said, said, text)
-    check("each region has its own URLs", urls(text) == {name: sorted(nats.urls(name)) for name in ROLES}, text)
-    check("each account has a login", listed(text) == ["billing-east", "orders-east"], text)
-    check("no secret is copied", "SEED" not in text and ".creds" not in text, text)
-    check("the next command is named", "Next: farshore --config " in said and said.endswith(" setup\n"), said)
+    expect("roles follow origins and mirrors", code == 0 and roles(text) == ROLES and "guess" not in said, said, text)
+    expect("each region has its own URLs", urls(text) == {name: sorted(nats.urls(name)) for name in ROLES}, text)
+    expect("each account has a login", listed(text) == ["billing-east", "orders-east"], text)
+    expect("no secret is copied", "SEED" not in text and ".creds" not in text, text)
+    expect("the next command is named", "Next: farshore --config " in said and said.endswith(" setup\n"), said)
     written = ["--config", os.path.join(nats.dir, "written.yaml")]
-    check("the file passes config check", run(nats, *written, "config", "check")[0] == 0)
-    await_verdicts(nats, "the file works unedited", dict.fromkeys(ROLES, "OK"), *written)
+    expect("the file passes config check", run(nats, *written, "config", "check")[0] == 0)
+    check_verdicts(nats, "the file works unedited", dict.fromkeys(ROLES, "OK"), *written)
     again = init(nats, *contexts("orders-east", "sys-east", "billing-east", "orders-west", "sys-east"))
-    check("order, repeats and a second context of an account change nothing", again[2] == text, again)
+    expect("order, repeats and a second context of an account change nothing", again[2] == text, again)
     code, said, _ = init(nats, *contexts("sys-east", "orders-east"))
-    check("an account without a context is named", code == 0 and "account BILLING has 2 streams but no" in said, said)
+    expect("an account without a context is named", code == 0 and "account BILLING has 2 streams but no" in said, said)
 
 
 def unusual_contexts(nats):
@@ -105,46 +101,46 @@ def unusual_contexts(nats):
     mixed = [*nats.urls("west"), nats.urls("east")[0], f"tls://127.0.0.1:{free_ports(1)[0]}"]
     write_context(nats.env["XDG_CONFIG_HOME"], "sys-all", mixed, creds=nats.accounts["SYS"].creds, ca=nats.ca)
     code, said, text = init(nats, *contexts("sys-all", odd, "orders-west"))
-    check("a user who is denied USER.INFO is looked up", code == 0 and f"{odd}: account BILLING" in said, said)
-    check("the lock's account is first", listed(text) == ["orders-west", json.dumps(odd)[1:-1]], text)
+    expect("a user who is denied USER.INFO is looked up", code == 0 and f"{odd}: account BILLING" in said, said)
+    expect("the lock's account is first", listed(text) == ["orders-west", json.dumps(odd)[1:-1]], text)
     want = {"west": nats.urls("west"), "east": nats.urls("east")[:1], "arbiter": nats.urls("arbiter")}
-    check("each URL of a context goes to the region that it reaches", urls(text) == want, text)
+    expect("each URL of a context goes to the region that it reaches", urls(text) == want, text)
     code, said, text = init(nats, "-s", ",".join(nats.urls("east")), "--tlsca", "ca.pem",
                             "--creds", os.path.relpath(nats.accounts["SYS"].creds, nats.dir))
-    check("--creds and --tlsca are written as absolute paths",
-          code == 0 and f'"{nats.accounts["SYS"].creds}"' in text and f'"{nats.ca}"' in text, said, text)
+    expect("--creds and --tlsca are written as absolute paths",
+           code == 0 and f'"{nats.accounts["SYS"].creds}"' in text and f'"{nats.ca}"' in text, said, text)
 
 
 def errors(nats):
     code, said, text = init(nats, *contexts("orders-east"))
-    check("no system context", code == 78 and "no access to the system account" in said and text is None, said)
+    expect("no system context", code == 78 and "no access to the system account" in said and text is None, said)
     code, said, text = init(nats, *contexts("sys-east", "typo"))
-    check("an unknown context", code == 78 and "typo" in said and text is None, said)
+    expect("an unknown context", code == 78 and "typo" in said and text is None, said)
     code, said, text = init(nats, "-s", nats.urls("east")[0], "--creds", "missing.creds")
-    check("a missing creds file", code == 78 and "missing.creds" in said and text is None, code, said)
-    other, port = Servers(), free_ports(1)[0]
+    expect("a missing creds file", code == 78 and "missing.creds" in said and text is None, code, said)
+    other, port = Testbed.blank(), free_ports(1)[0]
     other.start_one(port)
     write_context(nats.env["XDG_CONFIG_HOME"], "other", [f"nats://127.0.0.1:{port}"], user="app", password="app")
     code, said, text = init(nats, *contexts("sys-east", "other"))
-    check("two deployments", code == 78 and "different deployments" in said and text is None, said)
+    expect("two deployments", code == 78 and "different deployments" in said and text is None, said)
     other.end()
     nothing = f"127.0.0.1:{port}"
     for command in ("status", "check"):
         code, _, said = run(nats, "-s", nothing, command)
-        check(f"{command} exits with 3 when nothing answers", code == 3 and nothing in said, code, said)
+        expect(f"{command} exits with 3 when nothing answers", code == 3 and nothing in said, code, said)
     for words in (["-s", f"nats://me:hunter2@{nothing}"], ["-s", nothing, "--password=hunter2"]):
         code, _, said = run(nats, *words, "status")
-        check("a password in argv is refused", code == 64 and "hunter2" not in said and "--context" in said, said)
+        expect("a password in argv is refused", code == 64 and "hunter2" not in said and "--context" in said, said)
     with open(nats.accounts["SYS"].creds, encoding="utf-8") as file:
         seed = re.search(r"^SU\w+", file.read(), re.MULTILINE)[0]
     code, _, said = run(nats, "-s", nothing, "status", NATS_NKEY=seed)
-    check("a seed in place of its file is not printed", code == 78 and seed not in said, code)
+    expect("a seed in place of its file is not printed", code == 78 and seed not in said, code)
     code, _, said = run(nats, "--config", "a.yaml", "--context", "sys-east", "status")
-    check("--config conflicts with --context", code == 64 and "--config" in said, said)
+    expect("--config conflicts with --context", code == 64 and "--config" in said, said)
     for command in (["plan", "failover"], ["observe"]):
         for words, env in ((["--context", "sys-east"], {}), ([], {"NATS_CONTEXT": "sys-east"})):
             code, _, said = run(nats, *words, *command, **env)
-            check(f"{command[0]} needs a file", code in (64, 78) and "needs a configuration file" in said, said)
+            expect(f"{command[0]} needs a file", code in (64, 78) and "needs a configuration file" in said, said)
 
 
 def console(nats, all_three):
@@ -152,18 +148,18 @@ def console(nats, all_three):
     master, terminal = pty.openpty()
     fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("HHHH", 40, 160, 0, 0))
 
-    def expect(title, text):
+    def wait_for_text(title, text):
         seen, until = b"", time.monotonic() + 60
         while text not in seen and time.monotonic() < until:
             if select.select([master], [], [], 1)[0]:
                 seen += os.read(master, 65536)
-        check(title, text in seen, seen[-3000:])
+        expect(title, text in seen, seen[-3000:])
 
     with subprocess.Popen(["setsid", "--ctty", FARSHORE, *all_three], env={**nats.env, "TERM": "xterm-256color", "LC_ALL": "C.UTF-8"},
                           stdin=terminal, stdout=terminal, stderr=terminal) as process:
-        expect("the console opens without a file", b"arbiter")
+        wait_for_text("the console opens without a file", b"arbiter")
         os.write(master, b":arm\r")
-        expect("it cannot be armed, and names config init", b"config init")
+        wait_for_text("it cannot be armed, and names config init", b"config init")
         process.send_signal(signal.SIGKILL)
     os.close(master)
     os.close(terminal)
@@ -171,20 +167,20 @@ def console(nats, all_three):
 
 def without_a_file(nats, all_three):
     all_ok = dict.fromkeys(ROLES, "OK")
-    await_verdicts(nats, "status with NATS_CONTEXT", all_ok, NATS_CONTEXT="sys-east")
-    await_verdicts(nats, "status with NATS_URL", all_ok, NATS_URL=nats.urls("west")[0],
+    check_verdicts(nats, "status with NATS_CONTEXT", all_ok, NATS_CONTEXT="sys-east")
+    check_verdicts(nats, "status with NATS_URL", all_ok, NATS_URL=nats.urls("west")[0],
                    NATS_CREDS=nats.accounts["SYS"].creds, NATS_CA=nats.ca)
     _, out, said = run(nats, *all_three, "check", "--json")
     results = {row["id"]: row for row in json.loads(out)["checks"]} if out.startswith("{") else {}
-    check("check tests the given logins", results.get("logins", {}).get("result") == "GO", results.get("logins"), said)
+    expect("check tests the given logins", results.get("logins", {}).get("result") == "GO", results.get("logins"), said)
     console(nats, all_three)
     default = os.path.join(nats.env["XDG_CONFIG_HOME"], "farshore", "farshore.yaml")
     os.makedirs(os.path.dirname(default))
     with open(default, "w", encoding="utf-8") as file:
         file.write("version: broken\n")
     code, _, said = run(nats, "status", NATS_CONTEXT="sys-east")
-    check("a file outranks NATS_CONTEXT", code == 78 and default in said, said)
-    await_verdicts(nats, "--context outranks the default file", all_ok, "--context", "sys-east")
+    expect("a file outranks NATS_CONTEXT", code == 78 and default in said, said)
+    check_verdicts(nats, "--context outranks the default file", all_ok, "--context", "sys-east")
     os.unlink(default)
 
 
@@ -192,27 +188,28 @@ def dead_primary(nats):
     nats.kill("west")
     nats.wait_for_meta_leader()
     code, said, text = init(nats, *contexts("sys-east", "orders-west", "billing-east"))
-    check("a dead primary is found", code == 0 and roles(text) == ROLES and "guess" not in said, said, text)
-    check("the dead region has no URLs", set(urls(text)) == {"east", "arbiter"} and "add its URLs" in text, text)
-    check("a context of the dead region still gives its account", "orders-west: account ORDERS" in said, said)
-    check("the next command is the failover", said.endswith(" plan failover\n"), said)
+    expect("a dead primary is found", code == 0 and roles(text) == ROLES and "guess" not in said, said, text)
+    expect("the dead region has no URLs", set(urls(text)) == {"east", "arbiter"} and "add its URLs" in text, text)
+    expect("a context of the dead region still gives its account", "orders-west: account ORDERS" in said, said)
+    expect("the next command is the failover", said.endswith(" plan failover\n"), said)
     path = os.path.join(nats.dir, "written.yaml")
     with open(path, "w", encoding="utf-8") as file:
         file.write(text.replace("hold: 60s, clear: 120s", "hold: 2s, clear: 1s"))
-    await_verdicts(nats, "a region that was never seen is DOWN after the hold",
-                   {"west": "DOWN", "east": "OK", "arbiter": "OK"}, "--config", path, seconds=6)
+    check_verdicts(nats, "a region that was never seen is DOWN after the hold",
+                   {"west": "DOWN", "east": "OK", "arbiter": "OK"}, "--config", path, "--for", "8s")
     nats.start("west")
+    retry("the gateways", lambda: has_gateways(nats))
     nats.wait_for_meta_leader()
-    await_verdicts(nats, "a region without URLs is OK when it is back", dict.fromkeys(ROLES, "OK"), "--config", path)
+    check_verdicts(nats, "a region without URLs is OK when it is back", dict.fromkeys(ROLES, "OK"), "--config", path)
 
 
 def wrong_advertisement():
     """Two clusters with passwords; one advertises an address at which nothing listens."""
-    servers = Servers()
+    servers = Testbed.blank()
     closed, *ports = free_ports(7)
     gateways = f'[{{name: near, url: "nats://127.0.0.1:{ports[2]}"}}, {{name: far, url: "nats://127.0.0.1:{ports[5]}"}}]'
     for name, (client, route, gateway) in (("near", ports[:3]), ("far", ports[3:])):
-        servers.start(name, f"""server_name: {name}
+        servers.launch(name, f"""server_name: {name}
             listen: 127.0.0.1:{client}
             client_advertise: "127.0.0.1:{closed}"
             cluster {{name: {name}, listen: 127.0.0.1:{route}}}
@@ -221,18 +218,18 @@ def wrong_advertisement():
             system_account: SYS
             """)
         wait_for_port(client)
-    servers.env = {"HOME": servers.dir, "VIEW": "p@ss"}
+    servers.env["VIEW"] = "p@ss"
     words = ["--url", f"nats://127.0.0.1:{ports[0]}", "--user", "view", "--password-env", "VIEW"]
     _, said, text = retry("both clusters", lambda: (got := init(servers, *words))[2] and "no server" not in got[1] and got)
-    check("an advertised URL that does not work is not used", urls(text) == {"near": [words[1]]}, said, text)
-    check("the password stays in its variable", 'password_env: "VIEW"' in text and "p@ss" not in text, text)
-    await_verdicts(servers, "that region is OK, with the login in NATS_URL", {"near": "OK", "far": "OK"},
+    expect("an advertised URL that does not work is not used", urls(text) == {"near": [words[1]]}, said, text)
+    expect("the password stays in its variable", 'password_env: "VIEW"' in text and "p@ss" not in text, text)
+    check_verdicts(servers, "that region is OK, with the login in NATS_URL", {"near": "OK", "far": "OK"},
                    NATS_URL=f"view:p%40ss@127.0.0.1:{ports[0]}")
     servers.end()
 
 
 def main():
-    with SuperCluster({"west": 1, "east": 2, "arbiter": 1}) as nats:
+    with Testbed({"west": 1, "east": 2, "arbiter": 1}) as nats:
         all_three = contexts(*(nats.context(account, "east") for account in ("SYS", "ORDERS", "BILLING")))
         nats.context("ORDERS", "west")
         streams = (("ORDERS", "ORDERS"), ("BILLING", "INVOICES"))

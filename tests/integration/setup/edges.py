@@ -10,8 +10,10 @@ import subprocess
 import sys
 
 import parts
-from operator_mode import retry, write_context
-from servers import Client, Servers, check, failed, free_ports, wait_for_port
+from checks import expect, failed, retry
+from operator_mode import write_context
+from servers import Client, free_ports, wait_for_port
+from testbed import Testbed
 
 FARSHORE = sys.argv[1]
 CLUSTERS = {"east": ["e1", "e2"], "west": ["w1", "w2"]}
@@ -22,12 +24,11 @@ ACCOUNTS = """accounts {APP {jetstream: enabled, users: [{user: app, password: a
     """
 
 
-class Site(Servers):
+class Site(Testbed):
     def __init__(self):
-        super().__init__()
+        super().__init__({}, accounts=None, has_tls=False)
         names = [name for members in (*CLUSTERS.values(), *EDGES.values()) for name in members]
         self.ports = {name: dict(zip(("client", "route", "gateway", "leaf"), free_ports(4), strict=True)) for name in names}
-        self.config = os.path.join(self.dir, "farshore.yaml")
         for name in ("e1", "till"):
             for user in ("sys", "app"):
                 write_context(os.path.join(self.dir, ".config"), f"{user}-{name}", self.urls([name], "client"), user=user, password=user)
@@ -39,7 +40,7 @@ class Site(Servers):
         members, ports = {**CLUSTERS, **EDGES}[cluster], self.ports[name]
         if len(members) > 1:
             more += f"cluster {{name: {cluster}, listen: 127.0.0.1:{ports['route']}, routes: {json.dumps(self.urls(members, 'route'))}}}\n"
-        self.start(name, f"""server_name: {name}
+        self.launch(name, f"""server_name: {name}
             listen: 127.0.0.1:{ports['client']}
             jetstream {{domain: {domain}, store_dir: "{self.dir}/{name}", max_file: 1GB}}
             {ACCOUNTS}{more}""")
@@ -96,25 +97,25 @@ def edges(site):
     output = retry("both edges are named", lambda: "left out: shop, till\n" in (text := site.init()[1]) and text)
     with open(site.config, encoding="utf-8") as file:
         roles = re.findall(r'name: "(.*)"\n    role: (\w+)', file.read())
-    check("only the clusters with gateways are regions", roles == [("east", "primary"), ("west", "standby")], output)
-    check("no server counts as missing, and no domain as wrong", "no answer" not in output and CAUSE not in output, output)
+    expect("only the clusters with gateways are regions", roles == [("east", "primary"), ("west", "standby")], output)
+    expect("no server counts as missing, and no domain as wrong", "no answer" not in output and CAUSE not in output, output)
     regions = [region["name"] for region in site.status()["regions"]]
-    check("status without a file has the same regions", regions == ["east", "west"], regions)
+    expect("status without a file has the same regions", regions == ["east", "west"], regions)
     code, output = site.init("app-till")
-    check("a context of an edge is refused", code != 0 and "context app-till reaches an edge leaf node" in output, output)
+    expect("a context of an edge is refused", code != 0 and "context app-till reaches an edge leaf node" in output, output)
 
 
 def domain_per_cluster(site):
     site.start_hub({"east": "east", "west": "west"})
     retry("a meta leader", lambda: '"leader"' in json.dumps(site.request("e1", "$SYS.REQ.SERVER.PING.JSZ", {}, "sys")), 60)
     code, output = site.init()
-    check("config init names the cause", code == 0 and CAUSE in output, output)
+    expect("config init names the cause", code == 0 and CAUSE in output, output)
     status = retry("the quorum is held", lambda: (got := site.status("--for", "5s"))["meta"]["has_quorum"] and got)
-    check("the JSON has the cause", CAUSE in status["topology"]["refusal"] and status["meta"]["alive"] == 4, status)
+    expect("the JSON has the cause", CAUSE in status["topology"]["refusal"] and status["meta"]["alive"] == 4, status)
     code, output = site.farshore("--config", site.config, "status")
-    check("status leads with the cause", code == 2 and CAUSE in output.splitlines()[0] and "set the same" in output, output)
+    expect("status leads with the cause", code == 2 and CAUSE in output.splitlines()[0] and "set the same" in output, output)
     code, output = site.farshore("--config", site.config, "check")
-    check("check names it", code != 0 and CAUSE in " ".join(output.split()), output)
+    expect("check names it", code != 0 and CAUSE in " ".join(output.split()), output)
     for name in CLUSTERS["west"]:
         site.running[name].terminate()
         site.running[name].wait()
@@ -122,7 +123,7 @@ def domain_per_cluster(site):
     for cluster in CLUSTERS:
         site.add("e1", cluster, placement={"cluster": cluster})
     status = site.status("--for", "5s")
-    check("the advice cures it", status["topology"]["refusal"] is None and CAUSE not in json.dumps(status), status)
+    expect("the advice cures it", status["topology"]["refusal"] is None and CAUSE not in json.dumps(status), status)
 
 
 def main():

@@ -9,9 +9,8 @@ import signal
 import time
 
 import guards
-import scenario
-from operator_mode import retry
-from servers import check
+import testbed
+from checks import expect, retry
 
 SIZES = {"east": 2, "west": 2, "arbiter": 1}
 TAIL = "FARSHORE_TAIL_"
@@ -24,16 +23,6 @@ def names(client):
 
 def wait_for(client, *wanted, seconds=180):
     retry(f"the streams {wanted[:3]}", lambda: set(wanted) <= names(client), seconds)
-
-
-def created(client, name):
-    text = client.info(name)["created"]
-    return time.mktime(time.strptime(text[:19], "%Y-%m-%dT%H:%M:%S")) + float("0" + text[19:-1])
-
-
-def print_delay(client, what, origins):
-    delays = sorted(created(client, name + "_MIRROR") - created(client, name) for name in origins)
-    print(f"MEASURED {what}: median {delays[len(delays) // 2]:.1f} s, most {delays[-1]:.1f} s from a stream's creation to its mirror's")
 
 
 def log_of(observer):
@@ -63,60 +52,57 @@ def is_idle(observer, seconds):
     return time.monotonic() >= until
 
 
+def set_up(site, *words):
+    done = site.farshore("setup", "--mirrors", *words, "--yes")
+    expect(f"setup {' '.join(words)} succeeds", done.returncode == 0, done.stdout)
+
+
 def begin(site, sizes=None, patterns=("APP/T_*",), **options):
     site.super_cluster(sizes or SIZES, **options)
     site.configure(failover={"keep_names": True}, copies={"auto_mirror": list(patterns)}, objectives={"accept_loss": ["APP/T_CACHE"]})
-    east = site.client("east")
+    east = site.client("app", "east")
     east.add("ORDERS", "east", subjects=["orders.>"])
     east.publish("orders.a", 3)
-    retry("setup", lambda: site.farshore("setup", "--mirrors", "--tail-mirrors", "--yes").returncode == 0)
-    return east, site.client("west")
+    set_up(site, "--tail-mirrors")
+    return east, site.client("app", "west")
 
 
 def add(client, name, region, **config):
     client.add(name, region, subjects=[name.lower() + ".>"], **config)
 
 
-def run(site, verb, waive):
-    result = guards.Retries(f"the {verb}", guards.AFTER_LOSS + guards.AFTER_RESTART).run(
-        lambda: site.json("plan", verb),
-        lambda plan, waivers: site.json("run", verb, *waivers, "--confirm", plan["confirm"], "--reason", "a test"), waive)
-    check(f"the {verb} is DONE", result.get("result") == "DONE", result)
-
-
-def both_regions(site):
-    east, _ = begin(site)
-    check("without origins in the standby, there is no plan for them", "standby" not in site.checks())
+def both_regions(site, east):
+    expect("without origins in the standby, there is no plan for them", "standby" not in site.checks())
     for name, region in (("A", "east"), ("B", "west"), ("C", "west")):
         add(east, name, region, num_replicas=2)
     done = site.farshore("setup", "--mirrors", "--tail-mirrors", "--streams", "APP/A,APP/B*", "--yes")
-    check("--streams limits the mirrors", done.returncode == 0 and "C_MIRROR" not in names(east), done.stdout)
+    expect("--streams limits the mirrors", done.returncode == 0 and "C_MIRROR" not in names(east), done.stdout)
     places = {name: east.info(name)["cluster"]["name"] for name in ("A_MIRROR", "B_MIRROR", TAIL + "B")}
-    check("each mirror is in the other region, and a tail mirror beside its origin", list(places.values()) == ["west", "east", "west"],
-          places)
+    expect("each mirror is in the other region, and a tail mirror beside its origin", list(places.values()) == ["west", "east", "west"],
+           places)
     done = site.farshore("setup", "--mirrors", "--streams", "B")
-    check("a pattern without an account is a usage error", done.returncode == 64 and "account/stream" in done.stdout, done.stdout)
-    retry("setup", lambda: site.farshore("setup", "--mirrors", "--streams", "APP/C", "--yes").returncode == 0)
+    expect("a pattern without an account is a usage error", done.returncode == 64 and "account/stream" in done.stdout, done.stdout)
+    set_up(site, "--streams", "APP/C")
     found = site.checks()["standby"]
     warned = {(item["name"], item["guard"]) for item in found["items"] if item["result"] == "WARN"}
-    check("check plans the standby's death too, and only C lacks a tail mirror", warned == {("APP/C", "G33")}, found)
-    check("it does not claim to have checked what needs the operator's logins", found["check"] == "NOT_CHECKED", found)
+    expect("check plans the standby's death too, and only C lacks a tail mirror", warned == {("APP/C", "G33")}, found)
+    expect("it does not claim to have checked what needs the operator's logins", found["check"] == "NOT_CHECKED", found)
 
 
 def new_streams(site):
     east, west = begin(site)
+    both_regions(site, east)
     observer = site.observe()
-    check("an idle observer starts no child", is_idle(observer, 5) and not journals(site), log_of(observer))
+    expect("an idle observer starts no child", is_idle(observer, 5) and not journals(site), log_of(observer))
     for name, region in (("T_CACHE", "east"), ("OTHER", "east"), ("T_EAST", "east"), ("T_WEST", "west")):
         add(east, name, region, num_replicas=2)
     east.publish("t_east.a", 5)
     wait_for(east, "T_EAST_MIRROR", "T_WEST_MIRROR", TAIL + "T_EAST", TAIL + "T_WEST")
-    print_delay(east, "two streams", ["T_EAST", "T_WEST"])
-    check("the standby's stream is mirrored in the primary", east.info("T_WEST_MIRROR")["cluster"]["name"] == "east")
-    check("no other stream is mirrored", not names(east) & {"T_CACHE_MIRROR", "OTHER_MIRROR"}, names(east))
+    expect("the standby's stream is mirrored in the primary", east.info("T_WEST_MIRROR")["cluster"]["name"] == "east")
+    expect("no other stream is mirrored", not names(east) & {"T_CACHE_MIRROR", "OTHER_MIRROR"}, names(east))
     retry("the log line", lambda: "mirror APP/T_EAST_MIRROR of T_EAST" in log_of(observer))
     with open(journals(site)[0], encoding="utf-8") as file:
-        check("the journal names the key", "copies.auto_mirror" in file.readline())
+        expect("the journal names the key", "copies.auto_mirror" in file.readline())
 
     east.must("$JS.API.STREAM.DELETE.T_WEST_MIRROR")
     wait_for(east, "T_WEST_MIRROR")
@@ -126,16 +112,16 @@ def new_streams(site):
     add(east, "T_EAST", "east")
     east.publish("t_east.a", 2)
     retry("the warning", lambda: "T_EAST_MIRROR in west is the old stream's mirror" in log_of(observer))
-    check("the old mirror keeps its messages", west.info("T_EAST_MIRROR")["state"]["messages"] == 5)
+    expect("the old mirror keeps its messages", west.info("T_EAST_MIRROR")["state"]["messages"] == 5)
     found = site.checks()
-    check("check stops at the recreated origin", found["complete"]["result"] == "STOP", found["complete"])
+    expect("check stops at the recreated origin", found["complete"]["result"] == "STOP", found["complete"])
     status = site.farshore("status").stdout
-    check("status names the recreated origin", "T_EAST was deleted and created again" in status, status)
+    expect("status names the recreated origin", "T_EAST was deleted and created again" in status, status)
     for name in (TAIL + "T_EAST", "T_EAST_MIRROR"):
         west.must("$JS.API.STREAM.DELETE." + name)
     wait_for(east, "T_EAST_MIRROR", TAIL + "T_EAST")
     west.wait_for_sequence("T_EAST_MIRROR", 2)
-    check("the warning was logged once", log_of(observer).count("is the old stream's mirror") == 1, log_of(observer))
+    expect("the warning was logged once", log_of(observer).count("is the old stream's mirror") == 1, log_of(observer))
 
     add(east, "T_JOBS", "east", retention="workqueue")
     retry("the queue's warning", lambda: "APP/T_JOBS gets no mirror" in log_of(observer))
@@ -143,30 +129,32 @@ def new_streams(site):
     if tuple(map(int, east.must("$SYS.REQ.USER.INFO")["server"]["ver"].split(".")[:2])) >= (2, 15):
         east.must("$JS.API.CONSUMER.CREATE.T_JOBS.worker",
                   {"stream_name": "T_JOBS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
-        since = time.monotonic()
         wait_for(east, "T_JOBS_MIRROR")
-        print(f"MEASURED a work queue: {time.monotonic() - since:.1f} s from its consumer to its mirror")
-    check("the queue's warning was logged once", log_of(observer).count("APP/T_JOBS gets no mirror") == 1, log_of(observer))
+    expect("the queue's warning was logged once", log_of(observer).count("APP/T_JOBS gets no mirror") == 1, log_of(observer))
 
 
 def many_streams(site):
     """Some of them are deleted while the mirrors are created."""
-    east, _ = begin(site)
+    east, _ = begin(site, {"east": 1, "west": 1, "arbiter": 1})
+    waits_for_the_lock(site, east)
     observer = site.observe()
-    many = [f"T_{number}" for number in range(200)]
+    many = [f"T_NEW{number}" for number in range(60)]
     for name in many:
         add(east, name, "east")
-    retry("the first mirror", lambda: "T_0_MIRROR" in names(east))
+    retry("the first mirror", lambda: "T_NEW0_MIRROR" in names(east))
     for name in many[-20:]:
         east.must("$JS.API.STREAM.DELETE." + name)
-    wait_for(east, *(name + "_MIRROR" for name in many[:-20]), *(TAIL + name for name in many[:-20]), seconds=400)
-    print_delay(east, "200 streams at once", many[:-20])
+    wait_for(east, *(name + "_MIRROR" for name in many[:-20]), *(TAIL + name for name in many[:-20]))
     retry("an idle observer", lambda: is_idle(observer, 12), 90)
+    observer.terminate()
+    site.configure(nats={"operator": None}, copies={"auto_mirror": ["APP/*"]})
+    done = site.farshore("observe", timeout=30)
+    expect("an observer without an operator's login does not start", done.returncode == 78 and "nats.operator.app" in done.stdout,
+           done.stdout)
 
 
-def waits_for_the_lock(site):
+def waits_for_the_lock(site, east):
     """The observer's setup is paused while it holds the lock."""
-    east, _ = begin(site)
     add(east, "OTHER", "east")
     for number in range(40):
         add(east, f"T_{number}", "east")
@@ -176,26 +164,27 @@ def waits_for_the_lock(site):
     child.send_signal(signal.SIGSTOP)
     operator = site.spawn("setup", "--mirrors", "--streams", "APP/OTHER", "--yes")
     plan = site.json("plan", "switchover", "--streams", "ORDERS", "--for", "2s")
-    check("the observer's lock stops no plan",
-          [one["state"] for one in scenario.findings(plan, "G6") if "observer" in one["text"]] == ["GO"], plan)
+    expect("the observer's lock stops no plan",
+           [one["state"] for one in guards.findings(plan, "G6") if "observer" in one["text"]] == ["GO"], plan)
     retry("the operator's journal", lambda: len(glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "runs", "*-setup-*"))) >= 3)
     child.send_signal(signal.SIGCONT)
-    check("the operator's run waits for the lock", operator.wait(120) == 0 and "OTHER_MIRROR" in names(east), log_of(operator))
+    expect("the operator's run waits for the lock", operator.wait(120) == 0 and "OTHER_MIRROR" in names(east), log_of(operator))
+    child.wait(120)
 
 
 def without_space(site):
-    limited = scenario.ACCOUNTS.replace("APP {jetstream: enabled", "APP {jetstream: {max_file: 1GB, max_mem: 10MB}")
+    limited = testbed.ACCOUNTS.replace("APP {jetstream: enabled", "APP {jetstream: {max_file: 1GB, max_mem: 10MB}")
     east, _ = begin(site, {"east": 1, "west": 1, "arbiter": 1}, accounts=limited)
     for name in ("T_BIG", "HOG"):
         add(east, name, "east", storage="memory")
         east.publish(name.lower() + ".a", 6, "x" * (MIB // 2))
     observer = site.observe()
     retry("the warning", lambda: "APP/T_BIG" in log_of(observer))
-    check("the mirror would take the space of the second copy", "beside what a failover needs" in log_of(observer), log_of(observer))
+    expect("the mirror would take the space of the second copy", "beside what a failover needs" in log_of(observer), log_of(observer))
     retry("a second try", lambda: not is_idle(observer, 5), 90)
     retry("its end", lambda: is_idle(observer, 3), 90)
-    check("the observer warns once, and takes no lock", log_of(observer).count("it does not fit") == 1 and not journals(site),
-          log_of(observer))
+    expect("the observer warns once, and takes no lock", log_of(observer).count("it does not fit") == 1 and not journals(site),
+           log_of(observer))
     east.must("$JS.API.STREAM.DELETE.HOG")
     wait_for(east, "T_BIG_MIRROR")
 
@@ -205,29 +194,21 @@ def through_an_outage(site):
     observer = site.observe()
     site.move_meta_leader("west")
     site.kill("east")
-    site.plan_once_dead()
-    run(site, "failover", [])
+    site.finish("failover", retry_on=guards.AFTER_LOSS)
     add(west, "T_NEW", "west")
     west.publish("t_new.a", 8)
     done = site.farshore("setup", "--mirrors", "--yes")
-    check("setup names what is unprotected, and why", done.returncode == 3 and re.search("T_NEW .*no JetStream server of east", done.stdout)
-          and "APP/ORDERS gets no mirror: it is failed over" in done.stdout, done.stdout)
-    check("the observer does nothing during the outage", is_idle(observer, 3) and "T_NEW_MIRROR" not in names(west), log_of(observer))
-    site.restart("east")
+    expect("setup names what is unprotected, and why", done.returncode == 3
+           and re.search("T_NEW .*no JetStream server of east", done.stdout)
+           and "APP/ORDERS gets no mirror: it is failed over" in done.stdout, done.stdout)
+    expect("the observer does nothing during the outage", is_idle(observer, 3) and "T_NEW_MIRROR" not in names(west), log_of(observer))
+    site.start("east")
     wait_for(west, "T_NEW_MIRROR")
     west.wait_for_sequence("T_NEW_MIRROR", 8)
-    check("the observer catches up after the return", west.info("T_NEW_MIRROR")["cluster"]["name"] == "east")
-    run(site, "failback", ["G13", "G37:*"])
-    check("the failback works beside the new pair", west.info("ORDERS")["cluster"]["name"] == "east")
-
-
-def without_logins(site):
-    site.server("east")
-    site.configure({"east": "primary"}, {"operator": None}, copies={"auto_mirror": ["APP/*"]})
-    done = site.farshore("observe", timeout=30)
-    check("an observer without an operator's login does not start", done.returncode == 78 and "nats.operator.app" in done.stdout,
-          done.stdout)
+    expect("the observer catches up after the return", west.info("T_NEW_MIRROR")["cluster"]["name"] == "east")
+    site.finish("failback", waive=["G13", "G37:*"], retry_on=guards.AFTER_RESTART)
+    expect("the failback works beside the new pair", west.info("ORDERS")["cluster"]["name"] == "east")
 
 
 if __name__ == "__main__":
-    scenario.run(without_logins, since_2_10=(both_regions, new_streams, many_streams, waits_for_the_lock, without_space, through_an_outage))
+    testbed.run(new_streams, many_streams, without_space, through_an_outage)

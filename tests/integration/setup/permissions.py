@@ -7,9 +7,9 @@ import json
 import re
 import signal
 
-from operator_mode import ApiError, retry
-from scenario import ACCOUNTS, ROLES, findings, run, state_of
-from servers import check
+from checks import expect, retry
+from guards import AFTER_LOSS, Retries, findings, state_of
+from testbed import ACCOUNTS, ROLES, run
 
 USER_INFO = "$SYS.REQ.USER.INFO"
 
@@ -36,7 +36,7 @@ def add_users(scenario, app, system):
             config = file.read().replace(ACCOUNTS, accounts)
             file.seek(0)
             file.write(config)
-        scenario.servers.running[key].send_signal(signal.SIGHUP)
+        scenario.running[key].send_signal(signal.SIGHUP)
         retry("the reload", lambda key=key: "Reloaded server configuration" in read(f"{scenario.dir}/{key}.log"))
 
 
@@ -61,16 +61,10 @@ def without(subjects, *removed):
     return [subject for subject in subjects if subject not in removed]
 
 
-def reports_permissions(scenario):
-    return "-2.9." not in scenario.servers.path
-
-
 def check_notices_each_missing_subject(scenario):
-    if not reports_permissions(scenario):
-        print("servers before 2.10 do not report permissions")
-        return
     app, system = deploy(scenario)
-    retry("the regions' lock streams", lambda: scenario.farshore("setup", "--yes").returncode == 0)
+    done = scenario.farshore("setup", "--yes")
+    expect("setup creates the regions' lock streams", done.returncode == 0, done.stdout)
     # Only the drills, repair and retire need the first four. Without the others, a reconcile uses files.
     never_urgent = r"canary|rehearsal|MSG\.DELETE|SERVER\.REMOVE|farshore\.gate\.|_REFUSED"
     app, system = ([subject for subject in subjects if not re.search(never_urgent, subject)] for subjects in (app, system))
@@ -82,7 +76,7 @@ def check_notices_each_missing_subject(scenario):
               {"sall": system, **{f"s{i}": without(system, one) for i, one in enumerate(system)}})
     use(scenario, ("all", "one", "all"), "sall")
     logins = scenario.checks()["logins"]
-    check("the printed permissions pass, also when they are limited to the streams that exist", logins["result"] == "GO", logins)
+    expect("the printed permissions pass, also when they are limited to the streams that exist", logins["result"] == "GO", logins)
 
     for first in range(0, len(app), len(ROLES)):
         numbers = range(first, first + len(ROLES))
@@ -92,20 +86,15 @@ def check_notices_each_missing_subject(scenario):
             for kind, subjects in (("app", app), ("sys", system)):
                 if i < len(subjects):
                     item = items[f"{region}/operator.{kind}"]
-                    check(f"operator.{kind} without {subjects[i]} is noticed",
-                          item["result"] in ("WARN", "STOP") and re.split(r"[*>]", subjects[i])[0] in json.dumps(item), item)
+                    expect(f"operator.{kind} without {subjects[i]} is noticed",
+                           item["result"] in ("WARN", "STOP") and re.split(r"[*>]", subjects[i])[0] in json.dumps(item), item)
 
 
-def run_verb(scenario, verb, *words):
-    def attempt():
-        plan = scenario.json("plan", verb, *words)
-        if plan["exit_code"] > 1:
-            raise ApiError(plan["lack"] or [guard for guard in plan["guards"] if guard["state"] == "STOP"])
-        return plan
-    plan = retry("a plan for " + verb, attempt, 60)
-    check(f"G38 accepts {verb}", state_of(plan, "G38") == "GO", findings(plan, "G38"))
+def run_verb(scenario, verb, *words, retry_on=()):
+    plan = Retries("the " + verb, retry_on).plan(lambda: scenario.json("plan", verb, *words))
+    expect(f"G38 accepts {verb}", state_of(plan, "G38") == "GO", findings(plan, "G38"))
     result = scenario.execute(plan, *words, waive=["G4", "G13", "G33:*"])
-    check(f"{verb} {' '.join(words)} ends DONE", result.returncode == 0, result.stdout)
+    expect(f"{verb} {' '.join(words)} ends DONE", result.returncode == 0, result.stdout)
 
 
 def verbs_run_with_the_printed_permissions(scenario):
@@ -116,14 +105,13 @@ def verbs_run_with_the_printed_permissions(scenario):
     scenario.move_meta_leader("east")
     run_verb(scenario, "leader")
     run_verb(scenario, "switchover", "--recipe", "restore")
-    run_verb(scenario, "switchover")
+    run_verb(scenario, "switchover", retry_on=["G27"])  # the new mirror catches up
     scenario.move_meta_leader("west")
     scenario.observe()
     scenario.kill("east")
-    scenario.plan_once_dead()
-    run_verb(scenario, "failover", "--recipe", "sources")
+    run_verb(scenario, "failover", "--recipe", "sources", retry_on=AFTER_LOSS)
     violations = [line for log in glob.glob(scenario.dir + "/*-n1.log") for line in read(log).splitlines() if "Violation" in line]
-    check("no server logged a permissions violation", not violations, violations)
+    expect("no server logged a permissions violation", not violations, violations)
 
 
 def narrow_logins_change_nothing(scenario):
@@ -134,7 +122,7 @@ def narrow_logins_change_nothing(scenario):
                          **{name + "_hidden": without(app, subject, USER_INFO) for name, subject in lacking.items()},
                          "snapshot_hidden": without(app, "$JS.API.STREAM.SNAPSHOT.*", USER_INFO),
                          "all_hidden": without(app, USER_INFO)}, {"sall": system})
-    west = scenario.client("west")
+    west = scenario.client("app", "west")
     scenario.move_meta_leader("west")
     scenario.observe()
     scenario.kill("east")
@@ -149,20 +137,18 @@ def narrow_logins_change_nothing(scenario):
         return owners == ["ORDERS"] and "mirror" in west.info("ORDERS_MIRROR")["config"]
 
     for name, subject in lacking.items():
-        for user in (name, name + "_hidden") if reports_permissions(scenario) else (name,):
+        for user in (name, name + "_hidden"):
             plan, result = fail_over(user)
-            is_known = user == name and reports_permissions(scenario)
-            check(f"{user}: G38 stops the plan if the permissions are reported", state_of(plan, "G38") == ("STOP" if is_known else "GO"),
-                  findings(plan, "G38"))
-            check(f"{user}: the run is refused, names the subject and changes nothing", result.returncode == 3 and
-                  "may not publish to " + subject.split("*")[0] + "ORDERS_MIRROR" in result.stdout and is_untouched(), result.stdout)
+            expect(f"{user}: G38 stops the plan unless permissions are hidden", state_of(plan, "G38") == ("STOP" if user == name else "GO"),
+                   findings(plan, "G38"))
+            expect(f"{user}: the run is refused, names the subject and changes nothing", result.returncode == 3 and
+                   "may not publish to " + subject.split("*")[0] + "ORDERS_MIRROR" in result.stdout and is_untouched(), result.stdout)
 
     _, result = fail_over("snapshot_hidden")
-    check("a denied request ends its step with that cause", result.returncode != 0 and "no response" not in result.stdout and
-          "permission denied: operator.app in west may not publish to $JS.API.STREAM.SNAPSHOT." in result.stdout, result.stdout)
+    expect("a denied request ends its step with that cause", result.returncode != 0 and "no response" not in result.stdout and
+           "permission denied: operator.app in west may not publish to $JS.API.STREAM.SNAPSHOT." in result.stdout, result.stdout)
     _, result = fail_over("all_hidden")
-    check("a login that only hides its permissions fails over", result.returncode == 0, result.stdout)
+    expect("a login that only hides its permissions fails over", result.returncode == 0, result.stdout)
 
 
-# A switchover moves farshore's own streams, which 2.9 can stall for minutes (SERVERS.md) whatever the permissions are.
-run(check_notices_each_missing_subject, narrow_logins_change_nothing, since_2_10=(verbs_run_with_the_printed_permissions,))
+run(check_notices_each_missing_subject, narrow_logins_change_nothing, verbs_run_with_the_printed_permissions)

@@ -2,8 +2,7 @@
 
 Usage: setup_command.py FARSHORE create   in operator mode: confirmation, farshore's own streams, mirrors
        setup_command.py FARSHORE users    the printed server configuration carries a failover and a failback
-       setup_command.py FARSHORE names    the same with failover.keep_names
-       setup_command.py FARSHORE follow   with those users, the observer mirrors a new stream of each account
+       setup_command.py FARSHORE names    the same with failover.keep_names; then the observer mirrors a new stream of each account
 """
 import base64
 import glob
@@ -16,9 +15,11 @@ import subprocess
 import sys
 import time
 
+from checks import expect, failed, retry
 from guards import AFTER_LOSS, AFTER_RESTART, Retries
-from operator_mode import SuperCluster, retry, write_private
-from servers import KILL, Client, check, die_with_parent, failed
+from operator_mode import write_private
+from servers import KILL, Client, die_with_parent
+from testbed import Testbed
 
 FARSHORE = sys.argv[1]
 ROLES = {"east": "primary", "west": "standby", "arbiter": "arbiter"}
@@ -72,7 +73,7 @@ def follows(nats, account, origin):
 
 # ---- create ----
 
-class Strict(SuperCluster):
+class Strict(Testbed):
     """Has one more account, STRICT, in which every stream needs max_bytes of at most 8 MiB."""
 
     def server_config(self, region, name):
@@ -146,23 +147,23 @@ def add_origins(nats):
 def own_streams(nats):
     use_accounts(nats, "ORDERS")
     code, out = farshore(nats, "setup")
-    check("without --yes, its own streams are missing and the exit code is 1", code == 1 and out.count("missing  ") == 4, code, out)
-    check("an account with streams and no login is named", "account BILLING has streams" in out, out)
+    expect("without --yes, its own streams are missing and the exit code is 1", code == 1 and out.count("missing  ") == 4, code, out)
+    expect("an account with streams and no login is named", "account BILLING has streams" in out, out)
     code, out = on_terminal(nats, "no")
-    check("neither that nor the answer no creates anything", code == 1 and not OWN & names(nats, "ORDERS"), code, out)
+    expect("neither that nor the answer no creates anything", code == 1 and not OWN & names(nats, "ORDERS"), code, out)
 
     racers = [start(nats, "setup", "--yes") for _ in range(2)]
     outs = [racer.communicate(timeout=300)[0] for racer in racers]
-    check("two operators at once both succeed", [racer.returncode for racer in racers] == [0, 0], outs)
+    expect("two operators at once both succeed", [racer.returncode for racer in racers] == [0, 0], outs)
     made = [info(nats, "ORDERS", name) for name in OWN]
-    check("the streams are in the standby, on both of its servers",
-          all(one["cluster"]["name"] == "west" and one["config"]["num_replicas"] == 2 for one in made), made)
-    check("no mirror is created without --mirrors", "ORDERS_MIRROR" not in names(nats, "ORDERS"))
+    expect("the streams are in the standby, on both of its servers",
+           all(one["cluster"]["name"] == "west" and one["config"]["num_replicas"] == 2 for one in made), made)
+    expect("no mirror is created without --mirrors", "ORDERS_MIRROR" not in names(nats, "ORDERS"))
 
     use_accounts(nats, "BILLING", "ORDERS")
     code, out = farshore(nats, "setup", "--yes")
-    check("a second lock in another account is refused", code == 2 and "login first" in out and "account ORDERS" in out and
-          not OWN & names(nats, "BILLING"), code, out)
+    expect("a second lock in another account is refused", code == 2 and "login first" in out and "account ORDERS" in out and
+           not OWN & names(nats, "BILLING"), code, out)
 
 
 def hold_lock(nats):
@@ -183,48 +184,48 @@ def mirrors(nats, origins):
     use_accounts(nats, "ORDERS", "BILLING")
     before = names(nats, "ORDERS")
     code, out = hold_lock(nats)
-    check("no mirror is created while another run has the lock", code == 2 and "ana" in out and
-          names(nats, "ORDERS") == before, code, out)
+    expect("no mirror is created while another run has the lock", code == 2 and "ana" in out and
+           names(nats, "ORDERS") == before, code, out)
 
     def change_origin():
         nats.api("ORDERS", "east", "STREAM.UPDATE.R&D", {**info(nats, "ORDERS", "R&D")["config"], "max_msgs": 77})
     code, out = on_terminal(nats, "yes", change_origin)
-    check("the answer yes creates the mirrors, but none of an origin that changed meanwhile",
-          names(nats, "ORDERS") - before == {name + "_MIRROR" for name in origins if name != "R&D"}, out)
-    check("a name that is taken is reported and kept", code == 2 and "another stream has this name" in out and
-          info(nats, "BILLING", "TAKEN_MIRROR")["config"]["subjects"] == ["other"], code, out)
+    expect("the answer yes creates the mirrors, but none of an origin that changed meanwhile",
+           names(nats, "ORDERS") - before == {name + "_MIRROR" for name in origins if name != "R&D"}, out)
+    expect("a name that is taken is reported and kept", code == 2 and "another stream has this name" in out and
+           info(nats, "BILLING", "TAKEN_MIRROR")["config"]["subjects"] == ["other"], code, out)
     second_page = nats.api("BILLING", "west", "STREAM.NAMES")["streams"]
-    check("the second account gets its mirror, from the second page of its streams; accept_loss is left out",
-          [name for name in second_page if name.endswith("_MIRROR")] == ["INVOICES_MIRROR", "TAKEN_MIRROR"], out)
-    check("a work queue without a consumer is skipped", "skipped  ORDERS/JOBS" in out and
-          info(nats, "ORDERS", "JOBS")["state"]["messages"] == 1, out)
+    expect("the second account gets its mirror, from the second page of its streams; accept_loss is left out",
+           [name for name in second_page if name.endswith("_MIRROR")] == ["INVOICES_MIRROR", "TAKEN_MIRROR"], out)
+    expect("a work queue without a consumer is skipped", "skipped  ORDERS/JOBS" in out and
+           info(nats, "ORDERS", "JOBS")["state"]["messages"] == 1, out)
 
     nats.api("BILLING", "west", "STREAM.DELETE.TAKEN_MIRROR")
     code, out = farshore(nats, "setup", "--yes", "--mirrors")
-    check("a second run creates only the rest", code == 0 and out.count("created  ") == 2, code, out)
+    expect("a second run creates only the rest", code == 0 and out.count("created  ") == 2, code, out)
     for name in set(origins) - {"NEWS"}:  # the mirror of a queue has limits of its own
         follows(nats, "ORDERS", name)
         origin, mirror = (info(nats, "ORDERS", one) for one in (name, name + "_MIRROR"))
         kept = ("max_age", "max_bytes", "max_msgs", "max_msgs_per_subject", "storage", "compression", "discard", "allow_direct",
                 "num_replicas", "allow_msg_ttl")
-        check(f"the mirror of {name} is in the standby with the origin's limits and messages",
-              mirror["cluster"]["name"] == "west" and mirror["state"]["messages"] == origin["state"]["messages"] and
-              all(origin["config"].get(key) == mirror["config"].get(key) for key in kept) and
-              not any(mirror["config"].get(key) for key in ("subjects", "republish", "subject_transform", "sealed")), mirror, origin)
+        expect(f"the mirror of {name} is in the standby with the origin's limits and messages",
+               mirror["cluster"]["name"] == "west" and mirror["state"]["messages"] == origin["state"]["messages"] and
+               all(origin["config"].get(key) == mirror["config"].get(key) for key in kept) and
+               not any(mirror["config"].get(key) for key in ("subjects", "republish", "subject_transform", "sealed")), mirror, origin)
 
     journals = sorted(glob.glob(nats.env["XDG_STATE_HOME"] + "/farshore/runs/*-setup-*.jsonl"), key=os.path.getmtime)
     with open(journals[-1], encoding="utf-8") as file:
         text = file.read()
     lines = [json.loads(line) for line in text.splitlines()]
-    check("each request is in the journal", {line["subject"] for line in lines if line["kind"] == "intent"} >=
-          {"$JS.API.STREAM.CREATE.R&D_MIRROR", "$JS.API.STREAM.CREATE.TAKEN_MIRROR"} and lines[-1]["result"] == "DONE", lines)
+    expect("each request is in the journal", {line["subject"] for line in lines if line["kind"] == "intent"} >=
+           {"$JS.API.STREAM.CREATE.R&D_MIRROR", "$JS.API.STREAM.CREATE.TAKEN_MIRROR"} and lines[-1]["result"] == "DONE", lines)
     copied = nats.api("ORDERS", "west", "STREAM.MSG.GET.FARSHORE_JOURNAL", {"last_by_subj": "farshore.journal." + lines[0]["run"]})
-    check("the journal is copied to FARSHORE_JOURNAL", base64.b64decode(copied["message"]["data"]).decode() in text)
+    expect("the journal is copied to FARSHORE_JOURNAL", base64.b64decode(copied["message"]["data"]).decode() in text)
     code, out = farshore(nats, "setup", "--mirrors")
-    check("then nothing is missing", code == 0 and "missing  " not in out, code, out)
+    expect("then nothing is missing", code == 0 and "missing  " not in out, code, out)
     code, out = farshore(nats, "setup", "users")
-    check("the users are nsc commands", code == 0 and "nsc add user --account BILLING" in out and
-          "nsc add user --account SYS" in out, code, out)
+    expect("the users are nsc commands", code == 0 and "nsc add user --account BILLING" in out and
+           "nsc add user --account SYS" in out, code, out)
 
 
 def create():
@@ -242,14 +243,14 @@ def create():
 
         use_accounts(nats, "STRICT")
         code, out = farshore(nats, "setup", "--yes")
-        check("a lock in an account without a login is refused too",
-              code == 2 and "account ORDERS" in out and not names(nats, "STRICT"), code, out)
+        expect("a lock in an account without a login is refused too",
+               code == 2 and "account ORDERS" in out and not names(nats, "STRICT"), code, out)
         for name in ("KV_FARSHORE_LOCK", "FARSHORE_LOCK_east", "FARSHORE_LOCK_west"):
             nats.api("ORDERS", "west", "STREAM.DELETE." + name)
         nats.kill("east")
         code, out = farshore(nats, "setup", "--yes")
-        check("with the primary dead, and max_bytes required, the streams are created",
-              code == 0 and names(nats, "STRICT") == OWN, code, out)
+        expect("with the primary dead, and max_bytes required, the streams are created",
+               code == 0 and names(nats, "STRICT") == OWN, code, out)
 
 
 # ---- users ----
@@ -257,7 +258,7 @@ def create():
 ACCOUNTS = {"SYS": "sys", "SHOP": "shop", "R&D's": "rnd"}  # and their stock users
 
 
-class Configured(SuperCluster):
+class Configured(Testbed):
     """Accounts in the server configuration, into which the advice is merged."""
 
     advice = "accounts {\n" + "".join(f'  "{name}": {{\n    users: [\n    ]\n  }}\n' for name in ACCOUNTS) + "}\n"
@@ -281,7 +282,7 @@ def run(nats, verb, waive=(), retry_on=()):
     result = Retries(f"the {verb}", retry_on).run(
         lambda: ask("plan", verb), lambda plan, waivers: ask("run", verb, *waivers, "--confirm", plan["confirm"], "--reason", "a test"),
         waive)
-    check(f"{verb} ends DONE", result["result"] == "DONE", result)
+    expect(f"{verb} ends DONE", result["result"] == "DONE", result)
     if result["result"] != "DONE":
         sys.exit(1)
 
@@ -308,13 +309,13 @@ def switch_to_advice(nats, more):
         return f"{{user: {user}, password_env: PASSWORD_{user}}}"
     configure(nats, f"nats:\n  view: {login('sys')}\n  operator: {{sys: {login('sys')}, app: [{login('shop')}, {login('rnd')}]}}\n")
     code, nats.advice = farshore(nats, "setup", "users")
-    check("the users are server configuration", code == 0 and "accounts {" in nats.advice, code, nats.advice)
+    expect("the users are server configuration", code == 0 and "accounts {" in nats.advice, code, nats.advice)
     for variable in re.findall(r"password: \$(\w+)", nats.advice):
         os.environ[variable] = nats.env[variable] = "secret" + os.urandom(8).hex()
     for region in nats.regions:
         nats.kill(region, signal.SIGTERM)
     for region, (name,) in nats.regions.items():
-        nats.servers.start(name, nats.server_config(region, name))
+        nats.launch(name, nats.server_config(region, name))
     nats.wait_for_meta_leader()
     configure(nats, re.sub(r"(?m)^# ", "", nats.advice[nats.advice.index("# nats:"):]), more)
 
@@ -340,6 +341,12 @@ def acknowledge_one(nats):
     client.close()
 
 
+def mirrors_new_streams(nats):
+    for account, region in (("SHOP", "east"), ("R&D's", "west")):
+        nats.add_stream(account, region, "NEW", subjects=["new.>"])
+        retry(f"the observer's mirror in {account}", lambda account=account: "NEW_MIRROR" in names(nats, account))
+
+
 def users(keeps_names=False):
     streams = (("SHOP", "ORDERS", "orders.new"), ("R&D's", "IDEAS", "ideas.new"))
     with Configured(accounts=(), has_tls=False) as nats:
@@ -347,23 +354,23 @@ def users(keeps_names=False):
         nats.add_stream("R&D's", "east", "IDEAS", subjects=["ideas.*"])
         nats.api("SHOP", "east", "CONSUMER.DURABLE.CREATE.ORDERS.worker",
                  {"stream_name": "ORDERS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
-        switch_to_advice(nats, "failover: {keep_names: true}\n" if keeps_names else "")
+        switch_to_advice(nats, "failover: {keep_names: true}\ncopies: {auto_mirror: [SHOP/N*, R&D's/N*]}\n" if keeps_names else "")
         if keeps_names and nats.monitor("east-n1", "varz")["version"].startswith("2.9."):
             print("skipped: streams cannot keep their names before 2.10")
             sys.exit(77)
         acknowledge_one(nats)
         publish(nats, "R&D's", "east", "ideas.new")
         code, out = farshore(nats, "setup", "--yes", "--mirrors", *(["--tail-mirrors"] if keeps_names else []))
-        check("setup works with the least-privilege users", code == 0 and out.count("created  ") == (8 if keeps_names else 6), code, out)
+        expect("setup works with the least-privilege users", code == 0 and out.count("created  ") == (8 if keeps_names else 6), code, out)
         with open(os.path.join(nats.dir, "watch.out"), "w+", encoding="utf-8") as log:
             observer = start(nats, "observe", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             wall = start(nats, "wall", "--plain", stdout=log, stderr=log)
             try:
                 retry("the observer's state", lambda: is_saved(nats, "streams", 2) and is_saved(nats, "consumers", 1))
                 code, out = farshore(nats, "status", "--verbose")
-                check("status works", code <= 1 and "IDEAS_MIRROR" in out, code, out)
+                expect("status works", code <= 1 and "IDEAS_MIRROR" in out, code, out)
                 checks = {one["id"]: one for one in json.loads(farshore(nats, "check", "--json")[1])["checks"]}
-                check("check accepts the logins", checks["logins"]["result"] == "GO", checks["logins"])
+                expect("check accepts the logins", checks["logins"]["result"] == "GO", checks["logins"])
 
                 nats.kill("west")  # the next messages reach no mirror, so that the failback has to copy them
                 for account, _, subject in streams:
@@ -374,18 +381,20 @@ def users(keeps_names=False):
                 run(nats, "failover", waive=["G4"], retry_on=(*AFTER_LOSS, "G7", "G11"))
                 if keeps_names:
                     worker = nats.api("SHOP", "west", "CONSUMER.INFO.ORDERS.worker")
-                    check("the consumer has its deliver policy and its ack floor",
-                          (worker["config"]["deliver_policy"], worker["num_pending"]) == ("all", 0), worker)
+                    expect("the consumer has its deliver policy and its ack floor",
+                           (worker["config"]["deliver_policy"], worker["num_pending"]) == ("all", 0), worker)
                 log.seek(0)
-                check("the wallboard runs, and saw the outage", wall.poll() is None and "DOWN" in log.read())
+                expect("the wallboard runs, and saw the outage", wall.poll() is None and "DOWN" in log.read())
                 values = [read_as_view(nats, key) for key in ("run", "lock")]
-                check("its user can read the run and the lock", all("-failover" in value for value in values), values)
-                check("its user can read the observer's state", '"past_stream"' in read_as_view(nats, "state.streams"))
+                expect("its user can read the run and the lock", all("-failover" in value for value in values), values)
+                expect("its user can read the observer's state", '"past_stream"' in read_as_view(nats, "state.streams"))
                 nats.start("east")
                 run(nats, "failback", retry_on=AFTER_RESTART)
                 for account, stream, subject in streams:
                     ack = nats.client(account, "east").request(subject, {})
-                    check(f"{stream} has both messages, and takes a third", ack == {"stream": stream, "seq": 3}, ack)
+                    expect(f"{stream} has both messages, and takes a third", ack == {"stream": stream, "seq": 3}, ack)
+                if keeps_names:
+                    mirrors_new_streams(nats)
             finally:
                 for process in (observer, wall):
                     process.kill()
@@ -395,23 +404,8 @@ def users(keeps_names=False):
         for name in nats.ports:
             with open(os.path.join(nats.dir, name + ".log"), encoding="utf-8") as file:
                 violations |= {line.partition("Violation")[2] for line in file if "Violation" in line}
-        check("no server logged a permissions violation", not violations, violations)
+        expect("no server logged a permissions violation", not violations, violations)
 
 
-def follow():
-    with Configured(accounts=(), has_tls=False) as nats:
-        switch_to_advice(nats, "failover: {keep_names: true}\ncopies: {auto_mirror: [SHOP/*, R&D's/*]}\n")
-        check("setup works with the least-privilege users", farshore(nats, "setup", "--yes")[0] == 0)
-        observer = start(nats, "observe", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        try:
-            for account, region in (("SHOP", "east"), ("R&D's", "west")):
-                nats.add_stream(account, region, "NEW", subjects=["new.>"])
-                retry(f"the mirror in {account}",
-                      lambda account=account: "NEW_MIRROR" in nats.api(account, "east", "STREAM.NAMES")["streams"])
-        finally:
-            observer.terminate()
-            observer.wait()
-
-
-{"create": create, "follow": follow, "users": users, "names": lambda: users(keeps_names=True)}[sys.argv[2]]()
+{"create": create, "users": users, "names": lambda: users(keeps_names=True)}[sys.argv[2]]()
 sys.exit(1 if failed else 0)

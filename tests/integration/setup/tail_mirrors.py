@@ -8,8 +8,10 @@ import os
 import subprocess
 import sys
 
-from operator_mode import SuperCluster, retry, write_private
-from servers import Client, check, failed
+from checks import expect, failed, retry
+from operator_mode import write_private
+from servers import Client
+from testbed import Testbed
 
 FARSHORE = sys.argv[1]
 TAIL = "FARSHORE_TAIL_"
@@ -17,7 +19,7 @@ SECOND = 10**9
 BUCKET = {"max_msgs_per_subject": 5, "discard": "new", "allow_rollup_hdrs": True, "deny_delete": True, "allow_direct": True}
 
 
-class Deployment(SuperCluster):
+class Deployment(Testbed):
     """Has one more account, SMALL, with 8 MiB of file storage."""
 
     def server_config(self, region, name):
@@ -108,22 +110,23 @@ def add_origins(nats, version):
 def creation(nats, version):
     mirrored = {"ORDERS", "MOVED", "JOBS"} | ({"NEWS"} if version >= (2, 15) else set())
     code, out = nats.farshore("setup", "--tail-mirrors")
-    check("without --yes, the origins that have a mirror are listed",
-          code == 1 and out.count("missing  tail mirror") == len(mirrored) and not nats.tails(), code, out)
+    expect("without --yes, the origins that have a mirror are listed",
+           code == 1 and out.count("missing  tail mirror") == len(mirrored) and not nats.tails(), code, out)
     code, out = nats.farshore("setup", "--yes", "--mirrors", "--tail-mirrors")
-    check("with --mirrors, the newly mirrored origins get one too", nats.tails() == mirrored | {"KV_CONFIG", "OBJ_FILES"}, out)
-    check("in a small account it takes at most half of the space",
-          code == 0 and 1 << 20 <= nats.info(TAIL + "LOGS", "SMALL")["config"]["max_bytes"] <= 4 << 20, code, out)
-    check("a work queue without a consumer is skipped", "ORDERS/IDLE gets no tail mirror: it is a work queue" in out, out)
-    check("each is in its origin's region", [nats.info(TAIL + name)["cluster"]["name"] for name in ("ORDERS", "MOVED")] == ["east", "west"])
+    expect("with --mirrors, the newly mirrored origins get one too", nats.tails() == mirrored | {"KV_CONFIG", "OBJ_FILES"}, out)
+    expect("in a small account it takes at most half of the space",
+           code == 0 and 1 << 20 <= nats.info(TAIL + "LOGS", "SMALL")["config"]["max_bytes"] <= 4 << 20, code, out)
+    expect("a work queue without a consumer is skipped", "ORDERS/IDLE gets no tail mirror: it is a work queue" in out, out)
+    expect("each is in its origin's region",
+           [nats.info(TAIL + name)["cluster"]["name"] for name in ("ORDERS", "MOVED")] == ["east", "west"])
     nats.api("SMALL", "east", f"STREAM.DELETE.{TAIL}LOGS")
     code, out = nats.farshore("setup", "--yes", "--tail-mirrors", "--tail-mirror-size", "64MiB")
-    check("a size that does not fit is refused with the remedy",
-          code == 2 and "failed   tail mirror SMALL/FARSHORE_TAIL_LOGS" in out and "lower --tail-mirror-size" in out, code, out)
+    expect("a size that does not fit is refused with the remedy",
+           code == 2 and "failed   tail mirror SMALL/FARSHORE_TAIL_LOGS" in out and "lower --tail-mirror-size" in out, code, out)
     code, out = nats.farshore("setup", "--yes", "--tail-mirrors", "--tail-mirror-size", "2MiB")
-    check("a second run creates only the rest, with the given size", code == 0 and out.count("created  ") == 1 and
-          nats.info(TAIL + "LOGS", "SMALL")["config"]["max_bytes"] == 2 << 20 and
-          nats.info(TAIL + "ORDERS")["config"]["max_bytes"] == 64 << 20, code, out)
+    expect("a second run creates only the rest, with the given size", code == 0 and out.count("created  ") == 1 and
+           nats.info(TAIL + "LOGS", "SMALL")["config"]["max_bytes"] == 2 << 20 and
+           nats.info(TAIL + "ORDERS")["config"]["max_bytes"] == 64 << 20, code, out)
 
 
 def following(nats, version):
@@ -131,48 +134,48 @@ def following(nats, version):
     for seq in (3, 4, 5):
         publish(client, "orders.new", Nats_Msg_Id=f"id-{seq}", Nats_Expected_Stream="ORDERS", Nats_Expected_Last_Sequence=seq - 1)
     publish(client, "orders.new", Nats_Expected_Last_Msg_Id="id-5", Nats_Expected_Last_Subject_Sequence=5)
-    check("it starts after the mirror's last message, and copies messages with expectations", copied(nats, "ORDERS") == [3, 4, 5, 6])
+    expect("it starts after the mirror's last message, and copies messages with expectations", copied(nats, "ORDERS") == [3, 4, 5, 6])
     if version >= (2, 12):
         publish(client, "orders.batch", Nats_Batch_Id="b", Nats_Batch_Sequence=1, Nats_Batch_Commit=1)
         schedule = {"Nats_Schedule": "@at 2099-01-01T00:00:00Z", "Nats_Schedule_Target": "orders.now"}
         publish(client, "orders.later", **(schedule if version >= (2, 15) else {}))
         publish(client, "orders.new")
-        check("it copies batches, and from 2.15 on schedules", (found := copied(nats, "ORDERS"))[4:] == [7, 8, 9], found)
+        expect("it copies batches, and from 2.15 on schedules", (found := copied(nats, "ORDERS"))[4:] == [7, 8, 9], found)
 
     publish(client, "$KV.CONFIG.a", Nats_Expected_Last_Subject_Sequence=0)
     publish(client, "$KV.CONFIG.a", Nats_Expected_Last_Subject_Sequence=2)
     publish(client, "$KV.CONFIG.a", "", KV_Operation="DEL")
     publish(client, "$KV.CONFIG.b")
     publish(client, "$KV.CONFIG.b", "", KV_Operation="PURGE", Nats_Rollup="sub")
-    check("it copies a bucket's updates, deletes and purges",
-          (found := [seq for seq in copied(nats, "KV_CONFIG") if seq > 1]) == [2, 3, 4, 6], found)
+    expect("it copies a bucket's updates, deletes and purges",
+           (found := [seq for seq in copied(nats, "KV_CONFIG") if seq > 1]) == [2, 3, 4, 6], found)
     if version >= (2, 11):
         publish(client, "$KV.CONFIG.brief", Nats_TTL="2s")
         retry("the key's delete marker", lambda: nats.info("KV_CONFIG")["state"]["last_seq"] == 8, 30)
-        check("it copies a key with a TTL, and its delete marker", (found := copied(nats, "KV_CONFIG"))[-1] == 8, found)
+        expect("it copies a key with a TTL, and its delete marker", (found := copied(nats, "KV_CONFIG"))[-1] == 8, found)
     answers = [exchange(client, "$JS.API.DIRECT.GET.KV_CONFIG.$KV.CONFIG." + key) for key in ("old", "a") * 50]
-    check("it answers no direct get", all("Nats-Stream: KV_CONFIG" in answer for answer in answers), set(answers))
+    expect("it answers no direct get", all("Nats-Stream: KV_CONFIG" in answer for answer in answers), set(answers))
 
     for chunk in ("one", "two"):
         publish(client, "$O.FILES.C." + chunk)
         publish(client, "$O.FILES.M.file", Nats_Rollup="sub")
     nats.api("ORDERS", "east", "STREAM.PURGE.OBJ_FILES", {"filter": "$O.FILES.C.one"})
     publish(client, "$O.FILES.C.three")
-    check("it copies an object that is overwritten", (found := copied(nats, "OBJ_FILES"))[-3:] == [3, 4, 5], found)
+    expect("it copies an object that is overwritten", (found := copied(nats, "OBJ_FILES"))[-3:] == [3, 4, 5], found)
 
 
 def acknowledged(nats, stream):
     client = nats.client("ORDERS", "east")
     for _ in range(3):
         publish(client, stream.lower())
-    check(f"{stream} keeps what only the copies have received",
-          copied(nats, stream) == [1, 2, 3] and nats.info(stream)["state"]["messages"] == 3)
+    expect(f"{stream} keeps what only the copies have received",
+           copied(nats, stream) == [1, 2, 3] and nats.info(stream)["state"]["messages"] == 3)
     for _ in range(2):
         client.send(f"PUB $JS.API.CONSUMER.MSG.NEXT.{stream}.worker {client.inbox}.0 0\r\n\r\n")
         words = next_message(client)[0]
         client.send(f"PUB {words[3]} 0\r\n\r\n")
     retry(f"the removal of acknowledged messages from {stream}", lambda: nats.info(stream)["state"]["messages"] == 1, 60)
-    check(f"{stream} removes what its consumer acknowledges, and the tail mirror keeps it", copied(nats, stream) == [1, 2, 3])
+    expect(f"{stream} removes what its consumer acknowledges, and the tail mirror keeps it", copied(nats, stream) == [1, 2, 3])
 
 
 def judged(nats, ids):
@@ -184,17 +187,17 @@ def judged(nats, ids):
 def readiness(nats):
     items = judged(nats, ("tails",))
     following = {name for name, (result, _) in items.items() if result == "GO"}
-    check("check finds that each tail mirror follows", following == {"ORDERS/" + name for name in nats.tails()} | {"SMALL/LOGS"}, items)
+    expect("check finds that each tail mirror follows", following == {"ORDERS/" + name for name in nats.tails()} | {"SMALL/LOGS"}, items)
     items = judged(nats, ("names",))
-    check("only the work queue without a consumer cannot keep its name",
-          [name for name, (result, _) in items.items() if result != "GO"] == ["ORDERS/IDLE"], items)
+    expect("only the work queue without a consumer cannot keep its name",
+           [name for name, (result, _) in items.items() if result != "GO"] == ["ORDERS/IDLE"], items)
     items = judged(nats, ("coverage", "retention"))
-    check("no tail mirror counts as a stream without a mirror, and a work queue that keeps its name is no STOP",
-          all((result == "GO" or (result == "WARN" and "may be delivered again" in text)) and TAIL not in name
-              for name, (result, text) in items.items() if name != "ORDERS/IDLE_MIRROR"), items)
+    expect("no tail mirror counts as a stream without a mirror, and a work queue that keeps its name is no STOP",
+           all((result == "GO" or (result == "WARN" and "may be delivered again" in text)) and TAIL not in name
+               for name, (result, text) in items.items() if name != "ORDERS/IDLE_MIRROR"), items)
     items = [item for one in json.loads(nats.farshore("check", "--json")[1])["checks"] if one["id"] == "retention" for item in one["items"]]
-    check("the mirror that drains its work queue is named",
-          [item["name"] for item in items if item["result"] == "WARN" and "not safe" in item["evidence"]] == ["ORDERS/IDLE_MIRROR"], items)
+    expect("the mirror that drains its work queue is named",
+           [item["name"] for item in items if item["result"] == "WARN" and "not safe" in item["evidence"]] == ["ORDERS/IDLE_MIRROR"], items)
 
 
 def held(nats):
@@ -203,10 +206,10 @@ def held(nats):
     before = nats.api("ORDERS", "east", "STREAM.UPDATE." + name, {**config, "subjects": [f"_HELD.{name}.2"], "max_bytes": -1})
     code, out = nats.farshore("setup", "--yes", "--tail-mirrors")
     after = nats.info(name)
-    check("a held tail mirror is reported and left alone", code == 0 and "is held" in out and
-          all(after[key] == before[key] for key in ("created", "state")) and not after["config"].get("sources"), code, out, before, after)
+    expect("a held tail mirror is reported and left alone", code == 0 and "is held" in out and
+           all(after[key] == before[key] for key in ("created", "state")) and not after["config"].get("sources"), code, out, before, after)
     items = judged(nats, ("tails",))
-    check("check says that it waits for reconcile", items["ORDERS/" + name][0] == "WARN" and "ORDERS/ORDERS" not in items, items)
+    expect("check says that it waits for reconcile", items["ORDERS/" + name][0] == "WARN" and "ORDERS/ORDERS" not in items, items)
 
 
 def main():
@@ -216,8 +219,8 @@ def main():
         add_origins(nats, version)
         if version < (2, 10):
             code, out = nats.farshore("setup", "--yes", "--tail-mirrors")
-            check("before 2.10 none is created, and setup says why",
-                  code == 0 and "needs nats-server 2.10" in out and not nats.tails(), code, out)
+            expect("before 2.10 none is created, and setup says why",
+                   code == 0 and "needs nats-server 2.10" in out and not nats.tails(), code, out)
             return
         creation(nats, version)
         following(nats, version)

@@ -6,8 +6,8 @@ import os
 import subprocess
 import sys
 
-from operator_mode import SuperCluster, retry
-from servers import check, failed
+from checks import expect, failed, retry
+from testbed import Testbed
 
 FARSHORE = sys.argv[1]
 MIB = 1 << 20
@@ -24,7 +24,7 @@ TIERS = {"APP": {"R1": tier(12), "R2": tier(20, streams=4)},  # the first by nam
          "NO_R1": {"R2": tier(20)}}
 
 
-class Deployment(SuperCluster):
+class Deployment(Testbed):
     def server_config(self, region, name):
         for account, tiers in TIERS.items():
             if account not in self.accounts:
@@ -59,20 +59,20 @@ def add_origins(nats):
 
 def space(nats):
     code, out = nats.init(*TIERS)
-    check("config init lists the account with space first", code == 0 and out.index("account BIG") < out.index("account APP"), out)
+    expect("config init lists the account with space first", code == 0 and out.index("account BIG") < out.index("account APP"), out)
     code, out = nats.farshore("setup", "--mirrors", "--tail-mirrors", "--yes")
     before = out.partition("created  ")[0]
-    check("what does not fit is named before anything is created", code == 2 and
-          "reserves 10.0 MiB of file storage, and tier R2 of account APP has 2.0 MiB unreserved" in before and
-          "NO_R1 has no tier R1" in before, code, out)
-    check("the rest is created", OWN <= nats.names("BIG") and nats.names("NO_R1") == {"LOGS"} and
-          nats.names("APP") == {"ORDERS", "ORDERS_MIRROR", TAIL + "ORDERS", "WIDE"}, out)
-    check("the tail mirror takes at most half of its tier", nats.info("APP", TAIL + "ORDERS")["config"]["max_bytes"] <= 6 * MIB, out)
+    expect("what does not fit is named before anything is created", code == 2 and
+           "reserves 10.0 MiB of file storage, and tier R2 of account APP has 2.0 MiB unreserved" in before and
+           "NO_R1 has no tier R1" in before, code, out)
+    expect("the rest is created", OWN <= nats.names("BIG") and nats.names("NO_R1") == {"LOGS"} and
+           nats.names("APP") == {"ORDERS", "ORDERS_MIRROR", TAIL + "ORDERS", "WIDE"}, out)
+    expect("the tail mirror takes at most half of its tier", nats.info("APP", TAIL + "ORDERS")["config"]["max_bytes"] <= 6 * MIB, out)
 
     client = nats.client("APP", "west")
     refusal = client.request("$JS.API.STREAM.CREATE.WIDE_MIRROR", {"name": "WIDE_MIRROR", "mirror": {"name": "WIDE"}, "max_bytes": 10 * MIB,
                                                                    "num_replicas": 2, "placement": {"cluster": "west"}})
-    check("the servers would have refused that mirror", refusal.get("error", {}).get("err_code") == 10047, refusal)
+    expect("the servers would have refused that mirror", refusal.get("error", {}).get("err_code") == 10047, refusal)
     nats.add_stream("NO_R1", "west", "LOGS_MIRROR", mirror={"name": "LOGS"})
     retry("the error of a mirror without the tier R1", lambda: nats.info("NO_R1", "LOGS_MIRROR").get("mirror", {}).get("error"), 30)
     nats.api("NO_R1", "west", "STREAM.DELETE.LOGS_MIRROR")
@@ -81,13 +81,13 @@ def space(nats):
 
 def queues(nats, out, version):
     safe = ["NEWS"] + (["JOBS"] if version >= (2, 15) else [])
-    check("exactly the safe queues get a mirror",
-          {name for name in nats.names("BIG") if "MIRROR" in name} == {name + "_MIRROR" for name in safe}, out)
+    expect("exactly the safe queues get a mirror",
+           {name for name in nats.names("BIG") if "MIRROR" in name} == {name + "_MIRROR" for name in safe}, out)
     client = nats.client("BIG", "east")
     for name in safe:
         client.request(name, "waiting")
         retry(f"the message in the mirror of {name}", lambda name=name: nats.info("BIG", name + "_MIRROR")["state"]["messages"] == 1, 60)
-        check(f"{name} keeps the message that its mirror has copied", nats.info("BIG", name)["state"]["messages"] == 1)
+        expect(f"{name} keeps the message that its mirror has copied", nats.info("BIG", name)["state"]["messages"] == 1)
     if "JOBS" not in safe:
         entry = out[out.index("\nfailover:\n"):].partition("\n\n")[0]
         with open(os.path.join(nats.dir, "farshore.yaml"), "r+", encoding="utf-8") as file:
@@ -95,16 +95,16 @@ def queues(nats, out, version):
             file.seek(0)
             file.write(text)
         out = nats.farshore("setup", "--mirrors")[1]
-        check("the printed entry is valid, and settles the queue", "skipped  BIG/JOBS" in out and "risk: empty" not in out, out)
+        expect("the printed entry is valid, and settles the queue", "skipped  BIG/JOBS" in out and "risk: empty" not in out, out)
 
 
 def canary(nats):
     out = nats.farshore("drill", "canary", "--account", "APP")[1]
-    check("the canary is refused in a full account", "APP has no space" in out, out)
+    expect("the canary is refused in a full account", "APP has no space" in out, out)
     out = nats.farshore("drill", "canary")[1]
     phrase = out.partition("Confirmation phrase: ")[2].partition("\n")[0]
     code, out = nats.farshore("drill", "canary", "--confirm", phrase, "--reason", "a test")
-    check("by default it runs where it fits, with a smaller limit", code == 0 and "10 MiB" in out, code, out)
+    expect("by default it runs where it fits, with a smaller limit", code == 0 and "10 MiB" in out, code, out)
 
 
 def main():
@@ -116,7 +116,7 @@ def main():
         add_origins(nats)
         nats.init("APP")
         code, out = nats.farshore("setup", "--yes")
-        check("no bucket is created unless all fit", code == 2 and "max_streams" in out and not OWN & nats.names("APP"), code, out)
+        expect("no bucket is created unless all fit", code == 2 and "max_streams" in out and not OWN & nats.names("APP"), code, out)
         queues(nats, space(nats), version)
         canary(nats)
 
