@@ -1,4 +1,4 @@
-fs_lab_test(busy_origin busy_origin.py RUNS farshore)
+fs_lab_test(busy_origin busy_origin.py RUNS farshore EXTENDED release@2.12)
 fs_lab_test(check check.py RUNS farshore EXTENDED release@2.9)
 fs_lab_test(check_accounts check_accounts.py RUNS farshore DEFAULT release)
 fs_lab_test(discover discover.py RUNS farshore DEFAULT release)
