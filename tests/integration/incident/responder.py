@@ -26,6 +26,7 @@ CAUSES = {  # with the guards that may refuse for a while
     "the outage": guards.AFTER_LOSS,
     "the return": (*guards.AFTER_RESTART, *CATCHING_UP, UNKNOWN_CONFIGS),
     "new mirrors": CATCHING_UP,
+    "a tenant's new stream": (*CATCHING_UP, "G11"),  # it gets a mirror at any time, which changes the number in the phrase
     "the fault": (*guards.AFTER_RESTART, *guards.AFTER_KILLED_RUN, *CATCHING_UP, UNKNOWN_CONFIGS),
     "a mirror's reconnect": (guards.NO_GUARD,),  # between NEXT and the plan, which then has nothing to nudge
     "starvation": (*guards.AFTER_LOSS, *guards.AFTER_RESTART, *CATCHING_UP, "G7"),
@@ -108,6 +109,7 @@ class Responder:
     def explain(self, reasons, command):
         """Ends the incident, unless each reason has a cause. A listed waiver may have become necessary since the plan."""
         causes = [*self.causes, *["the fault"] * bool(self.struck), *["starvation"] * self.site.starvation.has_struck_since(time.time())]
+        causes += ["a tenant's new stream"] * bool(self.site.tenants.entries)
         causes += ["a mirror's reconnect"] * (" plan nudge" in command.title)
         waivable = {*self.waivers, *(guard for guard, _ in self.accepted)}
         for reason in sorted(reasons):

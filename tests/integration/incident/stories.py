@@ -165,7 +165,7 @@ class Story:
         self.tenants.reach("settled", "east")
         self.tenants.wait_until_noticed()
         if any(entry["moment"] == "settled" for entry in self.tenants.entries):  # a namesake needs a mirror of its own
-            self.responder.follow(HOME, after=["new mirrors"])
+            self.responder.follow(HOME)
             self.tenants.wait_until_mirrored("east")
             self.wait_until_observed()
         if self.tenants.entries and self.schedule.topology == "domains":
@@ -256,7 +256,7 @@ class Story:
     def switch_over_and_back(self):
         line = f"farshore --config {self.site.config} plan switchover --to "
         self.reach_late()
-        self.move("switchover", SWITCHED, after=["new mirrors"] * bool(self.tenants.entries), first=line + "west")
+        self.move("switchover", SWITCHED, first=line + "west")
         self.check("after the switchover", "west")
         self.tenants.reach("away", "west")
         self.tenants.reach("returned", "west")

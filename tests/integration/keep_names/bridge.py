@@ -91,16 +91,6 @@ class Site(Incident):
         self.lose("east")
         wait_until_inboxes_are_stored(self, self.pull_loops, lost_ms)
 
-    @contextlib.contextmanager
-    def changed_config(self):
-        """Yields the settings, and a function that saves them. The old ones return afterwards."""
-        text = pathlib.Path(self.config).read_text(encoding="utf-8")
-        settings = json.loads(text)
-        try:
-            yield settings, lambda: write_private(self.config, json.dumps(settings))
-        finally:
-            write_private(self.config, text)
-
 
 class Shop:
     """A large stream, and a nats.go application that writes to it and has the consumer `worker`."""
@@ -246,11 +236,10 @@ def without_acks(site):
     puller = shop.start_puller()
     yield
     puller.acknowledges, since = False, time.time()
-    with site.changed_config() as (settings, save):
-        settings["failover"]["steps"] = [{"name": "slow", "command": ["sleep", "20"]}]
-        save()
-        run = shop.begin(more=["--json"])
-    check("the run is DONE, and names the consumer", run.code == DONE and "single had left the bridge" in run.text, run.text)
+    run, hold = shop.begin_and_hold()
+    time.sleep(22)  # the bridge notices the missing acknowledgements after 10 s, and more messages follow
+    hold.release()
+    check("the run is DONE, and names the consumer", run.wait().code == DONE and "single had left the bridge" in run.text, run.text)
     puller.acknowledges = True
     wanted = shop.written(since)
     retry("all messages for the puller", lambda: wanted <= set(puller.messages))
@@ -261,18 +250,18 @@ def without_acks(site):
 
 
 def denied(site):
-    """A login from before the bridge may not subscribe to requests, so its applications wait for the copy."""
+    """A login from before the bridge may not subscribe to requests, so its applications wait for the copy. The login stays."""
     shop = Shop(site, "DENIED")
     yield
     since = time.time()
-    with site.changed_config() as (settings, save):
-        for name, denials in (("reports", []), ("hides", ["$SYS.REQ.USER.INFO"])):
-            login = site.accounts[ACCOUNT].user(name, allow_subscribe=["_INBOX.>"], deny_publish=denials)
-            settings["nats"]["operator"]["app"] = {"creds_file": login}
-            save()
-            steps = [step["id"] for step in site.plan("failover", "--streams", "DENIED", retry_on=AFTER_LOSS)["steps"]]
-            check(f"the plan has a bridge only if it cannot know better ({name})", ("bridge.DENIED" in steps) == bool(denials), steps)
-        run = shop.begin()
+    settings = json.loads(pathlib.Path(site.config).read_text(encoding="utf-8"))
+    for name, denials in (("reports", []), ("hides", ["$SYS.REQ.USER.INFO"])):
+        login = site.accounts[ACCOUNT].user(name, allow_subscribe=["_INBOX.>"], deny_publish=denials)
+        settings["nats"]["operator"]["app"] = {"creds_file": login}
+        write_private(site.config, json.dumps(settings))
+        steps = [step["id"] for step in site.plan("failover", "--streams", "DENIED", retry_on=AFTER_LOSS)["steps"]]
+        check(f"the plan has a bridge only if it cannot know better ({name})", ("bridge.DENIED" in steps) == bool(denials), steps)
+    run = shop.begin()
     check("the run is DONE, and warns", run.code == DONE and "the consumers wait for the copy" in run.text, run.text)
     shop.check_delivered(since)
     shop.apps.stop()
@@ -283,7 +272,8 @@ def killed(site):
     shop = Shop(site, "KILLED")
     yield
     machine, since = site.machine(), time.time()
-    check("the run is killed", shop.begin(machine, stop=site.killed_at("hold.KILLED")).code == KILLED)
+    run = shop.begin(machine, stop=site.killed_at("trial.KILLED"))
+    check("the run is killed before the copy", run.code == KILLED, run.text)
     site.expire_lock()
     resumed = machine.resume(machine.last_run(), stop=site.killed_at("mirror.KILLED"))
     check("its resume opens the bridge again", resumed.code == KILLED and "consumer works on KILLED_MIRROR" in resumed.text, resumed.text)
@@ -295,11 +285,13 @@ def killed(site):
     hold.release()
     check("an interrupted run says that its clients are down", "ARE DOWN UNTIL A RESUME" in run.wait().text, run.text)
     site.expire_lock()
-    check("the run is killed", shop.begin(stop=site.killed_at("unbridge.KILLED")).code == KILLED)
+    run = shop.begin(stop=site.killed_at("unbridge.KILLED"))
+    check("the run is killed at the hand-over", run.code == KILLED, run.text)
     site.expire_lock()
     run = shop.begin()
     check("the last run is DONE", run.code == DONE, run.text)
     shop.check_delivered(since)
+    shop.apps.stop()
 
 
 def play(site, *cases):
@@ -322,7 +314,7 @@ def faults(farshore, stop_at):
     origins = {name: {"subjects": [name.lower() + ".>"]} for name in ("EXPIRING", "SILENT", "DENIED", "KILLED")}
     origins["EXPIRING"]["allow_msg_ttl"] = True
     declared = {("SILENT", "single"): {"filter_subject": "silent.new", "ack_wait": 600 * 10**9}}
-    play(Site(farshore, stop_at, origins, declared), expiring, without_acks, denied, killed)
+    play(Site(farshore, stop_at, origins, declared), expiring, without_acks, killed, denied)
 
 
 def main(farshore, stop_at):
