@@ -84,9 +84,8 @@ def with_powerdns(checker: Checker) -> None:
     check_result("an API that is down stops", checker.dns({**provider, "url": f"http://127.0.0.1:{checker.closed_port}"}, key),
            "STOP", "the proxy and the firewall")
     with socket.create_server(("127.0.0.1", 0)) as silent:  # the kernel accepts connections, and nothing answers
-        check_result("an API that never answers stops", checker.dns({**provider, "url": f"http://127.0.0.1:{silent.getsockname()[1]}"},
-                     key),
-               "STOP", "the proxy and the firewall")
+        check_result("an API that never answers stops",
+                     checker.dns({**provider, "url": f"http://127.0.0.1:{silent.getsockname()[1]}"}, key), "STOP", "the proxy and the firewall")
     check_result("a record without a target in the standby stops", checker.dns(provider, key, {"rg1": [HOME]}), "STOP",
            "no target in rg2")
     check_result("after a flip the way back is tested", checker.dns(provider, key, {"rg2": [HOME]}), "STOP", "no target in rg1")

@@ -5,7 +5,6 @@ With FARSHORE_TEST_SCREENS=FOLDER, the screens are saved there with their colour
 """
 import contextlib
 import json
-import os
 import pathlib
 import re
 import shutil
