@@ -21,7 +21,7 @@
 /* A named value of a mirror's MOVE step: its origin, which must not be in the same region. */
 #define RELOCATE_APART_FROM "apart_from"
 
-/* A named value of an origin's MOVE step, if a server may be older than 2.15: the stream's number of
+/* A named value of a MOVE step, if a server may be older than 2.15: the stream's number of
  * replicas. On such servers an application's update can harm a move. */
 #define RELOCATE_OLD_SERVERS "old_servers"
 

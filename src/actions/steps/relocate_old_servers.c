@@ -1,5 +1,5 @@
 /*
- * relocate_old_servers.c - keep an application's update from harming a move before nats-server 2.15.
+ * relocate_old_servers.c - work around what can harm or stall a move before nats-server 2.15.
  *
  * See: step_relocate.c; docs/SERVERS.md; tests/integration/keep_names/move_declaring.py
  */
@@ -24,6 +24,9 @@
 #define ANCHOR_IDLE_NS (60 * NS_PER_MINUTE) /* then the servers delete those of a dead run */
 #define SILENT_NS NS_PER_S                  /* until the servers are asked why a move is silent */
 #define REJOIN_NS (60 * NS_PER_S)           /* for a disrupted stream and its consumers to elect */
+#define SHRINK_NS (15 * NS_PER_S) /* then it gets one replica, whatever its consumers' state */
+#define ELECTION_LEAST_NS (3 * NS_PER_S) /* without a leader; anything shorter is a slow reply */
+#define RETURNS_MOST 3                   /* of the old leader, after it has handed over */
 
 /* ---- anchors ---- */
 
@@ -98,6 +101,10 @@ void relocate_delete_anchors(struct step_ctx *ctx)
  * the next one attaches it again. Its two servers diverge, and it may never respond or arrive. An
  * update to two replicas ends the move, and one back to a single replica keeps the leader's copy.
  * That is too slow for a client that keeps updating, so the move begins only while none does.
+ *
+ * The same repair ends a livelock. If the new replica has not requested its copy within half a
+ * second, the old one hands over to it. That replica cannot lead, and its request, which it repeats
+ * every 5 s, finds no leader. The old one is elected again, and hands over again.
  */
 
 enum fs_status relocate_refuse_fragile(const struct step_ctx *ctx, const struct position *at,
@@ -124,7 +131,7 @@ enum fs_status relocate_await_quiet(struct step_ctx *ctx, const struct position 
 {
     const char *planned = ctx->body;
     enum fs_status status = ST_OK;
-    bool is_quiet = false;
+    bool is_quiet = false, is_confirmed = false;
     for (int i = 0; i < QUIET_TRIES && !is_quiet && !(i > 0 && step_is_stopping(ctx)); i++) {
         struct json_span config = {0};
         struct api_reply info = {0};
@@ -132,6 +139,7 @@ enum fs_status relocate_await_quiet(struct step_ctx *ctx, const struct position 
         status = step_update(ctx, renew_quiet, reply, err);
         if (status == ST_OK && reply->outcome != OUTCOME_REFUSED) {
             ctx->was_sent = true;
+            is_confirmed = reply->outcome == OUTCOME_OK;
             relocate_report_status(ctx, "checking that no application is updating the stream");
             clock_sleep_ns(QUIET_NS);
             status = step_query_config(ctx, &info, &config, err);
@@ -144,6 +152,12 @@ enum fs_status relocate_await_quiet(struct step_ctx *ctx, const struct position 
         if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
             return status;
         }
+    }
+    if (!is_quiet && !is_confirmed) { /* the key may never have been set */
+        return err_set(err, ST_TIMEOUT,
+                       "%.100s stays in %.60s: the servers did not confirm an update of its "
+                       "metadata. Resume the run when they respond again",
+                       ctx->step->stream, at->region);
     }
     return is_quiet ? ST_OK : relocate_refuse_fragile(ctx, at, err);
 }
@@ -179,21 +193,13 @@ static enum fs_status renew_replicas(const char *config, size_t config_bytes, co
     return status;
 }
 
-bool relocate_halt_if_disrupted(struct step_ctx *ctx, struct watch *watch,
-                                const struct position *at)
+/* True if two servers list the stream without a placement, as after an application's update during
+ * its move. A detached stream does not respond, so its config comes from their JSZ. */
+static bool find_detached(struct step_ctx *ctx, struct strbuf *config)
 {
-    int64_t quiet_ns = clock_mono_ns() - wide_later(watch->led_ns, watch->probed_ns);
-    if (!relocate_is_fragile(ctx) ||
-        (at != NULL ? !at->is_moving || at->has_desired || at->is_placed ||
-                          json_has(relocate_declared_of(ctx), "tags")
-                    : quiet_ns < SILENT_NS)) {
-        return false;
-    }
     struct api_reply reply = {0};
-    struct strbuf config;
-    struct config_search search = {.step = ctx->step, .config = &config};
+    struct config_search search = {.step = ctx->step, .config = config};
     size_t holders = 0;
-    strbuf_init(&config, alloc_heap());
     (void)step_query_servers(ctx, NULL, QUERY_LEAST_NS, &reply);
     for (const char *line = reply.body.text; line != NULL && *line != '\0';) {
         struct json_span jsz = json_span(line, strcspn(line, "\n")), data = json_get(jsz, "data");
@@ -202,17 +208,97 @@ bool relocate_halt_if_disrupted(struct step_ctx *ctx, struct watch *watch,
         holders += search.is_found ? 1 : 0;
         line += jsz.length + (line[jsz.length] != '\0' ? 1 : 0);
     }
-    watch->is_disrupted = holders > 1 && !config.has_failed;
-    if (watch->is_disrupted) {
-        const char *planned = ctx->body;
-        ctx->body = "2";
-        (void)step_send_renewed(ctx, renew_replicas, json_span_buf(&config), &reply, NULL);
-        ctx->body = planned;
-    }
-    watch->probed_ns = clock_mono_ns();
     api_reply_end(&reply);
+    return holders > 1 && !config->has_failed;
+}
+
+bool relocate_is_detached(struct step_ctx *ctx)
+{
+    struct strbuf config;
+    strbuf_init(&config, alloc_heap());
+    bool is_detached = relocate_is_fragile(ctx) && find_detached(ctx, &config);
     strbuf_destroy(&config);
-    return watch->is_disrupted;
+    return is_detached;
+}
+
+static bool is_halted(void *context)
+{
+    struct position at;
+    (void)relocate_query_position(context, &at);
+    return relocate_is_doubled(context, &at);
+}
+
+/* End the move by an update to two replicas. False if that was not sent, or was refused. With
+ * is_seen, api_change() also sends it to a stream that it cannot read first. */
+static bool send_halt(struct step_ctx *ctx, struct json_span config)
+{
+    struct api_reply reply = {0};
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status = renew_replicas(config.text, config.length, "2", 1, &body, NULL);
+    const struct api_request request = {.region = ctx->step->region,
+                                        .subject = ctx->step->subject,
+                                        .body = body.text,
+                                        .is_seen = is_halted,
+                                        .context = ctx};
+    bool is_sent = status == ST_OK &&
+                   api_change(ctx->api, &ctx->right, &request, &reply, NULL) == ST_OK &&
+                   reply.outcome != OUTCOME_REFUSED;
+    ctx->was_sent = ctx->was_sent || is_sent;
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    return is_sent;
+}
+
+bool relocate_halt_detached(struct step_ctx *ctx)
+{
+    struct strbuf config;
+    strbuf_init(&config, alloc_heap());
+    bool is_sent = relocate_is_fragile(ctx) && find_detached(ctx, &config) &&
+                   send_halt(ctx, json_span_buf(&config));
+    strbuf_destroy(&config);
+    if (is_sent) {
+        relocate_report_status(
+            ctx, "another client's update has disrupted the move: repairing the stream");
+    }
+    return is_sent;
+}
+
+static bool halt_if_circling(struct step_ctx *ctx, struct watch *watch, const struct position *at)
+{
+    struct json_span config = {0};
+    struct api_reply info = {0};
+    if (!watch->has_seen_move || text_equal(at->region, ctx->step->expect) ||
+        clock_mono_ns() - watch->led_ns < ELECTION_LEAST_NS || ++watch->returns < RETURNS_MOST) {
+        return false;
+    }
+    bool is_sent = step_query_config(ctx, &info, &config, NULL) == ST_OK && send_halt(ctx, config);
+    api_reply_end(&info);
+    if (is_sent) {
+        relocate_report_status(ctx, "the new replica gets no copy, because the leader keeps "
+                                    "changing: repairing the stream");
+    }
+    return is_sent;
+}
+
+enum halt relocate_halt_if_needed(struct step_ctx *ctx, struct watch *watch,
+                                  const struct position *at)
+{
+    if (at != NULL && relocate_is_doubled(ctx, at)) {
+        return HALT_FOUND;
+    }
+    if (!relocate_is_fragile(ctx) || (at != NULL && (!at->is_moving || at->has_desired))) {
+        return HALT_NONE;
+    }
+    if (at != NULL && (at->is_placed || json_has(relocate_declared_of(ctx), "tags"))) {
+        return halt_if_circling(ctx, watch, at) ? HALT_CIRCLING : HALT_NONE;
+    }
+    if (at == NULL && clock_mono_ns() - wide_later(watch->led_ns, watch->probed_ns) < SILENT_NS) {
+        return HALT_NONE;
+    }
+    bool is_sent = relocate_halt_detached(ctx);
+    watch->probed_ns = clock_mono_ns();
+    return is_sent ? HALT_UPDATED : HALT_NONE;
 }
 
 /* True if each consumer has a leader, and its state on all of its replicas. */
@@ -236,32 +322,30 @@ static bool are_consumers_current(struct step_ctx *ctx)
 
 enum fs_status relocate_finish_halt(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct position at;
-    relocate_report_status(ctx,
-                           "another client's update has disrupted the move: repairing the stream");
-    for (int64_t until_ns = clock_mono_ns() + REJOIN_NS;;) {
+    struct position at = {0};
+    int64_t until_ns = clock_mono_ns() + REJOIN_NS;
+    while (clock_mono_ns() < until_ns + SHRINK_NS) {
+        const struct position before = at;
         clock_sleep_ns(REPORT_NS);
-        enum step_check checked = relocate_query_position(ctx, &at);
-        bool is_late = clock_mono_ns() >= until_ns;
-        if (checked == STEP_CHECK_YES && !at.is_moving && !relocate_is_doubled(ctx, &at)) {
+        /* A detached replica may answer once as the leader, and one that lacks messages steps down. */
+        if (relocate_query_position(ctx, &at) != STEP_CHECK_YES ||
+            !text_equal(at.leader, before.leader)) {
+            continue;
+        }
+        if (!at.is_moving && !relocate_is_doubled(ctx, &at)) {
             return ST_OK;
         }
-        if (checked == STEP_CHECK_YES && relocate_is_doubled(ctx, &at) &&
-            (is_late || (at.has_quorum && are_consumers_current(ctx)))) {
+        if (relocate_is_doubled(ctx, &at) &&
+            (clock_mono_ns() >= until_ns || (at.has_quorum && are_consumers_current(ctx)))) {
             const char *planned = ctx->body;
             ctx->body = "1";
-            enum fs_status status = step_update(ctx, renew_replicas, reply, err);
+            (void)step_update(ctx, renew_replicas, reply, NULL);
             ctx->body = planned;
-            if (status == ST_OK && reply->outcome != OUTCOME_REFUSED && !is_late) {
-                continue;
-            }
-        }
-        if (is_late) {
-            return err_set(err, ST_REFUSED,
-                           "%.100s has not recovered from another client's update during its move, "
-                           "which nats-server cannot handle for one replica before 2.15. Stop that "
-                           "application, and resume the run",
-                           ctx->step->stream);
         }
     }
+    return err_set(
+        err, ST_REFUSED,
+        "%.100s %s after its move was ended by an update to two replicas. Check the logs "
+        "of its servers, and resume the run, which gives it one replica again",
+        ctx->step->stream, at.leader[0] == '\0' ? "has no leader" : "is still on two servers");
 }

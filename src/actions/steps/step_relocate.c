@@ -55,6 +55,7 @@
 #define MOVE_AND_SCALE 10123 /* err_code: the update also changes the retention or replicas */
 #define MOVE_IN_PROGRESS 10124
 #define DISRUPTIONS_MOST 2
+#define LIVELOCKS_MOST 3
 
 /* ---- where a stream is ---- */
 
@@ -226,6 +227,11 @@ bool relocate_is_fragile(const struct step_ctx *ctx)
     return text_equal(plan_step_value(ctx->step, RELOCATE_OLD_SERVERS), "1");
 }
 
+static bool is_mirror(const struct step_ctx *ctx)
+{
+    return plan_step_value(ctx->step, RELOCATE_APART_FROM) != NULL;
+}
+
 bool relocate_is_doubled(const struct step_ctx *ctx, const struct position *at)
 {
     return relocate_is_fragile(ctx) && at->replicas == 2;
@@ -268,7 +274,9 @@ static enum step_check check_moved(struct step_ctx *ctx)
     struct position at;
     enum step_check checked = relocate_query_position(ctx, &at);
     if (checked != STEP_CHECK_YES) {
-        return is_cancelled(ctx, &at) ? STEP_CHECK_NO : checked;
+        bool can_repair = is_cancelled(ctx, &at) ||
+                          (checked == STEP_CHECK_NO_RESPONSE && relocate_is_detached(ctx));
+        return can_repair ? STEP_CHECK_NO : checked;
     }
     (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s is %s %.100s, leader %.100s",
                    ctx->step->stream, at.is_moving ? "moving, with its leader in" : "in", at.region,
@@ -653,7 +661,8 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
             watch->ends->arrived = at;
             return ST_OK;
         }
-        if (relocate_halt_if_disrupted(ctx, watch, checked == STEP_CHECK_YES ? &at : NULL)) {
+        watch->halt = relocate_halt_if_needed(ctx, watch, checked == STEP_CHECK_YES ? &at : NULL);
+        if (watch->halt != HALT_NONE) {
             return ST_END;
         }
         if (checked == STEP_CHECK_YES) {
@@ -788,8 +797,9 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
     }
     enum fs_status status = await_compaction(ctx, at, err);
     status = status == ST_OK && *claim == NULL ? await_space(ctx, at, claim, err) : status;
-    status = status == ST_OK && relocate_is_fragile(ctx) ? relocate_await_quiet(ctx, at, reply, err)
-                                                         : status;
+    if (status == ST_OK && relocate_is_fragile(ctx) && !is_mirror(ctx)) {
+        status = relocate_await_quiet(ctx, at, reply, err);
+    }
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
         return status;
     }
@@ -816,6 +826,13 @@ static enum fs_status check_kept(const struct step_ctx *ctx, const struct positi
                                  const struct move_ends *ends, struct err *err)
 {
     const struct position *now = &ends->arrived;
+    if (before->messages == 0 && now->last_seq < before->last_seq && !is_mirror(ctx)) {
+        return err_set(err, ST_REFUSED,
+                       "the last sequence of %.200s HAS GONE BACK from %" PRIu64 " TO %" PRIu64
+                       " in the move, so its consumers may skip new messages. Create them again, "
+                       "and resume the run",
+                       ctx->step->stream, before->last_seq, now->last_seq);
+    }
     bool is_lost = now->last_seq < before->last_seq ||
                    (now->messages == 0 && before->keeps_newest) ||
                    (now->replicas == 1 && has_lost_old_messages(before, &ends->kept, now));
@@ -836,22 +853,38 @@ static enum fs_status refuse(const struct step_ctx *ctx, enum step_check checked
 static enum fs_status require_position(struct step_ctx *ctx, struct position *out, struct err *err)
 {
     enum step_check checked = relocate_query_position(ctx, out);
+    if (checked == STEP_CHECK_NO_RESPONSE && relocate_halt_detached(ctx)) {
+        struct api_reply reply = {0};
+        enum fs_status status = relocate_finish_halt(ctx, &reply, err);
+        api_reply_end(&reply);
+        if (status != ST_OK) {
+            return status;
+        }
+        checked = relocate_query_position(ctx, out);
+    }
     return checked == STEP_CHECK_YES || is_cancelled(ctx, out) ? ST_OK : refuse(ctx, checked, err);
 }
 
-/* What other clients have done to a move so far. */
+/* What other clients and the servers have done to a move so far. */
 struct setbacks {
-    unsigned starts;      /* accepted updates */
-    unsigned disruptions; /* of a stream with one replica */
-    int64_t crossed_ns;   /* since when their updates have made the servers refuse ours; else 0 */
+    unsigned starts;       /* accepted updates */
+    unsigned halts[HALTS]; /* of a stream with one replica */
+    int64_t crossed_ns;    /* since when other updates have made the servers refuse ours; else 0 */
 };
 
 static enum fs_status check_setbacks(const struct step_ctx *ctx, const struct position *at,
                                      const struct setbacks *setbacks, struct err *err)
 {
     const char *stream = ctx->step->stream;
-    if (setbacks->disruptions >= DISRUPTIONS_MOST) {
+    if (setbacks->halts[HALT_UPDATED] >= DISRUPTIONS_MOST) {
         return relocate_refuse_fragile(ctx, at, err);
+    }
+    if (setbacks->halts[HALT_CIRCLING] >= LIVELOCKS_MOST) {
+        return err_set(err, ST_REFUSED,
+                       "%.100s stays in %.60s: in %d moves, the new server was too slow to begin "
+                       "its copy, which stalls a stream with one replica before nats-server 2.15. "
+                       "Resume the run when the servers are less busy, or upgrade them",
+                       stream, at->region, LIVELOCKS_MOST);
     }
     if (setbacks->crossed_ns != 0 &&
         (step_is_stopping(ctx) || clock_mono_ns() - setbacks->crossed_ns >= STALLED_NS)) {
@@ -897,8 +930,8 @@ static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
     setbacks->starts += is_needed ? 1 : 0;
     setbacks->crossed_ns = 0;
     status = await_move(ctx, &watch, err);
-    if (watch.is_disrupted) {
-        setbacks->disruptions++;
+    if (watch.halt != HALT_NONE) {
+        setbacks->halts[watch.halt]++;
         status = relocate_finish_halt(ctx, reply, err);
         status = status == ST_OK ? ST_END : status;
     }

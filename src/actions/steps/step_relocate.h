@@ -31,6 +31,15 @@ struct move_ends {
     struct position arrived; /* the leader's report that ended the wait */
 };
 
+/* Why the move of a stream with one replica was ended by an update to two. */
+enum halt {
+    HALT_NONE,
+    HALT_UPDATED,  /* another client has updated the stream */
+    HALT_CIRCLING, /* the old leader kept handing over to a replica that had no copy */
+    HALT_FOUND,    /* an earlier update has taken effect late */
+    HALTS,
+};
+
 struct watch {
     int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led_ns: a leader's last response */
     int64_t regions_ns;  /* when both regions last responded while the stream had no leader */
@@ -43,9 +52,10 @@ struct watch {
     struct move_ends *ends;
     uint64_t first_copied, copied; /* messages */
     unsigned losses;               /* times that the stream lost its leader */
+    unsigned returns;              /* times that an old replica led again after that */
+    enum halt halt;
     bool is_begun, has_leader;
     bool has_seen_move;      /* a leader has reported the stream as moving */
-    bool is_disrupted;       /* another client has updated the moving stream's one replica */
     bool is_inbound;         /* the move is known to go to the step's region */
     bool is_led_from_source; /* the last leader was an old replica */
     bool is_held;            /* for longer than RELEASE_NS */
@@ -88,10 +98,13 @@ enum fs_status relocate_refuse_fragile(const struct step_ctx *ctx, const struct 
  * metadata key that is still there after some seconds shows that there was none. */
 enum fs_status relocate_await_quiet(struct step_ctx *ctx, const struct position *at,
                                     struct api_reply *reply, struct err *err);
-/* If an update has removed the placement of a moving stream, end the move. A detached stream does
- * not respond, so its config comes from the servers' JSZ. at is NULL if it did not respond. */
-bool relocate_halt_if_disrupted(struct step_ctx *ctx, struct watch *watch,
-                                const struct position *at);
+/* True if the servers' JSZ shows that an update has removed the placement of a moving fragile stream. */
+bool relocate_is_detached(struct step_ctx *ctx);
+/* End the move of such a stream. False if it is not one, or if the update was not sent. */
+bool relocate_halt_detached(struct step_ctx *ctx);
+/* End a fragile stream's move that cannot succeed. at is NULL if no leader has responded. */
+enum halt relocate_halt_if_needed(struct step_ctx *ctx, struct watch *watch,
+                                  const struct position *at);
 /* Give a halted stream its one replica back, once its consumers can follow without being reset. */
 enum fs_status relocate_finish_halt(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
 

@@ -655,9 +655,11 @@ const struct guard guard_detached = {
     .waiver = WAIVE_STOP,
     .accepts = "that a stream is at risk while it moves",
     .remedy = "Accept it for each stream with --waive G37:STREAM. "
-              "First pause the publishers of a stream with one replica, or save it with `nats "
+              "For a stream with one replica, first pause its publishers and stop what updates it, "
+              "or save it with `nats "
               "stream backup`. Also save a mirror whose consumed messages you need.",
-    .console_remedy = "First pause the publishers of a stream with one replica, or back it up. "
+    .console_remedy = "For a stream with one replica, first pause its publishers and stop what "
+                      "updates it, or back it up. "
                       "Also back up a mirror whose consumed messages you need.",
     .go = "No mirror is deleted for a move, and no stream with one replica moves while a server "
           "reports a version before 2.15.",

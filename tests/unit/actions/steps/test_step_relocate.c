@@ -26,6 +26,7 @@
 #define ARRIVED INFO("west", WEST)
 #define CANCELLED INFO("west", EAST)
 #define LEADERLESS INFO("west", "\"name\":\"east\"" PEER(5))
+#define SILENT ""
 #define MOVE "$JS.API.STREAM.UPDATE.A {\"num_replicas\":1,\"placement\":{\"cluster\":\"west\"}}\n"
 #define CANCEL "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.KEY.A"
 
@@ -43,6 +44,9 @@ static struct world {
     const char *body;         /* of the step, if not the usual one */
     int crossed;              /* so many moves are refused, because the retention has changed */
     bool is_lock_lost, is_east_down;
+    bool is_detached;     /* both servers list the stream without a placement */
+    bool arrives_damaged; /* the step fails, although the stream is at its goal */
+    bool is_unconfirmed;  /* no change gets a reply */
     char sent[4096], progress[1024];
     struct err err;
 } world;
@@ -83,7 +87,14 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     api_reply_end(reply);
     strbuf_init(&reply->body, alloc_heap());
     reply->outcome = OUTCOME_OK;
-    if (request->is_gathered) {
+    if (request->is_gathered && world.is_detached) {
+        for (int i = 0; i < 2; i++) {
+            strbuf_put(
+                &reply->body,
+                "{\"data\":{\"account_details\":[{\"name\":\"APP\",\"id\":\"KEY\","
+                "\"stream_detail\":[{\"name\":\"A\",\"config\":{\"num_replicas\":1}}]}]}}\n");
+        }
+    } else if (request->is_gathered) {
         strbuf_printf(&reply->body,
                       "{\"server\":{\"cluster\":\"%s\"},\"data\":{\"config\":{\"max_storage\":"
                       "9000000}}}\n{\"server\":{\"cluster\":\"west\"},\"data\":{\"storage\":"
@@ -98,6 +109,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     } else {
         bool is_account = strcmp(request->subject, "$JS.API.INFO") == 0;
         strbuf_put(&reply->body, is_account ? world.account : world.infos[0]);
+        reply->outcome = reply->body.length > 0 ? OUTCOME_OK : OUTCOME_UNKNOWN;
     }
     return ST_OK;
 }
@@ -111,6 +123,12 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     if (world.is_lock_lost && request->is_system) {
         return err_set(err, ST_TIMEOUT, "the lock does not respond");
     }
+    if (world.infos[0][0] == '\0' && request->is_seen == NULL && !request->is_unanswered) {
+        return err_set(err, ST_TIMEOUT, "the stream cannot be read first"); /* as in api_drop.c */
+    }
+    if (request->body != NULL && strstr(request->body, "\"num_replicas\":2") != NULL) {
+        world.is_detached = false;
+    }
     world.sent_ns = world.now_ns;
     size_t length = strlen(world.sent);
     (void)snprintf(world.sent + length, sizeof(world.sent) - length, "%s %s\n", request->subject,
@@ -118,7 +136,8 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     bool is_crossed = request->body != NULL && strstr(request->body, "west") != NULL &&
                       world.crossed > 0 && world.crossed--;
     *reply = is_crossed ? (struct api_reply){.outcome = OUTCOME_REFUSED, .code = 10123}
-                        : (struct api_reply){.outcome = OUTCOME_OK};
+                        : (struct api_reply){.outcome = world.is_unconfirmed ? OUTCOME_UNKNOWN
+                                                                             : OUTCOME_OK};
     return ST_OK;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
@@ -158,7 +177,8 @@ static enum fs_status run(const char *const *infos)
     world.sent[0] = '\0';
     assert_int_not_equal(step_ops_move.check(&ctx), STEP_CHECK_YES);
     enum fs_status status = step_ops_move.execute(&ctx, &reply, &world.err);
-    assert_int_equal(step_ops_move.check(&ctx) == STEP_CHECK_YES, status == ST_OK);
+    assert_int_equal(step_ops_move.check(&ctx) == STEP_CHECK_YES,
+                     status == ST_OK || world.arrives_damaged);
     api_reply_end(&reply);
     return status;
 }
@@ -332,6 +352,83 @@ static void a_stream_that_arrives_empty_stops_the_run(void **state)
     api_reply_end(&reply);
 }
 
+static void a_stream_that_arrives_with_only_newer_messages_stops_the_run(void **state)
+{
+    (void)state;
+#define ONE_REPLICA(placed, cluster, state)                                                        \
+    "{\"config\":{\"retention\":\"limits\"," R1 ",\"placement\":{\"cluster\":\"" placed "\"}},"    \
+    "\"state\":{" state "},\"cluster\":{" cluster "}}"
+#define OLD "\"messages\":9,\"first_seq\":1,\"last_seq\":9"
+#define NEWER "\"messages\":1,\"first_seq\":10,\"last_seq\":10"
+    world.arrives_damaged = true;
+    assert_int_equal(RUN(ONE_REPLICA("east", EAST, OLD), ONE_REPLICA("west", EAST PEER(0), OLD),
+                         ONE_REPLICA("west", WEST, NEWER)),
+                     ST_REFUSED);
+    assert_non_null(strstr(world.err.text, "HAS LOST THE 9 MESSAGES"));
+}
+
+static void an_empty_stream_whose_sequence_goes_back_stops_the_run(void **state)
+{
+    (void)state;
+    world.arrives_damaged = true;
+    assert_int_equal(RUN(ONE_REPLICA("east", EAST, "\"last_seq\":9"),
+                         ONE_REPLICA("west", WEST, "\"last_seq\":2")),
+                     ST_REFUSED);
+    assert_non_null(strstr(world.err.text, "from 9 TO 2"));
+}
+
+#define R2 "\"num_replicas\":2"
+#define CURRENT ",\"replicas\":[{\"current\":true}]"
+#define DOUBLED(cluster) UNPLACED(R2, cluster CURRENT)
+#define THRICE(info) info, info, info
+
+/* Such a stream does not respond, so the update must not depend on a STREAM.INFO. */
+static void a_stream_that_an_update_has_detached_is_repaired(void **state)
+{
+    (void)state;
+    world.old_servers = "1";
+    world.is_detached = true;
+    assert_int_equal(RUN(COPYING(9), SILENT, DOUBLED(WEST), DOUBLED(WEST), UNPLACED(R1, WEST)),
+                     ST_OK);
+    assert_string_equal(world.sent, UPDATE(R2) UPDATE(R1));
+    world.is_detached = true; /* while no run was watching */
+    assert_int_equal(RUN(SILENT, DOUBLED(WEST), DOUBLED(WEST), UNPLACED(R1, WEST)), ST_OK);
+    assert_string_equal(world.sent, UPDATE(R2) UPDATE(R1));
+}
+
+static void a_second_replica_that_appears_during_the_wait_is_removed(void **state)
+{
+    (void)state;
+    world.old_servers = "1";
+    assert_int_equal(RUN(COPYING(9), THRICE(DOUBLED(WEST)), UNPLACED(R1, WEST)), ST_OK);
+    assert_string_equal(world.sent, UPDATE(R1));
+}
+
+static void a_move_whose_old_leader_keeps_returning_is_ended(void **state)
+{
+    (void)state;
+#define ROUND COPYING(0), LEADERLESS, LEADERLESS
+    world.old_servers = "1";
+    assert_int_equal(RUN(ROUND, ROUND, ROUND, COPYING(0), DOUBLED(WEST), DOUBLED(WEST), ARRIVED),
+                     ST_OK);
+    assert_string_equal(world.sent, UPDATE(R2 "," TO_WEST) UPDATE(R1));
+    assert_int_equal(RUN(ROUND, ROUND, COPYING(0), HANDED_OVER, ARRIVED), ST_OK);
+    assert_string_equal(world.sent, "");
+}
+
+static void no_client_is_blamed_without_evidence(void **state)
+{
+    (void)state;
+    world.old_servers = "1";
+    assert_int_equal(RUN(AT_HOME), ST_REFUSED); /* the metadata key was set, and is gone */
+    assert_non_null(strstr(world.err.text, "another client keeps updating it"));
+    world.is_unconfirmed = true;
+    assert_int_equal(RUN(AT_HOME), ST_TIMEOUT);
+    assert_null(strstr(world.err.text, "client"));
+    assert_int_equal(RUN(DOUBLED(EAST), LEADERLESS), ST_REFUSED);
+    assert_null(strstr(world.err.text, "client"));
+}
+
 static void nothing_is_sent_without_space(void **state)
 {
     (void)state;
@@ -493,6 +590,12 @@ int main(void)
         cmocka_unit_test_setup(
             the_wait_for_compaction_is_served_once_even_if_the_servers_clock_is_ahead, begin),
         cmocka_unit_test_setup(nothing_is_sent_without_space, begin),
+        cmocka_unit_test_setup(a_stream_that_arrives_with_only_newer_messages_stops_the_run, begin),
+        cmocka_unit_test_setup(an_empty_stream_whose_sequence_goes_back_stops_the_run, begin),
+        cmocka_unit_test_setup(a_stream_that_an_update_has_detached_is_repaired, begin),
+        cmocka_unit_test_setup(a_second_replica_that_appears_during_the_wait_is_removed, begin),
+        cmocka_unit_test_setup(a_move_whose_old_leader_keeps_returning_is_ended, begin),
+        cmocka_unit_test_setup(no_client_is_blamed_without_evidence, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
