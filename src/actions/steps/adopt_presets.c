@@ -185,6 +185,10 @@ static enum fs_status restore(struct step_ctx *ctx, const struct strbuf *snapsho
         }
     }
     strbuf_destroy(&body);
+    bool serves = json_is_true(json_span_text(plan_step_value(ctx->step, PLAN_SERVES)), "");
+    if (status == ST_OK && !is_taken && reply->outcome == OUTCOME_OK && !serves) {
+        restore_await_replicas(ctx); /* only servers from 2.12 on serve from the copy */
+    }
     return status == ST_OK && (is_taken || reply->outcome == OUTCOME_REFUSED) ? ST_END : status;
 }
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/actions/run.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/core/edit.h"
@@ -200,6 +201,9 @@ static bool find_detached(struct step_ctx *ctx, struct strbuf *config)
     struct api_reply reply = {0};
     struct config_search search = {.step = ctx->step, .config = config};
     size_t holders = 0;
+    if (ctx->options != NULL && ctx->options->has_no_system_account) {
+        return false;
+    }
     (void)step_query_servers(ctx, NULL, QUERY_LEAST_NS, &reply);
     for (const char *line = reply.body.text; line != NULL && *line != '\0';) {
         struct json_span jsz = json_span(line, strcspn(line, "\n")), data = json_get(jsz, "data");

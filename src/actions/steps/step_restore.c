@@ -360,6 +360,9 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
             (void)delete_leftover(ctx, &note, reply, NULL);
         }
     }
+    if (status == ST_OK && reply->outcome == OUTCOME_OK) {
+        restore_await_replicas(ctx);
+    }
     return status;
 }
 

@@ -36,6 +36,10 @@ void snapshot_place(const struct step_ctx *ctx, const char *file, char out[PATH_
  * last chunk, unless it has all chunks and is writing them to disk. */
 int64_t restore_dropped_ns(int64_t bytes);
 
+/* After a confirmed restore of the step's stream on servers before 2.12: wait for a limited time
+ * until its followers have the messages, and its consumers have their replicas. */
+void restore_await_replicas(struct step_ctx *ctx);
+
 /* Read the whole file, and verify its hash. */
 enum fs_status snapshot_verify(const struct snapshot_note *note, struct err *err);
 

@@ -87,7 +87,7 @@ DECLARE(delete,
 DECLARE(restore,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "RESTORE.{stream}"),
              APP(REQUIRED, "$JS.SNAPSHOT.RESTORE.{stream}.*"), STREAM(SOMETIMES, "DELETE.{stream}"),
-             PROVES(SOMETIMES)),
+             PROVES(SOMETIMES), LISTS(SOMETIMES, "{stream}"), JSZ(SOMETIMES)),
         .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
 DECLARE(give, LIST(UPDATES), .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
 DECLARE(source, LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}")));
@@ -150,7 +150,8 @@ DECLARE(trial,
 DECLARE(clone,
         LIST(CREATES_MIRROR, CONSUMER(SOMETIMES, "INFO.{expect}.*"), FETCHES("{expect}"),
              STREAM(SOMETIMES, "DELETE.{stream}"), STREAM(SOMETIMES, "RESTORE.{stream}"),
-             APP(SOMETIMES, "$JS.SNAPSHOT.RESTORE.{stream}.*"), LISTS(SOMETIMES, "{stream}")),
+             APP(SOMETIMES, "$JS.SNAPSHOT.RESTORE.{stream}.*"), LISTS(SOMETIMES, "{stream}"),
+             JSZ(SOMETIMES)),
         .reclaim = ORIGIN);
 DECLARE(prune, LIST(READS_BOTH, FETCHES("{stream}"), STREAM(SOMETIMES, "PURGE.{stream}")));
 DECLARE(align, LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
