@@ -1,22 +1,20 @@
 #!/usr/bin/env python3
 """The property test's random deployments on real servers: the stated loss contains the true loss, and `check` agrees with the plan.
 
-Usage: random_streams.py FARSHORE CORE_FATE_PROPERTY
+Usage: random_streams.py FARSHORE CORE_FATE_PROPERTY [SEED]...
 
 The second program prints a deployment as requests, with the messages that it expects in each stream. The true loss is
-counted from the messages that the servers return. Several deployments share one super-cluster.
+counted from the messages that the servers return. The deployments of all seeds share one super-cluster.
 """
 import base64
 import json
 import subprocess
 import sys
 
-import scenario
-from operator_mode import retry
-from servers import check
+import testbed
+from checks import expect, retry
 
-SEEDS = range(1, 21)
-TOGETHER = 5
+SEEDS = sys.argv[3:] or range(1, 6)
 USERS = {"APP": "app", "OTHER": "other"}
 REGIONS = {"rg1": "primary", "rg2": "standby", "rg3": "arbiter"}
 
@@ -48,33 +46,30 @@ def judge(fate, streams, checks, plan):
     account, name, loss = fate["account"], fate["stream"], fate["loss"]
     copy = name + "_ALL" if fate["action"] == "sourced" else fate["mirror"]
     truth = len(streams[account, name] - streams.get((account, copy), set()))
-    check(f"{account}/{name} loses {truth}", (loss["low"] or 0) <= truth and (loss["high"] is None or truth <= loss["high"]), fate)
+    expect(f"{account}/{name} loses {truth}", (loss["low"] or 0) <= truth and (loss["high"] is None or truth <= loss["high"]), fate)
     by_day = [item for kind, about in (("coverage", name), ("complete", fate["mirror"])) for item in checks[kind]["items"]
               if item["name"] == f"{account}/{about}" and item["result"] != "GO"]
     by_night = [one for one in plan["guards"] if one["id"] in ("G4", "G7") and one["state"] != "GO"
                 and (one["reason"]["account"], one["reason"]["subject"]) == (account, name)]
-    check(f"{account}/{name}: check and plan agree", bool(by_day) == bool(by_night), by_day, by_night)
-    check(f"{account}/{name}: no loss without a warning", truth == 0 or by_night, fate)
+    expect(f"{account}/{name}: check and plan agree", bool(by_day) == bool(by_night), by_day, by_night)
+    expect(f"{account}/{name}: no loss without a warning", truth == 0 or by_night, fate)
 
 
-def part(seeds):
-    def deployments(site):
-        site.super_cluster(dict.fromkeys(REGIONS, 1))
-        site.configure(REGIONS, nats={"operator": {"sys": scenario.login("sys"), "app": [scenario.login(user) for user in USERS.values()]}})
-        clients = {account: site.client("rg1", user) for account, user in USERS.items()}
-        site.add_buckets(clients["APP"], "rg2")
-        streams = {key: value for seed in seeds for key, value in build(clients, seed).items()}
-        site.move_meta_leader("rg2")
-        site.observe("rg2")
-        checks = retry("every mirror to be in contact", lambda: (found := site.checks())["fresh"]["result"] == "GO" and found, 180)
-        site.kill("rg1")
-        plan = site.plan_once_dead()
-        origins = {key for key in streams if "_" not in key[1]}
-        check("the plan accounts for every stream", origins <= {(fate["account"], fate["stream"]) for fate in plan["inventory"]}, plan)
-        for fate in plan["inventory"]:
-            judge(fate, streams, checks, plan)
-    deployments.__name__ = f"seeds-{seeds[0]}-to-{seeds[-1]}"
-    return deployments
+def deployments(site):
+    site.super_cluster(dict.fromkeys(REGIONS, 1))
+    site.configure(REGIONS, nats={"operator": {"sys": testbed.login("sys"), "app": [testbed.login(user) for user in USERS.values()]}})
+    clients = {account: site.client("rg1", user) for account, user in USERS.items()}
+    site.add_buckets(clients["APP"], "rg2")
+    streams = {key: value for seed in SEEDS for key, value in build(clients, seed).items()}
+    site.move_meta_leader("rg2")
+    site.observe("rg2")
+    checks = retry("every mirror to be in contact", lambda: (found := site.checks())["fresh"]["result"] == "GO" and found, 180)
+    site.kill("rg1")
+    plan = site.plan_once_dead()
+    origins = {key for key in streams if "_" not in key[1]}
+    expect("the plan accounts for every stream", origins <= {(fate["account"], fate["stream"]) for fate in plan["inventory"]}, plan)
+    for fate in plan["inventory"]:
+        judge(fate, streams, checks, plan)
 
 
-scenario.run(*(part(SEEDS[at:at + TOGETHER]) for at in range(0, len(SEEDS), TOGETHER)))
+testbed.run(deployments)

@@ -4,15 +4,15 @@ import json
 import os
 import signal
 
-from operator_mode import retry
-from scenario import run, urls
-from servers import check, free_ports
+from checks import expect, retry
+from servers import free_ports, server_version, urls
+from testbed import run
 
 PAIR = {"east": "primary", "west": "standby"}
 
 
-def leaf_nodes(scenario, size, shares_system, name=None):
-    """east is the hub of west. Each has its own JetStream domain, and with size 1 no cluster block."""
+def leaf_nodes(scenario, size, shares_system):
+    """east is the hub of west. Each has its own JetStream domain, and with size 1 no cluster block. Both have the same server names."""
     hubs = free_ports(size)
     for region in PAIR:
         routes = free_ports(size)
@@ -21,8 +21,8 @@ def leaf_nodes(scenario, size, shares_system, name=None):
             remotes = ", ".join(f'{{url: "nats://{user}:{user}@127.0.0.1:{hubs[0]}", account: {account}}}'
                                 for user, account in [("app", "APP"), ("sys", "SYS")][:1 + shares_system])
             leaf = f'listen: "127.0.0.1:{hubs[i]}"' if region == "east" else f"remotes: [{remotes}]"
-            scenario.server(region, f"{cluster}leafnodes {{{leaf}}}", name and f"{name}-{i}", f"domain: {region}-js")
-    east, west = scenario.client("east"), scenario.client("west")
+            scenario.server(region, f"{cluster}leafnodes {{{leaf}}}", f"nats-{i}", f"domain: {region}-js")
+    east, west = scenario.client("app", "east"), scenario.client("app", "west")
     scenario.configure(PAIR)
     scenario.add_buckets(west)
     east.add("ORDERS", subjects=["orders.>"])
@@ -36,7 +36,7 @@ def one_cluster(scenario, regions, tagged):
     for region, route in zip(regions, routes, strict=True):
         tags = f'server_tags: ["region:{region}"]' if tagged else ""
         scenario.server(region, f'cluster {{name: main, listen: "127.0.0.1:{route}", routes: {urls(routes)}}}\n{tags}')
-    client = scenario.client(regions[0])
+    client = scenario.client("app", regions[0])
     client.add("ORDERS", subjects=["orders.>"], num_replicas=3)
     client.publish("orders.a", 20)
     return client
@@ -60,18 +60,18 @@ def read(path):
 
 def check_healthy(scenario, kind):
     status = status_once(scenario, "a healthy deployment", lambda status: status["exit_code"] == 0, "--for", "5s")
-    check(f"status names the topology {kind}", status["topology"]["kind"] == kind, status["topology"])
-    check("every region is OK", set(verdicts(status).values()) == {"OK"}, status["regions"])
-    wanted = "UNKNOWN" if kind == "leaf_nodes" and "nats-server-2.9." in scenario.servers.path else "UP"  # 2.9 names no remote server
-    check(f"every link is {wanted}", all(link["state"] == wanted for link in status["links"]), status["links"])
-    check("nothing is advised", status["next"]["step"] == "nothing", status["next"])
+    expect(f"status names the topology {kind}", status["topology"]["kind"] == kind, status["topology"])
+    expect("every region is OK", set(verdicts(status).values()) == {"OK"}, status["regions"])
+    wanted = "UNKNOWN" if kind == "leaf_nodes" and server_version() < (2, 10) else "UP"  # 2.9 names no remote server
+    expect(f"every link is {wanted}", all(link["state"] == wanted for link in status["links"]), status["links"])
+    expect("nothing is advised", status["next"]["step"] == "nothing", status["next"])
     return status
 
 
 def check_refused(scenario, cause):
     for verb in ("failover", "switchover", "promote"):
         plan = scenario.json("plan", verb)
-        check(f"{verb} is refused with its cause", plan["exit_code"] == 3 and cause in plan["lack"], plan["lack"])
+        expect(f"{verb} is refused with its cause", plan["exit_code"] == 3 and cause in plan["lack"], plan["lack"])
     return plan["lack"]
 
 
@@ -81,55 +81,50 @@ def check_killed(scenario, region):
     retry("the console's first state", lambda: "state " in read(console.log))
     healthy = read(console.log)
     alarms = ("DOWN", "SUSPECT", "no longer a mirror")
-    check("the console calls nothing DOWN or moved", not any(word in healthy for word in alarms), healthy)
+    expect("the console calls nothing DOWN or moved", not any(word in healthy for word in alarms), healthy)
     scenario.kill(region)
     retry("the console's verdict", lambda: f"region {region} SUSPECT -> DOWN" in read(console.log))
     console.send_signal(signal.SIGTERM)
     console.wait()
     others = [name for name in scenario.regions if name != region]
-    check("no living region was called DOWN", not any(f"region {name} SUSPECT" in read(console.log) for name in others), read(console.log))
+    expect("no living region was called DOWN", not any(f"region {name} SUSPECT" in read(console.log) for name in others), read(console.log))
     recording, = glob.glob(os.path.join(scenario.env["XDG_STATE_HOME"], "**", "*.frec"), recursive=True)
     verified = scenario.farshore("verify", recording)
-    check("the recording folds to the state that it stored", verified.returncode == 0, verified.stdout)
+    expect("the recording folds to the state that it stored", verified.returncode == 0, verified.stdout)
     replayed = scenario.farshore("replay", "--plain", recording)
-    check("the replay shows the verdict", f"region {region} SUSPECT -> DOWN" in replayed.stdout, replayed.stdout)
+    expect("the replay shows the verdict", f"region {region} SUSPECT -> DOWN" in replayed.stdout, replayed.stdout)
     status = status_once(scenario, "the verdict DOWN", lambda status: verdicts(status)[region] == "DOWN", "--for", "9s")
-    check("the others stay OK", all(verdicts(status)[name] == "OK" for name in others), status["regions"])
-    check("the advice is to restore it", status["next"]["text"].startswith(f"restore {region}"), status["next"])
+    expect("the others stay OK", all(verdicts(status)[name] == "OK" for name in others), status["regions"])
+    expect("the advice is to restore it", status["next"]["text"].startswith(f"restore {region}"), status["next"])
     return status
 
 
 def check_leaf_nodes(scenario):
     status = check_healthy(scenario, "leaf_nodes")
     mirror, = status["mirrors"]
-    check("the mirror of the same name has its true lag", (mirror["state"], mirror["lag_msgs"]) == ("CAUGHT UP", 0), mirror)
-    check("each domain is listed", [one["name"] for one in status["topology"]["domains"]] == ["east-js", "west-js"], status["topology"])
-    check("every server is listed", len(status["servers"]) == len(scenario.ports), status["servers"])
+    expect("the mirror of the same name has its true lag", (mirror["state"], mirror["lag_msgs"]) == ("CAUGHT UP", 0), mirror)
+    expect("each domain is listed", [one["name"] for one in status["topology"]["domains"]] == ["east-js", "west-js"], status["topology"])
+    expect("every server is listed", len(status["servers"]) == len(scenario.ports), status["servers"])
     cause = check_refused(scenario, "leaf nodes")
     checks = scenario.checks()
     regions = checks["regions"]
     coverage = checks["coverage"]
-    check("check lists the primary's stream", [one["name"] for one in coverage["items"]] == ["APP/ORDERS"], coverage)
+    expect("check lists the primary's stream", [one["name"] for one in coverage["items"]] == ["APP/ORDERS"], coverage)
     if len(scenario.regions["east"]) > 1:  # the inventory scan finds servers by their cluster
-        check("check has scanned both regions", coverage["evidence"].startswith("1 stream in east"), coverage)
-    check("no login is taken to have the leaf connection's permissions", "may not publish" not in str(checks["logins"]), checks["logins"])
-    check("check gives the same cause", regions["result"] == "STOP" and cause in regions["evidence"], regions)
+        expect("check has scanned both regions", coverage["evidence"].startswith("1 stream in east"), coverage)
+    expect("no login is taken to have the leaf connection's permissions", "may not publish" not in str(checks["logins"]), checks["logins"])
+    expect("check gives the same cause", regions["result"] == "STOP" and cause in regions["evidence"], regions)
     return check_killed(scenario, "east")
 
 
 def leaf_clusters_without_a_shared_system_account(scenario):
     leaf_nodes(scenario, 2, shares_system=False)
     status = check_leaf_nodes(scenario)
-    check("the standby's meta group keeps its quorum", status["topology"]["domains"][1]["has_quorum"] is True, status["topology"])
-
-
-def leaf_clusters_with_the_same_server_names(scenario):
-    leaf_nodes(scenario, 2, shares_system=True, name="nats")
-    check_leaf_nodes(scenario)
+    expect("the standby's meta group keeps its quorum", status["topology"]["domains"][1]["has_quorum"] is True, status["topology"])
 
 
 def single_servers_with_the_same_name(scenario):
-    leaf_nodes(scenario, 1, shares_system=True, name="nats")
+    leaf_nodes(scenario, 1, shares_system=True)
     check_leaf_nodes(scenario)
 
 
@@ -137,7 +132,7 @@ def single_cluster(scenario):
     one_cluster(scenario, ["main"] * 3, tagged=False)
     scenario.configure({"main": "primary"})
     status = check_healthy(scenario, "single_cluster")
-    check("status says that there is no standby", "no standby" in status["topology"]["region_loss"], status["topology"])
+    expect("status says that there is no standby", "no standby" in status["topology"]["region_loss"], status["topology"])
     check_refused(scenario, "no standby")
     check_killed(scenario, "main")
 
@@ -155,23 +150,22 @@ def stretch_cluster(scenario):
     client = one_cluster(scenario, ["east", "west", "arbiter"], tagged=True)
     configure_tags(scenario)
     status = check_healthy(scenario, "stretch_cluster")
-    check("each server is in its region", all(one["name"].startswith(one["region"]) for one in status["servers"]), status["servers"])
-    check("the meta group survives any region", all(status["meta"]["survives_loss_of"].values()), status["meta"])
-    check("check passes", scenario.json("check")["exit_code"] == 0, scenario.farshore("check").stdout)
+    expect("each server is in its region", all(one["name"].startswith(one["region"]) for one in status["servers"]), status["servers"])
+    expect("the meta group survives any region", all(status["meta"]["survives_loss_of"].values()), status["meta"])
+    expect("check passes", scenario.json("check")["exit_code"] == 0, scenario.farshore("check").stdout)
     client.add("SOLO", subjects=["solo"], placement={"tags": ["region:west"]})
     status = scenario.json("status", "--for", "5s")
     survival = {one["stream"]: one["survives_loss_of"] for one in status["topology"]["stream_quorums"]}
-    check("a stream with one replica depends on its region",
-          survival == {"ORDERS": {"east": True, "west": True, "arbiter": True}, "SOLO": {"east": True, "west": False, "arbiter": True}}
-          and status["summary"] == "stream SOLO would stop without west", survival, status["summary"])
+    expect("a stream with one replica depends on its region",
+           survival == {"ORDERS": {"east": True, "west": True, "arbiter": True}, "SOLO": {"east": True, "west": False, "arbiter": True}}
+           and status["summary"] == "stream SOLO would stop without west", survival, status["summary"])
     check_refused(scenario, "stretch cluster")
     status = check_killed(scenario, "east")
     orders, = (one for one in status["topology"]["stream_quorums"] if one["stream"] == "ORDERS")
-    check("the replicated stream has a quorum, and now needs both other regions",
-          orders["has_quorum"] is True and orders["survives_loss_of"] == {"east": True, "west": False, "arbiter": False}, orders)
-    scenario.client("west").publish("orders.a", 1)
+    expect("the replicated stream has a quorum, and now needs both other regions",
+           orders["has_quorum"] is True and orders["survives_loss_of"] == {"east": True, "west": False, "arbiter": False}, orders)
+    scenario.client("app", "west").publish("orders.a", 1)
 
 
 if __name__ == "__main__":
-    run(leaf_clusters_without_a_shared_system_account, leaf_clusters_with_the_same_server_names, single_servers_with_the_same_name,
-        single_cluster, stretch_cluster)
+    run(leaf_clusters_without_a_shared_system_account, single_servers_with_the_same_name, single_cluster, stretch_cluster)

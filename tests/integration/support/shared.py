@@ -21,7 +21,7 @@ import os
 import sys
 import traceback
 
-import servers
+import checks
 
 
 class Cases:
@@ -40,7 +40,7 @@ class Cases:
         """Runs each case to its next yield. The yield at which it has waited returns this value."""
         for name, case in list(self.waiting.items()):
             print("----", name, flush=True)
-            known = len(servers.failed)
+            known = len(checks.failed)
             try:
                 self.waive += case.send(value) or []
             except StopIteration:
@@ -49,7 +49,7 @@ class Cases:
                 traceback.print_exc()
                 self.failures.append(f"{name}: {error}")
                 del self.waiting[name]
-            self.failures += [f"{name}: {title}" for title in servers.failed[known:]]
+            self.failures += [f"{name}: {title}" for title in checks.failed[known:]]
 
     def __exit__(self, kind, value, trace):
         if kind is None:
