@@ -7,11 +7,11 @@ import signal
 import sys
 import time
 
-import parts
-from deployment import ACCOUNT, Deployment, check, server_version
+from checks import ApiError, check, retry
+from deployment import ACCOUNT, Deployment
 from guards import AFTER_LOSS
-from operator_mode import ApiError, retry
-from servers import connect
+from servers import connect, server_version
+from shared import Cases
 
 ORIGINS = {"ORDERS": {"subjects": ["orders.>"]}, "LOG": {"subjects": ["log.>"]}}
 
@@ -42,52 +42,58 @@ def takers(status):
     return {(row["subject"].partition(".")[0], row["stream"], row["code"] == 10071) for row in status["writes"] if row["via"] == "west"}
 
 
-def subscribers(farshore):
-    with Deployment(farshore, origins=ORIGINS, keeps_names=False) as site:
-        site.wait_until_observed()
-        subscriber = attach(site, "west", b"SUB orders.> 1\r\n")
-        time.sleep(13)  # until the observer has looked again
-        count_messages(*subscriber)
-        wait_for_status(site, "only the subject without a subscriber is probed",
-                        lambda status: takers(status) == {("orders", "ORDERS", False), ("log", "LOG", True)})
-        check("the subscriber got nothing", count_messages(*subscriber) == 0)
-        site.lose("east")
-        site.finish("failover", retry_on=AFTER_LOSS)
-        wait_for_status(site, "the leader's response follows the subject to the promoted stream",
-                        lambda status: ("orders", "ORDERS_MIRROR", False) in takers(status))
-        check("the subscriber got only the run's one probe", count_messages(*subscriber) == 1)
-        with open(site.config, "r+", encoding="utf-8") as file:
-            config = json.load(file)
-            file.seek(0)
-            json.dump({**config, "write_probes": "always"}, file)
-        site.json("status", "--for", "3s")
-        check("write_probes: always reaches it", count_messages(*subscriber) > 0)
+def subscribers(site):
+    subscriber = attach(site, "west", b"SUB orders.> 1\r\n")
+    time.sleep(13)  # until the observer has searched for subscribers again
+    count_messages(*subscriber)
+    wait_for_status(site, "only the subject without a subscriber is probed",
+                    lambda status: takers(status) == {("orders", "ORDERS", False), ("log", "LOG", True)})
+    check("the subscriber got nothing", count_messages(*subscriber) == 0)
+    yield
+    yield
+    wait_for_status(site, "the leader's response follows the subject to the promoted stream",
+                    lambda status: ("orders", "ORDERS_MIRROR", False) in takers(status))
+    check("the subscriber got only the run's one probe", count_messages(*subscriber) == 1)
+    with open(site.config, "r+", encoding="utf-8") as file:
+        config = json.load(file)
+        file.seek(0)
+        json.dump({**config, "write_probes": "always"}, file)
+    site.json("status", "--for", "3s")
+    check("write_probes: always reaches it", count_messages(*subscriber) > 0)
 
 
-def stuck_mirror(farshore):
-    with Deployment(farshore, origins=ORIGINS) as site:
-        site.ask("STREAM.UPDATE.LOG_MIRROR", {**site.info("LOG_MIRROR")["config"], "max_msgs": 2, "discard": "new"})
-        site.publish("log.a", ["one", "two", "three"], "east")
-        wait_for_status(site, "NEXT says why the mirror is stuck",
-                        lambda status: "LOG_MIRROR: it is stuck, and full" in status["next"]["text"])
+def stuck_mirror(site):
+    config = site.info("LOG_MIRROR")["config"]
+    site.ask("STREAM.UPDATE.LOG_MIRROR", {**config, "max_msgs": 2, "discard": "new"})
+    site.publish("log.a", ["one", "two", "three"], "east")
+    wait_for_status(site, "NEXT says why the mirror is stuck", lambda status: "LOG_MIRROR: it is stuck, and full" in status["next"]["text"])
+    site.ask("STREAM.UPDATE.LOG_MIRROR", config)
+    site.wait_until_mirrored()
+    yield
 
 
-def lame_duck(farshore):
-    with Deployment(farshore, origins=ORIGINS) as site:
-        site.wait_until_observed()
-        clients = [attach(site, "east") for _ in range(100)]  # the server closes one a second
-        site.servers.running["east-n1"].send_signal(signal.SIGUSR2)
-        wait_for_status(site, "NEXT names lame duck mode", lambda status: "lame duck" in status["next"]["text"])
-        plan = site.farshore("plan", "failover").stdout
-        check("so does the plan", "lame duck" in plan and "this machine's connection" not in plan and clients, plan)
+def lame_duck(site):
+    yield
+    wait_for_status(site, "NEXT names lame duck mode", lambda status: "lame duck" in status["next"]["text"])
+    plan = site.farshore("plan", "failover").stdout
+    check("so does the plan", "lame duck" in plan and "this machine's connection" not in plan, plan)
 
 
 def main():
     if server_version() < (2, 10):
         print("tail mirrors need nats-server 2.10: skipped")
         sys.exit(77)
-    for part in parts.select([subscribers, stuck_mirror, lame_duck]):
-        part(sys.argv[1])
+    with Deployment(sys.argv[1], origins=ORIGINS, keeps_names=False) as site:
+        site.wait_until_observed()
+        with Cases(site, subscribers, stuck_mirror, lame_duck) as cases:
+            clients = [attach(site, "east") for _ in range(100)]  # in lame duck mode, the server closes one a second
+            site.running["east-n1"].send_signal(signal.SIGUSR2)
+            cases.resume()
+            site.lose("east")
+            for link, _ in clients:
+                link.close()
+            site.finish("failover", retry_on=AFTER_LOSS)
+            cases.resume()
 
 
 if __name__ == "__main__":

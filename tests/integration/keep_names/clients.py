@@ -13,10 +13,11 @@ import subprocess
 import sys
 import time
 
-from deployment import ORIGINS, Apps, Deployment, build_apps, check, server_version
+from checks import ApiError, check, retry
+from deployment import ORIGINS, Apps, Deployment
 from gate import start_after_gates
 from guards import AFTER_LOSS, AFTER_RESTART
-from operator_mode import ApiError, retry
+from servers import server_version
 
 HERE = pathlib.Path(__file__).resolve().parent
 PUBLISHER, WRITER, WATCHER = "publish:orders.new", "kv:PREFS", "watch:PREFS"
@@ -40,25 +41,19 @@ def find_ended(apps):
 
 
 def start(site, language, command, regions):
-    """On a busy machine a request of the start-up can time out. The application then starts again, under a new tag."""
-    for attempt in range(3):
-        tag = f"{language}-{regions[0]}{attempt}"
-        tuned = {"go": [f"consume-5s:ORDERS:tuned-{tag}"], "js": [f"consume-5s:ORDERS:tuned-{tag}", "ordered-5s:ORDERS"]}
-        clients = [PUBLISHER, f"push:ORDERS:push-{tag}", f"consume:ORDERS:pull-{tag}", "ordered:ORDERS", WRITER, WATCHER, "object:FILES",
-                   *tuned.get(language, ())]
-        apps = Apps(site, tag, clients, command, regions)
-        site.children.append(apps.process)
-        retry(f"the start of {tag}", lambda apps=apps: apps.process.poll() is not None or find_ended(apps)
-              or all(read_successes(apps).values()))
-        if apps.process.poll() is None and not find_ended(apps):
-            return apps
-        apps.stop()
-    sys.exit(f"{tag} does not start: {find_ended(apps)}")
+    tag = f"{language}-{regions[0]}"
+    tuned = {"go": [f"consume-5s:ORDERS:tuned-{tag}"], "js": [f"consume-5s:ORDERS:tuned-{tag}", "ordered-5s:ORDERS"]}
+    clients = [PUBLISHER, f"push:ORDERS:push-{tag}", f"consume:ORDERS:pull-{tag}", "ordered:ORDERS", WRITER, WATCHER, "object:FILES",
+               *tuned.get(language, ())]
+    apps = Apps(site, tag, clients, command, regions)
+    site.children.append(apps.process)
+    retry(f"the start of {tag}", lambda: apps.process.poll() is not None or find_ended(apps) or all(read_successes(apps).values()))
+    check(f"{tag} starts", apps.process.poll() is None and not find_ended(apps), find_ended(apps))
+    return apps
 
 
 def start_all(site, libraries):
     """Returns the applications by language and region."""
-    build_apps(site.apps_path)
     # Python is isolated (-I), because the tests' module nkeys would hide the one of nats.py.
     commands = {"go": [site.apps_path, "-in-order"],
                 "py": [f"{libraries}/bin/python", "-IB", HERE / "apps" / "apps.py"],

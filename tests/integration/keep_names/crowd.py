@@ -2,8 +2,8 @@
 import base64
 import json
 
-from deployment import ACCOUNT, Deployment, check
-from operator_mode import retry
+from checks import check, retry
+from deployment import ACCOUNT, Deployment
 
 WINDOW = 128  # requests in flight
 

@@ -10,10 +10,11 @@ import sys
 import time
 
 import parts
-from deployment import ACCOUNT, check
-from empty import Site, check_devices
+from checks import ApiError, check, retry
+from deployment import ACCOUNT
+from empty import Site, applications, check_devices, list_chosen_at_night
 from guards import AFTER_LOSS
-from operator_mode import ApiError, retry
+from shared import Cases
 
 
 def add_devices(site):
@@ -37,35 +38,48 @@ def find_probes(device, seconds):
     return [message for message in device.inbox if "farshore-probe" in message["topic"]]
 
 
+def check_leads_to_go(site):
+    site.farshore("setup", "--repair", "--yes")
+    add_devices(site)
+    text = site.farshore("check").stdout
+    problem = text.split("\n\n")[1]
+    check("check leads with MQTT", problem.startswith(f"STOP  If east fails, no MQTT client of {ACCOUNT} can connect.\n"), text)
+    check("and says so once", text.count("STOP  ") == 1 and "would be lost" not in text, text)
+
+    (command,) = re.findall(r"`farshore --config \S+ (.*?)`", problem)
+    (entry,) = re.findall(r"objectives:\s+accept_loss:\s+- (.*)", problem)
+    site.add_settings(objectives={"accept_loss": [json.loads(entry)]})
+    site.farshore(*shlex.split(command), "--yes")
+    add_devices(site)  # a new mirror seems to lag until it gets a message, if its origin's last one was deleted
+
+    def is_go():
+        if (done := site.farshore("check")).returncode != 0:
+            time.sleep(1)
+            raise ApiError(done.stdout)
+        return True
+    retry("check to say GO after its fix", is_go, 40)
+    site.wait_until_observed("$MQTT.msgs.alerts", "$MQTT.msgs.late", "$MQTT_rmsgs_")
+    yield
+    yield
+    check_devices(site, "west-n1", "failover")
+    with site.device("west-n1", "door") as door:
+        check("a clean session that has ended does not come back", not door.has_session)
+        door.subscribe("state/window")
+        find_probes(door, 1)
+        check("nor does a retained message that was cleared", not door.inbox, door.inbox)
+
+
 def prepared(farshore):
-    with Site(farshore) as site:
-        site.farshore("setup", "--repair", "--yes")
-        add_devices(site)
-        text = site.farshore("check").stdout
-        problem = text.split("\n\n")[1]
-        check("check leads with MQTT", problem.startswith(f"STOP  If east fails, no MQTT client of {ACCOUNT} can connect.\n"), text)
-        check("and says so once", text.count("STOP  ") == 1 and "would be lost" not in text, text)
-
-        (command,) = re.findall(r"`farshore --config \S+ (.*?)`", problem)
-        (entry,) = re.findall(r"objectives:\s+accept_loss:\s+- (.*)", problem)
-        site.configure(objectives={"accept_loss": [json.loads(entry)]})
-        site.farshore(*shlex.split(command), "--yes")
-        add_devices(site)  # a new mirror seems to lag until it gets a message, if its origin's last one was deleted
-
-        def is_go():
-            if (done := site.farshore("check")).returncode != 0:
-                raise ApiError(done.stdout)
-            return True
-        retry("check to say GO after its fix", is_go, 40)
-        site.wait_until_observed("$MQTT.msgs.alerts", "$MQTT.msgs.late", "$MQTT_rmsgs_")
+    """The applications of empty.py, whose streams are also created empty, share the outage."""
+    options = [word for name in list_chosen_at_night() for word in ("--create-empty", name)]
+    with Site(farshore) as site, Cases(site, check_leads_to_go, applications) as cases:
         site.lose("east")
-        site.finish("failover", retry_on=AFTER_LOSS)
-        check_devices(site, "west-n1", "failover")
-        with site.device("west-n1", "door") as door:
-            check("a clean session that has ended does not come back", not door.has_session)
-            door.subscribe("state/window")
-            find_probes(door, 1)
-            check("nor does a retained message that was cleared", not door.inbox, door.inbox)
+        cases.resume(site.plan("failover", *options, retry_on=AFTER_LOSS))
+        site.finish("failover", *options, retry_on=AFTER_LOSS)
+        cases.resume()
+        site.start("east")
+        site.fail_back()
+        cases.resume()
 
 
 def probes(farshore):

@@ -13,26 +13,27 @@ sys.path.insert(1, str(pathlib.Path(__file__).resolve().parents[1] / "domains"))
 
 import parts
 from applications import check_recordings, restart_observer
-from deployment import ACCOUNT, Deployment, check, server_version
+from checks import ApiError, check, retry
+from deployment import ACCOUNT, Deployment
 from failback import add_front_steps
 from failover import is_fenced
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from guards import AFTER_LOSS, AFTER_RESTART
 from leaf_deployment import Domains, require_domains
-from operator_mode import ApiError, retry
-from servers import Client, Servers, free_ports, wait_for_port
+from servers import Client, free_ports, server_version, wait_for_port
+from testbed import Testbed
 
 ORIGINS = {"PRICES": {"subjects": ["prices.>"]}, "NEWS": {"subjects": ["news.>"]}, "QUIET": {"subjects": ["quiet.>"]}}
 HUB = {"api": "$JS.hub.API"}
-LISTS_COPIES = server_version() >= (2, 12, 2)
+LISTS_COPIES_FROM = (2, 12, 2)
 
 
 class Edge:
     """One server with a JetStream domain of its own, which dials these ports in their order."""
 
     def __init__(self, site, name, ports):
-        self.name, self.servers, (self.port,) = name, Servers(), free_ports(1)
+        self.name, self.servers, (self.port,) = name, Testbed.blank(), free_ports(1)
         remote = {"urls": [f"nats://127.0.0.1:{port}" for port in ports], "credentials": site.accounts[ACCOUNT].creds, "no_randomize": True}
-        self.servers.start(name, f"""server_name: {name}
+        self.servers.launch(name, f"""server_name: {name}
             listen: 127.0.0.1:{self.port}
             jetstream {{domain: {name}, store_dir: "{self.servers.dir}/store"}}
             leafnodes {{remotes: [{json.dumps(remote)}]}}""")
@@ -105,7 +106,7 @@ def find_check(site):
 def wait_until_stored(site, *edges):
     """Exactly these edges, and the copies of exactly PRICES and NEWS."""
     wanted = {("leaf node", name) for name in ("all edges", *edges)}
-    wanted |= {(stream, "edge copies") for stream in ("PRICES", "NEWS") if LISTS_COPIES}
+    wanted |= {(stream, "edge copies") for stream in ("PRICES", "NEWS") if server_version() >= LISTS_COPIES_FROM}
 
     def attempt():
         lines = site.stored_lines("applications")
@@ -118,7 +119,7 @@ def wait_until_stored(site, *edges):
 
 def wait_for_states(site, **wanted):
     """Edges by their names, and copies by their streams."""
-    wanted = {name: state for name, state in wanted.items() if LISTS_COPIES or name not in ORIGINS}
+    wanted = {name: state for name, state in wanted.items() if server_version() >= LISTS_COPIES_FROM or name not in ORIGINS}
 
     def attempt():
         found = site.json("status")["applications"] or {"list": []}
@@ -169,7 +170,7 @@ def switchover(farshore):
         wait_until_stored(site, "shop")
         found = find_check(site)
         check("check warns of the missing listener", found["result"] == "WARN" and "accepts leaf nodes" in json.dumps(found), found)
-        site.finish("switchover", retry_on=BEFORE_MOVE)
+        site.finish("switchover")
         shop.follow(site, "west", "switched")
         check("no message is copied twice", shop.payloads("PRICES") == shop.payloads("FEED") == ["before", "switched"])
         wait_for_states(site, shop="STAYED", PRICES="BACK", NEWS="BACK")
@@ -189,11 +190,11 @@ def domains(farshore):
         found = find_check(site)
         check("check finds the prefix that both regions map", found["result"] == "GO" and "$JS.hub.API" in json.dumps(found), found)
         link = link_ids(site)
-        site.finish("switchover", retry_on=BEFORE_MOVE)
+        site.finish("switchover")
         check("the link was not disconnected", link and link_ids(site) == link)
         shop.follow(site, "west", "switched")
         wait_for_states(site, shop="BACK", PRICES="BACK", NEWS="BACK")
-        site.finish("switchover", retry_on=BEFORE_MOVE)
+        site.finish("switchover", retry_on=("G27",))  # the first switchover has just created the mirrors
         check("nor was it from its other end", link_ids(site) == link)
         shop.follow(site, "east", "switched back")
         wait_for_states(site, shop="BACK", PRICES="BACK", NEWS="BACK")

@@ -9,12 +9,13 @@ import time
 
 import gate
 import parts
-from deployment import ACCOUNT, CLIENTS, ORIGINS, Deployment, check, server_version
+from checks import ApiError, check, retry
+from deployment import ACCOUNT, CLIENTS, ORIGINS, Deployment
 from guards import AFTER_LOSS, AFTER_RESTART
 from mqtt import Mqtt
 from nkeys import Key
-from operator_mode import NO_LIMITS, ApiError, retry, write_private
-from servers import KILL, free_ports
+from operator_mode import NO_LIMITS, write_private
+from servers import KILL, free_ports, server_version
 
 UNMIRRORED = {
     "JOBS": {**ORIGINS["JOBS"], "metadata": {"team": "mail"}, "placement": {"cluster": "east", "tags": ["region:east"]}},
@@ -39,13 +40,13 @@ class Site(Deployment):
             text += f'mqtt {{listen: "127.0.0.1:{self.mqtt_ports[name]}", stream_replicas: {len(self.regions[region])}}}\n'
         return text
 
-    def configure(self, **sections):
+    def add_settings(self, **sections):
         with open(self.config, encoding="utf-8") as file:
             config = json.load(file)
         write_private(self.config, json.dumps({**config, **sections}))
 
     def accept_empty(self, **limits):
-        self.configure(failover={"keep_names": True, "accept": [
+        self.add_settings(failover={"keep_names": True, "accept": [
             {"stream": f"{ACCOUNT}/{name}", "risk": "empty", "limit": limit, "reason": "a test"} for name, limit in limits.items()]})
 
     def definition(self, name):
@@ -66,7 +67,7 @@ class Site(Deployment):
 
     def device(self, server, name, is_clean=False):
         account = self.accounts[ACCOUNT]
-        token = account.signer.claim(Key(account.folder, "user", "user"), name,
+        token = account.signer.claim(Key("user"), name,
                                      {**NO_LIMITS, "issuer_account": account.key, "bearer_token": True})
         port = self.mqtt_ports[server]
         return contextlib.closing(retry(f"an MQTT connection to {server}", lambda: Mqtt(port, name, token, is_clean), 60))
@@ -87,39 +88,41 @@ def add_unmirrored(site, names):
     return {name: site.definition(name) for name in names}
 
 
-def applications(farshore, _stop_at):
-    """The choice is made by day for two streams, and at night for the others."""
-    with Site(farshore) as site:
-        at_night = ["NEWS", *(["HITS"] if server_version() >= (2, 12) else [])]
-        definitions = add_unmirrored(site, ["JOBS", "KV_PREFS", *at_night])
-        apps = site.start_apps("a", [*CLIENTS["JOBS"], *CLIENTS["KV_PREFS"]])
-        apps.wait_until_working()
-        site.accept_empty(JOBS=1000, KV_PREFS=1000)
-        actions = {row["stream"]: row["action"] for row in site.json("status")["inventory"]}
-        check("status shows the choice", (actions["JOBS"], actions["NEWS"]) == ("empty", "lose"), actions)
-        last_seq = site.info("KV_PREFS")["state"]["last_seq"]
-        site.lose("east")
-        options = [word for name in at_night for word in ("--create-empty", name)]
-        plan = site.plan("failover", *options, retry_on=AFTER_LOSS)
-        check("no emptied stream needs a waiver", plan["confirm"] == f"failover west {len(definitions) + 1} delete-origins", plan["guards"])
-        refused = site.farshore("plan", "failover", "--create-empty", "ORDERS")
-        check("a stream with a mirror is refused", refused.returncode > 1 and "a copy in the standby" in refused.stdout, refused)
-        site.finish("failover", *options, retry_on=AFTER_LOSS)
-        site.check_in("west", definitions)
-        check("the bucket's revisions continue", site.info("KV_PREFS")["state"]["first_seq"] > last_seq)
-        print("seconds until each client worked:", apps.wait_until_working())
-        site.publish("news", ["waits for its consumer"])
-        site.start("east")
-        site.fail_back()
-        site.check_in("east", definitions)
-        check("JOBS has its placement again", site.info("JOBS")["config"]["placement"] == UNMIRRORED["JOBS"]["placement"])
-        check("the interest stream kept its message through the move", site.payloads("NEWS") == ['"waits for its consumer"'])
-        apps.stop()  # the old consumers of a returning region can end Consume for good
-        site.start_apps("b", apps.clients).wait_until_working()
+def list_chosen_at_night():
+    return ["NEWS", *(["HITS"] if server_version() >= (2, 12) else [])]
 
 
-def killed(farshore, stop_at):
-    """Each run is killed. The next one has a new state folder and no --create-empty, and soon no observer."""
+def applications(site):
+    """A case of the outage in devices.py. The choice is made by day for two streams, and at night for the others."""
+    definitions = add_unmirrored(site, ["JOBS", "KV_PREFS", *list_chosen_at_night()])
+    apps = site.start_apps("a", [*CLIENTS["JOBS"], *CLIENTS["KV_PREFS"]])
+    apps.wait_until_working()
+    site.accept_empty(JOBS=1000, KV_PREFS=1000)
+    actions = {row["stream"]: row["action"] for row in site.json("status")["inventory"]}
+    check("status shows the choice", (actions["JOBS"], actions["NEWS"]) == ("empty", "lose"), actions)
+    last_seq = site.info("KV_PREFS")["state"]["last_seq"]
+    plan = yield
+    check("the phrase counts the emptied streams, and has no waiver",
+          plan["confirm"] == f"failover west {len(actions)} delete-origins", (plan["confirm"], actions, plan["guards"]))
+    refused = site.farshore("plan", "failover", "--create-empty", "ORDERS")
+    check("a stream with a mirror is refused", refused.returncode > 1 and "a copy in the standby" in refused.stdout, refused)
+    yield
+    site.check_in("west", definitions)
+    check("the bucket's revisions continue", site.info("KV_PREFS")["state"]["first_seq"] > last_seq)
+    print("seconds until each client worked:", apps.wait_until_working())
+    site.publish("news", ["waits for its consumer"])
+    yield
+    site.check_in("east", definitions)
+    check("JOBS has its placement again", site.info("JOBS")["config"]["placement"] == UNMIRRORED["JOBS"]["placement"])
+    check("the interest stream kept its message through the move", site.payloads("NEWS") == ['"waits for its consumer"'])
+    apps.stop()  # the old consumers of a returning region can end Consume for good
+    site.start_apps("b", apps.clients).wait_until_working()
+
+
+def killed_then_retired(farshore, stop_at):
+    """Each run is killed. The next one has a new state folder and no --create-empty, and soon no observer.
+
+    `retire` then keeps the emptied stream, and notes on its marker that its home is gone."""
     with Site(farshore, servers=1) as site:
         definitions = add_unmirrored(site, ["JOBS"])
         site.lose("east")
@@ -136,6 +139,12 @@ def killed(farshore, stop_at):
         site.finish("failover", *options, waive=["G13"], retry_on=AFTER_LOSS)
         site.check_in("west", definitions)
         check("JOBS accepts writes, and has its marker", site.publish("jobs.a", [1]) and "FARSHORE_HOME_JOBS" in site.names())
+
+        site.finish("failover", "--streams", "ORDERS", waive=["G4", "G13", "G33:ORDERS"], retry_on=AFTER_LOSS)
+        site.finish("retire", "--from", "east", waive=["G13"])
+        site.check_in("west", definitions)
+        home = site.info("FARSHORE_HOME_JOBS")["config"]["metadata"]["farshore.home"]
+        check("the marker names the surviving region", json.loads(home).get("survivor") == "west", home)
 
 
 def gated(farshore, _stop_at):
@@ -157,18 +166,6 @@ def gated(farshore, _stop_at):
         site.fail_back(*gate.export(site))
         jobs = [json.loads(text) for text in site.payloads("JOBS")]
         check("each job is there once", jobs == ["new", "old-1", "old-2"], jobs)
-
-
-def retired(farshore, _stop_at):
-    """`retire` keeps an emptied stream, and notes on its marker that its home is gone."""
-    with Site(farshore, servers=1) as site:
-        definitions = add_unmirrored(site, ["JOBS"])
-        site.lose("east")
-        site.finish("failover", "--create-empty", "JOBS", retry_on=AFTER_LOSS)
-        site.finish("retire", "--from", "east")
-        site.check_in("west", definitions)
-        home = site.info("FARSHORE_HOME_JOBS")["config"]["metadata"]["farshore.home"]
-        check("the marker names the surviving region", json.loads(home).get("survivor") == "west", home)
 
 
 def check_devices(site, server, stage):
@@ -202,7 +199,7 @@ def mqtt(farshore, _stop_at):
         setup = ("setup", "--yes", "--mirrors", "--tail-mirrors", "--tail-mirror-size", "1MiB")
         retry("setup", lambda: site.farshore(*setup).returncode in (0, 1))
         check("coverage is STOP until the loss is accepted", (found := site.coverage())["result"] == "STOP", found)
-        site.configure(objectives={"accept_loss": [ACCOUNT + "/$MQTT_msgs"]})
+        site.add_settings(objectives={"accept_loss": [ACCOUNT + "/$MQTT_msgs"]})
         check("and then it is GO", (found := site.coverage())["result"] == "GO", found)
         site.wait_until_observed("$MQTT.msgs.alerts", "$MQTT_rmsgs_")
         site.observer.terminate()
@@ -224,5 +221,5 @@ def mqtt(farshore, _stop_at):
 
 
 if __name__ == "__main__":
-    for part in parts.select([applications, killed, gated, retired, mqtt]):
+    for part in parts.select([killed_then_retired, gated, mqtt]):
         part(*sys.argv[1:3])

@@ -10,11 +10,10 @@ import json
 import sys
 import time
 
-import parts
-from deployment import ACCOUNT, Deployment, check, server_version
+from checks import ApiError, check, retry
+from deployment import ACCOUNT, Deployment
 from guards import AFTER_LOSS, AFTER_RESTART
-from operator_mode import ApiError, retry
-from servers import TERM
+from servers import TERM, server_version
 
 ORIGINS = {name: {"subjects": [name.lower() + ".>"]} for name in ("ORDERS", "BILLS", "LOGS")}
 # Their mirrors are created by `setup --mirrors`.
@@ -104,7 +103,7 @@ def ledger(farshore):
         text = site.farshore("check", "--verbose").stdout
         check("check expects every stream to keep its name", "GO names:" in text and "G36" not in text, text)
 
-        site.servers.signal(CUT_OFF, TERM)
+        site.stop(CUT_OFF, TERM)
         site.wait_for_meta_leader()
         before = len(book.acknowledged)
         book.publish(("orders.new", "bills.open", "bills.paid", "logs.line"), "east")
@@ -112,7 +111,7 @@ def ledger(farshore):
         site.wait_until_observed()
         time.sleep(3)  # for the observer's next sample
         site.kill("east")
-        site.servers.start(CUT_OFF)
+        site.launch(CUT_OFF)
         site.wait_for_meta_leader()
         check("the fan-in's mirror is ahead of its source's", len(retry("the mirror", lambda: site.payloads("ORDERS_MIRROR"))) == 3)
 
@@ -144,11 +143,10 @@ def ledger(farshore):
 
 
 def main():
-    for play in parts.select([ledger]):
-        if server_version() < (2, 10):
-            print("keeping names needs nats-server 2.10: skipped")
-            sys.exit(77)
-        play(sys.argv[1])
+    if server_version() < (2, 10):
+        print("keeping names needs nats-server 2.10: skipped")
+        sys.exit(77)
+    ledger(sys.argv[1])
 
 
 if __name__ == "__main__":

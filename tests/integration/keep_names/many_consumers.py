@@ -11,20 +11,35 @@ import sys
 import time
 
 import parts
-from crowd import Crowd
-from deployment import ACCOUNT, check, server_version
+from checks import check
+from crowd import Crowd, pipeline
+from deployment import ACCOUNT
 from guards import AFTER_LOSS
+from servers import server_version
 
 COUNT = 300
 WAIVE = ["G4", "G23:*", "G25", "G33"]
 
 
-def count_requests(site):
-    """Fails over. Returns the number of requests that named one of the consumers."""
+class CrowdWithNamedConsumer(Crowd):
+    """`weekly` is not durable, but outlives its client. It has acknowledged one of its two messages."""
+
+    def add_pair(self, name, config, consumers):
+        super().add_pair(name, config, consumers)
+        self.ask(f"CONSUMER.CREATE.{name}.weekly", {"stream_name": name, "config": {
+            "name": "weekly", "ack_policy": "explicit", "filter_subject": "devices.d0", "inactive_threshold": 7 * 86400 * 10**9}}, "east")
+        client = self.client(ACCOUNT, "east")
+        ((ack, _),) = pipeline(client, [(f"$JS.API.CONSUMER.MSG.NEXT.{name}.weekly", None)])
+        pipeline(client, [(ack, None)])
+        client.close()
+
+
+def count_requests(site, fail_over):
+    """Returns the number of the run's requests that named one of the consumers."""
     site.lose("east")
     spy = site.client(ACCOUNT, "west")
     spy.send("SUB $JS.API.CONSUMER.> 2\r\n")
-    site.finish("failover", waive=WAIVE, retry_on=AFTER_LOSS)
+    fail_over(site)
     spy.send("PUB $JS.API.CONSUMER.END 0\r\n\r\n")
     count = 0
     while not (line := spy.file.readline()).startswith(b"MSG $JS.API.CONSUMER.END "):
@@ -34,46 +49,47 @@ def count_requests(site):
     return count
 
 
+def fail_over_with_a_stall(site):
+    """Before its first step, the run is suspended for as long as a very large plan would keep it busy."""
+    words = site.run_words("failover", site.plan("failover", retry_on=AFTER_LOSS), waive=WAIVE)
+    fifo = os.path.join(site.dir, "hold")
+    os.mkfifo(fifo)
+    hold = {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": '"kind":"begin"', "FS_STOP_WHERE": "behind", "FS_STOP_HOLD": fifo}
+    run = subprocess.Popen([site.program, "--config", site.config, *words], env={**site.env, **hold}, text=True,
+                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    site.children.append(run)
+    with open(fifo, "w", encoding="utf-8"):
+        os.unlink(fifo)  # or the watchdog would be held at its own journal
+        run.send_signal(signal.SIGSTOP)
+        time.sleep(4)
+        run.send_signal(signal.SIGCONT)
+    output = run.communicate(timeout=120)[0]
+    check("the run waits for new samples, and is DONE", run.returncode == 0 and "waiting for new samples" in output, output)
+
+
 def names_kept():
-    with Crowd(sys.argv[1], COUNT) as site:
-        count = count_requests(site)
+    with CrowdWithNamedConsumer(sys.argv[1], COUNT) as site:
+        count = count_requests(site, fail_over_with_a_stall)
         if server_version() >= (2, 12):
             check("consumers that come with their stream cost no request", count == 0, count)
         site.check_positions("DEVICES")
+        weekly = site.ask("CONSUMER.INFO.DEVICES.weekly")
+        check("the named consumer continues with its deliver policy",
+              (weekly["num_pending"], weekly["config"]["deliver_policy"]) == (1, "all"), weekly)
 
 
 def names_not_kept():
     with Crowd(sys.argv[1], COUNT, keeps_names=False) as site:
-        count = count_requests(site)
+        count = count_requests(site, lambda site: site.finish("failover", waive=WAIVE, retry_on=AFTER_LOSS))
         check("each consumer costs one request", count == COUNT, count)
         site.check_positions("DEVICES_MIRROR")
 
 
-def stall_before_the_first_step():
-    """The run is suspended for as long as a very large plan would keep it busy."""
-    with Crowd(sys.argv[1], 3) as site:
-        site.lose("east")
-        words = site.run_words("failover", site.plan("failover", retry_on=AFTER_LOSS), waive=WAIVE)
-        fifo = os.path.join(site.dir, "hold")
-        os.mkfifo(fifo)
-        hold = {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": '"kind":"begin"', "FS_STOP_WHERE": "behind", "FS_STOP_HOLD": fifo}
-        run = subprocess.Popen([site.program, "--config", site.config, *words], env={**site.env, **hold}, text=True,
-                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        site.children.append(run)
-        with open(fifo, "w", encoding="utf-8"):
-            os.unlink(fifo)  # or the watchdog would be held at its own journal
-            run.send_signal(signal.SIGSTOP)
-            time.sleep(4)
-            run.send_signal(signal.SIGCONT)
-        output = run.communicate(timeout=120)[0]
-        check("the run waits for new samples, and is DONE", run.returncode == 0 and "waiting for new samples" in output, output)
-
-
 def main():
-    if server_version() < (2, 10):
-        print("keeping names needs nats-server 2.10: skipped")
-        sys.exit(77)
-    for part in parts.select([names_kept, names_not_kept, stall_before_the_first_step]):
+    for part in parts.select([names_kept, names_not_kept]):
+        if server_version() < (2, 10):
+            print("keeping names needs nats-server 2.10: skipped")
+            sys.exit(77)
         part()
 
 

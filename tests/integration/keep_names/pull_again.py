@@ -15,9 +15,11 @@ import sys
 import time
 
 import parts
-from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
-from guards import AFTER_LOSS, BEFORE_MOVE
-from operator_mode import retry, write_private
+from checks import check, retry
+from deployment import ACCOUNT, ORIGINS, Deployment
+from guards import AFTER_LOSS
+from operator_mode import write_private
+from servers import server_version
 
 PUBLISHER = "publish:orders.new"
 LOOPS = ["consume:ORDERS:worker", "messages:ORDERS:iterator", "consume-bytes:ORDERS:sized"]
@@ -54,11 +56,11 @@ def wait_until_inboxes_are_stored(site, count, since_ms):
     retry("the observer's copy of the inboxes", stored)
 
 
-def fail_over(site, loops):
+def fail_over(site, loops, *options, waive=()):
     lost_ms = time.time() * 1000
     site.lose("east")
     wait_until_inboxes_are_stored(site, len(loops), lost_ms)
-    site.finish("failover", retry_on=AFTER_LOSS)
+    site.finish("failover", *options, waive=waive, retry_on=AFTER_LOSS)
 
 
 def first_results(apps, loops, since):
@@ -86,56 +88,47 @@ def check_woken(site, apps):
 
 
 def is_listening(site):
-    return any("farshore pull requests" in json.dumps(site.monitor(name, "connz")) for name in site.servers.running)
+    return any("farshore pull requests" in json.dumps(site.monitor(name, "connz")) for name in site.running)
 
 
 def wait_until_not_listening(site):
     retry("the end of the observer's subscription", lambda: not is_listening(site))
 
 
-def move(site):
+def moves(site):
+    """The move back has a login from before these steps existed, which lacks their permission."""
     apps = start(site, LOOPS)
-    site.finish("switchover", retry_on=BEFORE_MOVE)
+    site.finish("switchover")
     check_woken(site, apps)
     wait_until_not_listening(site)
 
+    with open(site.config, encoding="utf-8") as file:
+        config = json.load(file)
+    limited = site.accounts[ACCOUNT].user("limited", deny_publish=["$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.pulls.*"])
+    config["nats"]["operator"]["app"] = {"creds_file": limited}
+    write_private(site.config, json.dumps(config))
+    site.finish("switchover", waive=["G38"], retry_on=("G27",))  # the mirror reconnects after the first move
+    outcomes = read_outcomes(site)
+    check("both steps warn", all(outcomes[step].text.startswith("WARN") for step in ("listen", "wake-clients.ORDERS")), outcomes)
+    apps.wait_until_working()
 
-def failover(site):
-    apps = start(site, LOOPS)
-    site.wait_until_mirrored()
-    fail_over(site, LOOPS)
-    check_woken(site, apps)
-    wait_until_not_listening(site)
 
-
-def left_behind(site):
-    """Without a listener, a pull from a consumer that is not failed over gets "no responders", which ends a loop of nats.net."""
+def failovers(site):
+    """LOGS is left behind at first. Without a listener, a pull from it gets "no responders", which ends a loop of nats.net."""
     site.add_pair("LOGS", {"subjects": ["logs.>"]}, {("LOGS", "archiver"): {}})
+    apps = start(site, LOOPS)
     site.wait_until_observed("archiver")
-    site.lose("east")
-    site.finish("failover", "--streams", "ORDERS", waive=["G4"], retry_on=AFTER_LOSS)
+    site.wait_until_mirrored()
+    fail_over(site, LOOPS, "--streams", "ORDERS", waive=["G4"])
+    check_woken(site, apps)
     time.sleep(15)
     check("the observer listens while a consumer is left in the dead region", is_listening(site))
     site.finish("failover", waive=["G4", "G33:LOGS"], retry_on=AFTER_LOSS)
     wait_until_not_listening(site)
 
 
-def denied(site):
-    """A login from before these steps existed lacks their permission."""
-    apps = start(site, LOOPS)
-    with open(site.config, encoding="utf-8") as file:
-        config = json.load(file)
-    limited = site.accounts[ACCOUNT].user("limited", deny_publish=["$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.pulls.*"])
-    config["nats"]["operator"]["app"] = {"creds_file": limited}
-    write_private(site.config, json.dumps(config))
-    site.finish("switchover", waive=["G38"], retry_on=BEFORE_MOVE)
-    outcomes = read_outcomes(site)
-    check("both steps warn", all(outcomes[step].text.startswith("WARN") for step in ("listen", "wake-clients.ORDERS")), outcomes)
-    apps.wait_until_working()
-
-
 def main(farshore):
-    for part in parts.select([move, failover, left_behind, denied]):
+    for part in parts.select([moves, failovers]):
         if server_version() < (2, 10):
             print("keeping names needs nats-server 2.10: skipped")
             sys.exit(77)

@@ -3,7 +3,7 @@
 
 Usage: sequence_gap.py FARSHORE STOP_AT
 
-A nats.go KV watcher and an ordered consumer get 5 messages that the standby lacks, and then 8 new ones. The controls turn the gap off.
+A nats.go KV watcher and an ordered consumer get 5 messages that the standby lacks, and then 8 new ones. The control turns the gap off.
 """
 import json
 import os
@@ -14,12 +14,14 @@ import sys
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "domains"))
 
 import parts  # noqa: E402
-from deployment import BUCKET, Apps, Deployment, build_apps, check, server_version  # noqa: E402
+from checks import check, retry  # noqa: E402
+from deployment import ACCOUNT, BUCKET, Apps, Deployment  # noqa: E402
 from gate import start_after_gates  # noqa: E402
 from guards import AFTER_LOSS, AFTER_RESTART  # noqa: E402
 from leaf_deployment import Domains, require_domains  # noqa: E402
-from operator_mode import retry, write_private  # noqa: E402
-from servers import TERM  # noqa: E402
+from operator_mode import write_private  # noqa: E402
+from servers import TERM, server_version  # noqa: E402
+from shared import Cases  # noqa: E402
 
 ORIGINS = {
     "KV_LIVE": {"subjects": ["$KV.LIVE.>"], "max_msgs_per_subject": 64, **BUCKET},
@@ -74,7 +76,6 @@ def start_readers(site, limit):
     for subject in (*IDLE, "plain.a"):
         site.publish(subject, ["old"], "east")
     site.add_consumer("KV_IDLE", "latecomer", deliver_policy="new")
-    build_apps(site.apps_path)
     apps = Apps(site, "a", list(READERS), [site.apps_path, "-in-order"])
     site.children.append(apps.process)
     wait_for(apps, OLD[-1])
@@ -187,12 +188,12 @@ def play(site, stop_at, lose, limit):
           site.payloads("FEED"))
 
 
-def super_cluster(farshore, stop_at, limit=None):
+def super_cluster(farshore, stop_at):
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
     with Deployment(farshore, servers=REPLICAS, origins=ORIGINS) as site:
-        play(site, stop_at, lose_super_cluster, limit)
+        play(site, stop_at, lose_super_cluster, None)
 
 
 def domains(farshore, stop_at, limit=None):
@@ -201,10 +202,9 @@ def domains(farshore, stop_at, limit=None):
         play(site, stop_at, lose_domain, limit)
 
 
-def play_kinds(site):
+def kinds(site):
     """Each stream keeps its messages and its config, and no reader or durable consumer gets a marker."""
     names = [name for name in site.origins if name != "OBJ_FILES"]
-    build_apps(site.apps_path)
     apps = Apps(site, "a", [client for name in names for client in (f"ordered:{name}", f"consume:{name}:worker")],
                 [site.apps_path, "-in-order"])
     site.children.append(apps.process)
@@ -218,10 +218,10 @@ def play_kinds(site):
     site.wait_until_observed("worker")
     wait_until_counted(site, names)
     configs = {name: site.info(name, "east")["config"] for name in site.origins}
-    site.lose("east")
+    yield ["G23:*"]
     check("the plan names the stream that may lose its gap", isinstance(site, Domains) or any(
         "ECHO loses its gap" in row["text"] for row in site.plan("failover", retry_on=AFTER_LOSS)["guards"]))
-    result = site.finish("failover", waive=[*WAIVE, "G23:*"], retry_on=AFTER_LOSS)
+    result = yield
     for name, config in configs.items():
         info = site.info(name)
         check(f"{name} has its config", all(info["config"].get(key) == config[key] for key in site.origins[name]), (info, config))
@@ -236,41 +236,44 @@ def play_kinds(site):
     check("no client got a marker", not any("a marker" in received(apps, client) for client in apps.clients), apps.results())
 
 
+def start_time(site):
+    """The purge of the markers leaves a small stream with a block that has no time, and the server then finds no message by time."""
+    small = {"subjects": ["$KV.SMALL.>"], "max_bytes": 2000, "max_msgs_per_subject": 5, **BUCKET}
+    site.add_stream(ACCOUNT, "east", "KV_SMALL", **small)
+    site.add_mirror("west", "KV_SMALL", "KV_SMALL", small)  # with its origin's name, it is promoted in place
+    site.publish("$KV.SMALL.a", TAIL, "east")
+    consumers = {"everything": {}, "filtered": {"filter_subject": "$KV.SMALL.a"}}
+    for name, config in consumers.items():
+        site.add_consumer("KV_SMALL", name, deliver_policy="by_start_time", opt_start_time="2020-01-01T00:00:00Z", **config)
+    retry("the bucket's mirror", lambda: last_seq(site, "KV_SMALL") == len(TAIL))
+    site.wait_until_observed(*consumers, "$KV.SMALL.")
+    yield
+    yield
+    check("the bucket has a gap", last_seq(site, "KV_SMALL") > 1000, site.info("KV_SMALL"))
+    for name in consumers:
+        info = site.ask("CONSUMER.INFO.KV_SMALL." + name)
+        check(f"the consumer {name} has its deliver policy", info["config"]["deliver_policy"] == "by_start_time", info)
+        check(f"the consumer {name} has each message before it, and is not paused",
+              (info["delivered"]["stream_seq"], info["num_pending"], info.get("paused", False)) == (0, len(TAIL), False), info)
+
+
+def fail_over(site, *shared):
+    with Cases(site, *shared) as cases:
+        site.lose("east")
+        cases.resume()
+        cases.resume(site.finish("failover", waive=WAIVE + cases.waive, retry_on=AFTER_LOSS))
+
+
 def kinds_in_super_cluster(farshore, _stop_at):
     with Deployment(farshore, origins={name: KINDS[name] for name in KINDS if name != "MEMORY" or server_version() >= (2, 12)}) as site:
-        play_kinds(site)
+        fail_over(site, kinds)
 
 
 def kinds_in_domains(farshore, _stop_at):
     """Across domains, a failover leaves out a sealed stream."""
     require_domains()
     with Domains(farshore, origins={name: KINDS[name] for name in KINDS if name != "SEALED"}, suffix="_MIRROR") as site:
-        play_kinds(site)
-
-
-def start_time_in_domains(farshore, _stop_at):
-    """The purge of the markers leaves a small stream with a block that has no time, and the server then finds no message by time."""
-    require_domains()
-    with Domains(farshore, origins={"KV_SMALL": {"subjects": ["$KV.SMALL.>"], "max_bytes": 2000, "max_msgs_per_subject": 5,
-                                                 **BUCKET}}) as site:
-        site.publish("$KV.SMALL.a", TAIL, "east")
-        consumers = {"everything": {}, "filtered": {"filter_subject": "$KV.SMALL.a"}}
-        for name, config in consumers.items():
-            site.add_consumer("KV_SMALL", name, deliver_policy="by_start_time", opt_start_time="2020-01-01T00:00:00Z", **config)
-        site.wait_until_mirrored()
-        site.wait_until_observed(*consumers)
-        site.lose("east")
-        site.finish("failover", waive=WAIVE, retry_on=AFTER_LOSS)
-        check("the bucket has a gap", last_seq(site, "KV_SMALL") > 1000, site.info("KV_SMALL"))
-        for name in consumers:
-            info = site.ask("CONSUMER.INFO.KV_SMALL." + name)
-            check(f"the consumer {name} has its deliver policy", info["config"]["deliver_policy"] == "by_start_time", info)
-            check(f"the consumer {name} has each message before it, and is not paused",
-                  (info["delivered"]["stream_seq"], info["num_pending"], info.get("paused", False)) == (0, len(TAIL), False), info)
-
-
-def super_cluster_control(farshore, stop_at):
-    super_cluster(farshore, stop_at, 0)
+        fail_over(site, start_time, kinds)
 
 
 def domains_control(farshore, stop_at):
@@ -278,6 +281,5 @@ def domains_control(farshore, stop_at):
 
 
 if __name__ == "__main__":
-    for part in parts.select([super_cluster, super_cluster_control, domains, domains_control, kinds_in_super_cluster,
-                              kinds_in_domains, start_time_in_domains]):
+    for part in parts.select([super_cluster, domains, domains_control, kinds_in_super_cluster, kinds_in_domains]):
         part(*sys.argv[1:3])

@@ -6,7 +6,8 @@ Usage: setup_large.py FARSHORE STOP_AT
 import signal
 import sys
 
-from deployment import ACCOUNT, check
+from checks import check
+from deployment import ACCOUNT
 from on_call import DONE, STREAMS, Hold, Incident, skip_old_servers
 
 COUNT, BYTES = 2000, 60_000
