@@ -82,12 +82,13 @@ def with_powerdns(checker: Checker) -> None:
     check_result("a wrong key stops", checker.dns(provider, {"KEY": "another-key"}), "STOP", "HTTP 401", "credentials")
     check_result("a key that is not set stops", checker.dns(provider, {}), "STOP", "KEY", "credentials")
     check_result("an API that is down stops", checker.dns({**provider, "url": f"http://127.0.0.1:{checker.closed_port}"}, key),
-           "STOP", "the proxy and the firewall")
+                 "STOP", "the proxy and the firewall")
     with socket.create_server(("127.0.0.1", 0)) as silent:  # the kernel accepts connections, and nothing answers
         check_result("an API that never answers stops",
-                     checker.dns({**provider, "url": f"http://127.0.0.1:{silent.getsockname()[1]}"}, key), "STOP", "the proxy and the firewall")
+                     checker.dns({**provider, "url": f"http://127.0.0.1:{silent.getsockname()[1]}"}, key),
+                     "STOP", "the proxy and the firewall")
     check_result("a record without a target in the standby stops", checker.dns(provider, key, {"rg1": [HOME]}), "STOP",
-           "no target in rg2")
+                 "no target in rg2")
     check_result("after a flip the way back is tested", checker.dns(provider, key, {"rg2": [HOME]}), "STOP", "no target in rg1")
     expect("the zone and its serial are unchanged", before[0] == 200 and server.api("GET", f"/zones/{ZONE}") == before)
 
@@ -132,7 +133,7 @@ def with_cloudflare(checker: Checker, double: cloudflare.Cloudflare) -> None:
     double.add(API, "A", HOME)
     before = json.dumps(double.records)
     check_result("a token that may only read stops", checker.dns(provider, {"KEY": cloudflare.READER}), "STOP",
-           "would refuse the flip")
+                 "would refuse the flip")
     double.fault("throttle", 1)
     check_result("a read that Cloudflare answers with 429 is repeated", checker.dns(provider, {"KEY": cloudflare.TOKEN}), "GO")
     expect("the records are unchanged", double.faults["throttle"] == 0 and json.dumps(double.records) == before)
