@@ -683,9 +683,10 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
     if (declared != NULL) {
         plan_add_value(step, RELOCATE_DECLARED, declared);
     }
-    if (!is_mirror && versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) != TRI_YES) {
+    if (versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) != TRI_YES) {
         plan_add_number(plan, step, RELOCATE_OLD_SERVERS,
-                        plan_recorded(stream, "config.num_replicas"));
+                        is_mirror ? json_u64(json_span_text(pair->mirror.config), "num_replicas")
+                                  : plan_recorded(stream, "config.num_replicas"));
     }
     if (is_mirror) {
         plan_add_value(step, RELOCATE_APART_FROM, plan_quote(plan, stream->origin));
