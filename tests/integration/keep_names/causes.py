@@ -67,8 +67,7 @@ def stuck_mirror(site):
     site.ask("STREAM.UPDATE.LOG_MIRROR", {**config, "max_msgs": 2, "discard": "new"})
     site.publish("log.a", ["one", "two", "three"], "east")
     wait_for_status(site, "NEXT says why the mirror is stuck", lambda status: "LOG_MIRROR: it is stuck, and full" in status["next"]["text"])
-    site.ask("STREAM.UPDATE.LOG_MIRROR", config)
-    site.wait_until_mirrored()
+    site.ask("STREAM.UPDATE.LOG_MIRROR", config)  # so that the failover needs no waiver
     yield
 
 
