@@ -111,12 +111,8 @@ class Deployment(Testbed):
 
     def set_up(self, *options):
         """Runs `farshore setup`, and starts the observer."""
-        def attempt():
-            done = self.farshore("setup", "--yes", *options)
-            if done.returncode:
-                print("SETUP FAILED", done.stdout, done.stderr, flush=True)
-            return done.returncode == 0
-        retry("setup", attempt)
+        done = self.farshore("setup", "--yes", *options)
+        check("setup succeeds", done.returncode == 0, f"{done.stdout}{done.stderr}")
         self.start_observer()
 
     @functools.cached_property
