@@ -46,13 +46,14 @@ def frozen(scene, streams):
     scene.say.check(code != 0 and "ARE FAILING" not in last["text"], f"the first process stops without an alarm: {last}")
     reasons = [line["text"] for line in first.lines if line.get("outcome") in ("REFUSED", "UNKNOWN")]
     scene.say.check(all("the lock was taken" in text for text in reasons), f"its steps blame nothing else: {reasons}")
+    streams.plans.clear()
     check_finished(scene)
 
 
 def killed_at_end(scene, streams):
     """The process dies between the last line of its journal and the publication of its result."""
-    code, _ = Run(scene, *streams.words(streams.take()), stop='"kind":"end"').end()
-    scene.say.check(code == -signal.SIGKILL, "the process is killed")
+    code, last = Run(scene, *streams.words(streams.take()), stop='"kind":"end"').end()
+    scene.say.check(code == -signal.SIGKILL, f"the process is killed {last if code >= 0 else ''}")
     _, last = Run(scene, "--resume", scene.runs()[-1]).end()
     scene.say.check("the run has ended" in last["text"], f"the resume has nothing to do: {last}")
     streams.plans.clear()

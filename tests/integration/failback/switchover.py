@@ -37,7 +37,7 @@ def stops(scene):
         killed(scene, streams, text, where)
     for text, where in switchover_stops.ABORTS:
         switchover_stops.aborted(scene, streams, text, where)
-    for play in (switchover_stops.terminate, final_state.frozen, final_state.killed_at_end, switchover_stops.written_meanwhile,
+    for play in (switchover_stops.terminate, final_state.killed_at_end, final_state.frozen, switchover_stops.written_meanwhile,
                  switchover_stops.deleted_by_hand, switchover_stops.cut, switchover_stops.stall):
         play(scene, streams)
 

@@ -2,7 +2,8 @@
 """A run that keeps names is killed, its machine is lost, and another state folder finishes it.
 
 by_resume  One run under load is killed at each kind of step in turn, and a new machine resumes it each time.
-by_plan    Each kill point has a stream and a run of its own. A new plan then finishes them all, without journals or an observer.
+by_plan    The same for a failback and a switchover, but each machine makes a new plan, without a journal or an observer.
+           In an outage each such command would wait out the hold, so each kill point has a stream, and one plan finishes them all.
 
 Usage: takeover.py FARSHORE STOP_AT
 """
@@ -16,21 +17,21 @@ import parts
 import released_runs
 from checks import ApiError, check, retry
 from deployment import ACCOUNT
-from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART
+from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART, Retries
 from on_call import DONE, FAILED_OVER, HOME, KILLED, STOPPED, STREAMS, SWITCHED, Hold, Incident, skip_old_servers, unfinished
 from operator_mode import write_private
 
 IN_ORDER = ("--parallel", "1")
 DESTRUCTIVE = ("erase", "remove", "delete-mirror")  # also killed between the intent and the request
 # After these, the servers have the same streams and consumers as before, so a new plan starts from the same state.
-UNCHANGING = {"announce", "withdraw", "keep", "verify", "prove", "trial", "consumers", "wake-clients"}
+UNCHANGING = {"announce", "withdraw", "keep", "verify", "prove", "trial", "consumers", "wake-clients", "nudge", "nudge-copy"}
 MOVE_KINDS = {"delete-tail", "delete-mirror", "move", "mirror", "nudge", "move-mirror", "renew-tail", "verify"}
 KINDS = {  # of steps, which each verb must have been killed at
     "failover": {"fence", "promote", "hold", "trial", "erase", "mirror", "drain", "consumer", "remove"},
     "failback": {"copy", *MOVE_KINDS},
     "switchover": {"mark", "move-copy", "end-copy", "follow", *MOVE_KINDS},
 }
-AFTER_KILLED_MOVE = (*AFTER_KILLED_RUN, "G26", "G27")  # the servers finish the move, and the mirrors connect again
+AFTER_KILLED_MOVE = (*AFTER_KILLED_RUN, "G7", "G26", "G27")  # the servers finish the move, and the mirrors connect again
 GUARDS = {
     "failover": {"waive": ["G13", "G23:JOBS*"], "retry_on": AFTER_LOSS + AFTER_KILLED_RUN},
     "failback": {"waive": ["G13", "G37:JOBS*"], "retry_on": AFTER_RESTART + AFTER_KILLED_MOVE},
@@ -38,7 +39,7 @@ GUARDS = {
 }
 DIRECTION = {"switchover": ("--from", "east", "--to", "west")}  # once all streams have moved, the verb alone means the way back
 ALARMED = ("erase.JOBS", "delete-mirror.JOBS")  # after which the work queue is gone, or has no mirror
-MESSAGES = ["first", "second"]  # of each stream in by_plan()
+MESSAGES = ["first", "second"]  # of each stream of numbered()
 
 
 def next_stop(steps, killed, spared=()):
@@ -131,50 +132,55 @@ def check_messages(site):
               (found, pending))
 
 
-def kill_plan(site, verb, stop, *options):
-    machine = site.machine()
-    command = machine.begin(verb, *options, **GUARDS[verb], more=(*IN_ORDER, "--json"), stop=site.killed_at(*stop))
+def kill_run(site, words, stop):
+    """Starts the run on a new machine, which is then lost with the journal."""
+    machine, retries = site.machine(), Retries(f"the {words[1]}", GUARDS[words[1]]["retry_on"])
+    while retries.are_needed((command := machine.farshore(*words, *IN_ORDER, "--json", env=site.killed_at(*stop))).refusal()):
+        pass
     run = machine.last_run()
     after_kill(site, machine, command, stop)
     site.purge_journal(run)
 
 
-def kill_each_stream(site, verb, killed):
-    """Leaves one stream at each kill point. The last stream of each family is not touched, and shows the steps."""
-    options = DIRECTION.get(verb, ())
-    for family in STREAMS:
-        if not (names := [name for name in site.origins if name.startswith(family)]):
-            continue
-        sample = names.pop()
-        plan = site.plan(verb, *options, "--streams", sample, retry_on=GUARDS[verb]["retry_on"])
-        while stop := next_stop([step for step in steps_of(plan) if sample in step], killed, UNCHANGING):
-            name = names.pop(0) if names else sys.exit(f"{family} has too few streams: none is left for {stop[0]}")
-            kill_plan(site, verb, (stop[0].replace(sample, name), stop[1]), *options, "--streams", name)
-            if stop == ("delete-mirror." + sample, "outcome"):
-                check_alarm(site, name)
+def plan_run(site, verb, *options):
+    """Returns the steps of a new plan, and the words that run it."""
+    waive = GUARDS[verb]["waive"]
+    plan = Retries(f"the {verb}", GUARDS[verb]["retry_on"]).plan(lambda: site.machine().plan(verb, *options), waive)
+    return steps_of(plan), site.run_words(verb, plan, *options, waive=waive)
+
+
+def finish_by_plan(site, verb, goal, killed):
+    command = site.machine().begin(verb, *DIRECTION.get(verb, ()), **GUARDS[verb], more=["--json"])
+    check(f"a new plan finishes the {verb}", command.code == DONE, command.text)
+    check_kinds(verb, killed, KINDS[verb] - UNCHANGING)
+    check_streams(site, goal)
 
 
 def by_plan(site, verb, goal):
-    """Without an observer, each command waits out the hold. So it runs during the kills, and what it has learnt is then undone."""
     options, killed = DIRECTION.get(verb, ()), set()
-    stored = {subject: base64.b64decode(site.ask("STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": subject})["message"]["data"])
-              for subject in ("$KV.FARSHORE_STATE.streams", "$KV.FARSHORE_STATE.consumers")}
-    kill_each_stream(site, verb, killed)
     site.kill_observer()
-    client = site.client(ACCOUNT, "west")
-    for subject, value in stored.items():
-        client.send(f"PUB {subject} {len(value)}\r\n{value.decode()}\r\n")
-    client.request("$JS.API.INFO", {})  # so that they have arrived
-    client.close()
-    if options:
-        check("without a direction, the plan goes the same way", site.machine().plan(verb).get("to") == "west")
-        kill_plan(site, verb, ("follow.FARSHORE_JOURNAL", "outcome"), *options)  # all streams have moved, but not the lock's bucket
-    command = site.machine().begin(verb, *options, **GUARDS[verb], more=["--json"])
-    check(f"a new plan finishes the {verb}", command.code == DONE, command.text)
-    check_kinds(verb, killed, KINDS[verb] - UNCHANGING - {"follow", "nudge"})  # a mirror with one replica needs no nudge
-    check_streams(site, goal)
-    check_messages(site)
-    site.start_observer()
+    while True:
+        steps, words = plan_run(site, verb, *options)
+        if not (stop := next_stop(steps, killed, UNCHANGING)):
+            break
+        kill_run(site, words, stop)
+        if stop == ("delete-mirror.JOBS", "outcome"):
+            check_alarm(site, "JOBS")
+            if options:
+                check("without a direction, the plan goes the same way", site.machine().plan(verb).get("to") == "west")
+    finish_by_plan(site, verb, goal, killed)
+    site.start_observer()  # or `status` warns of it
+    site.check_goal(goal)
+
+
+def kill_each_stream(site, killed):
+    """Leaves one stream at each kill point of a failover. The last stream of each family is not touched, and shows the steps."""
+    for family in STREAMS:
+        *names, sample = (name for name in site.origins if name.startswith(family))
+        steps, words = plan_run(site, "failover", "--streams", sample)
+        while stop := next_stop([step for step in steps if sample in step], killed, UNCHANGING):
+            name = names.pop(0) if names else sys.exit(f"{family} has too few streams: none is left for {stop[0]}")
+            kill_run(site, [word.replace(sample, name) for word in words], (stop[0].replace(sample, name), stop[1]))
 
 
 def check_streams(site, goal):
@@ -226,21 +232,38 @@ def switchover_by_resume(start):
 
 
 def outage_by_plan(start):
+    """The observer runs during the kills, which spares them the hold. What it has learnt meanwhile is then undone."""
     with start_numbered(start, plain=15, queues=15, buckets=3) as site:
         fill(site)
         site.lose_primary()
         site.wait_until_saving()
-        by_plan(site, "failover", FAILED_OVER)
+        stored = {subject: base64.b64decode(site.ask("STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": subject})["message"]["data"])
+                  for subject in ("$KV.FARSHORE_STATE.streams", "$KV.FARSHORE_STATE.consumers")}
+        kill_each_stream(site, killed := set())
+        site.kill_observer()
+        with site.client(ACCOUNT, "west") as client:
+            for subject, value in stored.items():
+                client.send(f"PUB {subject} {len(value)}\r\n{value.decode()}\r\n")
+            client.request("$JS.API.INFO", {})  # so that they have arrived
+        finish_by_plan(site, "failover", FAILED_OVER, killed)
+        check_messages(site)
+
+
+def failback_by_plan(start):
+    with start() as site:
+        site.start_load()
+        site.lose_primary()
+        site.finish("failover", **GUARDS["failover"])
         bring_back(site)
         by_plan(site, "failback", HOME)
-        site.check_goal(HOME)
+        site.check_ledger()
 
 
 def switchover_by_plan(start):
-    with start_numbered(start, plain=9, queues=14) as site:
-        fill(site)
+    with start() as site:
+        site.start_load()
         by_plan(site, "switchover", SWITCHED)
-        site.check_goal(SWITCHED)
+        site.check_ledger()
 
 
 def custom_steps(start):
@@ -362,8 +385,8 @@ def main():
     def start(**options):
         return Incident(sys.argv[1], sys.argv[2], **options)
 
-    jobs = [*((play,) for play in (outage_by_resume, outage_by_plan, switchover_by_resume, switchover_by_plan, custom_steps, refused_trial,
-                                   outdated)),
+    jobs = [*((play,) for play in (outage_by_resume, outage_by_plan, failback_by_plan, switchover_by_resume, switchover_by_plan,
+                                   custom_steps, refused_trial, outdated)),
             (released, "failover", released_runs.store_in_stream), (released, "failback", released_runs.store_in_file)]
     for play, *arguments in parts.select(jobs):
         skip_old_servers()

@@ -24,7 +24,7 @@ import parts
 from checks import check, retry
 from deployment import is_regional
 from gate import gate
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from guards import AFTER_LOSS, AFTER_RESTART
 from leaf_deployment import ACCOUNT, PAIRS, Domains
 from make_fixtures import HOST
 from on_call import OWN_STREAMS, Hold, Incident
@@ -168,7 +168,7 @@ def returned(farshore, stop_at):
         save_watcher_replies(site)
         watcher.kill()
         site.ask("STREAM.UPDATE.ORDERS", {**site.info("ORDERS")["config"], "max_msg_size": len(REFUSED) // 2})
-        site.finish("demote", waive=["G37:*", "G48"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        site.finish("demote", waive=["G37:*", "G48"], retry_on=AFTER_RESTART + ("G26", "G27"))
         save("refused.json", {"account_key": site.accounts[ACCOUNT].key,
                               **dump(site, "FARSHORE_REFUSED_ORDERS", *(f"_REFUSED.ORDERS.{part}" for part in ("head", "part", "end")))})
 
