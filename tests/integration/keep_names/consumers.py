@@ -9,10 +9,11 @@ import datetime
 import sys
 import time
 
-from deployment import ACCOUNT, Deployment, check, server_version
+from checks import check, retry
+from deployment import ACCOUNT, Deployment
 from guards import AFTER_LOSS
 from matrix_client import Connection
-from operator_mode import retry
+from servers import server_version
 
 # Each stream gets the messages 1 to 20, then its consumers, then 21 to 30. Odd messages are on .odd, the others on .even.
 # A consumer takes some messages and acknowledges the first ones of them; `rest` is what it must get after the failover.
