@@ -435,7 +435,8 @@ static size_t find_needed_fence(const struct executor *exec, size_t index)
     const struct run_graph *graph = &exec->graph;
     const unsigned relies = STEP_OPENS_WRITES | STEP_DELETES_ORIGIN;
     size_t fence = RUN_NONE;
-    if (!step_kind_has(exec->options->steps[index].kind, relies | STEP_COMMITS_PROMOTION)) {
+    enum plan_kind own = exec->options->steps[index].kind;
+    if (own != DO_RESTORE && !step_kind_has(own, relies | STEP_COMMITS_PROMOTION)) {
         return RUN_NONE;
     }
     for (size_t i = graph->lane_first[graph->nodes[index].lane]; i < index;

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "actions/streams/empty_snapshot.h"
+#include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -29,6 +30,20 @@
 
 /* ---- the snapshot ---- */
 
+/* True if the stream is later promoted through a snapshot. That has only the consumers of its
+ * leader's server. */
+static bool is_saved_later(const struct step_ctx *ctx)
+{
+    for (size_t i = 0; ctx->options != NULL && i < ctx->options->step_count; i++) {
+        const struct plan_step *other = &ctx->options->steps[i];
+        if (other->kind == DO_SNAPSHOT && text_equal(other->stream, ctx->step->stream) &&
+            text_equal(other->account, ctx->step->account)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* List the edits of a preset consumer's config. ADOPT undoes them, for which it needs the mark. */
 static size_t list_presetting(const struct adoption *adoption, char expires[NUMBER_TEXT_BYTES],
                               struct edit out[CLOSING_EDITS + 2])
@@ -40,7 +55,9 @@ static size_t list_presetting(const struct adoption *adoption, char expires[NUMB
                    !json_is_text(json_span_text(ctx->body), "storage", "memory");
     is_open = is_open || bridge_pauses(ctx, adoption->name);
     count = is_open ? 1 : count;
-    if (json_u64(adoption->config, "num_replicas") > 1) { /* the copy may begin with one replica */
+    uint64_t replicas = json_u64(adoption->config, "num_replicas");
+    /* The copy may begin with one replica. With 0, each of its servers has the consumer. */
+    if (replicas > 1 || (replicas == 1 && is_saved_later(ctx))) {
         out[count++] = (struct edit){"num_replicas", "0"};
     }
     if (json_has(adoption->config, "durable_name") &&

@@ -215,8 +215,20 @@ static void find_sources(struct guard_ctx *ctx, const struct plan_stream *stream
     }
 }
 
+/* A promotion by restore leaves the name free between the copy's delete and its restore. */
+static void note_restore_gap(struct guard_ctx *ctx)
+{
+    FIND_REASON(ctx, "restore-gap", NULL, NULL, GUARD_GO, 0,
+                "before nats-server 2.12, an application that declares a stream during the run can "
+                "create it empty, which stops the run. The promoted mirror keeps the messages");
+    guard_set_note(ctx);
+    SET_REMEDY(ctx, "Stop the applications that declare streams until the run has ended.");
+    guard_day(ctx)->remedy = "upgrade to nats-server 2.12, or " BIND;
+}
+
 static void check_declarations(struct guard_ctx *ctx)
 {
+    bool has_gap = false;
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
         const struct plan_naming *naming = &stream->naming;
@@ -233,7 +245,11 @@ static void check_declarations(struct guard_ctx *ctx)
         find_mirror_settings(ctx, stream, config);
         if (plan_has_steps(stream, STEPS_MIRROR) && naming->emptied == EMPTY_NOT_CHOSEN) {
             find_sources(ctx, stream, config);
+            has_gap = has_gap || stream->recipe == RECIPE_RESTORE;
         }
+    }
+    if (has_gap) {
+        note_restore_gap(ctx);
     }
 }
 

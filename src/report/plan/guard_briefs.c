@@ -64,6 +64,7 @@ static const struct brief notes[] = {
     {"G37", "one-region", "no failover is possible during a part of the move"},
     {"G37", "detached", "a failover during the move loses the newer messages"},
     {"G66", "raises-limits", "declaring the old limits again removes the oldest messages"},
+    {"G66", "restore-gap", "an application that declares a stream during the run can stop it"},
 };
 
 /* Of these guards, only the notes above can lose messages. */

@@ -108,6 +108,14 @@ static void a_stream_with_only_sources_can_stop_the_run(void **state)
     expect_note("names", "no-subjects", "which stops the run", "a subject of its own");
 }
 
+static void before_2_12_any_declaration_can_stop_the_run(void **state)
+{
+    (void)state;
+    assert_null(shown("names", "restore-gap"));
+    post_version("rg2-n1", "rg2", "2.11.17");
+    expect_note("names", "restore-gap", "can create it empty", "upgrade to nats-server 2.12");
+}
+
 static void an_adapted_consumer_is_named_once(void **state)
 {
     (void)state;
@@ -144,6 +152,7 @@ int main(void)
         TEST(fewer_replicas_are_named),
         TEST(a_stream_above_its_own_limit_warns),
         TEST(a_stream_with_only_sources_can_stop_the_run),
+        TEST(before_2_12_any_declaration_can_stop_the_run),
         TEST(an_adapted_consumer_is_named_once),
         TEST(a_bucket_is_declared_by_its_own_calls),
     };
