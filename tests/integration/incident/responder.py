@@ -155,7 +155,7 @@ class Responder:
                 sys.exit(f"NEXT asks for waivers that are not listed, {sorted(unlisted)}: {line}")
             self.explain(unlisted, text)  # a WARN that will pass is not waived
             return False
-        self.protect_single_replicas(plan)
+        self.follow_remedies(plan)
         began = time.time()
         run = self.start(line, plan).wait()
         if run.code == REFUSED:
@@ -170,13 +170,18 @@ class Responder:
             sys.exit(f"a run has stopped without a fault: {run.title}\n{run.text}")
         return True
 
-    def protect_single_replicas(self, plan):
-        """Before 2.15, a publish or an update can destroy a moving stream with one replica. The run waits 5 s before such a move."""
-        if any(row["id"].startswith("G37") and "has one replica" in row["text"] for row in plan.get("guards", ())):
-            self.site.note("the pods are stopped, and the writes to streams with one replica are paused, as G37 asks")
-            self.stopped_pods += self.site.workload.names("pod")
-            self.site.workload.kill("pod")
-            self.site.workload.switch("paused", True)
+    def follow_remedies(self, plan):
+        """What a plan for old servers asks of the applications. It lasts until the goal is reached."""
+        workload, findings = self.site.workload, plan.get("guards", ())
+        moves_single = any(row["id"].startswith("G37") and "has one replica" in row["text"] for row in findings)
+        if moves_single:  # before 2.15, a publish or an update can destroy it; the run waits 5 s before such a move
+            self.site.note("the writes to streams with one replica are paused, as G37 asks")
+            workload.switch("paused", True)
+        # Before 2.12, a promotion deletes and restores the stream, and a pod would create it in between (G66).
+        if moves_single or any((row.get("reason") or {}).get("kind") == "restore-gap" for row in findings):
+            self.site.note("the pods are stopped, as the plan asks")
+            self.stopped_pods += workload.names("pod")
+            workload.kill("pod")
 
     def launch(self, line, plan, env=None):
         self.site.workload.switch("calm", False)
