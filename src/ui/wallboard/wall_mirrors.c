@@ -398,7 +398,12 @@ void wall_draw_mirrors(const struct wall *wall)
     struct area area = wall_area(wall, BAND_MIRRORS, -1);
     struct line line = line_begin(&area, 0);
 
-    if (rows->count == 0) {
+    if (rows->count == 0 && !rows->has_failed && wall->facts.failover.to != NULL) {
+        /* Without an observer, a board that started afterwards cannot tell which streams these are. */
+        line_to(&line, wall->layout.is_wide ? 3 : 1);
+        line_printf(&line, ROLE_TEXT, "The mirrors in %.60s were promoted.",
+                    wall->facts.failover.to);
+    } else if (rows->count == 0) {
         const char *why = mirror_rows_none(rows);
         line_to(&line, wall->layout.is_wide ? 3 : 1);
         line_put(&line, rows->has_failed ? ROLE_WARN : ROLE_UNKNOWN, why + strspn(why, "!?= "));

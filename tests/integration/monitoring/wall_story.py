@@ -85,7 +85,7 @@ def play(name):
                 say.wait("and lists streams, not tail mirrors", lambda: re.search(r"and \d+ more", board.screen()) and
                          "FARSHORE_TAIL" not in board.screen(), 20)
                 return
-            say.wait("and the state of each stream", lambda: re.search(r"AGENTESE +PROMOTED", board.screen()), 20)
+            say.wait("and why it lists no stream", lambda: "The mirrors in rg2 were promoted" in board.screen(), 20)
 
 
 for part in parts.select(OPTIONS):

@@ -292,6 +292,32 @@ static void after_a_failover_it_says_where_to_and_that_nothing_protects_it(void 
     world_destroy(&world);
 }
 
+static void a_board_that_never_saw_the_mirrors_says_that_they_were_promoted(void **state)
+{
+    static struct world world;
+    struct ui *ui = open_wall(80, 24, NULL);
+
+    (void)state;
+    world_init(&world, 3);
+    world.mirrors = 0;
+    world_start(&world);
+    world_kill(&world, 0);
+    world_run(&world, 20);
+    (void)ui_draw(ui, world.model);
+    assert_true(holds(ui, "no mirror is known yet"));
+    world_put(&world, (struct event){.type = EVT_RUN,
+                                     .u.run = {.run = "20261123T031244Z-failover-9f3a",
+                                               .verb = "failover",
+                                               .from = "rg1",
+                                               .to = "rg2",
+                                               .state = ACT_DONE}});
+    (void)ui_draw(ui, world.model);
+    assert_true(holds(ui, "FAILED OVER TO rg2"));
+    assert_true(holds(ui, "The mirrors in rg2 were promoted."));
+    ui_destroy(ui);
+    world_destroy(&world);
+}
+
 static void an_observer_that_cannot_be_read_is_not_seen(void **state)
 {
     static struct world world;
@@ -449,6 +475,7 @@ int main(void)
         cmocka_unit_test(one_unknown_mirror_leaves_no_most_to_be_lost),
         cmocka_unit_test(users_have_a_place_only_while_dns_is_watched),
         cmocka_unit_test(after_a_failover_it_says_where_to_and_that_nothing_protects_it),
+        cmocka_unit_test(a_board_that_never_saw_the_mirrors_says_that_they_were_promoted),
         cmocka_unit_test(an_observer_that_cannot_be_read_is_not_seen),
         cmocka_unit_test(a_board_that_cannot_read_the_buckets_marks_its_figure),
         cmocka_unit_test(who_is_on_call_is_asked_for_when_nobody_says),
