@@ -102,11 +102,12 @@ static enum step_check check_mirrored(struct step_ctx *ctx)
         bool is_whole =
             step_has_copied_expected(ctx, copy.last_seq, successor.last_seq) == STEP_CHECK_YES &&
             (copy.messages >= successor.messages || begins_with(ctx, copy.first_seq));
-        ctx->progress = copy.last_seq;
+        /* Progress extends the wait, and no wait gives a mirror its missing replicas. */
+        bool is_scaled = has_all_replicas(ctx, json_span_buf(&reply.body));
+        ctx->progress = is_scaled ? copy.last_seq : ctx->progress;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%" PRIu64 " of %" PRIu64 " messages",
                        copy.messages, successor.messages);
-        checked = is_whole && has_all_replicas(ctx, json_span_buf(&reply.body)) ? STEP_CHECK_YES
-                                                                                : STEP_CHECK_NO;
+        checked = is_whole && is_scaled ? STEP_CHECK_YES : STEP_CHECK_NO;
     }
     api_reply_end(&reply);
     return checked;

@@ -20,6 +20,7 @@ WAIVERS = {
     "G23": "a queue delivers messages again; the auditor checks the number",
     "G37": "a queue has only a snapshot while it moves; for a stream with one replica, the responder follows the remedy",
 }
+RUN_S = 300  # a run that hangs then fails the incident with its transcript
 UNKNOWN_CONFIGS = "G7 while a region is UNKNOWN"
 CATCHING_UP = ("G27",)
 CAUSES = {  # with the guards that may refuse for a while
@@ -157,7 +158,7 @@ class Responder:
             return False
         self.follow_remedies(plan)
         began = time.time()
-        run = self.start(line, plan).wait()
+        run = self.start(line, plan).wait(RUN_S)
         if run.code == REFUSED:
             self.refuse(run)
             return False

@@ -237,6 +237,20 @@ static void the_mirror_of_an_empty_stream_gets_replicas_after_its_skip(void **st
     assert_true(world.scaled_ns >= world.skip_ns);
 }
 
+/* A resume would otherwise wait for as long as the applications write, and never scale it. */
+static void a_mirror_that_lacks_replicas_makes_no_progress(void **state)
+{
+    (void)state;
+    const struct plan_step step = {.kind = DO_MIRROR, .stream = "A", .expect = "M"};
+    struct step_ctx ctx = {.step = &step, .body = "{\"num_replicas\":5}"};
+    world = (struct world){.is_there = true, .first_seq = 1};
+    assert_int_equal(step_ops_mirror.check(&ctx), STEP_CHECK_NO);
+    assert_int_equal(ctx.progress, 0);
+    ctx.body = "{\"num_replicas\":3}";
+    assert_int_equal(step_ops_mirror.check(&ctx), STEP_CHECK_YES);
+    assert_int_equal(ctx.progress, 9);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -249,6 +263,7 @@ int main(void)
         cmocka_unit_test(none_is_deleted_without_a_quorum),
         cmocka_unit_test(one_that_lacks_messages_is_not_done),
         cmocka_unit_test(the_mirror_of_an_empty_stream_gets_replicas_after_its_skip),
+        cmocka_unit_test(a_mirror_that_lacks_replicas_makes_no_progress),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
