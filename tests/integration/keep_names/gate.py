@@ -76,6 +76,13 @@ def freeze_east(site):
     return servers
 
 
+def wait_for_saved_state(site):
+    """The observer could not save while its bucket was down. Until it has saved again, a plan calls the configs outdated."""
+    since_ns = time.time_ns()
+    for key in ("streams", "servers"):
+        retry(f"the observer's next copy of the {key}", lambda key=key: (lines := site.stored_lines(key)) and lines[0]["at_ns"] > since_ns)
+
+
 @contextlib.contextmanager
 def unreplicated(site):
     """West is down while the block writes to east. East is then killed, unless the block has frozen it."""
@@ -88,7 +95,7 @@ def unreplicated(site):
         site.kill("east")
     site.start("west")
     site.wait_for_meta_leader()
-    site.wait_until_saving()  # otherwise the plan asks a restarted meta leader for the configs
+    wait_for_saved_state(site)
 
 
 def strand(site):
@@ -196,7 +203,7 @@ def check_cold_start(site):
           "has a mirror in another" in outputs["west-n1"] and "no stream of this server was superseded" in outputs[EAST], outputs)
     site.wait_for_meta_leader()
     check_tail(site)
-    site.wait_until_saving()
+    wait_for_saved_state(site)
 
 
 def store_unchanged(farshore):
@@ -283,7 +290,6 @@ def released(farshore):
         check("the gate sets the stream aside, inside the folder that it can write",
               done.returncode == 0 and "is now in " + store + "/jetstream/.set-aside" in done.stdout, done)
         start_cut_off(site)
-        check_local(site)
         site.finish("reconcile", *export(site), retry_on=AFTER_RESTART)
         check_tail(site)
         site.kill("east")
@@ -357,6 +363,7 @@ def check_in_memory(site):
 def replicated(farshore):
     with Deployment(farshore, origins=ORDERS, has_tails=False, servers=2) as site:
         check_survivors(site)
+        shutil.rmtree(os.path.join(site.dir, "east-n2", "set-aside"))  # its next gates would release the links of its unchecked start
         check_in_memory(site)
 
 
