@@ -20,14 +20,12 @@ import threading
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "keep_names"))
 
-from checks import check, retry  # noqa: E402
+from checks import retry  # noqa: E402
 from deployment import ACCOUNT, CLIENTS, ORIGINS, Apps, Deployment  # noqa: E402
 from operator_mode import write_private  # noqa: E402
 from relay import Relay  # noqa: E402
 from servers import server_version  # noqa: E402
 from testbed import Testbed  # noqa: E402
-
-__all__ = ["ACCOUNT", "CLIENTS", "ORIGINS", "DOMAINS", "Domains", "check", "require_domains", "server_version"]
 
 DOMAINS = {"east": "EAST", "west": "WEST"}  # they differ from the regions' names, so that a mix-up shows
 PAIRS = "FARSHORE_PAIRS"
@@ -78,13 +76,12 @@ class Domains(Deployment):
     # ---- the servers ----
 
     def describe_remote(self):
-        account = self.accounts[ACCOUNT]
         if not self.link_creds:
-            self.link_creds = account.user("link", allow_publish=self.allow or (), allow_subscribe=self.allow or ())
+            self.link_creds = self.accounts[ACCOUNT].user("link", allow_publish=self.allow or (), allow_subscribe=self.allow or ())
             for name in self.regions[self.hub]:
                 self.relays[name] = Relay(lambda name=name: self.ports[name]["gateway"], self.is_link_flowing)
-        return {"urls": [f"nats://127.0.0.1:{self.relays[name].port}" for name in self.regions[self.hub]], "account": account.key,
-                "credentials": self.link_creds}
+        urls = [f"nats://127.0.0.1:{self.relays[name].port}" for name in self.regions[self.hub]]
+        return {**super().describe_remote(), "urls": urls, "credentials": self.link_creds}
 
     def urls(self, region, kind="client"):
         return [f"tls://127.0.0.1:{self.relays['front'].port}"] if region == "front" else super().urls(region, kind)

@@ -51,11 +51,6 @@ def apps_program():
     return go_programs.build(os.path.join(os.path.dirname(os.path.abspath(__file__)), "apps"))
 
 
-def build_apps(path):  # DEPRECATED
-    if path != apps_program():  # DEPRECATED
-        shutil.copy(apps_program(), path)  # DEPRECATED
-
-
 class Apps:
     """One process with the given clients. command replaces the nats.go program."""
 

@@ -12,7 +12,6 @@ NO_GUARD = "no-guard"  # in retry_on: no plan can be made, or a run is refused b
 AFTER_LOSS = ("G1", "G2", "G3", "G21", "G22")  # the hold runs, and the survivors elect a meta leader
 AFTER_RESTART = ("G6", "G15", "G21", "G22", "G26", NO_GUARD)  # servers rejoin, and their streams and buckets elect leaders
 AFTER_KILLED_RUN = ("G6",)  # its lock expires
-BEFORE_MOVE = ("G26", "G27")  # a region or a mirror under load is behind for a moment
 
 PAUSE_S = 1.5  # between two plans, each of which is a process that queries every server
 

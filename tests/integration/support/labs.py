@@ -14,13 +14,10 @@ import threading
 import time
 
 from checks import pause, retry
-from servers import free_blocks, server_path
+from servers import free_blocks
 from testbed import Testbed
 
-CUT = os.environ.get("FARSHORE_TEST_CUT", "fast")
-SLOWER = int(os.environ.get("FARSHORE_TEST_SLOWER", "3" if CUT == "sanitizer" else "1"))  # on a busy machine
-IS_TIMED = CUT == "full"  # the machine is the test's own: only there seconds are held to what is promised
-LATE = SLOWER if IS_TIMED else 3 * SLOWER  # so many times later than promised a word may come
+SLOWER = int(os.environ.get("FARSHORE_TEST_SLOWER", "1"))  # 3 under a sanitizer
 INTERVAL_S = 1.0
 ORIGINS = {"AGENTESE_MIRROR": "AGENTESE", "EVENTS_MIRROR": "EVENTS"}
 
@@ -30,16 +27,12 @@ KUBERNETES_OPTIONS = {"--kubernetes", "--velero", "--secrets", "--argocd"}  # su
 
 
 class Failure(Exception):
-    """A row of the matrix that does not hold."""
+    """A check that failed, or a wait that ran out."""
 
 
 def patience(limit_s):
-    """How long to wait for what should come within a limit: a machine that stands still for seconds proves nothing."""
-    return limit_s * SLOWER if IS_TIMED else max(60, 2 * limit_s * SLOWER)
-
-
-def nats_servers():
-    return [server_path()]
+    """How long to wait for what should come within a limit: generously, since no test asserts speed."""
+    return max(60, 2 * limit_s * SLOWER)
 
 
 def is_alive(pid):
@@ -48,15 +41,6 @@ def is_alive(pid):
             return file.read().rsplit(")", 1)[1].split()[0] not in "ZX"
     except OSError:
         return False
-
-
-class blocks:  # DEPRECATED
-    take = staticmethod(free_blocks)  # DEPRECATED
-
-
-class Program(str):  # DEPRECATED
-    def __call__(self, *words, **options):  # DEPRECATED
-        return Testbed.farshore(self.lab, *words, **options)  # DEPRECATED
 
 
 class Say:
@@ -115,8 +99,6 @@ class Lab(Testbed):
 
     def __init__(self, farshore, server, say, *options, base_port=None, has_observer=False, has_dns=False):
         super().__init__({}, accounts=None, has_tls=False, farshore=farshore)
-        self.farshore = Program(farshore)  # DEPRECATED
-        self.farshore.lab = self  # DEPRECATED
         self.say, self.known_pids = say, set()
         self.dir = os.path.join(self.root, "lab")
         os.mkdir(self.dir, 0o700)
@@ -207,11 +189,6 @@ class Lab(Testbed):
         """What a server says on its monitor port."""
         return self.monitor(node, path.removeprefix("/"))
 
-    def outbounds(self, a, b):
-        """Servers of region a that list an outbound gateway to b."""
-        return sum(1 for node in self.names(a)
-                   if b in (self.get(node, "/gatewayz")["outbound_gateways"] or {}))
-
     def streams(self, region, names, account="APP"):
         """The named streams by their leaders, once all of them have one."""
         found = {}
@@ -282,55 +259,6 @@ class Sampler:
         self.is_over.set()
         self.thread.join()
         return self.rows
-
-
-def waited_s(pid):
-    """How long the threads of a process have waited for a processor, all together."""
-    found = 0
-    for thread in os.listdir("/proc/%d/task" % pid):
-        with open("/proc/%d/task/%s/schedstat" % (pid, thread), encoding="ascii") as file:
-            found += int(file.read().split()[1])
-    return found / 1e9
-
-
-class Pulse:
-    """Did this machine stand still, or have no time for a process, since this began? Then what the process said in time
-    proves nothing."""
-
-    def __init__(self):
-        self.pid, self.worst_s, self.had_waited_s = None, 0.0, 0.0
-        self.sampler = Sampler(self.beat, 0.05)
-
-    def beat(self):
-        rows = self.sampler.rows if hasattr(self, "sampler") else []
-        if rows:
-            self.worst_s = max(self.worst_s, time.time() - rows[-1][1])
-        if self.pid:
-            self.had_waited_s = waited_s(self.pid)
-
-    def end(self):
-        """What to say of it; "" nothing."""
-        self.sampler.end()
-        if self.worst_s < 0.5 and self.had_waited_s < 2:
-            return ""
-        return "this machine stood still for %.1f s, and had no time for status for %.1f s" % (self.worst_s, self.had_waited_s)
-
-
-def in_time(say, play):
-    """What play(pulse) gives, (what failed, ...). In the full cut once. Else what failed is played again, and a third time
-    if the machine had no time for it: the servers, too, may have had none."""
-    first_failure = None
-    for number in range(1 if IS_TIMED else 3):
-        pulse = Pulse()
-        found = play(pulse)
-        excuse = pulse.end()
-        if not found[0] or (number > 0 and not excuse):
-            break
-        say("--", "again: %s %s" % (found[0], excuse))
-        first_failure = first_failure or found[0]
-    if first_failure and not found[0]:
-        say("FLAKY", "passed on try %d; the first: %s" % (number + 1, first_failure))  # scripts/test lists it
-    return found
 
 
 class Watch:

@@ -177,9 +177,6 @@ class Publisher(Roamer):
             del self.waiting[number]
             self.acks["%s-%d" % (self.name_, number)] = (answer["stream"], answer["seq"], time.time())
 
-    def acked_by(self, stream):
-        return [ack for ack in list(self.acks.values()) if ack[0] == stream]
-
 
 class Consumer(Roamer):
     """Pulls from a durable of whichever stream has the subject; keeps each delivery: (stream, seq, id, when, attempt)."""

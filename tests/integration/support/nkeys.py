@@ -38,8 +38,7 @@ def base32(data):
 class Key:
     """One Ed25519 pair of a kind: operator, account or user."""
 
-    def __init__(self, *where_and_kind):  # DEPRECATED
-        kind = where_and_kind[-1]  # DEPRECATED
+    def __init__(self, kind):
         self.kind, secret = kind, os.urandom(32)
         public, _ = ed25519(secret, b"")
         self.public = base32(bytes([PREFIX[kind] << 3]) + public)

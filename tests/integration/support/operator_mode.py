@@ -9,7 +9,6 @@
 import json
 import os
 
-from checks import ApiError, retry  # noqa: F401  # DEPRECATED
 from nkeys import Key, creds, openssl
 
 NO_LIMITS = {"subs": -1, "data": -1, "payload": -1}
@@ -97,9 +96,3 @@ def write_context(config_home, name, urls, **fields):
     """Writes a nats CLI context under XDG_CONFIG_HOME; fields are such as creds, ca, user. Returns the file's path."""
     context = {"description": "", "url": ",".join(urls), **{key: value for key, value in fields.items() if value}}
     return write_private(os.path.join(config_home, "nats", "context", name + ".json"), json.dumps(context, indent=2))
-
-
-def __getattr__(name):  # DEPRECATED
-    if name == "SuperCluster":  # DEPRECATED
-        return __import__("testbed").Testbed  # DEPRECATED
-    raise AttributeError(name)  # DEPRECATED

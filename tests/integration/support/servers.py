@@ -1,6 +1,4 @@
 """The nats-server to test with, free ports for it, and a small client. testbed.py starts the servers."""
-import atexit
-import contextlib
 import ctypes
 import fcntl
 import functools
@@ -19,7 +17,6 @@ import time
 
 import nkeys
 from checks import ApiError, retry
-from checks import expect as check, failed  # noqa: F401  # DEPRECATED
 
 
 def server_path():
@@ -78,9 +75,6 @@ def free_blocks(count=1):
     raise SystemExit(f"no block of free ports from {BLOCKS.start} on")
 
 
-starting_lab = contextlib.nullcontext  # DEPRECATED
-
-
 def urls(ports):
     """As a server's config lists them."""
     return json.dumps([f"nats://127.0.0.1:{port}" for port in ports])
@@ -89,58 +83,6 @@ def urls(ports):
 def die_with_parent():
     """In the child before exec: a test that is killed leaves no server behind (Linux)."""
     ctypes.CDLL(None).prctl(1, signal.SIGKILL)
-
-
-class Servers:
-    """Some nats-servers by name, in a folder of their own; all are ended with the test."""
-
-    def __init__(self):
-        self.dir = tempfile.mkdtemp(prefix="farshore-test-")
-        self.path = server_path()
-        self.running = {}
-        atexit.register(self.end)
-
-    def start(self, name, config=None):
-        file = os.path.join(self.dir, name + ".conf")
-        if config is not None:
-            with open(file, "w", encoding="utf-8") as out:
-                out.write(config)
-        with open(os.path.join(self.dir, name + ".log"), "a", encoding="utf-8") as log:
-            self.running[name] = subprocess.Popen([self.path, "-c", file], stdout=log, stderr=log,
-                                                  preexec_fn=die_with_parent)
-
-    def start_one(self, port):
-        """A server alone, with an account that has JetStream and the user app."""
-        self.start("one", f"""
-            server_name: one
-            listen: 127.0.0.1:{port}
-            jetstream {{ store_dir: "{self.dir}/one" }}
-            accounts {{
-                APP: {{ jetstream: enabled, users: [{{user: app, password: app}}] }}
-                SYS: {{ users: [{{user: view, password: view}}] }}
-            }}
-            system_account: SYS
-            """)
-        wait_for_port(port)
-
-    def wait_until_listening(self, name, port):
-        """A failure has the end of the server's log."""
-        try:
-            wait_for_port(port)
-        except SystemExit as error:
-            with open(os.path.join(self.dir, name + ".log"), encoding="utf-8", errors="replace") as log:
-                sys.exit(f"{error}; {name} has the exit code {self.running[name].poll()}, and logged:\n{log.read()[-3000:]}")
-
-    def signal(self, name, number):
-        process = self.running.pop(name)
-        process.send_signal(number)
-        process.wait()
-
-    def end(self):
-        for process in self.running.values():
-            process.kill()
-            process.wait()
-        shutil.rmtree(self.dir, ignore_errors=True)
 
 
 def wait_for_port(port, seconds=60):

@@ -87,7 +87,7 @@ class Testbed:
     regions      maps each name to its number of servers, REGION-n1 and so on. They have the tag region:NAME, and "arbiter" no storage.
     accounts     names for operator mode, or a map of names to the arguments of Operator.account(). With None, USERS have passwords.
     more_config  is added to every server's configuration, and jetstream to its block of that name.
-    domains      maps regions to JetStream domains. Leaf nodes then join the other regions to the region hub, instead of gateways.
+    domains      maps regions to JetStream domains, in operator mode. Leaf nodes then join the others to the region hub.
     """
 
     merges_output = False  # whether the stdout of farshore() includes standard error
@@ -189,11 +189,8 @@ class Testbed:
 
     def describe_remote(self):
         """The leaf node connection to the hub, in the first account of the applications."""
-        urls = self.urls(self.hub, "gateway")
-        if not self.operator:
-            return {"urls": [url.replace("//", "//app:app@") for url in urls], "account": "APP"}
         account = self.app_accounts[0]
-        return {"urls": urls, "account": account.key, "credentials": account.creds}
+        return {"urls": self.urls(self.hub, "gateway"), "account": account.key, "credentials": account.creds}
 
     def login_config(self, region, passwords=None):
         passwords = passwords or self.passwords
@@ -483,16 +480,6 @@ class Testbed:
         result = self.act(verb, *options, waive=waive, retry_on=retry_on)
         check(f"{verb} is DONE", result.get("result") == "DONE", result)
         return result
-
-    @property
-    def servers(self):  # DEPRECATED
-        return OldServers(self)  # DEPRECATED
-
-
-class OldServers:  # DEPRECATED
-    def __init__(self, site):  # DEPRECATED
-        self.start, self.signal, self.running, self.end, self.dir = site.launch, site.stop, site.running, site.end, site.dir  # DEPRECATED
-        self.path, self.wait_until_listening = server_path(), site.wait_until_listening  # DEPRECATED
 
 
 def run(*tests):
