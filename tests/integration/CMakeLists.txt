@@ -7,7 +7,7 @@
 #   DEFAULT places…    where it runs in CI. That tier has 30 minutes: add only what no other test covers.
 #   EXTENDED places…   where else it runs with --extended. That tier also runs each part that no place names for the newest server.
 #   FULL places…       where else it runs with --full
-#   FULL_ONLY          it belongs to the checklist before a release, and runs alone
+#   FULL_ONLY          the parts that no place names belong to the checklist before a release, and run alone
 #   STATIC             it runs the static programs, and waits for their build
 #   TIMEOUT seconds    default 900; under plain ctest this is for all parts together
 #

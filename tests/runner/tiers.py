@@ -183,7 +183,8 @@ class Tier:
                "FARSHORE_TEST_SLOWER": "1" if preset == "release" else "3",
                **dict(entry.split("=", 1) for entry in properties.get("ENVIRONMENT", []))}
         seconds, cpu_s = self.costs.get(name, costs.NEW_LAB if version else (1, 1))
-        is_alone = f"rest={FULL}" in properties.get("LABELS", [])  # operators, emulators and compilers take the whole machine
+        # Real operators, emulators and builds on bare systems take the whole machine.
+        is_alone = self.name == FULL and f"rest={FULL}" in properties.get("LABELS", [])
         self.tests.add(name)
         return Job(name, [*self.without_aslr, *command], properties["WORKING_DIRECTORY"], env, timeout_s=properties.get("TIMEOUT", 1500),
                    skip_code=properties.get("SKIP_RETURN_CODE"), skip_pattern="|".join(properties.get("SKIP_REGULAR_EXPRESSION", [])),
