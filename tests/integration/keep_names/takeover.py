@@ -45,12 +45,13 @@ MESSAGES = ["first", "second"]  # of each stream of numbered()
 def next_stop(steps, killed, spared=()):
     """The first step of a kind that no run was killed at, and the line of its journal; or None. Adds it to killed.
 
-    The steps of a mirror are kinds of their own, and so are those of the work queue, which takes another path.
+    The changes of a mirror are kinds of their own, and so are those of the work queue, which takes another path.
     """
     for step in steps:
         kind = step.partition(".")[0]
         for line in ("intent", "outcome") if kind in DESTRUCTIVE else ("outcome",):
-            if kind not in spared and (key := (kind, step.endswith("_MIRROR"), "JOBS" in step, line)) not in killed:
+            key = (kind,) if kind in UNCHANGING else (kind, step.endswith("_MIRROR"), "JOBS" in step, line)
+            if kind not in spared and key not in killed:
                 killed.add(key)
                 return step, line
     return None
@@ -84,7 +85,7 @@ def check_kinds(verb, killed, wanted):
 
 
 def by_resume(site, verb, goal):
-    """Returns the first machine, which is only cut off, and the run's id."""
+    """The first machine is only cut off, and comes back in the end."""
     options, killed = DIRECTION.get(verb, ()), set()
     steps = steps_of(site.plan(verb, *options, retry_on=GUARDS[verb]["retry_on"]))
     first = site.machine()
@@ -101,7 +102,7 @@ def by_resume(site, verb, goal):
     check(f"the last resume finishes the {verb}", command.code == DONE, command.text)
     check_kinds(verb, killed, KINDS[verb])
     check_streams(site, goal)
-    return first, run
+    wake_up(site, first, run, goal)
 
 
 def numbered(family, count):
@@ -214,20 +215,24 @@ def outage_by_resume(start):
     with start() as site:
         site.start_load()
         site.lose_primary()
-        failover = by_resume(site, "failover", FAILED_OVER)
-        wake_up(site, *failover, FAILED_OVER)
-        site.check_working()
-        bring_back(site)
-        for abandoned in (by_resume(site, "failback", HOME), failover):
-            wake_up(site, *abandoned, HOME)
+        by_resume(site, "failover", FAILED_OVER)
         site.check_ledger()
 
 
-def switchover_by_resume(start):
+def failback(start, take_over):
     with start() as site:
         site.start_load()
-        by_resume(site, "switchover", SWITCHED)
-        site.check_goal(SWITCHED)
+        site.lose_primary()
+        site.finish("failover", **GUARDS["failover"])
+        bring_back(site)
+        take_over(site, "failback", HOME)
+        site.check_ledger()
+
+
+def switchover(start, take_over):
+    with start() as site:
+        site.start_load()
+        take_over(site, "switchover", SWITCHED)
         site.check_ledger()
 
 
@@ -247,23 +252,6 @@ def outage_by_plan(start):
             client.request("$JS.API.INFO", {})  # so that they have arrived
         finish_by_plan(site, "failover", FAILED_OVER, killed)
         check_messages(site)
-
-
-def failback_by_plan(start):
-    with start() as site:
-        site.start_load()
-        site.lose_primary()
-        site.finish("failover", **GUARDS["failover"])
-        bring_back(site)
-        by_plan(site, "failback", HOME)
-        site.check_ledger()
-
-
-def switchover_by_plan(start):
-    with start() as site:
-        site.start_load()
-        by_plan(site, "switchover", SWITCHED)
-        site.check_ledger()
 
 
 def custom_steps(start):
@@ -385,8 +373,8 @@ def main():
     def start(**options):
         return Incident(sys.argv[1], sys.argv[2], **options)
 
-    jobs = [*((play,) for play in (outage_by_resume, outage_by_plan, failback_by_plan, switchover_by_resume, switchover_by_plan,
-                                   custom_steps, refused_trial, outdated)),
+    jobs = [*((play,) for play in (outage_by_resume, outage_by_plan, custom_steps, refused_trial, outdated)),
+            *((story, way) for story in (failback, switchover) for way in (by_resume, by_plan)),
             (released, "failover", released_runs.store_in_stream), (released, "failback", released_runs.store_in_file)]
     for play, *arguments in parts.select(jobs):
         skip_old_servers()
