@@ -103,7 +103,8 @@ def begin_move(site, machine, death):
     verb, target = death.verb, "west" if death.verb == "switchover" else "east"
     options, retry_on = (["--to", target], ()) if verb == "switchover" else ([], (*AFTER_RESTART, "G27"))
     ids = [step["id"] for step in site.plan(verb, *options, retry_on=retry_on)["steps"]]
-    step = ids[ids.index("move." + LARGE) - 1 if death.position is None else int(death.position * len(ids))]
+    before_move = [step for step in ids[:ids.index("move." + LARGE)] if step.endswith("." + LARGE)]
+    step = [ids[0], *before_move][-1] if death.position is None else ids[int(death.position * len(ids))]
     hold = Hold(site, step)
     run = machine.begin(verb, *options, waive=["G13", "G37:*"], retry_on=retry_on, hold=hold)
     check(f"the {verb} reaches {step}", run.code is None, run.text)
