@@ -120,12 +120,13 @@ def create(farshore):
 
 
 def unreserved(farshore):
-    """Nothing is reserved, so a pod promotes each mirror as east dies. The servers then empty the interest stream."""
+    """Nothing is reserved, so a pod promotes each mirror once east is dead. The servers then empty the interest stream."""
     with open_site(farshore) as site:
         site.stall_link()
         for subject in SUBJECTS.values():
             site.publish(subject, [4], "east")
         site.lose("east")
+        site.plan_once_dead()  # while the stalled link stays open, only the mirrors confirm the outage
         for name in site.origins:
             set_subjects(site, name, "west")
         site.publish("orders.x", [5])
