@@ -321,6 +321,11 @@ static const char *keep_policy(struct fit_ctx *ctx, struct consumer_fit *row)
     if (is_fixed && is_in_memory) {
         return skip_obstacle(target, config, below);
     }
+    /* The other servers of a stream that is restored with messages would apply that policy anew. */
+    if (has_policy(row, "last_per_subject") && !target->can_promote &&
+        read_count(stream, "num_replicas") > 1) {
+        return "before nats-server 2.12, its replicas would skip to each subject's last message";
+    }
     int64_t weight = has_slot ? wide_scale(below, QUICK_SHARE, 1) : below;
     if (is_fixed && skip_obstacle(target, config, weight) == NULL) {
         return NULL;

@@ -45,7 +45,7 @@ def table(stream):
         "new-" + "long" * 30: Row(NEW, 1, 1, after(21)),
         "last": Row(LAST, 3, 3, after(22)),
         "last-unacked": Row({**LAST, **odd}, 2, 0, after(18, 2)),
-        "per-subject": Row({"deliver_policy": "last_per_subject", "filter_subject": f"{stream}.>"}, 4, 4, after(22)),
+        "per-subject": Row({"deliver_policy": "last_per_subject", "filter_subject": f"{stream}.>"}, 4, 4, after(22), keeps_from=(2, 12)),
         "sequence-unacked": Row({"deliver_policy": "by_start_sequence", "opt_start_seq": 12}, 3, 0, after(11)),
         "time": Row({"deliver_policy": "by_start_time", "opt_start_time": "2020-01-01T00:00:00Z", **push("time")}, 4, 3, after(3)),
         "push": Row({**push("all"), "deliver_group": "g", "flow_control": True, "idle_heartbeat": 10**9}, 6, 5, after(5)),

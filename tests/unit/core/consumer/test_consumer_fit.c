@@ -254,6 +254,17 @@ static void a_consumer_in_memory_must_be_fetched_up_to_its_floor(void **state)
     assert_false(keeps_policy(WITH(NEW "," PUSH)));
 }
 
+static void replicas_of_last_per_subject_cannot_be_restored_before_2_12(void **state)
+{
+    const char *config = WITH("\"deliver_policy\":\"last_per_subject\"");
+    (void)state;
+    target.keeps_name = true;
+    target.origin_config = "{\"num_replicas\":3}";
+    assert_false(keeps_policy(config));
+    target.can_promote = true;
+    assert_true(is_preset(config));
+}
+
 static void a_start_that_cannot_be_found_is_reported(void **state)
 {
     (void)state;
@@ -292,6 +303,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(replicas_follow_the_stream_where_servers_would_refuse_them),
         TEST(a_consumer_in_memory_must_be_fetched_up_to_its_floor),
+        TEST(replicas_of_last_per_subject_cannot_be_restored_before_2_12),
         TEST(a_start_that_cannot_be_found_is_reported),
         TEST(the_lowest_limit_of_stream_and_servers_applies),
         TEST(a_durable_inherits_the_mirrors_inactive_threshold),
