@@ -195,8 +195,9 @@ def work_queue(site):
     hold.release()
     check("the run is DONE, and has handed over", run.wait().code == DONE and "handed over 2 consumers" in run.text, run.text)
     shop.check_delivered(since)
-    retry("the end of the finished jobs", lambda: BULK <= site.info("TASKS")["state"]["messages"] <= BULK + 5)
-    shop.apps.stop()
+    shop.apps.stop()  # a mirrored work queue keeps its finished jobs until it is idle
+    left = retry("the end of the finished jobs", lambda: (count := site.info("TASKS")["state"]["messages"]) <= BULK + 5 and count)
+    check("the unfinished jobs are still there", left >= BULK, left)
 
 
 def bucket(site):
@@ -215,8 +216,9 @@ def bucket(site):
     retry("the new mirror", lambda: site.info("KV_PREFS_MIRROR")["state"]["last_seq"] >= BULK)
     apps.wait_until_working(10)
     apps.stop()
-    errors = collections.Counter(line["error"] for line in apps.results(reader) if "error" in line and line["at"] > since)
-    check(f"no key was reported missing; other errors: {dict(errors)}", "nats: key not found" not in errors)
+    missed = [(time.strftime("%T", time.localtime(line["at"])), line["id"]) for line in apps.results(reader)
+              if line.get("error") == "nats: key not found" and line["at"] > since]
+    check("no key was reported missing", not missed, missed)
 
 
 def expiring(site):
