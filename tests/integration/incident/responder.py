@@ -119,6 +119,7 @@ class Responder:
                 sys.exit(f"{reason} is in the way, and none of {causes} explains that: {command.title}\n{command.text}")
             self.site.note(f"the plan is made again because of {reason}, after {cause}")
             self.refusals[f"{reason} after {cause}"] += 1
+        self.progressed = time.monotonic()  # only the deadline of follow() limits such a wait
 
     def refuse(self, command):
         paragraphs = re.findall(r"^\s*(?:STOP|REFUSED) .*(?:\n {4,}\S.*)*", command.text, re.MULTILINE)
