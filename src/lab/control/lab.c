@@ -23,8 +23,8 @@
 #include "lab/wan/fault.h"
 #include "up.h"
 
-#define FAULT_MS 3000 /* a disk may take 2 s, on a busy machine */
-#define STATUS_MS 2000
+#define REQUEST_MS                                                                                 \
+    10000 /* the supervisor also runs the WAN proxy, and a busy machine can delay it */
 #define DOWN_MS 15000
 #define GONE_MS 5000
 
@@ -79,7 +79,7 @@ enum fs_status lab_fault(const char *dir, int argc, const char *const *argv, cha
     enum fs_status status =
         text.length > 500 || !text_is_clean(text.text, text.length)
             ? err_set(err, ST_INVALID, "a fault must be a few words of plain ASCII")
-            : request(dir, text.text, FAULT_MS, &answer, err);
+            : request(dir, text.text, REQUEST_MS, &answer, err);
     if (status == ST_OK) {
         (void)text_clean(reply, reply_bytes, answer.text, answer.length);
     }
@@ -94,7 +94,7 @@ enum fs_status lab_status(const char *dir, char **json_out, struct err *err)
 
     *json_out = NULL;
     strbuf_init(&answer, alloc_heap());
-    enum fs_status status = request(dir, "status", STATUS_MS, &answer, err);
+    enum fs_status status = request(dir, "status", REQUEST_MS, &answer, err);
     if (status == ST_OK) {
         *json_out = strdup(answer.text);
         if (*json_out == NULL) {
