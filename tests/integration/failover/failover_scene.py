@@ -86,6 +86,7 @@ class Run:
         while time.monotonic() < until:
             try:
                 fd = os.open(self.fifo, os.O_WRONLY | os.O_NONBLOCK)
+                self.tries = 0  # a refusal from now on is what the test has caused
                 return lambda: os.close(fd)
             except OSError:
                 time.sleep(0.02)

@@ -1,8 +1,10 @@
 """The verbs of a failover one by one. Each is killed after its first request, and resumed."""
+import json
+
 from failover_scene import Run
 from failover_stops import Streams, go_on, killed
-from guards import AFTER_KILLED_RUN, AFTER_LOSS
 from labs import Watch, verdict
+from ledger import Wire
 
 FIRST_ANSWER = ('"kind":"answer"', "before")
 
@@ -39,11 +41,22 @@ def sent_in(lines):
     return [line["step"].split(".")[0] for line in lines if line["kind"] == "intent"]
 
 
+def flag_offline(scene):
+    """Publishes what a server sends when it shuts down. After a crash, the others flag it only 150 to 240 s later."""
+    wire = Wire(scene.port(), "sys")
+    for name in scene.lab.names("rg1"):
+        wire.publish("$SYS.SERVER.%s.SHUTDOWN" % name, "", json.dumps({"name": name, "cluster": "rg1", "id": name}))
+    wire.request("$SYS.REQ.SERVER.PING")  # so that they have arrived
+    wire.close()
+    scene.say.wait("the meta leader calls all of rg1 offline", lambda: any(
+        sum(bool(peer.get("offline")) for peer in scene.lab.get(leader, "/jsz")["meta_cluster"]["replicas"]) == 3
+        for leader in scene.lab.meta_leaders()[0]), 30)
+
+
 def after_offline(scene, streams, name):
     """The servers refuse a fence once they have flagged its region offline. A run then announces a dead server, and withdraws that."""
-    plan = scene.wait_plan("offline", retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
-    code, last = Run(scene, "offline", "--confirm", plan["confirm"], *scene.waivers(plan)).end()
-    scene.say.check(code == 0, "rg1 is flagged offline: %s" % last)
+    flag_offline(scene)
+    streams.plan("AGENTESE")
     code, _ = Run(scene, *streams.words("AGENTESE"), stop='"kind":"outcome","step":"fence.', where="before").end()
     run = scene.runs()[-1]
     before = scene.journal(run)
