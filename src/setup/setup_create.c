@@ -120,9 +120,10 @@ static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *starts_single, boo
                    setup_put_limit(&config, ctx->mirror->max_bytes) &&
                    strcmp(config.text, ctx->mirror->config.text) == 0;
     *starts_single =
-        origin.first_seq > 1 ||
-        (ctx->facts->far == NULL &&
-         mirror_direct_copies_alone(json_span_text(origin.config), (uint64_t)origin.msgs));
+        !mirror_direct_fails_alone(json_span_text(origin.config)) &&
+        (origin.first_seq > 1 ||
+         (ctx->facts->far == NULL &&
+          mirror_direct_copies_alone(json_span_text(origin.config), (uint64_t)origin.msgs)));
     *is_empty = origin.msgs == 0;
     strbuf_destroy(&config);
     return is_same;

@@ -16,6 +16,11 @@
 /* True if a mirror in the domain of this origin must have only one replica until it has caught up. */
 bool mirror_direct_copies_alone(struct json_span origin_config, uint64_t messages);
 
+/* True for a KV bucket before nats-server 2.11, whose mirror must have all its replicas from the
+ * start. With one, it stops at an update whose expected revision the bucket has dropped.
+ * origin_config must be from STREAM.INFO, whose metadata shows the server's version. */
+bool mirror_direct_fails_alone(struct json_span origin_config);
+
 /*
  * Wait until the mirror has caught up, has stalled for 30 s, or turns out to answer no direct gets.
  * goes_on() receives each STREAM.INFO, which is empty without a response. False if it ended the wait.

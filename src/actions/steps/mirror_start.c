@@ -22,9 +22,11 @@ bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum 
     bool is_read = step_query_expected(ctx, &reply) == STEP_CHECK_YES &&
                    stream_state_read(json_get(json_span_buf(&reply.body), "state"), state);
     *start = state->first_seq > 1 ? MIRROR_STARTS_SINGLE : MIRROR_STARTS_WHOLE;
-    if (ctx->step->expect_region == NULL &&
-        mirror_direct_copies_alone(json_get(json_span_buf(&reply.body), "config"),
-                                   state->messages)) {
+    struct json_span config = json_get(json_span_buf(&reply.body), "config");
+    if (mirror_direct_fails_alone(config)) {
+        *start = MIRROR_STARTS_WHOLE;
+    } else if (ctx->step->expect_region == NULL &&
+               mirror_direct_copies_alone(config, state->messages)) {
         *start = MIRROR_COPIES_SINGLE;
     }
     api_reply_end(&reply);

@@ -17,6 +17,7 @@
 
 #include "actions/streams/bucket.h"
 #include "actions/streams/stream_reader.h"
+#include "farshore/actions/mirror_direct.h"
 #include "farshore/actions/mirror_link.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
@@ -27,6 +28,7 @@
 #include "farshore/core/move.h"
 #include "farshore/core/move_copy.h"
 #include "farshore/core/rehearsal.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
@@ -460,6 +462,16 @@ static enum fs_status grow(struct step_ctx *ctx, uint64_t first_seq, struct api_
     return status == ST_OK ? create_whole(ctx, first_seq, reply, err) : status;
 }
 
+static bool fails_alone(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    bool fails = stream_is_kv(ctx->step->expect) &&
+                 step_query_expected(ctx, &reply) == STEP_CHECK_YES &&
+                 mirror_direct_fails_alone(json_get(json_span_buf(&reply.body), "config"));
+    api_reply_end(&reply);
+    return fails;
+}
+
 /* Read where the clone starts, and size it. is_single: it should begin with one replica. */
 static enum fs_status prepare(struct step_ctx *ctx, uint64_t *first_seq, bool *is_single,
                               struct err *err)
@@ -473,7 +485,7 @@ static enum fs_status prepare(struct step_ctx *ctx, uint64_t *first_seq, bool *i
     }
     state_of(ctx)->max_bytes = step_copy_room(ctx->step, json_span_text(ctx->step->body),
                                               *first_seq <= origin.first_seq ? origin.bytes : 0);
-    *is_single = (*first_seq > 1 || start != MIRROR_STARTS_WHOLE ||
+    *is_single = (start != MIRROR_STARTS_WHOLE || (*first_seq > 1 && !fails_alone(ctx)) ||
                   json_is_true(json_span_text(plan_step_value(ctx->step, PLAN_SERVES)), "")) &&
                  json_u64(json_span_text(ctx->step->body), "num_replicas") > 1;
     return ST_OK;

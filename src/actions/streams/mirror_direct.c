@@ -9,6 +9,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/stream_limits.h"
 
 #define CAUGHT_UP_LAG 100
 #define STALLED_NS (30 * NS_PER_S)
@@ -17,6 +18,13 @@
 bool mirror_direct_copies_alone(struct json_span origin_config, uint64_t messages)
 {
     return json_is_true(origin_config, "allow_direct") && messages > 0;
+}
+
+bool mirror_direct_fails_alone(struct json_span origin_config)
+{
+    char name[STREAM_NAME_BYTES];
+    return json_get_text(origin_config, "name", name, sizeof(name)) && stream_is_kv(name) &&
+           json_member(json_get(origin_config, "metadata"), "_nats.level").length == 0;
 }
 
 bool mirror_direct_await(struct api *api, const char *region, const char *mirror,

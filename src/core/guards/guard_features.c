@@ -12,6 +12,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
+#include "farshore/core/stream_limits.h"
 #include "guard_impl.h"
 
 #define NAMES_MOST 10
@@ -149,6 +150,26 @@ static struct version put_users(const struct guard_ctx *ctx, const struct featur
     return most;
 }
 
+/* A mirror with one replica checks the Nats-Expected headers of what it copies (2.10.27). */
+static void note_single_bucket(struct guard_ctx *ctx, const struct plan_stream *stream,
+                               const char *config)
+{
+    if (stream_is_kv(stream->origin) && plan_has_steps(stream, STEPS_MIRROR) &&
+        json_u64(json_span_text(config), "num_replicas") == 1 &&
+        versions_all_from(ctx->model, model_find_region(ctx->model, ctx->plan->from), 2, 11, 0) ==
+            TRI_NO) {
+        FIND_REASON(ctx, "single-bucket", stream->account, stream->origin, GUARD_GO, 0,
+                    stream->name,
+                    " has one replica: before nats-server 2.11, its copy stops at a key that was "
+                    "written with an expected revision. ",
+                    stream->mirror, " then keeps the values");
+        guard_set_note(ctx);
+        SET_REMEDY(ctx, "If applications use Update on this bucket, upgrade the standby's servers, "
+                        "and resume the run.");
+        guard_day(ctx)->remedy = "give the bucket three replicas, or upgrade to nats-server 2.11";
+    }
+}
+
 static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream,
                          const struct oldest *oldest)
 {
@@ -163,6 +184,7 @@ static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream
         strbuf_put_bytes(&recorded, span.text, span.length);
     }
     const char *config = recorded.length > 0 ? recorded.text : set.target.origin_config;
+    note_single_bucket(ctx, stream, config);
     for (size_t i = 0; i < ARRAY_COUNT(features); i++) {
         const struct feature *feature = &features[i];
         struct ready_number minor, patch;
@@ -225,6 +247,8 @@ const struct guard guard_features = {
     .console_remedy = "Upgrade the servers of the standby and the arbiter.",
     .go = "Every surviving server's version has the features that the streams and their consumers "
           "use.",
+    .note = "A KV bucket with one replica keeps its name on servers before 2.11, which may fail to "
+            "copy it.",
     .warn = "A stream or consumer uses a feature, or needs an API level, that a surviving server "
             "lacks. Servers outside the standby count, because any may be the meta leader.",
     .not_checked = "A surviving server's version is not known.",

@@ -142,6 +142,16 @@ static void a_bucket_is_declared_by_its_own_calls(void **state)
     expect_text("names", READY_GO, "CreateObjectStore then fails with 10058");
 }
 
+static void before_2_11_a_bucket_with_one_replica_may_not_be_copied(void **state)
+{
+    (void)state;
+    add_bucket("KV_USERS", "KV_USERS_MIRROR", 30);
+    stream("KV_USERS")->replicas = 1;
+    assert_null(shown("versions", "single-bucket"));
+    post_version("rg2-n1", "rg2", "2.10.27");
+    expect_note("versions", "single-bucket", "KV_USERS has one replica", "three replicas");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -155,6 +165,7 @@ int main(void)
         TEST(before_2_12_any_declaration_can_stop_the_run),
         TEST(an_adapted_consumer_is_named_once),
         TEST(a_bucket_is_declared_by_its_own_calls),
+        TEST(before_2_11_a_bucket_with_one_replica_may_not_be_copied),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
