@@ -466,16 +466,19 @@ func runTenant(createAt string) {
 	runService(connectTo(*servers, "tenant", nats.DontRandomize()), (*client).attach)
 }
 
+// runPod lives for longer each time that it could not declare everything, so that slow servers do not keep it from ever starting.
 func runPod() {
-	for n := 0; ; n++ {
+	for n, stretch := 0, 1; ; n++ {
+		var hasFailed atomic.Bool
 		js := connect("pod")
-		life, cancel := context.WithTimeout(context.Background(), time.Duration(pick(1000, 3000))*time.Millisecond)
+		life, cancel := context.WithTimeout(context.Background(), time.Duration(stretch*pick(1000, 3000))*time.Millisecond)
 		forEach(js, func(c *client) {
 			if !pause(life, 0, 500) {
 				return
 			}
 			if err := retry(life, c.declare); err != nil {
 				record("undeclared", c.Name, fields{"error": err.Error()})
+				hasFailed.Store(true)
 				return
 			}
 			record("declared", c.Name, fields{})
@@ -486,7 +489,10 @@ func runPod() {
 		<-life.Done()
 		cancel()
 		js.Conn().Close()
-		rest(context.Background(), 2000, 4000)
+		if stretch = min(2*stretch, 4); !hasFailed.Load() {
+			stretch = 1
+			rest(context.Background(), 2000, 4000)
+		}
 	}
 }
 
