@@ -16,7 +16,7 @@ import time
 
 import parts
 from checks import check, retry
-from deployment import ACCOUNT, ORIGINS, Deployment
+from deployment import ACCOUNT, ORIGINS, Apps, Deployment
 from guards import AFTER_LOSS
 from operator_mode import write_private
 from servers import server_version
@@ -26,8 +26,9 @@ LOOPS = ["consume:ORDERS:worker", "messages:ORDERS:iterator", "consume-bytes:ORD
 Outcome = collections.namedtuple("Outcome", "began ended text")
 
 
-def start(site, loops):
-    apps = site.start_apps("a", [PUBLISHER, *loops])
+def start(site, loops, regions=("east", "west")):
+    apps = Apps(site, "a", [PUBLISHER, *loops], regions=regions)
+    site.children.append(apps.process)
     apps.wait_until_working()
     site.wait_until_observed(*(loop.rpartition(":")[2] for loop in loops))
     return apps
@@ -74,16 +75,15 @@ def first_results(apps, loops, since):
     return retry("a result of each loop", firsts)
 
 
-def check_woken(site, apps):
-    wake = read_outcomes(site)["wake-clients.ORDERS"]
-    check("the run ends lost requests", wake.text.startswith("ended the lost requests"), wake)
-    firsts = first_results(apps, LOOPS, wake.began)
+def check_woken(site, apps, since):
+    """A loop that is not woken reports a missed heartbeat before it pulls again."""
+    firsts = first_results(apps, LOOPS, since)
     check("each loop gets a message before it misses a heartbeat", not any("error" in line for line in firsts.values()), firsts)
     apps.wait_until_working()
     stored = set(site.payloads("ORDERS"))
     retry("the delivery of all messages", lambda: all(stored <= set(apps.ids(loop)) for loop in LOOPS))
     for loop in LOOPS:
-        ids = [line["id"] for line in apps.results(loop) if line["at"] >= wake.began and "error" not in line]
+        ids = [line["id"] for line in apps.results(loop) if line["at"] >= since and "error" not in line]
         check(f"{loop} goes on, and gets no message twice", len(ids) == len(set(ids)), ids)
 
 
@@ -99,7 +99,9 @@ def moves(site):
     """The move back has a login from before these steps existed, which lacks their permission."""
     apps = start(site, LOOPS)
     site.finish("switchover")
-    check_woken(site, apps)
+    wake = read_outcomes(site)["wake-clients.ORDERS"]
+    check("the run ends lost requests", wake.text.startswith("ended the lost requests"), wake)
+    check_woken(site, apps, wake.began)
     wait_until_not_listening(site)
 
     with open(site.config, encoding="utf-8") as file:
@@ -116,11 +118,13 @@ def moves(site):
 def failovers(site):
     """LOGS is left behind at first. Without a listener, a pull from it gets "no responders", which ends a loop of nats.net."""
     site.add_pair("LOGS", {"subjects": ["logs.>"]}, {("LOGS", "archiver"): {}})
-    apps = start(site, LOOPS)
+    # Without a reconnect, the loops repeat their requests 30 s and 60 s after the loss, and the run comes between these.
+    apps = start(site, LOOPS, ("west",))
     site.wait_until_observed("archiver")
     site.wait_until_mirrored()
     fail_over(site, LOOPS, "--streams", "ORDERS", waive=["G4"])
-    check_woken(site, apps)
+    # Consumers that come with the new stream are woken as soon as it exists, and others by the step wake-clients.
+    check_woken(site, apps, read_outcomes(site)["mirror.ORDERS"].began)
     time.sleep(15)
     check("the observer listens while a consumer is left in the dead region", is_listening(site))
     site.finish("failover", waive=["G4", "G33:LOGS"], retry_on=AFTER_LOSS)
