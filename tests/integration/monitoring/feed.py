@@ -43,7 +43,7 @@ def run_test(program, site, number, goodbyes):
             site.kill("rg1", number)
             os.remove(fault)
         if os.path.exists(heal):
-            site.launch("rg1")
+            site.start("rg1")
             os.remove(heal)
         time.sleep(0.05)
     return test.returncode == 0
