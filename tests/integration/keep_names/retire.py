@@ -74,8 +74,8 @@ def resume_after_kill(site, plan):
     retry("the resumed run", lambda: site.json("run", "--resume", run, "--reason", "a test").get("result") == "DONE")
 
 
-def retire(site, names, run=lambda site, _plan: site.finish("retire", waive=["G52"])):
-    plan = site.plan("retire")
+def retire(site, names, run=lambda site, _plan: site.finish("retire", waive=["G52"], retry_on=AFTER_LOSS)):
+    plan = site.plan("retire", retry_on=AFTER_LOSS)
     check("the phrase accepts the loss, and waives the stream without a mirror",
           plan["confirm"] == f"retire east {len(site.origins)} accept-data-loss waive G52", plan["confirm"])
     check("the plan names that stream", any("SCRATCH" in guard["text"] for guard in plan["guards"] if guard["id"] == "G52"), plan["guards"])
