@@ -8,6 +8,7 @@ Every wait is for a condition with a deadline; every lab is taken down again, wh
 import base64
 import json
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -129,6 +130,11 @@ class Lab:
         words += [] if has_observer else ["--no-observer"]
         words += [] if has_dns else ["--no-dns"]
         done = run(*words)
+        if done.returncode != 0:
+            for path in sorted(pathlib.Path(self.dir).glob("logs/*.log")):
+                print(f"--- {path.name}\n{path.read_text(errors='replace')[-1500:]}")
+            finish(self)
+            sys.exit(done.stderr)
         self.log = done.stderr
         self.config = done.stdout.strip().splitlines()[-1] if done.stdout.strip() else None
 
