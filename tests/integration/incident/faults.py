@@ -12,15 +12,18 @@ from on_call import REFUSED
 from starvation import pick_starvation
 from tenants import DURING_RUNS, pick_tenants
 
+LOCK_S = 20  # longer than a dead run keeps the lock
+
 # ---- during a run: each gets the responder, and the run, which is held at a step ----
 
 
-def killed_run(_responder, run):
+def killed_run(responder, run):
     run.process.kill()
+    responder.site.later(LOCK_S, lambda: None)  # until then, `status` takes the run for alive, and calls no stream UNFINISHED
 
 
 def lost_machine(responder, run):
-    run.process.kill()
+    killed_run(responder, run)
     run.wait()
     responder.machine.lose()
     responder.machine = responder.site.machine()
@@ -37,7 +40,7 @@ def frozen_run(responder, run):
         responder.site.note("the run is thawed")
         run.process.send_signal(signal.SIGCONT)
     run.process.send_signal(signal.SIGSTOP)
-    responder.site.later(20, thaw)
+    responder.site.later(LOCK_S, thaw)
     responder.machine = responder.site.machine()
 
 

@@ -118,7 +118,8 @@ class Site(Incident):
         if cluster.get("name") != region or not cluster.get("leader") or len(cluster.get("replicas", ())) + 1 != config["num_replicas"]:
             yield f"{name} is not settled in {region}: {cluster}"
         copied = [source["name"] for source in [config.get("mirror"), *config.get("sources", ())] if source]
-        if copied != ([origin] if origin else []) or bool(config.get("subjects")) == bool(origin):
+        subjects = [] if origin else self.origins[name]["subjects"]
+        if copied != ([origin] if origin else []) or (config.get("subjects") or []) != subjects:
             yield f"{name} in {region} has the subjects {config.get('subjects')}, and copies {copied}"
 
 
