@@ -85,7 +85,7 @@ def deleted_by_hand(scene, streams):
     wire.close()
     scene.say.wait("the mirror has all", lambda: scene.ask("STREAM.INFO.%s_MIRROR" % name)["state"]["messages"] == 5, 20)
     scene.ask("STREAM.MSG.DELETE." + name, {"seq": 3})
-    run = Run(scene, *streams.words(name))
+    run = Run(scene, *streams.words(name), may_repeat=False)
     code, last = run.end()
     scene.say.check(code != 0 and "1 more message than" in last["text"], "the run names the difference: %s" % last)
     scene.say.check("fence." + name not in run.steps() and scene.owner(name.lower() + ".a") == name, "nothing was fenced %s" % run.steps())

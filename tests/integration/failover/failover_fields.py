@@ -24,6 +24,7 @@ FIELDS = [
 ]
 # What a mirror may have and need not: its stream gets it from the origin, too, or publishers are refused.
 OPTIONAL = ["allow_rollup_hdrs", "allow_msg_ttl"]
+LIFTED = ["max_msgs", "max_age", "max_msgs_per_subject"]  # by the fence of a dead origin
 # What a promotion is about; servers add notes of their own to the metadata.
 CHANGED = {"RICH": {"subjects"}, "RICH_MIRROR": {"mirror", "subjects", "duplicate_window", "mirror_direct"}}
 
@@ -80,4 +81,9 @@ def fail_over(scene, before):
 
 def check_origin(scene, before):
     scene.say.wait("the origin is back, and fenced", lambda: config_of(scene, "RICH").get("subjects") == ["_FENCED.RICH.>"], 90)
-    compare(scene, "RICH", before["RICH"], CHANGED["RICH"])
+    note = config_of(scene, "RICH")["description"]
+    is_lifted = note.startswith("farshore lifted the limits:")  # unless the watchdog has sent the returning server's own config
+    if is_lifted:
+        noted = ["%s=%d" % (name, before["RICH"][name]) for name in LIFTED] + [before["RICH"]["description"]]
+        scene.say.check(all(part in note for part in noted), "the description has the lifted limits and the former text: %s" % note)
+    compare(scene, "RICH", before["RICH"], CHANGED["RICH"] | ({"description", *LIFTED} if is_lifted else set()))
