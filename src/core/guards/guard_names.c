@@ -596,10 +596,23 @@ static void find_unstarted(struct guard_ctx *ctx, const struct plan_stream *stre
     }
 }
 
+/* What follows the name of a moving stream with one replica; NULL if the servers keep it safe. */
+static const char *find_risk_of_one_replica(const struct model *model)
+{
+    if (versions_all_from(model, ROW_NONE, 2, 12, 0) == TRI_NO) {
+        return " has one replica, and a busy server before 2.12 can lose all of its messages in a "
+               "move, even while no client uses it: back it up, or upgrade first";
+    }
+    return versions_all_from(model, ROW_NONE, 2, 15, 0) == TRI_NO
+               ? " has one replica, and a server before 2.15 can lose all of its messages if a "
+                 "client writes to it or updates it as it starts to move"
+               : NULL;
+}
+
 static void check_detached(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    bool is_old = versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) == TRI_NO;
+    const char *risk = find_risk_of_one_replica(ctx->model);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         const struct stream_row *rows = ctx->model->streams;
@@ -610,9 +623,7 @@ static void check_detached(struct guard_ctx *ctx)
         }
         bool is_single =
             moves && json_u64(json_span_text(rows[origin].raw_config), "num_replicas") == 1;
-        bool is_fragile = is_old && is_single;
-        const char *risk = " has one replica, and a server before 2.15 can lose all of its "
-                           "messages if a client writes to it or updates it as it starts to move";
+        bool is_fragile = risk != NULL && is_single;
         if (is_fragile && !stream->is_detached) {
             FIND_BY_STREAM(ctx, "one-replica", stream, GUARD_WARN, stream->origin, risk);
         }

@@ -276,7 +276,7 @@ static void a_work_queue_moves_without_its_mirrors(void **state)
     assert_non_null(strstr(plan->streams[0].lack, "delete OTHER first"));
 }
 
-static size_t count_warnings_on_one_replica(const char *version)
+static size_t count_warnings_on_one_replica(const char *version, const char *cause)
 {
     struct guard_report report;
     size_t found = 0;
@@ -286,7 +286,8 @@ static size_t count_warnings_on_one_replica(const char *version)
     make(VERB_SWITCHOVER, true, NULL);
     guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
     for (uint32_t i = 0; i < report.count; i++) {
-        found += strcmp(report.rows[i].id, "G37:JOBS") == 0 && report.rows[i].state == GUARD_WARN;
+        found += strcmp(report.rows[i].id, "G37:JOBS") == 0 && report.rows[i].state == GUARD_WARN &&
+                 strstr(report.rows[i].text, cause) != NULL;
     }
     guard_report_end(&report);
     return found;
@@ -319,9 +320,11 @@ static void a_move_on_2_10_notes_that_an_ack_can_be_false(void **state)
 static void before_2_15_the_move_of_one_replica_needs_a_waiver(void **state)
 {
     (void)state;
-    assert_int_equal(count_warnings_on_one_replica("2.10.27"), 1);
-    assert_int_equal(count_warnings_on_one_replica("2.12.15"), 1);
-    assert_int_equal(count_warnings_on_one_replica("2.15.3"), 0);
+    assert_int_equal(count_warnings_on_one_replica("2.11.17", "even while no client uses it"), 1);
+    assert_int_equal(count_warnings_on_one_replica("2.12.15", "if a client writes to it"), 1);
+    assert_int_equal(count_warnings_on_one_replica("2.10.27", ""), 1);
+    assert_int_equal(count_warnings_on_one_replica("2.12.15", ""), 1);
+    assert_int_equal(count_warnings_on_one_replica("2.15.3", ""), 0);
 }
 
 static void a_new_plan_finishes_a_half_moved_pair(void **state)
