@@ -22,6 +22,7 @@
 #define PAUSE_EACH_NS (4 * NS_PER_MS)
 #define PAUSE_MOST_NS (50 * NS_PER_S)
 #define DENIED_NS (10 * NS_PER_MINUTE) /* the server logs each denial */
+#define LINK_WAIT_NS (15 * NS_PER_S)   /* for the other regions' first replies */
 
 static bool has_leaf_nodes(const struct nats_feed *feed)
 {
@@ -123,6 +124,25 @@ static void begin_round(struct feed_region *region, int64_t now_ns)
     strbuf_destroy(&body);
 }
 
+/* Until another region has replied, its servers would pass for edges, and stay in the baseline. */
+static bool awaits_link_names(struct feed_region *region, int64_t now_ns)
+{
+    const struct nats_feed *feed = region->feed;
+    if (region->edges.first_due_ns == 0) {
+        region->edges.first_due_ns = now_ns;
+    }
+    if (region->has_gateway || now_ns - region->edges.first_due_ns >= LINK_WAIT_NS) {
+        return false;
+    }
+    for (int i = 0; i < atomic_load(&feed->region_count); i++) {
+        const struct feed_region *other = &feed->regions[i];
+        if (other->is_configured && (!other->is_wiring_known || other->streams < 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void feed_edges_poll(struct feed_region *region, int64_t now_ns)
 {
     const struct nats_feed *feed = region->feed;
@@ -131,7 +151,7 @@ void feed_edges_poll(struct feed_region *region, int64_t now_ns)
     } else if (feed->consumers == FEED_CONSUMERS_ALL && region->is_configured &&
                region->via != FEED_NO_REGION && region->is_wiring_known && region->streams >= 0 &&
                now_ns >= region->edges.next_ns && now_ns >= feed->edges_denied_until_ns &&
-               has_leaf_nodes(feed)) {
+               has_leaf_nodes(feed) && !awaits_link_names(region, now_ns)) {
         begin_round(region, now_ns);
     }
     if (feed_edges_count(feed) > 0) {

@@ -103,6 +103,7 @@ struct feed_edges {
     int64_t servers; /* that should reply */
     int64_t count;   /* of edges in the last round */
     int64_t sent_ns, next_ns;
+    int64_t first_due_ns; /* when the first round could have begun; 0 before */
 
     /* guarded by clients_mutex */
     struct client_census *census; /* NULL between rounds; only the loop sets it */

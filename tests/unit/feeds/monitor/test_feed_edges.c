@@ -124,6 +124,39 @@ static void the_link_an_upstream_hub_and_the_system_account_are_no_edges(void **
     assert_int_equal(seconds_to_request(), 1);
 }
 
+/* A second configured region, which has not replied yet. */
+static struct feed_region *add_silent_region(void)
+{
+    struct feed_region *other = &feed->regions[1];
+    other->is_configured = true;
+    other->streams = -1;
+    atomic_store(&feed->region_count, 2);
+    return other;
+}
+
+static void the_first_round_waits_for_the_names_of_the_other_regions_servers(void **state)
+{
+    struct feed_region *other = add_silent_region();
+    (void)state;
+    bool is_early = tick();
+    other->is_wiring_known = true;
+    other->streams = 0;
+    bool is_sent = tick();
+    atomic_store(&feed->region_count, 1);
+    assert_false(is_early);
+    assert_true(is_sent);
+}
+
+static void a_dead_region_delays_only_the_first_round(void **state)
+{
+    (void)state;
+    (void)add_silent_region();
+    int first = seconds_to_request(), second = seconds_to_request();
+    atomic_store(&feed->region_count, 1);
+    assert_in_range(first, 15, 17);
+    assert_in_range(second, 1, 5);
+}
+
 static void behind_gateways_an_edge_may_have_a_servers_name(void **state)
 {
     (void)state;
@@ -183,6 +216,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_link_an_upstream_hub_and_the_system_account_are_no_edges),
+        TEST(the_first_round_waits_for_the_names_of_the_other_regions_servers),
+        TEST(a_dead_region_delays_only_the_first_round),
         TEST(behind_gateways_an_edge_may_have_a_servers_name),
         TEST(thousands_are_only_counted_and_rarely),
         TEST(copies_are_requested_only_with_edges_and_if_they_fit),
