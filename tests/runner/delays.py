@@ -7,6 +7,7 @@ import threading
 import time
 
 INTERVAL_S = 1
+SMOOTHING = 0.2  # the share of the last look in a mean
 MARK = re.compile(rb"(?:^|\0)FARSHORE_TEST_RUN=([^\0]*)")
 
 
@@ -36,6 +37,7 @@ class Delays:
 
     def __init__(self):
         self.worst_s = {}  # by the mark of a running job
+        self.queued = {}  # by the same: how many of its threads have lately waited at a time, on average
         self.marks, self.waited = {}, {}  # by pid, and by thread
         self.lock = threading.Lock()
         threading.Thread(target=self.work, daemon=True).start()
@@ -46,6 +48,7 @@ class Delays:
 
     def end(self, mark):
         with self.lock:
+            self.queued.pop(mark, None)
             return self.worst_s.pop(mark)
 
     def work(self):
@@ -59,10 +62,14 @@ class Delays:
         self.marks = {pid: self.marks[pid] if self.marks.get(pid) is not None else mark_of(pid)
                       for pid in os.listdir("/proc") if pid.isdigit()}
         delays_s, before, self.waited = dict.fromkeys(list(self.worst_s), overslept_s), self.waited, {}
+        queued = dict.fromkeys(delays_s, 0)
         for pid, mark in self.marks.items():
             if mark in delays_s:
                 for thread, total_ns in waited_ns(pid).items():
                     self.waited[thread] = total_ns
-                    delays_s[mark] = max(delays_s[mark], (total_ns - before.get(thread, 0)) / 1e9)
+                    waited_s = (total_ns - before.get(thread, 0)) / 1e9
+                    delays_s[mark] = max(delays_s[mark], waited_s)
+                    queued[mark] += waited_s / (INTERVAL_S + overslept_s)
         with self.lock:
             self.worst_s = {mark: max(worst_s, delays_s.get(mark, 0)) for mark, worst_s in self.worst_s.items()}
+            self.queued = {mark: (1 - SMOOTHING) * self.queued.get(mark, 0) + SMOOTHING * queued.get(mark, 0) for mark in self.worst_s}

@@ -1,4 +1,5 @@
 """Runs jobs side by side, as far as their CPU weights fit the machine."""
+import contextlib
 import itertools
 import math
 import os
@@ -10,7 +11,9 @@ import time
 import jobs
 from jobs import FAIL, FLAKY, PASS, Result
 
-LAB_SPACING_S = 1.5  # a lab costs most while it starts
+LOOK_S = 0.5
+LAB_SPACING_S = 2  # a lab costs most while it starts
+MOST_QUEUED = 3  # threads of labs that wait for each core. With more, the weights were too low, as on a slower or busy machine.
 
 
 class Scheduler:
@@ -20,7 +23,7 @@ class Scheduler:
         self.results, self.folder, self.cores = results, folder, cores
         self.mark = f"{os.getpid()}-{time.time_ns()}-"
         self.numbers = itertools.count()
-        self.waiting, self.running, self.ended = [], [], queue.Queue()
+        self.waiting, self.running, self.ended = [], {}, queue.Queue()  # running: the jobs by their marks
         self.next_lab = -math.inf
 
     def run(self, new):
@@ -29,11 +32,8 @@ class Scheduler:
             self.add(new)
             while self.waiting or self.running:
                 self.start_what_fits()
-                pause_s = self.next_lab - time.monotonic()
-                try:
-                    self.finish(*self.ended.get(timeout=pause_s if pause_s > 0 else None if self.running else 0))
-                except queue.Empty:
-                    continue
+                with contextlib.suppress(queue.Empty):
+                    self.finish(*self.ended.get(timeout=LOOK_S))
         except BaseException:
             jobs.end_marked(self.mark)
             raise
@@ -44,33 +44,38 @@ class Scheduler:
         self.waiting.sort(key=lambda job: job.rank)
 
     def fits(self, job):
-        others = [other.weight for other in self.running if other.is_idle == job.is_idle]
+        others = [other.weight for other in self.running.values() if other.is_idle == job.is_idle]
         return not others or sum(others) + job.weight <= self.cores + 1e-9
 
+    def may_start_lab(self):
+        queued = sum(jobs.delays.queued.get(mark, 0) for mark, job in self.running.items() if job.is_lab)
+        return time.monotonic() >= self.next_lab and queued <= MOST_QUEUED * self.cores
+
     def start_what_fits(self):
-        unfinished = {job.name for job in self.waiting + self.running}
+        unfinished = {job.name for job in (*self.waiting, *self.running.values())}
         is_lab_due = False  # the room is kept for it
         for job in list(self.waiting):
             if unfinished.intersection(job.after) or (is_lab_due and not job.is_idle) or not self.fits(job):
                 continue
-            if job.is_lab and time.monotonic() < self.next_lab:
+            if job.is_lab and not self.may_start_lab():
                 is_lab_due = True
                 continue
             if job.is_lab:
                 self.next_lab = time.monotonic() + LAB_SPACING_S
             self.waiting.remove(job)
-            self.running.append(job)
-            threading.Thread(target=self.work, args=(job, next(self.numbers)), daemon=True).start()
+            mark = f"{self.mark}{next(self.numbers)}."
+            self.running[mark] = job
+            threading.Thread(target=self.work, args=(job, mark), daemon=True).start()
 
-    def work(self, job, number):
+    def work(self, job, mark):
         try:
-            result = jobs.run(job, f"{self.mark}{number}.", self.folder / (re.sub(r"[^\w.+-]+", "-", job.name) + ".log"))
+            result = jobs.run(job, mark, self.folder / (re.sub(r"[^\w.+-]+", "-", job.name) + ".log"))
         except Exception as error:  # run() waits for an answer from every thread
             result = Result(FAIL, f"the test runner failed: {error!r}")
-        self.ended.put((job, result))
+        self.ended.put((mark, result))
 
-    def finish(self, job, result):
-        self.running.remove(job)
+    def finish(self, mark, result):
+        job = self.running.pop(mark)
         self.results.add(job.name, result, job.is_quiet)
         if result.verdict in (PASS, FLAKY) and job.then:
             self.add(job.then())

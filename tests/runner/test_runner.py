@@ -103,7 +103,10 @@ class Measurements(Case):
 
     def test_threads_that_share_a_core_have_a_delay(self):
         spin = f"taskset -c {min(os.sched_getaffinity(0))} {sys.executable} -c '{SPINS.format(0.7)}'"
-        self.assertGreater(self.measure(f"{spin} & {spin} & {spin}; wait").delay_s, 0.1)
+        queued, end = [], jobs.delays.end
+        with mock.patch.object(jobs.delays, "end", lambda mark: queued.append(jobs.delays.queued[mark]) or end(mark)):
+            self.assertGreater(self.measure(f"{spin} & {spin} & {spin}; wait").delay_s, 0.1)
+        self.assertGreater(queued[0], 0.05)
 
     def test_saved_costs_keep_other_jobs_unless_all_have_run(self):
         path = self.folder / "costs.tsv"
@@ -180,6 +183,12 @@ class Admission(Case):
         with mock.patch("scheduler.LAB_SPACING_S", 0.5):
             self.summary(self.job("a", is_lab=True, weight=0.5), self.job("b", is_lab=True), self.job("c", weight=0.6))
         self.assertEqual(self.started(), ["a", "b", "c"])
+
+    def test_no_lab_joins_one_whose_threads_wait(self):
+        with mock.patch("jobs.delays") as delays:
+            delays.queued.get.return_value, delays.end.return_value = 10, 0
+            self.summary(*(self.job(name, self.ALONE, is_lab=True, weight=0.1) for name in "ab"))
+        self.assertTrue(self.succeeded)
 
     def test_a_job_waits_for_those_that_it_names_even_if_they_fail(self):
         self.summary(self.job("lab", "test -e found", weight=0, after=("search",)), self.job("search", "sleep 0.2; touch found; false"))

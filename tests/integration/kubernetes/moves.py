@@ -146,4 +146,4 @@ def failback(scene: Scene) -> None:
 
 if __name__ == "__main__":
     kube.program(kube.API)
-    plays.run(*(plays.Row(play.__name__, play, LAB, has_dns=True) for play in (failover, names, dead_standby, switchover, failback)))
+    plays.run(*(plays.Row(play.__name__, play, LAB, has_dns=True) for play in (names, dead_standby, switchover, failback)))

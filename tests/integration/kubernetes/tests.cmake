@@ -3,7 +3,7 @@ fs_lab_program(kube_events fs_session EV::EV)
 fs_lab_test(kube_admission admission.py RUNS farshore PARTS EXTENDED release:observer FULL_ONLY) # the other part needs the NATS chart
 fs_lab_test(kube_set_up set_up.py RUNS farshore)
 fs_lab_test(kube_steps steps.py RUNS farshore stop_at PARTS DEFAULT release:faults)
-fs_lab_test(kube_moves moves.py RUNS farshore stop_at PARTS DEFAULT release:failover)
+fs_lab_test(kube_moves moves.py RUNS farshore stop_at PARTS DEFAULT release:names)
 fs_lab_test(kube_client client.py RUNS kube_request DEFAULT asan)
 fs_lab_test(kube_feed feed.py RUNS farshore kube_events DEFAULT asan)
 fs_lab_test(kube_shared_url shared_url.py RUNS farshore)
