@@ -63,7 +63,9 @@ def hindered(scene, streams, fault):
     if repair and fault.is_short:
         scene.lab.fault(*repair)
     code, last = run.end(240)
-    scene.say.check(code == 0 or not fault.is_short, f"{fault.title}: {last['result']} {last['text']}")
+    # A leader that dies can take a request with it. A run never resends one whose outcome is unknown; its resume does.
+    is_lost = "outcome unknown, may still take effect" in last["text"]
+    scene.say.check(code == 0 or is_lost or not fault.is_short, f"{fault.title}: {last['result']} {last['text']}")
     if not fault.is_short:
         scene.lab.fault(*repair)
     finish(scene, streams, name, fault.title, code, last)
