@@ -12,6 +12,6 @@ fs_lab_test(keep_names_reconcile_far reconcile_far.py RUNS farshore)
 fs_lab_test(keep_names_watcher watcher.py RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_tags gate_tags.py RUNS farshore)
 fs_lab_test(keep_names_gate_fetch gate_fetch.py RUNS farshore PARTS)
-fs_lab_test(keep_names_gate_export gate_export.py RUNS farshore EXTENDED asan release@2.10) # whose encrypted stores have plain blocks too
+fs_lab_test(keep_names_gate_export gate_export.py RUNS farshore EXTENDED asan release@2.10)
 fs_lab_test(keep_names_rehearsal rehearsal.py RUNS farshore)
 fs_lab_test(keep_names_gate_pod gate_pod.py RUNS farshore PARTS STATIC FULL_ONLY)
