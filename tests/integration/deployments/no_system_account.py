@@ -184,6 +184,7 @@ def the_printed_users_are_enough(scenario):
             with open(f"{scenario.dir}/{key}.conf", encoding="utf-8") as file:
                 config = file.read()
             scenario.launch(key, config.replace(ACCOUNTS, accounts))
+            scenario.wait_until_listening(key)
     scenario.client("app", "west").wait_for_sequence("ORDERS_MIRROR", 30)
     for title, keys in (("view", {"view": logins["view"], "observe": None}), ("observe", {"observe": logins["observe"]})):
         scenario.configure(nats={"view": None, "operator": {"app": logins["operator"]}, **keys}, no_system_account=True)
