@@ -260,7 +260,8 @@ def rescue(scene):
         lab.fault("kill", "rg2")
         lab.fault("start", "rg2")
         say.wait("rg2 is back without a meta leader", lambda: lab.meta_leaders() == (set(), set(lab.names("rg2"))), 60)
-        scene.wait_plan("failover", waive=["G4", "G13", "G22", "G25"], retry_on=AFTER_LOSS + AFTER_RESTART)
+        # The state bucket was down with rg2. Until the observer has saved again, its configs count as outdated.
+        scene.wait_plan("failover", waive=["G4", "G13", "G22", "G25"], retry_on=AFTER_LOSS + AFTER_RESTART + ("G5", "G7"))
         code, last = Run(scene, "--resume", run).end()
         asked = [line["epoch"] for line in scene.journal(run) if line["kind"] == "intent" and line["step"] == "rescue"]
         say.check(code == 0 and len(set(asked)) == 2, "the resumed run asks for the quorum again: %s %s" % (asked, last))
