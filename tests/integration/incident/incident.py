@@ -3,7 +3,8 @@
 
 Usage: incident.py FARSHORE STOP_AT [SEED [FIELD=VALUE]... | SEED mid_move]
 
-Without a seed, the parts run, which together have each kind of fault. Other seeds are for a soak by hand.
+Without a seed, the parts run. They have each kind of fault, but leave a frozen region to keep_names/gate_fetch.py.
+Other seeds are for a soak by hand.
 A seed picks the faults, the applications' pauses, and how each stream is declared. It does not fix the timing of the servers.
 FIELD is one of faults.Schedule, such as topology=domains, story=switchover, fault=none or starve=yes.
 East crashes, unless outage=both_ways, one_way, flapping, frozen or any isolates it; self_fence=yes and encrypted=yes go with those.
@@ -60,7 +61,6 @@ PARTS = {
     "killed_in_copy": part(424, fault="killed_in_copy", step="erase.KV_CACHE", fails_back=False),
     "flapping": part(3, outage="flapping"),
     "one_way-self_fence": part(2, outage="one_way", blocked="outbound", self_fence=True, fails_back=False),
-    "frozen-encrypted": part(4, outage="frozen", wake="servers_first", encrypted=True, fails_back=False),
     "mid_move-source": Death("switchover", "east", run_dies=True),
     "mid_move-destination": Death("failback", "east", run_dies=False),
 }
