@@ -248,7 +248,8 @@ def dying_watcher(farshore):
         result = site.json("run", "--resume", result["run"], "--reason", "a test")
         check("the resumed run is DONE", result.get("result") == "DONE", result)
         site.check_recovered(LARGE)
-        check("both replicas count as read", json.loads(site.mirror_metadata()["farshore.tail"]).get("imported"), site.mirror_metadata())
+        check("both replicas count as read, so the record of the tail is gone",
+              "NOT FULLY" not in result["text"] and "farshore.tail" not in site.mirror_metadata(), (result, site.mirror_metadata()))
 
 
 if __name__ == "__main__":
