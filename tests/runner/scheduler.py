@@ -13,7 +13,7 @@ from jobs import FAIL, FLAKY, PASS, Result
 
 LOOK_S = 0.5
 LAB_SPACING_S = 2  # a lab costs most while it starts
-MOST_QUEUED = 3  # threads of labs that wait for each core. With more, the weights were too low, as on a slower or busy machine.
+MOST_QUEUED = 4  # threads of labs that wait for each core. With more, the weights were too low, as on a slower or busy machine.
 
 
 class Scheduler:
