@@ -47,7 +47,7 @@ class KubernetesDrill(unittest.TestCase):
         done = self.start(*words, **variables)
         self.assertEqual(done.returncode, code, done.stdout)
         report: Json = json.loads(done.stdout)
-        self.assertEqual({row["state"] for row in report["phases"]}, {"done"})
+        self.assertEqual({row["state"] for row in report["phases"]}, {"done"}, report["waived"])
         return report
 
     def check_versions(self, report: Json) -> str:
