@@ -218,6 +218,7 @@ def fail_back_without_permission(site):
     check("the plan names the missing permission", "may not ask the watchers" in plan["import_notes"], plan)
     site.finish("failback", waive=["G13", "G48"], retry_on=AFTER_RESTART)
     check("the mirror is in west, and nothing was copied", site.region_of("ORDERS_MIRROR") == "west" and len(site.payloads("ORDERS")) == 1)
+    check("the mirror records that messages are missing", "farshore.unrecovered" in site.mirror_metadata(), site.mirror_metadata())
     site.printed_user("operator-sys")
 
 
@@ -248,8 +249,9 @@ def dying_watcher(farshore):
         result = site.json("run", "--resume", result["run"], "--reason", "a test")
         check("the resumed run is DONE", result.get("result") == "DONE", result)
         site.check_recovered(LARGE)
-        check("both replicas count as read, so the record of the tail is gone",
-              "NOT FULLY" not in result["text"] and "farshore.tail" not in site.mirror_metadata(), (result, site.mirror_metadata()))
+        record = site.mirror_metadata().get("farshore.unrecovered")
+        check("both replicas count as read",
+              "NOT FULLY" not in result["text"] and (not record or json.loads(record).get("imported")), (result, record))
 
 
 if __name__ == "__main__":
