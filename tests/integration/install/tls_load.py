@@ -188,7 +188,7 @@ class Proxied(Deployment):
     """farshore reaches the standby only through the proxy."""
 
     def server_config(self, region, name):
-        return super().server_config(region, name) + "allow_non_tls: true\n"
+        return super().server_config(region, name) + ("allow_non_tls: true\n" if region == "west" else "")
 
     def adapt_settings(self, settings):
         self.proxy = Proxy(self.tls, self.ports["west-n1"]["client"])
