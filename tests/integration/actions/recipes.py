@@ -49,7 +49,7 @@ def make_pair(client, stream):
     for number in range(1, LAST + 1):
         client.send(f"PUB {stream}.{number} 4\r\n{number:04}\r\n")
     until(lambda: info(client, stream)["state"]["last_seq"] == LAST)
-    create(client, name=stream + "_DR", mirror={"name": stream}, max_age=31536000000000000, max_bytes=2 ** 24,
+    create(client, name=stream + "_DR", mirror={"name": stream}, max_age=31536000000000000, max_bytes=2 ** 22,
            description="kept <as> it is")
     until(lambda: info(client, stream + "_DR")["state"]["last_seq"] == LAST)
     ask(client, f"STREAM.PURGE.{stream}_DR", {"seq": FIRST})
@@ -97,7 +97,7 @@ def raise_limit(client, stream):
     told = info(client, stream)
     if "error" in told:
         return None
-    answer = ask(client, "STREAM.UPDATE." + stream, {**told["config"], "max_bytes": 2 ** 26})
+    answer = ask(client, "STREAM.UPDATE." + stream, {**told["config"], "max_bytes": 2 ** 24})
     return answer["config"]
 
 
