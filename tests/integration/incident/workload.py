@@ -44,6 +44,10 @@ def pick_streams(dice, version):
     if version < (2, 15):
         streams = [entry for entry in streams if entry["name"] not in ("JOBS", "MAIL")]
         next(entry for entry in streams if entry["name"] == "NEWS")["config"]["num_replicas"] = 1
+    if version < (2, 12):  # a move can empty a stream with one replica, so G37 refuses it
+        streams = [entry for entry in streams if entry["name"] not in ("NEWS", "ALERTS")]
+        for entry in streams:
+            entry.get("bucket", entry.get("config"))["num_replicas"] = 3
     for entry, declare in zip(dice.sample(streams, len(streams)), itertools.cycle(DECLARE)):
         entry["declare"] = declare
     return streams
