@@ -159,9 +159,8 @@ static void note_single_bucket(struct guard_ctx *ctx, const struct plan_stream *
         versions_all_from(ctx->model, model_find_region(ctx->model, ctx->plan->from), 2, 11, 0) ==
             TRI_NO) {
         FIND_REASON(ctx, "single-bucket", stream->account, stream->origin, GUARD_GO, 0,
-                    stream->name,
-                    " has one replica: before nats-server 2.11, its copy stops at a key that was "
-                    "written with an expected revision. ",
+                    stream->name, " has one replica: before nats-server 2.11, ",
+                    "its copy stops at a key that was written with an expected revision. ",
                     stream->mirror, " then keeps the values");
         guard_set_note(ctx);
         SET_REMEDY(ctx, "If applications use Update on this bucket, upgrade the standby's servers, "
