@@ -79,12 +79,25 @@ static void forget_samples(struct stream_row *row)
     row->origin_break = ORIGIN_WHOLE;
 }
 
+/*
+ * Two streams of one name never exist at once. So if the old one had a leader after the new one's creation
+ * time, this was a move: before nats-server 2.12, a repeated create gives a stream's later replicas a new time.
+ */
+static bool was_led_after(const struct model *model, const struct stream_row *row,
+                          int64_t created_ns)
+{
+    int64_t since_ns = wide_add(model->at_ns, -created_ns);
+    return row->is_from_leader && row->sample_mono_ns != NEVER &&
+           model_age(model, row->sample_mono_ns) < wide_add(since_ns, -CREATED_BLUR_NS);
+}
+
 static void replace_stream(struct model *model, uint32_t stream, uint32_t region,
                            int64_t created_ns)
 {
     struct stream_row *row = &model->streams[stream];
     const char *from = model->regions[row->region].name;
     bool is_by_failover = row->successor != NULL || moved_is_reclaiming(model, region);
+    bool is_moved = !is_by_failover && was_led_after(model, row, created_ns);
     uint32_t successor = model_find_stream(model, row->account, row->successor);
     if (successor != ROW_NONE && model->streams[successor].mirror == ROW_NONE) {
         model->streams[successor].is_interim = true;
@@ -110,6 +123,8 @@ static void replace_stream(struct model *model, uint32_t stream, uint32_t region
     writes_moved(model, row->stream);
     if (is_by_failover) {
         identity_note_reclaimed(model, row);
+    } else if (is_moved) {
+        model_free_text(model, &row->replaced_from);
     }
 }
 

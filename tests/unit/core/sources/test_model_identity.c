@@ -240,6 +240,22 @@ static void a_restored_stream_moves_with_two_creation_times(void **state)
     assert_false(world_has_change(&world, "was reset"));
 }
 
+/* No poll sees the new replicas under the old leader, as in the quick move of a small stream. */
+static void a_repeated_create_before_a_move_does_not_break_the_mirror(void **state)
+{
+    (void)state;
+    int64_t declared_ns = world.at_ns;
+    pass(10);
+    streams[ORIGIN].servers = RG2;
+    streams[ORIGIN].leader = 4;
+    streams[ORIGIN].created_ns = declared_ns;
+    pass(8);
+    struct mirror_view mirror = world_mirror_view(&world, "APP", "ORDERS_MIRROR");
+    assert_string_equal(mirror.origin_region, "rg2");
+    assert_int_equal(mirror.origin_break, ORIGIN_WHOLE);
+    assert_false(world_has_change(&world, "was reset"));
+}
+
 static void a_mirror_that_reconnects_after_a_move_is_asleep(void **state)
 {
     struct event silent = world_mirror("APP", "ORDERS_MIRROR", "ORDERS", 3 * NS_PER_S);
@@ -297,6 +313,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_moving_stream_is_where_its_leader_is, names_begin,
                                         names_end),
         cmocka_unit_test_setup_teardown(a_restored_stream_moves_with_two_creation_times,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(a_repeated_create_before_a_move_does_not_break_the_mirror,
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_mirror_that_reconnects_after_a_move_is_asleep,
                                         names_begin, names_end),
