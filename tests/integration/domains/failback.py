@@ -168,7 +168,9 @@ def aborted(farshore, stop_at):
     with add_front_steps(open_queues(farshore)) as site:
         site.ask("CONSUMER.CREATE.NEWS.reader", {"stream_name": "NEWS", "config": {
             **site.ask("CONSUMER.INFO.NEWS.reader", region="east")["config"], "filter_subject": "news.x"}}, "east")
-        for subject in ("news.x", "news.only_mirrored", "news.x"):
+        site.publish("news.x", [1], "east")
+        retry("the mirror's consumer, whose interest keeps the next message", lambda: site.info("NEWS")["state"]["messages"] == 1)
+        for subject in ("news.only_mirrored", "news.x"):
             site.publish(subject, [1], "east")
         retry("a gap that only the origin has",
               lambda: [site.info("NEWS", region)["state"]["messages"] for region in ("east", "west")] == [2, 3])
@@ -209,6 +211,7 @@ def renamed(farshore, _stop_at):
             check_roles(site, region)
         take(site, "ORDERS", "worker", 1, "east")
         site.wait_until_observed('"ack_seq":2')  # of the new consumer
+        site.wait_until_saving()  # the loss of the new origin is known only from its second sample
         fail_over_with_tail(site, lambda: site.publish("orders.x", [3], "east"))
         site.publish("orders.x", [4])
         bring_back_east(site)
