@@ -321,7 +321,7 @@ static const char *keep_policy(struct fit_ctx *ctx, struct consumer_fit *row)
     if (is_fixed && is_in_memory) {
         return skip_obstacle(target, config, below);
     }
-    /* The other servers of a stream that is restored with messages would apply that policy anew. */
+    /* The other servers of a stream that is restored with messages would apply that policy again. */
     if (has_policy(row, "last_per_subject") && !target->can_promote &&
         read_count(stream, "num_replicas") > 1) {
         return "before nats-server 2.12, its replicas would skip to each subject's last message";

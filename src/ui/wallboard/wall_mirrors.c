@@ -399,7 +399,7 @@ void wall_draw_mirrors(const struct wall *wall)
     struct line line = line_begin(&area, 0);
 
     if (rows->count == 0 && !rows->has_failed && wall->facts.failover.to != NULL) {
-        /* Without an observer, a board that started afterwards cannot tell which streams these are. */
+        /* Without an observer, a board that started afterwards cannot identify these streams. */
         line_to(&line, wall->layout.is_wide ? 3 : 1);
         line_printf(&line, ROLE_TEXT, "The mirrors in %.60s were promoted.",
                     wall->facts.failover.to);
