@@ -25,6 +25,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/move.h"
+#include "farshore/core/wide.h"
 
 #define VALID_NS (10 * NS_PER_S)
 #define STALL_NS NS_PER_S
@@ -368,6 +369,25 @@ static bool read_row(struct api *api, uint64_t key, struct api_stream *out, bool
     return row != NULL;
 }
 
+static bool is_meant(const struct api_stream *row, const struct api_right *right)
+{
+    return row->created_ns == row->meant_ns ||
+           row->born_ns <= (row->since_ns != 0 ? row->since_ns : right->planned_ns);
+}
+
+void api_confirm_stream(struct api *api, const struct api_right *right, const char *region,
+                        const char *stream)
+{
+    pthread_mutex_lock(&api->pool->mutex);
+    struct api_stream *row =
+        find_row(&api->pool->streams, key_of(api->pool, api->key, region, stream));
+    if (row != NULL && row->created_ns != 0 && is_meant(row, right)) {
+        int64_t asked_ns = clock_wall_ns() - (clock_boot_ns() - row->read_ns);
+        row->since_ns = wide_later(row->since_ns, asked_ns);
+    }
+    pthread_mutex_unlock(&api->pool->mutex);
+}
+
 enum fs_status api_prove_stream(struct api *api, const struct api_right *right,
                                 const struct api_request *request, struct err *err)
 {
@@ -386,8 +406,7 @@ enum fs_status api_prove_stream(struct api *api, const struct api_right *right,
     if (!has_row) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    if (row.created_ns == row.meant_ns ||
-        row.born_ns <= (row.since_ns != 0 ? row.since_ns : right->planned_ns)) {
+    if (is_meant(&row, right)) {
         return ST_OK;
     }
     (void)time_print_iso(created, row.created_ns);

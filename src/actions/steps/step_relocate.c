@@ -407,6 +407,9 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
             relocate_create_anchors(ctx);
         }
     }
+    if (at->is_moving && watch->is_led_from_source) {
+        api_confirm_stream(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream);
+    }
     watch->has_seen_move = watch->has_seen_move || at->is_moving;
     if (at->missing > 0 && (!watch->is_begun || copied < watch->copied)) {
         watch->is_begun = true; /* the lag is not reported before the copy has begun */
@@ -618,16 +621,19 @@ static enum fs_status remove_stray_placement(struct step_ctx *ctx, struct watch 
     const char *planned = ctx->body;
     ctx->body = "{}";
     ctx->query_wait_ns = QUERY_LEAST_NS;
-    enum fs_status status = step_update(ctx, renew_move, &reply, NULL);
+    enum fs_status status = step_update(ctx, renew_move, &reply, err);
     ctx->query_wait_ns = 0;
     ctx->body = planned;
     watch->unplaced_ns = clock_mono_ns();
     bool is_refused = status == ST_OK && reply.outcome == OUTCOME_REFUSED && !reply.is_unsent &&
                       reply.code != API_LEADERLESS && !at->is_moving;
-    status = is_refused ? err_set(err, ST_REFUSED,
-                                  "%.100s is in %.60s, but its placement was not removed: %.250s",
-                                  ctx->step->stream, ctx->step->expect, reply.text)
-                        : ST_OK;
+    if (is_refused) {
+        status = err_set(err, ST_REFUSED,
+                         "%.100s is in %.60s, but its placement was not removed: %.250s",
+                         ctx->step->stream, ctx->step->expect, reply.text);
+    } else if (status != ST_REFUSED || at->is_moving) {
+        status = ST_OK; /* it is sent again */
+    }
     api_reply_end(&reply);
     return status;
 }
