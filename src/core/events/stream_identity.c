@@ -26,6 +26,7 @@
 #include "core/health/stream_alarms.h"
 #include "core/health/subject_drift.h"
 #include "core/model/wiring.h"
+#include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/plan_step.h"
@@ -79,25 +80,28 @@ static void forget_samples(struct stream_row *row)
     row->origin_break = ORIGIN_WHOLE;
 }
 
-/*
- * Two streams of one name never exist at once. So if the old one had a leader after the new one's creation
- * time, this was a move: before nats-server 2.12, a repeated create gives a stream's later replicas a new time.
- */
-static bool was_led_after(const struct model *model, const struct stream_row *row,
-                          int64_t created_ns)
+/* Before nats-server 2.12, a repeated create gives a stream's later replicas a new creation time. */
+static bool renews_creation_times(const struct model *model, uint32_t region)
 {
-    int64_t since_ns = wide_add(model->at_ns, -created_ns);
-    return row->is_from_leader && row->sample_mono_ns != NEVER &&
-           model_age(model, row->sample_mono_ns) < wide_add(since_ns, -CREATED_BLUR_NS);
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        struct version version;
+        if (model->servers[i].region == region &&
+            version_parse(model->servers[i].version, &version) &&
+            version_compare(&version, &(struct version){2, 12, 0}) < 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void replace_stream(struct model *model, uint32_t stream, uint32_t region,
-                           int64_t created_ns)
+                           int64_t created_ns, uint64_t last_seq)
 {
     struct stream_row *row = &model->streams[stream];
     const char *from = model->regions[row->region].name;
     bool is_by_failover = row->successor != NULL || moved_is_reclaiming(model, region);
-    bool is_moved = !is_by_failover && was_led_after(model, row, created_ns);
+    /* If it is another stream after all, origin_break_of() finds that by its first message. */
+    bool is_moved = renews_creation_times(model, region) && last_seq >= row->last_seq;
     uint32_t successor = model_find_stream(model, row->account, row->successor);
     if (successor != ROW_NONE && model->streams[successor].mirror == ROW_NONE) {
         model->streams[successor].is_interim = true;
@@ -281,7 +285,7 @@ bool identity_accepts(struct model *model, uint32_t stream, uint32_t region,
         }
         return true;
     case REPORT_NEWER:
-        replace_stream(model, stream, region, event->created_ns);
+        replace_stream(model, stream, region, event->created_ns, event->last_seq);
         return true;
     case REPORT_ELSEWHERE:
         row->alias_created_ns =
@@ -306,7 +310,7 @@ bool identity_accepts_handover(struct model *model, uint32_t stream, uint32_t re
         return true;
     }
     if (event->created_ns > row->created_ns) {
-        replace_stream(model, stream, region, event->created_ns);
+        replace_stream(model, stream, region, event->created_ns, event->last_seq);
         return true;
     }
     if (event->successor != NULL && row->former_region == NULL) {

@@ -244,16 +244,29 @@ static void a_restored_stream_moves_with_two_creation_times(void **state)
 static void a_repeated_create_before_a_move_does_not_break_the_mirror(void **state)
 {
     (void)state;
-    int64_t declared_ns = world.at_ns;
+    world.version = "2.10.27";
     pass(10);
     streams[ORIGIN].servers = RG2;
     streams[ORIGIN].leader = 4;
-    streams[ORIGIN].created_ns = declared_ns;
+    streams[ORIGIN].created_ns = world.at_ns;
     pass(8);
     struct mirror_view mirror = world_mirror_view(&world, "APP", "ORDERS_MIRROR");
     assert_string_equal(mirror.origin_region, "rg2");
     assert_int_equal(mirror.origin_break, ORIGIN_WHOLE);
     assert_false(world_has_change(&world, "was reset"));
+}
+
+static void a_shorter_stream_of_that_name_breaks_its_mirror_on_old_servers(void **state)
+{
+    (void)state;
+    world.version = "2.10.27";
+    pass(10);
+    streams[ORIGIN].servers = RG2;
+    streams[ORIGIN].leader = 4;
+    streams[ORIGIN].created_ns = world.at_ns;
+    streams[ORIGIN].seq = 3;
+    pass(8);
+    assert_true(world_has_change(&world, "was reset"));
 }
 
 static void a_mirror_that_reconnects_after_a_move_is_asleep(void **state)
@@ -316,6 +329,8 @@ int main(void)
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_repeated_create_before_a_move_does_not_break_the_mirror,
                                         names_begin, names_end),
+        cmocka_unit_test_setup_teardown(
+            a_shorter_stream_of_that_name_breaks_its_mirror_on_old_servers, names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_mirror_that_reconnects_after_a_move_is_asleep,
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(the_new_copy_is_not_stalled_before_its_first_contact,
