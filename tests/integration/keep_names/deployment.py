@@ -96,6 +96,9 @@ class Deployment(Testbed):
 
     def __init__(self, farshore, servers=1, origins=None, has_tails=True, keeps_names=True, consumers=None, jetstream=""):
         super().__init__({"east": servers, "west": servers, "arbiter": 1}, accounts=(ACCOUNT,), jetstream=jetstream, farshore=farshore)
+        if server_version() < (2, 10):  # if two requests make such a server load an account at once, its JSZ omits the account's streams
+            for name in self.ports:
+                self.client(ACCOUNT, name).close()
         if server_version() < (2, 11):  # 30 s after its meta group starts, such a server deletes the consumers of mirrors as orphans
             time.sleep(31)
         self.origins = origins or ORIGINS
