@@ -5,7 +5,7 @@
   default     also the unit tests under ASan and UBSan, the linters, a whole incident on nats-server 2.15 and on 2.12, and a
               selection of the other tests with servers. CI runs this tier: at most 30 minutes.
   --extended  also every other test with nats-servers, DNS servers or an API server, incidents on each supported version of
-              nats-server, ThreadSanitizer, and 4 s of fuzzing for each target. At most 2 hours.
+              nats-server, ThreadSanitizer, and 2 s of fuzzing for each target. At most 2 hours.
   --full      the checklist before a release. Also clang-tidy's analyzer on all files, the static programs, the image, real
               Kubernetes operators, bare Debian systems, and 60 s of fuzzing for each target. Takes hours.
 

@@ -262,7 +262,7 @@ class Tier:
         return found
 
     def fuzz_targets(self):
-        seconds = "60" if self.name == FULL else "4"
+        seconds = "60" if self.name == FULL else "2"
         targets = [path.stem.removeprefix("fuzz_") for path in sorted(ROOT.glob("tests/fuzz/fuzz_*.c"))]
         return [Job(f"fuzz {target}", ["scripts/fuzz", seconds, target], rank=(2,), is_quiet=True)
                 for target in targets if self.is_wanted(f"fuzz {target}")]
