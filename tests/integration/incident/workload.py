@@ -48,6 +48,8 @@ def pick_streams(dice, version):
         streams = [entry for entry in streams if entry["name"] not in ("NEWS", "ALERTS")]
         for entry in streams:
             entry.get("bucket", entry.get("config"))["num_replicas"] = 3
+    if version < (2, 11):  # a mirror stalls when it misses a revision of a lock, as it does in any move (docs/SERVERS.md)
+        streams = [entry for entry in streams if not entry.get("is_lock")]
     for entry, declare in zip(dice.sample(streams, len(streams)), itertools.cycle(DECLARE)):
         entry["declare"] = declare
     return streams
