@@ -34,6 +34,7 @@ struct evt_stream {
      */
     const char *raft;
     const char *lost_leader; /* still named by a replica that has stopped; else NULL */
+    const char *group;       /* the Raft group's name, which a move keeps; NULL if not reported */
 };
 
 struct evt_mirror {

@@ -117,7 +117,7 @@ struct jsz_stream {
     char name[JSZ_NAME_BYTES];
     int64_t created_ns;
     bool has_cluster; /* false on a server on its own */
-    char cluster[JSZ_NAME_BYTES], leader[JSZ_NAME_BYTES];
+    char cluster[JSZ_NAME_BYTES], leader[JSZ_NAME_BYTES], group[JSZ_NAME_BYTES];
     struct json_span replicas; /* array of the group's servers but the leader */
     struct jsz_state state;
     bool has_mirror;

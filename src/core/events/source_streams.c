@@ -659,6 +659,7 @@ static const struct event_field stream_fields[] = {
     TEXT("peers", stream.peers),
     TEXT("raft", stream.raft),
     TEXT("lost_leader", stream.lost_leader),
+    TEXT("group", stream.group),
 };
 
 static const struct event_field mirror_fields[] = {
@@ -901,6 +902,7 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("past_harm_last_ns", past_harm.last_ns, STATE_I64),
     COLUMN_ADDED("past_harm_writes", past_harm.writes, STATE_I64),
     COLUMN_ADDED("past_harm_written_ns", past_harm.written_ns, STATE_I64),
+    COLUMN_ADDED("group_hash", group_hash, STATE_U64),
 };
 #undef ROW
 

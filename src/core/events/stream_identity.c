@@ -3,8 +3,8 @@
  *
  * A name is unique in its account across the super-cluster, yet two regions can report it:
  *
- *   move        The stream's placement changed. It keeps its creation time, and its row follows its
- *               leader.
+ *   move        The stream's placement changed, and its row follows its leader. It keeps its Raft
+ *               group. Its creation time changes before nats-server 2.12, after a repeated create.
  *   replaced    It was deleted and created in another region, as in a failover that keeps names. The
  *               newer stream takes the row, and nothing of the old one is kept.
  *   stale copy  A server that missed the delete still lists the old stream. It is counted for that
@@ -26,7 +26,7 @@
 #include "core/health/stream_alarms.h"
 #include "core/health/subject_drift.h"
 #include "core/model/wiring.h"
-#include "core/util/versions.h"
+#include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/plan_step.h"
@@ -80,28 +80,12 @@ static void forget_samples(struct stream_row *row)
     row->origin_break = ORIGIN_WHOLE;
 }
 
-/* Before nats-server 2.12, a repeated create gives a stream's later replicas a new creation time. */
-static bool renews_creation_times(const struct model *model, uint32_t region)
-{
-    for (uint32_t i = 0; i < model->server_count; i++) {
-        struct version version;
-        if (model->servers[i].region == region &&
-            version_parse(model->servers[i].version, &version) &&
-            version_compare(&version, &(struct version){2, 12, 0}) < 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void replace_stream(struct model *model, uint32_t stream, uint32_t region,
-                           int64_t created_ns, uint64_t last_seq)
+                           int64_t created_ns)
 {
     struct stream_row *row = &model->streams[stream];
     const char *from = model->regions[row->region].name;
     bool is_by_failover = row->successor != NULL || moved_is_reclaiming(model, region);
-    /* If it is another stream after all, origin_break_of() finds that by its first message. */
-    bool is_moved = renews_creation_times(model, region) && last_seq >= row->last_seq;
     uint32_t successor = model_find_stream(model, row->account, row->successor);
     if (successor != ROW_NONE && model->streams[successor].mirror == ROW_NONE) {
         model->streams[successor].is_interim = true;
@@ -120,6 +104,7 @@ static void replace_stream(struct model *model, uint32_t stream, uint32_t region
     row->deleted_created_ns = row->created_ns;
     row->created_ns = created_ns;
     row->alias_created_ns = 0;
+    row->group_hash = 0;
     model_free_text(model, &row->former_region);
     model_set_text(model, &row->replaced_from, from);
     row->replaced_mono_ns = model->mono_ns;
@@ -127,8 +112,6 @@ static void replace_stream(struct model *model, uint32_t stream, uint32_t region
     writes_moved(model, row->stream);
     if (is_by_failover) {
         identity_note_reclaimed(model, row);
-    } else if (is_moved) {
-        model_free_text(model, &row->replaced_from);
     }
 }
 
@@ -218,6 +201,11 @@ static bool follows_our_leader(const struct model *model, const struct stream_ro
            text_equal(event->leader, model->servers[row->sample_server].name);
 }
 
+static uint64_t hash_group(const struct evt_stream *event)
+{
+    return event->group != NULL ? hash_text(HASH_SEED, event->group) | 1 : 0;
+}
+
 static bool is_deleted_one(const struct stream_row *row, int64_t created_ns)
 {
     int64_t apart_ns = wide_add(created_ns, -row->deleted_created_ns);
@@ -241,8 +229,10 @@ static enum report classify(const struct model *model, const struct stream_row *
     if (row->is_past && row->created_ns == 0 && event->created_ns != 0) {
         return REPORT_NEWER; /* the row is from a journal, which has no creation time */
     }
+    bool is_same_group = row->group_hash != 0 && hash_group(event) == row->group_hash;
     if (row->created_ns == 0 || event->created_ns == 0 || event->created_ns == row->created_ns ||
-        event->created_ns == row->alias_created_ns || follows_our_leader(model, row, event)) {
+        event->created_ns == row->alias_created_ns || is_same_group ||
+        follows_our_leader(model, row, event)) {
         return event->is_leader || is_gone ? REPORT_OWN : REPORT_ELSEWHERE;
     }
     if (event->created_ns < row->created_ns && !is_gone) {
@@ -283,9 +273,10 @@ bool identity_accepts(struct model *model, uint32_t stream, uint32_t region,
         if (row->region != ROW_NONE && row->region != region && !wiring_is_stretched(model)) {
             note_move(model, stream, region, event->created_ns);
         }
+        row->group_hash = event->group != NULL ? hash_group(event) : row->group_hash;
         return true;
     case REPORT_NEWER:
-        replace_stream(model, stream, region, event->created_ns, event->last_seq);
+        replace_stream(model, stream, region, event->created_ns);
         return true;
     case REPORT_ELSEWHERE:
         row->alias_created_ns =
@@ -310,7 +301,7 @@ bool identity_accepts_handover(struct model *model, uint32_t stream, uint32_t re
         return true;
     }
     if (event->created_ns > row->created_ns) {
-        replace_stream(model, stream, region, event->created_ns, event->last_seq);
+        replace_stream(model, stream, region, event->created_ns);
         return true;
     }
     if (event->successor != NULL && row->former_region == NULL) {

@@ -112,6 +112,7 @@ static void read_state(struct json_reader *in, void *target)
 static const struct json_field group_fields[] = {
     {"name", JSON_AS_NAME(struct jsz_stream, cluster)},
     {"leader", JSON_AS_NAME(struct jsz_stream, leader)},
+    {"raft_group", JSON_AS_NAME(struct jsz_stream, group)},
     {"replicas", JSON_AS_SPAN(struct jsz_stream, replicas)},
     {0},
 };

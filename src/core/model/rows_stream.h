@@ -155,6 +155,7 @@ struct stream_row {
     int64_t replaced_mono_ns;    /* since when */
     int64_t deleted_created_ns;  /* creation time of a deleted stream of this name; 0 none known */
     int64_t alias_created_ns;    /* a second one that its own replicas report; 0 none */
+    uint64_t group_hash;         /* of its Raft group's name; 0 none known */
     char *moved_from;            /* the region that it left without a known run; NULL none */
     int64_t moved_at_ns;         /* UTC */
     int64_t quorum_lost_mono_ns; /* of an advisory while a run moved it; 0 none is pending */

@@ -182,6 +182,7 @@ static void put_state(const struct jsz *jsz, const struct jsz_stream *stream, bo
                                    .peers = has_peers ? join_peers(jsz, stream, peers) : NULL,
                                    .raft = decode_raft_members(stream, jsz->server, raft),
                                    .lost_leader = decode_raft_lost_leader(stream, jsz->server),
+                                   .group = decode_text_or_null(stream->group),
                                }});
 }
 

@@ -57,6 +57,7 @@ static void post_stream(const struct replicas *stream, unsigned server)
     state.u.stream.created_ns = stream->created_ns;
     state.u.stream.last_ts_ns = stream->last_ts_ns;
     state.u.stream.raft = stream->raft;
+    state.u.stream.group = stream->group;
     state.u.stream.lost_leader =
         (stream->stopped >> server & 1) != 0 ? state.u.stream.leader : NULL;
     world_post(&world, &state);

@@ -28,9 +28,9 @@ struct replicas {
     const char *consumer_raw;
     bool has_clients, has_pull_request;
     int64_t pending, last_ts_ns;
-    const char *raft;    /* as in evt_stream */
-    unsigned stopped;    /* servers whose replica has stopped */
-    bool is_backing_off; /* a mirror that has had no contact with its origin for minutes */
+    const char *raft, *group; /* as in evt_stream */
+    unsigned stopped;         /* servers whose replica has stopped */
+    bool is_backing_off;      /* a mirror that has had no contact with its origin for minutes */
 };
 
 enum {

@@ -240,32 +240,43 @@ static void a_restored_stream_moves_with_two_creation_times(void **state)
     assert_false(world_has_change(&world, "was reset"));
 }
 
-/* No poll sees the new replicas under the old leader, as in the quick move of a small stream. */
-static void a_repeated_create_before_a_move_does_not_break_the_mirror(void **state)
+/* The old leader's last report arrives after the new one's first, which has another creation time. */
+static bool has_stale_copy_in_quick_move(const char *new_group)
 {
-    (void)state;
-    world.version = "2.10.27";
+    streams[ORIGIN].group = "S-R3F-old";
     pass(10);
+    struct replicas old = streams[ORIGIN];
     streams[ORIGIN].servers = RG2;
     streams[ORIGIN].leader = 4;
     streams[ORIGIN].created_ns = world.at_ns;
+    streams[ORIGIN].group = new_group;
+    streams[EXTRA_STALE] = old;
+    streams[EXTRA_STALE].seq += 2;
+    streams[ORIGIN].seq += 2;
+    pass(1);
+    streams[EXTRA_STALE].seq += 2;
+    streams[ORIGIN].seq += 2;
+    pass(1);
+    bool is_stale = moved_of(0).state == MOVED_STALE;
+    streams[EXTRA_STALE] = (struct replicas){0};
     pass(8);
+    return is_stale;
+}
+
+static void a_repeated_create_before_a_move_raises_no_alarm(void **state)
+{
+    (void)state;
+    assert_false(has_stale_copy_in_quick_move("S-R3F-old"));
     struct mirror_view mirror = world_mirror_view(&world, "APP", "ORDERS_MIRROR");
     assert_string_equal(mirror.origin_region, "rg2");
     assert_int_equal(mirror.origin_break, ORIGIN_WHOLE);
     assert_false(world_has_change(&world, "was reset"));
 }
 
-static void a_shorter_stream_of_that_name_breaks_its_mirror_on_old_servers(void **state)
+static void another_raft_group_is_another_stream(void **state)
 {
     (void)state;
-    world.version = "2.10.27";
-    pass(10);
-    streams[ORIGIN].servers = RG2;
-    streams[ORIGIN].leader = 4;
-    streams[ORIGIN].created_ns = world.at_ns;
-    streams[ORIGIN].seq = 3;
-    pass(8);
+    assert_true(has_stale_copy_in_quick_move("S-R3F-new"));
     assert_true(world_has_change(&world, "was reset"));
 }
 
@@ -327,10 +338,10 @@ int main(void)
                                         names_end),
         cmocka_unit_test_setup_teardown(a_restored_stream_moves_with_two_creation_times,
                                         names_begin, names_end),
-        cmocka_unit_test_setup_teardown(a_repeated_create_before_a_move_does_not_break_the_mirror,
+        cmocka_unit_test_setup_teardown(a_repeated_create_before_a_move_raises_no_alarm,
                                         names_begin, names_end),
-        cmocka_unit_test_setup_teardown(
-            a_shorter_stream_of_that_name_breaks_its_mirror_on_old_servers, names_begin, names_end),
+        cmocka_unit_test_setup_teardown(another_raft_group_is_another_stream, names_begin,
+                                        names_end),
         cmocka_unit_test_setup_teardown(a_mirror_that_reconnects_after_a_move_is_asleep,
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(the_new_copy_is_not_stalled_before_its_first_contact,
