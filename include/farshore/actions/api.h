@@ -188,13 +188,6 @@ enum fs_status api_change(struct api *api, const struct api_right *right,
  */
 int64_t api_mean_stream(struct api *api, const char *region, const char *stream, int64_t since_ns,
                         int64_t created_ns);
-/*
- * Call it when the stream's leader has just responded. If that was the meant stream, no namesake is
- * older than the response. Before nats-server 2.12, the new replicas of a move report the time of an
- * application's last repeated create as the creation time.
- */
-void api_confirm_stream(struct api *api, const struct api_right *right, const char *region,
-                        const char *stream);
 
 /* The servers were read for a plan at this UTC time, which spares its first steps another look. */
 void api_trust_plan(struct api *api, int64_t planned_ns);

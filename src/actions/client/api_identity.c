@@ -25,7 +25,6 @@
 #include "farshore/base/hash.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/move.h"
-#include "farshore/core/wide.h"
 
 #define VALID_NS (10 * NS_PER_S)
 #define STALL_NS NS_PER_S
@@ -37,6 +36,7 @@ struct api_stream {
     int64_t since_ns, meant_ns; /* as in api_mean_stream(); 0 if not set */
     int64_t created_ns;         /* as last reported; 0 if there was no such stream */
     int64_t born_ns;            /* the same by this machine's clock, at the earliest */
+    uint64_t group;             /* a hash of its Raft group's name; 0 if none was reported */
     int64_t read_ns;            /* clock_boot_ns() before that report was requested */
 };
 
@@ -161,6 +161,20 @@ static int64_t born_at(int64_t created_ns, int64_t server_ns, int64_t asked_ns)
     return created_ns > 0 && server_ns > 0 ? asked_ns - (server_ns - created_ns) : created_ns;
 }
 
+/* Before nats-server 2.12, a stream that an application has declared again reports a new creation time
+ * when it moves. It keeps its Raft group, whose name is random, so the first time still counts. */
+static void note_report(struct api_stream *row, const char *group, int64_t created_ns,
+                        int64_t server_ns, struct api_moment sent)
+{
+    uint64_t hash = group[0] != '\0' ? hash_text(HASH_SEED, group) | 1 : 0;
+    if (hash == 0 || hash != row->group) {
+        row->created_ns = created_ns;
+        row->born_ns = born_at(created_ns, server_ns, sent.wall_ns);
+    }
+    row->group = hash;
+    row->read_ns = sent.boot_ns;
+}
+
 bool api_is_younger(struct json_span info, int64_t asked_ns, int64_t since_ns)
 {
     int64_t created_ns = 0, server_ns = 0;
@@ -172,7 +186,7 @@ bool api_is_younger(struct json_span info, int64_t asked_ns, int64_t since_ns)
 void api_end_request(struct api *api, const struct api_request *request,
                      const struct api_reply *reply, struct api_moment sent)
 {
-    char stream[STREAM_NAME_BYTES];
+    char stream[STREAM_NAME_BYTES], group[JSZ_NAME_BYTES];
     int64_t created_ns = 0, server_ns = 0;
     struct json_span info = json_span_buf(&reply->body);
     (void)api_begin_request(api);
@@ -185,13 +199,12 @@ void api_end_request(struct api *api, const struct api_request *request,
         return;
     }
     (void)json_get_time(info, "ts", &server_ns);
+    bool has_group = json_get_text(info, "cluster.raft_group", group, sizeof(group));
     pthread_mutex_lock(&api->pool->mutex);
     struct api_stream *row =
         find_row(&api->pool->streams, key_of(api->pool, api->key, request->region, stream));
     if (row != NULL && is_read && sent.boot_ns >= row->read_ns) {
-        row->created_ns = created_ns;
-        row->born_ns = born_at(created_ns, server_ns, sent.wall_ns);
-        row->read_ns = sent.boot_ns;
+        note_report(row, has_group ? group : "", created_ns, server_ns, sent);
     }
     if (row != NULL && is_created && row->since_ns != API_ANY_STREAM) {
         row->since_ns = clock_wall_ns();
@@ -258,9 +271,7 @@ static void take_listed(void *context, const struct jsz_account *account, struct
         if (row != NULL && stream.created_ns > 0 &&
             (row->read_ns < listing->sent.boot_ns ||
              (row->read_ns == listing->sent.boot_ns && stream.created_ns > row->created_ns))) {
-            row->created_ns = stream.created_ns;
-            row->born_ns = born_at(stream.created_ns, listing->server_ns, listing->sent.wall_ns);
-            row->read_ns = listing->sent.boot_ns;
+            note_report(row, stream.group, stream.created_ns, listing->server_ns, listing->sent);
         }
     }
     pthread_mutex_unlock(&pool->mutex);
@@ -369,25 +380,6 @@ static bool read_row(struct api *api, uint64_t key, struct api_stream *out, bool
     return row != NULL;
 }
 
-static bool is_meant(const struct api_stream *row, const struct api_right *right)
-{
-    return row->created_ns == row->meant_ns ||
-           row->born_ns <= (row->since_ns != 0 ? row->since_ns : right->planned_ns);
-}
-
-void api_confirm_stream(struct api *api, const struct api_right *right, const char *region,
-                        const char *stream)
-{
-    pthread_mutex_lock(&api->pool->mutex);
-    struct api_stream *row =
-        find_row(&api->pool->streams, key_of(api->pool, api->key, region, stream));
-    if (row != NULL && row->created_ns != 0 && is_meant(row, right)) {
-        int64_t asked_ns = clock_wall_ns() - (clock_boot_ns() - row->read_ns);
-        row->since_ns = wide_later(row->since_ns, asked_ns);
-    }
-    pthread_mutex_unlock(&api->pool->mutex);
-}
-
 enum fs_status api_prove_stream(struct api *api, const struct api_right *right,
                                 const struct api_request *request, struct err *err)
 {
@@ -406,7 +398,8 @@ enum fs_status api_prove_stream(struct api *api, const struct api_right *right,
     if (!has_row) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    if (is_meant(&row, right)) {
+    if (row.created_ns == row.meant_ns ||
+        row.born_ns <= (row.since_ns != 0 ? row.since_ns : right->planned_ns)) {
         return ST_OK;
     }
     (void)time_print_iso(created, row.created_ns);

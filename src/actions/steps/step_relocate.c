@@ -407,9 +407,6 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
             relocate_create_anchors(ctx);
         }
     }
-    if (at->is_moving && watch->is_led_from_source) {
-        api_confirm_stream(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream);
-    }
     watch->has_seen_move = watch->has_seen_move || at->is_moving;
     if (at->missing > 0 && (!watch->is_begun || copied < watch->copied)) {
         watch->is_begun = true; /* the lag is not reported before the copy has begun */
