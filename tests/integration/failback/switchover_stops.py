@@ -53,7 +53,7 @@ def aborted(scene, streams, text, where):
     code, _ = Run(scene, *streams.words(name), stop=text, where=where).end()
     scene.say.check(code == -signal.SIGKILL, "%s: it is dead" % title)
     _, last = Run(scene, "--resume", scene.runs()[-1], "--abort", may_repeat=False).end()
-    scene.say("--", "%s: %s" % (title, last))
+    scene.say.check("the fence can still arrive" in last["text"], "%s: the run does not call it undone: %s" % (title, last))
     streams.check_back(name, title)
     if scene.owner(name.lower() + ".a") == name:
         streams.plan(name)  # waits until the mirror follows again
@@ -135,7 +135,9 @@ def stall(scene, streams):
     scene.lab.fault("stall", "rg2-rg3")
     let_go()
     _, last = run.end()
-    scene.say("--", "%s: %s" % (title, last))
+    scene.say.check("the fence can still arrive" in last["text"], "%s: the run does not call it undone: %s" % (title, last))
     scene.lab.fault("heal", "rg1-rg2")
     scene.lab.fault("heal", "rg2-rg3")
-    scene.say.wait("%s: the origin takes writes" % title, lambda: scene.owner(name.lower() + ".a") == name, 10)
+    scene.say.wait("%s: the meta group responds" % title, lambda: scene.owner(name.lower() + ".a") or scene.owner("_FENCED.%s.a" % name), 30)
+    scene.say.wait("%s: a resume finishes the run" % title, lambda: Run(scene, "--resume", last["run"], may_repeat=False).end()[0] == 0, 60)
+    streams.check(name, title)
