@@ -225,7 +225,11 @@ const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *str
     *config = listed != NULL && listed->raw != NULL ? listed->raw
               : row != NULL                         ? row->raw_config
                                                     : NULL;
-    bool is_there = row != NULL ? row->region == ctx->from : listed != NULL && listed->is_assigned;
+    /* If the meta leader has listed the account's streams, that is newer than the region's last report. */
+    bool has_list = plan_find_listed(ctx->facts, stream->account, stream->origin) != NULL;
+    bool is_assigned = listed != NULL && listed->is_assigned;
+    bool is_there =
+        row != NULL ? row->region == ctx->from && (is_assigned || !has_list) : is_assigned;
     return is_there ? plan_keep(ctx->plan, name) : NULL;
 }
 

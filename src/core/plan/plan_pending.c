@@ -63,6 +63,19 @@ static bool awaits_report(const struct model *model, const struct plan_stream *s
     return text_equal(stream->lack, PLAN_NEVER_SEEN) && (exists || stream->is_promoted);
 }
 
+/* A stream that only the stored state has may have been deleted since. Its servers' next lists say so. */
+static bool has_unconfirmed_stream(const struct model *model, uint32_t region)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->account != NULL && row->region == region && row->is_past &&
+            row->gone_mono_ns == NEVER && row->seen_mono_ns < row->past_mono_ns) {
+            return model->regions[region].verdict == VERDICT_OK;
+        }
+    }
+    return false;
+}
+
 /* A plan from a part of the reports would leave streams out, or stop for a lack that is none. */
 static const char *find_unreported(const struct model *model, const struct plan *plan,
                                    uint32_t from)
@@ -74,7 +87,7 @@ static const char *find_unreported(const struct model *model, const struct plan 
             from != ROW_NONE ? i == from || text_equal(row->name, plan->to) : row->is_configured;
         bool is_connected = row->last_mono_ns == NEVER && row->conn == CONN_UP;
         if (is_needed && !is_dying && (is_connected || judge_answers(model, i)) &&
-            !judge_has_reported(model, i)) {
+            (!judge_has_reported(model, i) || (i == from && has_unconfirmed_stream(model, i)))) {
             return row->name;
         }
     }

@@ -11,6 +11,7 @@
 #include "core/health/fate_impl.h"
 #include "core/health/judge.h"
 #include "core/health/loss.h"
+#include "core/health/stream_life.h"
 #include "core/util/store.h"
 #include "core/util/versions.h"
 #include "farshore/base/assert.h"
@@ -199,6 +200,18 @@ static bool may_be_orphan(const struct plan_ctx *ctx, const struct stream_row *o
            plan_fate_options(ctx, origin->stream).promotes_orphans;
 }
 
+/* A planned move deletes tail mirrors, and the region may have died before it reported that. */
+static bool died_in_a_move(const struct plan_ctx *ctx, const struct stream_row *origin)
+{
+    const struct model *model = ctx->model;
+    for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        if (stream_is_move_copy(&model->streams[model->mirrors[m].stream])) {
+            return verb_has(ctx->plan->verb, VERB_NEEDS_DEATH);
+        }
+    }
+    return false;
+}
+
 /* The region's lists may lack a stream without a leader, so the meta leader is asked. If it does not
  * respond, G5 objects. */
 static bool is_named_orphan(const struct plan_ctx *ctx, const struct stream_row *origin)
@@ -277,7 +290,8 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     }
     stream->retention = read_text(plan, raws.own, "retention");
     plan_take_unseen(ctx, stream, &raws);
-    stream->unseen.is_asked |= !stream->is_promoted && may_be_orphan(ctx, row);
+    stream->unseen.is_asked |=
+        !stream->is_promoted && (may_be_orphan(ctx, row) || died_in_a_move(ctx, row));
     stream->again = other->msgs > row->msgs ? other->msgs - row->msgs : 0;
     const struct mirror_scope scope = mirror_scope_of(raws.copy, raws.own);
     stream->is_partial = scope.skips || scope.renames;

@@ -376,6 +376,30 @@ static void jobs_that_were_done_but_not_replicated_are_not_reconciled(void **sta
     assert_string_equal(value_of("hold.X", "held"), "[\"_HELD.FARSHORE_TAIL_X.95\"]");
 }
 
+static void a_tail_mirror_that_a_move_has_just_deleted_is_not_held(void **state)
+{
+    static const struct plan_origin listed[] = {
+        {.account = "APP", .stream = "FARSHORE_TAIL_X", .is_assigned = true},
+        {.account = "APP", .stream = "X", .is_assigned = true}};
+    (void)state;
+    put_x(ORIGIN("X", LIMITS), 1);
+    put_tail(1, 100, TAIL);
+    struct event copy = world_mirror("APP", "FARSHORE_COPY_rg2_X", "X", WORLD_MS);
+    put_stream("FARSHORE_COPY_rg2_X", 3, 1, 80);
+    world_post(&world, &copy);
+    kill_primary();
+    facts.origins = listed;
+    facts.origin_count = 2;
+    make(VERB_FAILOVER, true);
+    assert_true(plan->streams[0].unseen.is_asked);
+    assert_non_null(strstr(plan_world_ids(plan), "hold.X"));
+    facts.origins = listed + 1;
+    facts.origin_count = 1;
+    make(VERB_FAILOVER, true);
+    assert_null(strstr(plan_world_ids(plan), "hold.X"));
+    expect("G33:X", GUARD_WARN, "X has no tail mirror");
+}
+
 static void interest_comes_after_the_consumers(void **state)
 {
     (void)state;
@@ -1116,6 +1140,7 @@ int main(void)
         TEST(a_work_queue_without_open_jobs_needs_no_waiver),
         TEST(a_risk_is_accepted_only_for_its_stream_and_within_its_limit),
         TEST(jobs_that_were_done_but_not_replicated_are_not_reconciled),
+        TEST(a_tail_mirror_that_a_move_has_just_deleted_is_not_held),
         TEST(interest_comes_after_the_consumers),
         TEST(only_the_copy_has_a_placement_that_its_owner_did_not_declare),
         TEST(a_consumer_with_a_history_is_created_with_its_stream),

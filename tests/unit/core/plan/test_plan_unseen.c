@@ -213,6 +213,16 @@ static void every_verb_waits_for_the_reports_of_a_region_that_responds(void **st
     unseen_world_mirror("APP", "ORPHAN_MIRROR", "ORPHAN");
     make(&plan_world_told, &request);
     assert_null(pending().unreported);
+    /* A dead observer has stored a stream that may no longer exist. */
+    world_post(&world, &(struct event){.type = EVT_PAST_STREAM,
+                                       .u.past_stream = {.account = "APP",
+                                                         .stream = "STORED",
+                                                         .cluster = "rg1",
+                                                         .age_ns = 60 * NS_PER_S}});
+    assert_string_equal(pending().unreported, "rg1");
+    event = world_stream("APP", "STORED", 0, 1);
+    world_post(&world, &event);
+    assert_null(pending().unreported);
 }
 
 static void observe(unsigned seconds, int64_t unheard_s)
