@@ -58,7 +58,7 @@ def judge(fate, streams, checks, plan):
 def deployments(site):
     site.super_cluster(dict.fromkeys(REGIONS, 1))
     site.configure(REGIONS, nats={"operator": {"sys": testbed.login("sys"), "app": [testbed.login(user) for user in USERS.values()]}})
-    clients = {account: site.client("rg1", user) for account, user in USERS.items()}
+    clients = {account: site.client(user, "rg1") for account, user in USERS.items()}
     site.add_buckets(clients["APP"], "rg2")
     streams = {key: value for seed in SEEDS for key, value in build(clients, seed).items()}
     site.move_meta_leader("rg2")

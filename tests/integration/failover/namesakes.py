@@ -108,10 +108,9 @@ def watchdogs():
         check("the failover is DONE", run.wait().code == DONE, run.text)
         streams = [site.info("PAUSED"), recreate(site, "FENCED", subjects=["fenced.>"])]
         site.start("east")
-        retry("the end of the watchdogs", lambda: not site.keepers() or not all(is_unchanged(site, before) for before in streams), 60)
-        for before in streams:
-            name = before["config"]["name"]
-            check(f"the new {name} keeps its config and its region", is_unchanged(site, before), site.info(name))
+        retry("the end of the watchdogs", lambda: not site.keepers(), 60)
+        for before in streams:  # a stale copy may still answer, but a change by a watchdog would last
+            retry(f"the new {before['config']['name']} with its config, in its region", lambda before=before: is_unchanged(site, before), 30)
 
 
 if __name__ == "__main__":

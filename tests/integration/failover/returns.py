@@ -127,6 +127,8 @@ def lose(lab, say, watch):
     client = app(lab, "rg2")
     say.wait("the observer keeps what rg1 holds", lambda: all(
         is_kept(client, "streams", account=account, stream=stream) for account, stream in lab.origins()), 30)
+    # It saves its first sample at once, but only the second gives a write rate, and so a bound of the loss.
+    time.sleep(max(0, kept(client, "streams")[0]["started_ns"] / 10**9 + 4 - time.time()))
     watch.wait("it has seen the streams", lambda line: line["mirrors"] and all(
         row["origin_region"] == "rg1" and row["state"] == "CAUGHT UP" for row in line["mirrors"]), 30)
     lab.fault("kill", "rg1")

@@ -64,11 +64,12 @@ def check_complete(site, written, region):
 
 
 def first_away(site, region):
-    """A stream that has no leader in the region, or still is a mirror. Each dead one costs a timeout."""
+    """A stream that has no leader in the region, or takes no write. A leader stays for some seconds after its quorum is gone."""
     def is_there(name):
         info = site.request("$JS.API.STREAM.INFO." + name, region=region) or {}
         cluster = info.get("cluster", {})
-        return cluster.get("name") == region and cluster.get("leader") and "mirror" not in info["config"]
+        is_led = cluster.get("name") == region and cluster.get("leader") and "mirror" not in info["config"]
+        return is_led and site.request(site.origins[name]["subjects"][0].replace(">", "probe"), region=region).get("seq")
     return next((name for name in site.origins if not is_there(name)), None)
 
 

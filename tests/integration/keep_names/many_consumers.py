@@ -74,8 +74,10 @@ def names_kept():
             check("consumers that come with their stream cost no request", count == 0, count)
         site.check_positions("DEVICES")
         weekly = site.ask("CONSUMER.INFO.DEVICES.weekly")
-        check("the named consumer continues with its deliver policy",
-              (weekly["num_pending"], weekly["config"]["deliver_policy"]) == (1, "all"), weekly)
+        with site.client(ACCOUNT, "west") as client:
+            ((ack, _),) = pipeline(client, [("$JS.API.CONSUMER.MSG.NEXT.DEVICES.weekly", None)])
+        check("the named consumer continues at its second message, with its deliver policy",
+              (int(ack.split(".")[5]), weekly["config"]["deliver_policy"]) == (COUNT + 1, "all"), (ack, weekly))
 
 
 def names_not_kept():
