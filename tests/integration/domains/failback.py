@@ -137,7 +137,7 @@ def is_observed_in_west(site):
 
 
 def lost(farshore, _stop_at):
-    """West dies as soon as the observer has seen the stream that a switchover opened there."""
+    """West dies as soon as the observer has seen the stream that a switchover opened there, so its write rate may be unknown (G4)."""
     with add_front_steps(Domains(farshore, origins=ORDERS)) as site:
         site.publish("orders.x", [1, 2], "east")
         take(site, "ORDERS", "worker", 1, "east")
@@ -146,7 +146,7 @@ def lost(farshore, _stop_at):
         site.finish("switchover")
         retry("the observer's copy of west's config", lambda: is_observed_in_west(site))
         site.lose("west")
-        site.finish("failover", "--from", "west", waive=["G13", "G60"], retry_on=AFTER_LOSS)
+        site.finish("failover", "--from", "west", waive=["G4", "G13", "G60"], retry_on=AFTER_LOSS)
         check("the consumer is where it was", take(site, "ORDERS", "worker", 1, "east") == [2])
 
 

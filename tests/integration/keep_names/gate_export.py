@@ -207,13 +207,21 @@ def check_faults(world, store, key, ledger):
                any(file.read_bytes()[:3] == b"cmp" for file in folders.glob("PACKED3/stamp/stream/msgs/*.blk")))
 
 
+def have_applied(world):
+    """A follower learns of a commit only with the leader's next entry or heartbeat."""
+    states = {(stream["name"], *(stream["state"][key] for key in ("first_seq", "last_seq", "messages")))
+              for server in CIPHERS for account in world.monitor(server, "jsz?accounts=true&streams=true")["account_details"]
+              for stream in account.get("stream_detail", [])}
+    return len(states) == 2 * len(STREAMS)
+
+
 def play(world):
     has_batches = server_version() >= (2, 12)
     ledger = Ledger(world)
     create(ledger, has_batches)
     for r in "13":
         write_before_restart(ledger, r)
-    time.sleep(0.5)  # for the followers
+    retry("the followers", lambda: have_applied(world))
     world.kill("east", signal.SIGINT)
     world.start("east")
     ledger.connect()
@@ -223,7 +231,8 @@ def play(world):
         write_after_restart(ledger, r)
         write_shaped(ledger, "SHAPED" + r, has_batches)
     groups = groups_of(world)
-    time.sleep(1)  # for the followers, and for compression
+    retry("the followers", lambda: have_applied(world))
+    time.sleep(1)  # for compression
     crash_in_burst(world, ledger)
 
     union = {}
