@@ -464,7 +464,9 @@ bool kube_goal_read(const struct kube_step *step, const struct kube_history *his
                     struct json_span object, struct kube_goal *out)
 {
     *out = (struct kube_goal){.state = KUBE_GOAL_FAILED};
-    if (!json_is_valid(object) || !json_is_text(object, "metadata.name", step->name) ||
+    /* The reader accepts a raw NUL in a string, but parts of the object are kept as C strings. */
+    if (!json_is_valid(object) || memchr(object.text, '\0', object.length) != NULL ||
+        !json_is_text(object, "metadata.name", step->name) ||
         !json_get_text(object, "metadata.resourceVersion", out->resource_version,
                        sizeof(out->resource_version)) ||
         out->resource_version[0] == '\0') {
