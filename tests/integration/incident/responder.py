@@ -14,6 +14,7 @@ import time
 import guards
 from leaf_deployment import PAIRS
 from on_call import DONE, REFUSED, TAIL, Hold, check_resume_hint, confirm_setup, status_problems
+from testbed import has_start_race
 
 WAIVERS = {
     "G13": "the streams were moved within the last hour",
@@ -54,6 +55,18 @@ def restart_server(responder, step, line):
     return line
 
 
+def restart_outsider(responder, step, line):
+    """A 2.10 server can stay outside the meta group after its start. docs/SERVERS.md says to restart it."""
+    site = responder.site
+    if has_start_race() and "do not respond to the meta leader" in step["text"] and time.monotonic() > responder.progressed + 20:
+        peers = site.monitor(site.find_leader(list(site.running)), "jsz")["meta_cluster"]["replicas"]
+        for name in {peer["name"] for peer in peers if not peer["current"]} & set(site.running):
+            site.note(f"{name} is not current in the meta group (a race in nats-server 2.10): restarting it")
+            site.bounce(name, 0)
+            responder.progressed = time.monotonic()
+    return line
+
+
 def delete_old_mirror(responder, step, line):
     """As in "find out why X was deleted: only its mirror remains". The tenant confirms that it has deleted the stream.
 
@@ -86,7 +99,7 @@ def move_stranded(responder, step, line):
 
 
 # Each gets NEXT and its command, and returns the command to paste.
-CHORES = (import_exports, restart_server, delete_old_mirror, move_stranded)
+CHORES = (import_exports, restart_server, restart_outsider, delete_old_mirror, move_stranded)
 
 
 class Responder:
