@@ -241,10 +241,8 @@ static void recreate_mirror(struct executor *exec, size_t fence, size_t stopped,
     strbuf_destroy(&body);
 }
 
-/* Send the unfence, retrying without a meta leader or connection: writes fail until then.
- * *outcome is OUTCOME_REFUSED if it cannot take effect. */
-static enum step_check send_unfence(struct step_ctx *ctx, const struct step_ops *ops,
-                                    enum outcome *outcome)
+/* Send the unfence, retrying without a meta leader or connection: writes fail until then. */
+static enum step_check send_unfence(struct step_ctx *ctx, const struct step_ops *ops, bool *is_sent)
 {
     int64_t until_ns = clock_mono_ns() + ROLLBACK_NS;
     struct api_reply reply = {0};
@@ -255,10 +253,9 @@ static enum step_check send_unfence(struct step_ctx *ctx, const struct step_ops 
         clock_sleep_ns(RETRY_NS);
         status = ops->execute(ctx, &reply, &err);
     }
-    *outcome = status == ST_OK ? reply.outcome : OUTCOME_REFUSED;
-    bool is_sent = *outcome != OUTCOME_REFUSED;
-    enum step_check checked = is_sent ? run_find(ctx, ops, ROLLBACK_NS, false) : STEP_CHECK_NO;
-    if (!is_sent) {
+    *is_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
+    enum step_check checked = *is_sent ? run_find(ctx, ops, ROLLBACK_NS, false) : STEP_CHECK_NO;
+    if (!*is_sent) {
         text_copy(ctx->text, sizeof(ctx->text), status != ST_OK ? err.text : reply.text);
     }
     api_reply_end(&reply);
@@ -401,12 +398,12 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
     bool has_state = step_begin(&ctx, &err) == ST_OK;
     text_copy(ctx.text, sizeof(ctx.text), err.text);
     enum step_check checked = has_state ? run_find(&ctx, ops, NS_PER_S, true) : STEP_CHECK_NO;
-    enum outcome outcome = OUTCOME_OK;
     /* A fence without a reply may still be in flight, so send the unfence to override it. */
     if (has_state && (checked != STEP_CHECK_YES || fence == stopped)) {
+        bool is_sent = false;
         invalidate_drain(exec, drain);
-        checked = send_unfence(&ctx, ops, &outcome);
-        if (outcome == OUTCOME_REFUSED) {
+        checked = send_unfence(&ctx, ops, &is_sent);
+        if (!is_sent) {
             revalidate_drain(exec, drain);
         }
     }
@@ -420,9 +417,10 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
     char mirror[288] = "";
     recreate_mirror(exec, fence, stopped, mirror, sizeof(mirror));
     mark_undone(exec, fence, stopped);
+    /* A fence without a reply may wait in a stalled link, and overtake even a confirmed unfence. */
     (void)snprintf(note, ERR_TEXT_BYTES, "; %.100s accepts writes %s%s", back.stream,
-                   fence == stopped && outcome != OUTCOME_OK
-                       ? "now, but the fence can still arrive: resume once the servers respond"
+                   fence == stopped
+                       ? "now, but the fence can still arrive: if its writes fail, resume the run"
                        : "again: its subjects are restored",
                    mirror);
     return ROLLBACK_DONE;
