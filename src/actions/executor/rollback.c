@@ -420,7 +420,7 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
     /* A fence without a reply may wait in a stalled link, and overtake even a confirmed unfence. */
     (void)snprintf(note, ERR_TEXT_BYTES, "; %.100s accepts writes %s%s", back.stream,
                    fence == stopped
-                       ? "now, but the fence can still arrive: if its writes fail, resume the run"
+                       ? "now, but the fence can still arrive: check `farshore status` later"
                        : "again: its subjects are restored",
                    mirror);
     return ROLLBACK_DONE;

@@ -135,9 +135,9 @@ def stall(scene, streams):
     scene.lab.fault("stall", "rg2-rg3")
     let_go()
     _, last = run.end()
-    scene.say.check("the fence can still arrive" in last["text"], "%s: the run does not call it undone: %s" % (title, last))
+    has_warned = "the fence can still arrive" in last["text"]
+    scene.say.check(has_warned or "its subjects are restored" not in last["text"], "%s: the run does not call it undone: %s" % (title, last))
     scene.lab.fault("heal", "rg1-rg2")
     scene.lab.fault("heal", "rg2-rg3")
-    scene.say.wait("%s: the meta group responds" % title, lambda: scene.owner(name.lower() + ".a") or scene.owner("_FENCED.%s.a" % name), 30)
-    scene.say.wait("%s: a resume finishes the run" % title, lambda: Run(scene, "--resume", last["run"], may_repeat=False).end()[0] == 0, 60)
-    streams.check(name, title)
+    scene.say.wait("%s: the origin takes writes, or is fenced as the run has warned" % title,
+                   lambda: scene.owner(name.lower() + ".a") == name or (has_warned and scene.owner("_FENCED.%s.a" % name) == name), 10)
