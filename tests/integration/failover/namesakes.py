@@ -110,7 +110,7 @@ def watchdogs():
         site.start("east")
         retry("the end of the watchdogs", lambda: not site.keepers(), 60)
         for before in streams:  # a stale copy may still answer, but a change by a watchdog would last
-            retry(f"the new {before['config']['name']} with its config, in its region", lambda before=before: is_unchanged(site, before), 30)
+            retry(f"the new {before['config']['name']} with its config and region", lambda before=before: is_unchanged(site, before), 30)
 
 
 if __name__ == "__main__":
