@@ -160,7 +160,19 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
     return status;
 }
 
-/* Scale the mirror from one replica to the planned number. */
+/* True if the promoted stream's server is older than 2.10, which added `ts` to a stream's info. */
+static bool is_before_2_10(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    bool is_old = step_query_expected(ctx, &reply) == STEP_CHECK_YES &&
+                  json_has(json_span_buf(&reply.body), "type") &&
+                  !json_has(json_span_buf(&reply.body), "ts");
+    api_reply_end(&reply);
+    return is_old;
+}
+
+/* Scale the mirror from one replica to the planned number. A new follower that finds a false cycle
+ * tells nobody and never joins, so on old servers the promoted stream's config is resent first. */
 static enum fs_status add_replicas(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     char subject[STEP_SUBJECT_BYTES];
@@ -171,6 +183,9 @@ static enum fs_status add_replicas(struct step_ctx *ctx, struct api_reply *reply
     api_reply_end(reply);
     *reply = (struct api_reply){0};
     enum fs_status status = step_await_direct_copy(ctx, err);
+    if (status == ST_OK && is_before_2_10(ctx)) {
+        status = resend_promoted_config(ctx, err);
+    }
     status = status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
     return status == ST_OK && reply->outcome != OUTCOME_REFUSED
                ? mirror_link_restore(ctx->api, &ctx->right, request.region, ctx->step->stream, err)
