@@ -688,6 +688,11 @@ static void check_copies(const struct config *config, struct config_problems *pr
                            "copies.auto_mirror needs a login in nats.operator.app; without one, "
                            "the observer does not start");
     }
+    if (copies->auto_mirror_may_take_jobs.count > 0 && copies->auto_mirror.count == 0) {
+        config_problem_add(
+            problems, CONFIG_WARNING, copies->place,
+            "copies.auto_mirror_may_take_jobs has no effect without copies.auto_mirror");
+    }
     if (copies->repair_max_erase > 0 && copies->repair_interval_ns == 0) {
         config_problem_add(problems, CONFIG_WARNING, copies->place,
                            "copies.repair_max_erase has no effect without copies.repair_interval");

@@ -277,7 +277,13 @@ static const struct config_key gate_keys[] = {
      .kind = KIND_DURATION,
      .offset = AT(config_gate, self_fence_ns),
      .least = 2 * NS_PER_S,
-     .help = "a watcher stops its server once it has been cut off for this long (never)"},
+     .help = "a watcher kills its server once its region has been cut off for this long; needs an "
+             "arbiter (never)"},
+    {.name = "lock_account",
+     .kind = KIND_TEXT,
+     .offset = AT(config_gate, lock_account),
+     .help = "the key of the account that holds the lock; `setup gate "
+             "config` writes it (the only account with a journal)"},
 };
 static const struct config_map gate_map = {"gate", gate_keys, ARRAY_COUNT(gate_keys),
                                            sizeof(struct config_gate)};
@@ -388,6 +394,26 @@ static const struct config_key copies_keys[] = {
      .offset = AT(config_copies, auto_mirror),
      .help = "account/stream names whose missing mirrors the observer creates, with the logins of "
              "nats.operator.app; a trailing * matches any suffix"},
+    {.name = "auto_mirror_share",
+     .kind = KIND_INT,
+     .offset = AT(config_copies, auto_mirror_share),
+     .least = 1,
+     .most = 100,
+     .help = "the percentage of each limit of an account that farshore's streams and the mirrors "
+             "may use together; the observer creates no mirror beyond it (50)"},
+    {.name = "auto_mirror_may_take_jobs",
+     .kind = KIND_LIST,
+     .item = KIND_STREAM,
+     .offset = AT(config_copies, auto_mirror_may_take_jobs),
+     .help = "account/stream names of work queues that the observer mirrors too, although a mirror "
+             "removes the jobs for which the queue has no consumer; a trailing * matches any "
+             "suffix"},
+    {.name = "keep_deleted",
+     .kind = KIND_DURATION,
+     .offset = AT(config_copies, keep_deleted_ns),
+     .least = NS_PER_S,
+     .help =
+         "how long the observer keeps its mirror or snapshot of a stream that was deleted (7d)"},
     {.name = "repair_interval",
      .kind = KIND_DURATION,
      .offset = AT(config_copies, repair_interval_ns),

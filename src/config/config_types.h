@@ -94,7 +94,8 @@ struct config_verdict {
 
 struct config_gate {
     struct config_place place;
-    int64_t self_fence_ns; /* 0: watchers do not fence their servers */
+    int64_t self_fence_ns;    /* 0: watchers do not fence their servers */
+    const char *lock_account; /* its key; NULL: not given */
 };
 
 struct config_objectives {
@@ -178,9 +179,12 @@ struct config_failover {
 
 struct config_copies {
     struct config_place place;
-    struct config_list archives;    /* const char *: account/mirror */
-    struct config_list auto_mirror; /* const char *: account/stream */
-    int64_t repair_interval_ns;     /* 0: the observer repairs nothing */
+    struct config_list archives;                  /* const char *: account/mirror */
+    struct config_list auto_mirror;               /* const char *: account/stream */
+    struct config_list auto_mirror_may_take_jobs; /* const char *: account/stream */
+    int64_t auto_mirror_share;                    /* percent of each limit of an account */
+    int64_t keep_deleted_ns;
+    int64_t repair_interval_ns; /* 0: the observer repairs nothing */
     int64_t repair_max_erase;
 };
 

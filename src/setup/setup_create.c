@@ -117,7 +117,7 @@ static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *starts_single, boo
                    text_equal(origin.region, ctx->mirror->origin->region) &&
                    setup_mirror_obstacle(ctx->facts, &origin) == NULL &&
                    setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
-                   setup_put_limit(&config, ctx->mirror->max_bytes) &&
+                   setup_complete_config(ctx->mirror, &config) &&
                    strcmp(config.text, ctx->mirror->config.text) == 0;
     *starts_single =
         !mirror_direct_fails_alone(json_span_text(origin.config)) &&
@@ -394,8 +394,10 @@ static bool renew_tail_config(struct mirror_ctx *ctx)
                                     json_span_text(origin.consumer_list),
                                     ctx->facts->lowest_version) != NULL) {
         (void)err_set(&err, ST_REFUSED, ORIGIN_CHANGED);
-    } else {
-        (void)setup_tail_config(&origin, mirror.last_seq, tail->max_bytes, &tail->config, &err);
+    } else if (setup_tail_config(&origin, mirror.last_seq, tail->max_bytes, &tail->config, &err) ==
+                   ST_OK &&
+               !setup_complete_config(tail, &tail->config)) {
+        (void)err_set(&err, ST_NO_MEMORY, "out of memory");
     }
     if (err.status != ST_OK) {
         set_state(tail, SETUP_MIRROR_FAILED, err.text);

@@ -313,12 +313,13 @@ static void book(const struct setup_state *state, struct setup_room *room, struc
     bool needs_copy = state->erases_origins && !is_tail;
     const struct setup_claim copy =
         second_copy_of(&state->facts, row->account, row->origin, row->region, claim->bytes);
+    row->is_auto = state->is_unattended;
     if (!can_follow) {
         (void)snprintf(why, sizeof(why),
                        "account %.100s has no tier R1, which the consumer of every mirror needs; "
                        "add that tier",
                        feeder->name);
-    } else if (!setup_put_limit(&row->config, row->max_bytes)) {
+    } else if (!setup_complete_config(row, &row->config)) {
         row->state = SETUP_MIRROR_FAILED;
         text_copy(row->why, sizeof(row->why), "out of memory");
         return;

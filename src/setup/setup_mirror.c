@@ -12,6 +12,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/auto_mark.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/listed.h"
@@ -92,6 +93,18 @@ bool setup_put_limit(struct strbuf *config, int64_t max_bytes)
                                         &(struct edit){"max_bytes", limit}, 1, config, NULL);
     strbuf_destroy(&before);
     return status == ST_OK;
+}
+
+bool setup_complete_config(const struct setup_mirror *row, struct strbuf *config)
+{
+    bool is_whole = setup_put_limit(config, row->max_bytes);
+    if (is_whole && row->is_auto) {
+        struct strbuf before = *config;
+        strbuf_init(config, before.alloc);
+        is_whole = auto_mark_put(json_span_buf(&before), config, NULL) == ST_OK;
+        strbuf_destroy(&before);
+    }
+    return is_whole;
 }
 
 /* ---- which streams ---- */

@@ -33,6 +33,7 @@ struct setup_mirror {
     const char *tail_of; /* of a tail mirror: the name of the origin's mirror; else NULL */
     const struct setup_mirror *planned; /* of a reservation: its mirror, if that is missing too */
     int64_t max_bytes;                  /* chosen by setup_fit(); 0: as in config */
+    bool is_auto;                       /* the observer creates it, so it gets AUTO_MARK_KEY */
     bool is_too_large;                  /* setup_fit() found no space for it */
     char why[ERR_TEXT_BYTES];           /* the reason for the state, or a caveat; "" if none */
     struct strbuf config;               /* the STREAM.CREATE body, where it was MISSING */
@@ -80,6 +81,9 @@ bool setup_is_listed(const struct config_list *entries, const struct setup_accou
 
 /* Set max_bytes in a config; 0 changes nothing. False without memory. */
 bool setup_put_limit(struct strbuf *config, int64_t max_bytes);
+
+/* The same with the row's max_bytes. The observer's mirrors also get their mark. */
+bool setup_complete_config(const struct setup_mirror *row, struct strbuf *config);
 
 /* Append the config of the origin's mirror in the other region. facts and the result are as for
  * setup_mirrors_find() and edit_object(). */

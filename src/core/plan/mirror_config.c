@@ -16,6 +16,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
+#include "farshore/core/auto_mark.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/plan_step.h"
@@ -25,6 +26,7 @@
 /* Drop what only an origin may have, and name the origin. */
 static enum fs_status as_mirror(const struct mirror_spec *spec, struct strbuf *out, struct err *err)
 {
+    static const struct edit notes[] = {{PROMOTED_KEY, NULL}, {AUTO_MARK_KEY, NULL}};
     struct strbuf wanted, config;
     strbuf_init(&wanted, out->alloc);
     strbuf_init(&config, out->alloc);
@@ -38,10 +40,10 @@ static enum fs_status as_mirror(const struct mirror_spec *spec, struct strbuf *o
     }
     json_close(&json, '}');
     json_close(&json, '}');
-    enum fs_status status =
-        wanted.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                          : edit_metadata(spec->config, strlen(spec->config),
-                                          &(struct edit){PROMOTED_KEY, NULL}, 1, &config, err);
+    enum fs_status status = wanted.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : edit_metadata(spec->config, strlen(spec->config), notes,
+                                                ARRAY_COUNT(notes), &config, err);
     if (status == ST_OK) {
         status =
             plan_renew_mirror(config.text, config.length, wanted.text, wanted.length, out, err);
