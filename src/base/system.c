@@ -34,6 +34,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/mount_table.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
@@ -494,8 +495,34 @@ bool system_process_environment(pid_t pid, struct strbuf *out)
     return proc_read(pid, "environ", out);
 }
 
+/* If the process has the same file under this path as we have, write our path to it. */
+static bool find_shared_file(pid_t pid, const char *path, char out[FILE_PATH_BYTES])
+{
+    char real[PATH_MAX];
+    struct strbuf ours, theirs;
+    strbuf_init(&ours, alloc_heap());
+    strbuf_init(&theirs, alloc_heap());
+    bool is_shared =
+        realpath(path, real) != NULL && strlen(real) < FILE_PATH_BYTES &&
+        file_read("/proc/self/mountinfo", FILE_REGULAR, PROC_TEXT_BYTES, &ours, NULL) == ST_OK &&
+        proc_read(pid, "mountinfo", &theirs) && mount_tables_agree(ours.text, theirs.text, path) &&
+        mount_tables_agree(ours.text, theirs.text, real);
+    if (is_shared) {
+        text_copy(out, FILE_PATH_BYTES, real);
+    }
+    strbuf_destroy(&theirs);
+    strbuf_destroy(&ours);
+    return is_shared;
+}
+
+/* In a user namespace that root created, as for systemd's PrivateUsers=, a process hides its root
+ * folder even from its own user. Its mount table stays readable. */
 bool system_process_path(pid_t pid, const char *path, char out[FILE_PATH_BYTES])
 {
+    char root[PROC_PATH_BYTES];
+    if (path[0] == '/' && access(proc_path(root, pid, "root"), F_OK) != 0 && errno == EACCES) {
+        return find_shared_file(pid, path, out);
+    }
     return snprintf(out, FILE_PATH_BYTES, "/proc/%d/%s%s", (int)pid,
                     path[0] == '/' ? "root" : "cwd/", path) < FILE_PATH_BYTES;
 }
