@@ -312,16 +312,19 @@ static void probe_successor(struct model *model, const struct stream_row *row)
     }
 }
 
-static bool has_retired_home(const struct model *model, const struct stream_row *row)
+/* The stream's mirror or marker that `retire` has marked; NULL none. */
+static const struct stream_row *find_retired_home(const struct model *model,
+                                                  const struct stream_row *row)
 {
     for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
         if (mirror->is_home_retired && mirror->gone_mono_ns == NEVER) {
-            return true;
+            return mirror;
         }
     }
     uint32_t marker = moved_marker_of(model, row);
-    return marker != ROW_NONE && model->streams[marker].is_home_retired;
+    return marker != ROW_NONE && model->streams[marker].is_home_retired ? &model->streams[marker]
+                                                                        : NULL;
 }
 
 static bool has_local_mirror(const struct model *model, const struct stream_row *row)
@@ -346,9 +349,47 @@ static void count_displaced(struct model *model, struct stream_row *row)
         model_free_text(model, &row->former_region);
     } else {
         model->regions[former].displaced++;
-        model->regions[former].is_retired =
-            model->regions[former].is_retired || has_retired_home(model, row);
     }
+}
+
+/* Does this stream show that the region is not retired, whatever the marked stream's metadata says? */
+static bool contradicts_retirement(const struct model *model, const struct stream_row *row,
+                                   const struct stream_row *marked, uint32_t region)
+{
+    if (row->account == NULL || row->gone_mono_ns != NEVER ||
+        text_equal(row->account, marked->account)) {
+        return false;
+    }
+    if (moved_former_region(model, row) == region) {
+        return (has_local_mirror(model, row) || moved_marker_of(model, row) != ROW_NONE) &&
+               find_retired_home(model, row) == NULL;
+    }
+    bool has_outlived =
+        row->seen_mono_ns != NEVER && row->created_ns != 0 && marked->created_ns != 0 &&
+        wide_add(model->at_ns, -model_age(model, row->seen_mono_ns)) > marked->created_ns;
+    return row->region == region && row->first_mirror != ROW_NONE && row->mirror == ROW_NONE &&
+           row->successor == NULL && has_outlived;
+}
+
+/*
+ * Any account can write farshore.home into its own streams. So the mark retires no region in which
+ * another account's mirrored origin was seen after the marked stream's creation, or from which
+ * another account's stream was failed over and is not marked.
+ */
+static bool is_retired(const struct model *model, uint32_t region)
+{
+    const struct stream_row *marked = NULL;
+    for (uint32_t i = 0; marked == NULL && (i = stream_next_marked(model, i)) < model->stream_count;
+         i++) {
+        const struct stream_row *row = &model->streams[i];
+        marked = moved_former_region(model, row) == region ? find_retired_home(model, row) : NULL;
+    }
+    for (uint32_t i = 0; marked != NULL && i < model->stream_count; i++) {
+        if (contradicts_retirement(model, &model->streams[i], marked, region)) {
+            return false;
+        }
+    }
+    return marked != NULL;
 }
 
 /* Count each region's failed-over streams, their replicas, and the streams that accept writes
@@ -360,7 +401,6 @@ void moved_count(struct model *model)
         model->regions[i].successor_replicas = 0;
         model->regions[i].writers = 0;
         model->regions[i].displaced = 0;
-        model->regions[i].is_retired = false;
     }
     for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         struct stream_row *row = &model->streams[i];
@@ -372,6 +412,9 @@ void moved_count(struct model *model)
             region->successor_replicas += row->replicas > 0 ? row->replicas : 1;
             probe_successor(model, row);
         }
+    }
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        model->regions[i].is_retired = model->regions[i].displaced > 0 && is_retired(model, i);
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];

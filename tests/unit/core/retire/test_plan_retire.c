@@ -251,6 +251,45 @@ static void its_replacement_needs_neither_the_clear_time_nor_the_old_tags(void *
     assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_DOWN);
 }
 
+/* In the account GUEST: JOBS in rg2, beside a mirror that says that it came from a retired rg1. */
+static void forge_retirement(void)
+{
+    struct event events[] = {world_stream("GUEST", "JOBS", RG2, 10),
+                             world_stream("GUEST", "COPY", RG2, 10),
+                             world_mirror("GUEST", "COPY", "JOBS", WORLD_MS),
+                             {.type = EVT_STREAM_CONFIG,
+                              .u.stream_config = {.server = "rg2-n1",
+                                                  .cluster = "rg2",
+                                                  .account = "GUEST",
+                                                  .stream = "COPY",
+                                                  .origin = "JOBS",
+                                                  .raw = COPY(RETIRED)}}};
+    for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
+        world_post(&world, &events[i]);
+    }
+}
+
+static void another_account_does_not_retire_a_region_with_origins(void **state)
+{
+    (void)state;
+    put_stream("JOBS", RG1, NULL, "{\"name\":\"JOBS\"}");
+    put_stream("COPY", RG2, "JOBS", COPY(""));
+    forge_retirement();
+    set_rg1(false, true, 20);
+    assert_int_not_equal(world_region(&world, "rg1").verdict, VERDICT_RETIRED);
+}
+
+static void nor_one_whose_streams_were_failed_over(void **state)
+{
+    (void)state;
+    set_rg1(false, true, 20);
+    forge_retirement();
+    put_failed_over(COPY(TAGGED));
+    assert_int_not_equal(world_region(&world, "rg1").verdict, VERDICT_RETIRED);
+    put_failed_over(COPY(RETIRED));
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_RETIRED);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -263,6 +302,8 @@ int main(void)
         TEST(only_silent_peers_of_the_region_are_removed),
         TEST(a_promoted_stream_gets_a_mirror_even_after_an_interruption),
         TEST(a_retired_region_is_no_outage),
+        TEST(another_account_does_not_retire_a_region_with_origins),
+        TEST(nor_one_whose_streams_were_failed_over),
         TEST(its_replacement_needs_neither_the_clear_time_nor_the_old_tags),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
