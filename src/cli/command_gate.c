@@ -282,7 +282,7 @@ static int run_gate(const struct options *options)
     }
     if (args->server != NULL) {
         /* The pid file of a running server is not the gate's to replace. */
-        bool is_free = args->pid_file != NULL && gate_find_server("", args->pid_file) == 0;
+        bool is_free = args->pid_file != NULL && gate_read_pid_file(args->pid_file) == 0;
         return own_process_exec_after(run_with_key, options, is_free ? args->pid_file : NULL,
                                       args->server);
     }

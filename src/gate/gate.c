@@ -14,6 +14,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/self_fence.h"
 #include "gate_aside.h"
 #include "gate_compare.h"
 #include "gate_print.h"
@@ -42,7 +43,7 @@ struct gate {
 static bool awaits_snapshot(const struct gate *gate)
 {
     const struct gate_replies *replies = &gate->replies;
-    bool is_recent = replies->mirror_count == 0; /* only those mirrors tell when the run ended */
+    bool is_recent = gate->store.lacks_mirror; /* only those mirrors tell when the run ended */
     for (size_t i = 0; i < replies->mirror_count; i++) {
         is_recent =
             is_recent || replies->mirrors[i].created_ns > replies->leader_time_ns - SNAPSHOT_NS;
@@ -97,10 +98,15 @@ static bool query_once(struct gate *gate, int64_t round_ns)
     return has_news;
 }
 
+int64_t gate_lease_ns(const struct config *config)
+{
+    return self_fence_lease_ns(config->gate.self_fence_ns, config->regions.count);
+}
+
 /* A server that fences itself when it is cut off must not start while it is. */
 static bool is_strict(const struct gate *gate)
 {
-    return gate->options->is_strict || gate->options->config->gate.self_fence_ns > 0;
+    return gate->options->is_strict || gate_lease_ns(gate->options->config) > 0;
 }
 
 /* Why waiting would only cost availability, as a clause; NULL if it may help. */
@@ -225,11 +231,14 @@ static enum fs_status act(struct gate *gate, const char *obstacle, struct err *e
     obstacle = gate->store.is_foreign ? "the servers that respond share no stream with this store "
                                         "(check the gate's configuration)"
                                       : obstacle;
-    const char *reason = gate->store.is_foreign ? NULL : find_reason_to_start(gate);
+    obstacle = obstacle == NULL && gate->store.is_in_doubt ? GATE_DOUBT : obstacle;
+    bool is_unsure = gate->store.is_foreign || gate->store.is_in_doubt;
+    const char *reason = is_unsure ? NULL : find_reason_to_start(gate);
     if (!gate->is_stale && obstacle != NULL && reason == NULL) {
         return start_unchecked(gate, obstacle);
     }
-    tend_links(gate, !gate->is_stale ? obstacle == NULL : gate_replies_have_quorum(&gate->replies));
+    tend_links(gate, !gate->is_stale ? obstacle == NULL
+                                     : !is_unsure && gate_replies_have_quorum(&gate->replies));
     if (!gate->is_stale && obstacle != NULL) {
         gate_print(gate->options->out, "%s, but the server may start, because %s", obstacle,
                    reason);
@@ -307,6 +316,7 @@ static enum fs_status check_store(struct gate *gate, struct err *err)
     if (refuse_users(gate, false, err) != ST_OK) {
         return ST_REFUSED;
     }
+    gate->store.lock_account = gate->options->config->gate.lock_account;
     if (gate_store_read(&gate->store, gate->options->key, &why) != ST_OK) {
         return is_strict(gate) ? err_set(err, why.status, "%s", why.text)
                                : start_unchecked(gate, why.text);
@@ -349,7 +359,8 @@ enum fs_status gate_run(const struct gate_options *options, struct err *err)
     }
     status = status == ST_OK ? check_store(&gate, err) : status;
     if (status == ST_OK) {
-        gate_mark_fenced(&gate.store, false);
+        gate_set_mark(&gate.store, GATE_MARK_FENCED, false);
+        gate_set_mark(&gate.store, GATE_MARK_STOPPING, false);
     }
     file_close(lock);
     gate_query_close(gate.query);

@@ -3,7 +3,7 @@
  *
  * A server starts its streams and consumers from its own disk, before it has asked the meta leader.
  * So the gate runs before the server: it asks the other regions, and renames what is out of date.
-  * The watcher does the same for a server that never restarts, because it was cut off or frozen.
+ * The watcher does the same for a server that never restarts, because it was cut off or frozen.
  *
  * Thread  the main thread; gate_run() and gate_watch() block.
  * Source  docs/RETURN.md
@@ -38,6 +38,9 @@ enum fs_status gate_run(const struct gate_options *options, struct err *err);
 /* Stay beside the server until *is_ending is set. It fails only at its start. */
 enum fs_status gate_watch(const struct gate_options *options,
                           const volatile sig_atomic_t *is_ending, struct err *err);
+
+/* gate.self_fence if it is in force (core/self_fence.h); else 0. */
+int64_t gate_lease_ns(const struct config *config);
 
 struct gate_store;
 

@@ -30,7 +30,6 @@
 #include "gate_print.h"
 #include "store/store.h"
 
-#define FENCED_MARK GATE_LINKS "/fenced"
 #define PATH(out, ...) make_path((out), TEXT_PARTS(__VA_ARGS__))
 
 struct mover {
@@ -353,18 +352,21 @@ void gate_report_streams(const struct gate_store *store, const struct gate_repli
     }
 }
 
-bool gate_is_marked_fenced(const struct gate_store *store)
+static const char *const mark_names[] = {
+    [GATE_MARK_FENCED] = GATE_LINKS "/fenced", [GATE_MARK_STOPPING] = "stopping"};
+
+bool gate_is_marked(const struct gate_store *store, enum gate_mark mark)
 {
-    return dir_has(store->aside, FENCED_MARK);
+    return dir_has(store->aside, mark_names[mark]);
 }
 
-void gate_mark_fenced(const struct gate_store *store, bool is_fenced)
+void gate_set_mark(const struct gate_store *store, enum gate_mark mark, bool is_set)
 {
     char path[FILE_PATH_BYTES];
-    (void)PATH(path, store->aside, FENCED_MARK);
-    if (is_fenced) {
-        file_close(file_create(path, O_WRONLY));
-    } else {
+    (void)PATH(path, store->aside, mark_names[mark]);
+    if (!is_set) {
         (void)unlink(path);
+    } else if (dir_make_all(store->aside)) {
+        file_close(file_create(path, O_WRONLY));
     }
 }

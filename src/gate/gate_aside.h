@@ -39,8 +39,13 @@ enum fs_status gate_move_identified(const struct gate_store *store,
 void gate_report_streams(const struct gate_store *store, const struct gate_replies *replies,
                          FILE *out);
 
-/* The mark of a server that its watcher has fenced, until the gate lets it start. */
-bool gate_is_marked_fenced(const struct gate_store *store);
-void gate_mark_fenced(const struct gate_store *store, bool is_fenced);
+/* What a watcher leaves for the next one. A gate that lets the server start removes both. */
+enum gate_mark {
+    GATE_MARK_FENCED,   /* it has killed the server at the end of its lease */
+    GATE_MARK_STOPPING, /* it is between its SIGSTOP and its SIGKILL or SIGCONT */
+};
+
+bool gate_is_marked(const struct gate_store *store, enum gate_mark mark);
+void gate_set_mark(const struct gate_store *store, enum gate_mark mark, bool is_set);
 
 #endif

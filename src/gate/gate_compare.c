@@ -6,7 +6,9 @@
  *        replaced origins (core/replaced.h), or the metadata of the recreated mirror, which is all that
  *        older releases wrote. A failover that keeps no names deletes nothing; its trace is the origin's
  *        own mirror with the origin's subjects.
- * Rules: creation times and Raft groups are only compared for equality, so no clock matters. A mismatch
+ * Rules: the list counts only from the lock's account (gate_record.h), and a mirror's metadata only for
+ *        its own origin.
+ *        Creation times and Raft groups are only compared for equality, so no clock matters. A mismatch
  *        of times alone proves nothing: before 2.15, meta.inf may have the time of a restart.
  * See:   docs/RETURN.md; tests/unit/gate/test_gate.c
  */
@@ -14,8 +16,6 @@
 
 #include <string.h>
 #include <unistd.h>
-
-#include "farshore/core/replaced.h"
 
 struct replicas {
     const struct gate_replica *rows;
@@ -46,18 +46,27 @@ static const struct gate_mirror *find_mirror(const struct gate_replies *replies,
                      &count);
 }
 
-static bool is_recorded(const struct gate_replies *replies, struct gate_name name)
+/* The journals that one comparison believes. */
+struct gate_trust {
+    const struct gate_records *records;
+    const char *account; /* NULL: that of any account */
+};
+
+static bool is_recorded(const struct gate_replies *replies, struct gate_trust trust,
+                        struct gate_name name)
 {
-    return find_mirror(replies, name) != NULL || gate_replies_list_replaced(replies, name);
+    return find_mirror(replies, name) != NULL ||
+           gate_records_list(trust.records, trust.account,
+                             replaced_entry_of(name.account, name.stream, replies->region));
 }
 
 /* Was the record written after this server's last contact with the meta group? */
 static bool is_newly_listed(const struct gate_store *store, const struct gate_replies *replies,
-                            struct gate_name name)
+                            struct gate_trust trust, struct gate_name name)
 {
-    return !store->is_meta_unreadable && gate_replies_list_replaced(replies, name) &&
-           !replaced_has(json_span_buf(&store->record),
-                         replaced_entry_of(name.account, name.stream, replies->region));
+    return !store->is_meta_unreadable &&
+           gate_records_list_newly(trust.records, &store->records, trust.account,
+                                   replaced_entry_of(name.account, name.stream, replies->region));
 }
 
 /* Does the local meta state have the very stream that is running? */
@@ -144,7 +153,7 @@ static bool is_promoted(const struct gate_store *store, const struct ready_strea
 }
 
 static void compare_stream(const struct gate_store *store, const struct gate_replies *replies,
-                           struct gate_stream *stream)
+                           struct gate_trust trust, struct gate_stream *stream)
 {
     char account[JSZ_NAME_BYTES], clean[JSZ_NAME_BYTES];
     (void)text_clean(account, sizeof(account), stream->account, strlen(stream->account));
@@ -152,7 +161,7 @@ static void compare_stream(const struct gate_store *store, const struct gate_rep
     const struct gate_name name = {account, clean};
     const struct ready_stream *namesake = ready_find_stream(&replies->others, account, clean);
     stream->mirror = find_mirror(replies, name);
-    if (namesake != NULL && is_recorded(replies, name) &&
+    if (namesake != NULL && is_recorded(replies, trust, name) &&
         !may_be_replica(store, stream, find_running(replies, name))) {
         stream->fate = GATE_REPLACED;
         stream->successor = namesake;
@@ -161,14 +170,14 @@ static void compare_stream(const struct gate_store *store, const struct gate_rep
     }
     const struct ready_stream *owner = find_owner(stream, account, namesake, &replies->others);
     stream->may_be_deleted =
-        namesake == NULL && stream->config != NULL && is_newly_listed(store, replies, name);
+        namesake == NULL && stream->config != NULL && is_newly_listed(store, replies, trust, name);
     stream->successor = owner != NULL && is_promoted(store, owner, name) ? owner : NULL;
     stream->fate = stream->successor != NULL || stream->may_be_deleted ? GATE_FENCED : GATE_CURRENT;
 }
 
 /* Has a failover replaced this stream of the meta state, or begun to? */
 static bool is_outdated(const struct gate_store *store, const struct gate_replies *replies,
-                        struct gate_name name)
+                        struct gate_trust trust, struct gate_name name)
 {
     struct replicas running = find_running(replies, name);
     bool is_elsewhere = false;
@@ -178,7 +187,8 @@ static bool is_outdated(const struct gate_store *store, const struct gate_replie
         }
         is_elsewhere = is_elsewhere || running.rows[i].is_elsewhere;
     }
-    return is_elsewhere ? is_recorded(replies, name) : is_newly_listed(store, replies, name);
+    return is_elsewhere ? is_recorded(replies, trust, name)
+                        : is_newly_listed(store, replies, trust, name);
 }
 
 /* Two deployments may have the same names for their servers, regions and streams. */
@@ -197,16 +207,43 @@ static bool is_same_deployment(const struct gate_store *store, const struct gate
     return is_same;
 }
 
+/* Set each stream's fate. Returns the number of superseded folders and entries of the meta state. */
+static size_t count_superseded(struct gate_store *store, const struct gate_replies *replies,
+                               struct gate_trust trust)
+{
+    size_t count = 0;
+    store->lacks_mirror = false;
+    for (size_t i = 0; i < store->stream_count; i++) {
+        struct gate_stream *stream = &store->streams[i];
+        compare_stream(store, replies, trust, stream);
+        if (stream->fate != GATE_CURRENT) {
+            count++;
+            store->lacks_mirror = store->lacks_mirror || stream->mirror == NULL;
+        }
+    }
+    for (size_t i = 0; i < store->assigned_count; i++) {
+        const struct gate_name name = store->assigned[i].name;
+        if (is_outdated(store, replies, trust, name)) {
+            count++;
+            store->lacks_mirror = store->lacks_mirror || find_mirror(replies, name) == NULL;
+        }
+    }
+    return count;
+}
+
 bool gate_compare(struct gate_store *store, const struct gate_replies *replies)
 {
-    bool is_stale = false;
-    for (size_t i = 0; i < store->stream_count; i++) {
-        compare_stream(store, replies, &store->streams[i]);
-        is_stale = is_stale || store->streams[i].fate != GATE_CURRENT;
+    static const struct gate_records none;
+    struct gate_trust trust = {
+        &replies->records,
+        gate_record_account(store->lock_account, &store->records, &replies->records)};
+    size_t suspected = 0;
+    if (trust.account == NULL) {
+        suspected = count_superseded(store, replies, trust);
+        trust.records = &none;
     }
-    for (size_t i = 0; i < store->assigned_count && !is_stale; i++) {
-        is_stale = is_outdated(store, replies, store->assigned[i].name);
-    }
-    store->is_foreign = is_stale && !is_same_deployment(store, replies);
-    return is_stale && !store->is_foreign;
+    size_t proved = count_superseded(store, replies, trust);
+    store->is_in_doubt = suspected > proved;
+    store->is_foreign = proved + suspected > 0 && !is_same_deployment(store, replies);
+    return proved > 0 && !store->is_foreign;
 }

@@ -6,6 +6,11 @@
 
 #include "gate_store.h"
 
+/* Why a store `is_in_doubt`, and what to do, as a clause. */
+#define GATE_DOUBT                                                                                 \
+    "a stream " REPLACED_STREAM " records a failover, but its account is not known to hold the "   \
+    "lock (set gate.lock_account as `farshore setup gate config` prints it)"
+
 /*
  * Set each stream's fate, from settled replies. Returns true if the meta state is out of date: a stream
  * is superseded, perhaps one that is in memory or on another server.

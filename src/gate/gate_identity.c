@@ -17,7 +17,6 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/replaced.h"
 
 #define SKEW_NS (5 * NS_PER_S) /* each replica dates a stream by its own clock */
 
@@ -106,11 +105,16 @@ static void gather(const struct gate_store *live, const struct gate_stream *fold
     }
 }
 
-static bool is_listed_in(const struct gate_store *live, const struct evidence *found,
-                         const char *region)
+/* Without a region, an entry for any region counts. */
+static enum tri find_in_record(const struct gate_store *live, const struct evidence *found,
+                               const char *region)
 {
-    return replaced_has(json_span_buf(&live->record),
-                        replaced_entry_of(found->account, found->name, region));
+    const struct gate_name name = {found->account, found->name};
+    enum tri listed = region != NULL ? gate_store_lists_replaced(live, name, region) : TRI_NO;
+    for (size_t i = 0; region == NULL && listed == TRI_NO && i < live->assigned_count; i++) {
+        listed = gate_store_lists_replaced(live, name, live->assigned[i].region);
+    }
+    return listed;
 }
 
 enum gate_identity gate_identify(const struct gate_store *live, const char *region,
@@ -119,10 +123,8 @@ enum gate_identity gate_identify(const struct gate_store *live, const char *regi
 {
     struct evidence found;
     gather(live, folder, &found, mirror);
-    bool is_listed = region != NULL && is_listed_in(live, &found, region);
-    for (size_t i = 0; region == NULL && !is_listed && i < live->assigned_count; i++) {
-        is_listed = is_listed_in(live, &found, live->assigned[i].region);
-    }
+    enum tri listed = find_in_record(live, &found, region);
+    bool is_listed = listed != TRI_NO;
     if (was_proven && !is_listed) {
         return GATE_IS_OTHER;
     }
@@ -145,7 +147,7 @@ enum gate_identity gate_identify(const struct gate_store *live, const char *regi
         return was_proven ? GATE_IS_OTHER : GATE_IS_UNKNOWN;
     }
     if (is_listed) {
-        return found.has_earlier_origin ? GATE_IS_UNKNOWN : GATE_IS_ORIGIN;
+        return found.has_earlier_origin || listed == TRI_UNKNOWN ? GATE_IS_UNKNOWN : GATE_IS_ORIGIN;
     }
     /* A failback removes the entry, and the servers may have refused it. */
     return found.is_older || live->is_meta_unreadable ? GATE_IS_UNKNOWN : GATE_IS_OTHER;

@@ -6,10 +6,13 @@
  */
 #include "gate_process.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -105,13 +108,26 @@ static bool is_user(pid_t pid, const char *root, bool is_any)
 struct search {
     const char *root;
     bool is_any;
-    pid_t found;
+    pid_t found, hidden;
 };
+
+/* Is it a nats-server whose files this user may not see? */
+static bool is_hidden_server(pid_t pid)
+{
+    char folder[FILE_PATH_BYTES];
+    return system_process_path(pid, ".", folder) && access(folder, F_OK) != 0 && errno == EACCES &&
+           gate_is_server(pid);
+}
 
 static bool visit(void *context, pid_t pid)
 {
     struct search *search = context;
     search->found = is_user(pid, search->root, search->is_any) ? pid : 0;
+    /* One of our own user is the likelier candidate. */
+    if (search->found == 0 && (search->hidden == 0 || system_process_is_of_user(pid, geteuid())) &&
+        is_hidden_server(pid)) {
+        search->hidden = pid;
+    }
     return search->found == 0;
 }
 
@@ -132,18 +148,53 @@ bool gate_is_server(pid_t pid)
     return is_found;
 }
 
-pid_t gate_find_server(const char *root, const char *pid_file)
+pid_t gate_read_pid_file(const char *pid_file)
 {
     struct strbuf text;
-    if (pid_file == NULL) {
-        return root[0] != '\0' ? gate_find_process(root, false) : 0;
-    }
     strbuf_init(&text, alloc_heap());
     long pid = file_read(pid_file, FILE_REGULAR, NUMBER_TEXT_BYTES, &text, NULL) == ST_OK
                    ? strtol(text.text, NULL, 10)
                    : 0;
     strbuf_destroy(&text);
     return pid > 0 && pid <= INT_MAX && gate_is_server((pid_t)pid) ? (pid_t)pid : 0;
+}
+
+static void explain_search(const struct search *search, char *out, size_t out_bytes)
+{
+    if (search->hidden == 0) {
+        text_copy(out, out_bytes,
+                  "no nats-server process uses the store; if one runs, check --store, and start "
+                  "the watcher in the server's PID namespace, or give --pid-file");
+    } else if (!system_process_is_of_user(search->hidden, geteuid())) {
+        (void)snprintf(out, out_bytes,
+                       "no nats-server process of the watcher's user uses the store, and process "
+                       "%ld is another user's; start the watcher as the server's user",
+                       (long)search->hidden);
+    } else {
+        (void)snprintf(out, out_bytes,
+                       "no nats-server process is known to use the store: a sandbox such as "
+                       "PrivateUsers= hides the open files of process %ld, and its arguments and "
+                       "main configuration file do not show the store; set pid_file in the "
+                       "server's configuration, and give it with --pid-file",
+                       (long)search->hidden);
+    }
+}
+
+pid_t gate_find_server(const char *root, const char *pid_file, char *why, size_t why_bytes)
+{
+    struct search search = {.root = root};
+    if (pid_file != NULL) {
+        (void)snprintf(why, why_bytes,
+                       "no nats-server process has the id in --pid-file %.150s; if one runs, check "
+                       "its pid_file, and start the watcher as its user and in its PID namespace",
+                       pid_file);
+        return gate_read_pid_file(pid_file);
+    }
+    if (root[0] != '\0') {
+        (void)system_each_process(visit, &search);
+    }
+    explain_search(&search, why, why_bytes);
+    return search.found;
 }
 
 bool gate_read_server_name(pid_t server, char *out, size_t out_bytes)

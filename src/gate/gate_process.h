@@ -5,6 +5,7 @@
 #define FARSHORE_GATE_GATE_PROCESS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <sys/types.h>
 
 /*
@@ -14,8 +15,11 @@
  */
 pid_t gate_find_process(const char *root, bool is_any);
 
-/* The store's server, or that of the pid file if one is given; 0 if it does not run. */
-pid_t gate_find_server(const char *root, const char *pid_file);
+/* The running nats-server that a pid file names; else 0. */
+pid_t gate_read_pid_file(const char *pid_file);
+
+/* The store's server, or that of the pid file if one is given. With 0, `why` has the cause and its fix. */
+pid_t gate_find_server(const char *root, const char *pid_file, char *why, size_t why_bytes);
 
 /* Is this a running nats-server? */
 bool gate_is_server(pid_t pid);

@@ -2,6 +2,9 @@
  * gate_query.c - ask the servers for their streams or for a sign of life, through whichever region can
  * be reached.
  *
+ * How:   a request leaves a region through the gateways of the server that the connection ends on, and
+ *        that one machine may have lost its network. So contact is also sought from the other regions'
+ *        side, and through scouts: temporary connections to the other servers of the own region.
  * Rules: a login that cannot be fetched is tried again, because at boot a secret store may start later
  *        than the gate.
  * See:   gate_query.h
@@ -17,6 +20,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/wide.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/nats_queue.h"
 
@@ -25,62 +29,109 @@
 #define MAX_BYTES (256 * 1024 * 1024)
 #define PING_SUBJECT "$SYS.REQ.SERVER.PING.HEALTHZ"
 #define PING_NS (2 * NS_PER_S) /* a later reply does not count */
+#define SCOUTS 5               /* as many as a large region has servers */
+#define FIRST_SCOUTS_NS (2 * NS_PER_S)
 
 struct gate_link {
     struct nats_link nats;
     struct login_renewal renewal;
     const struct config_region *region;
+    bool is_scout;
     bool is_queried;              /* in this round */
     char problem[ERR_TEXT_BYTES]; /* of its login or its requests; "" once a server has replied */
+    /* When the last ping was sent that the own region answered, and that another one did. */
+    int64_t own_ns, other_ns;
+};
+
+/* Connections that are closed together. */
+struct gate_pool {
+    struct nats_client *client;
+    struct nats_queue *queue;
+    size_t count;
+    struct gate_link links[];
 };
 
 struct gate_query {
     const struct config *config;
     const char *region, *server;
-    struct nats_client *client;
-    struct nats_queue *queue;
-    struct gate_link links[CONFIG_MAX_REGIONS];
+    struct gate_pool *regions; /* a link for each */
     unsigned round;
     int64_t round_limit_ns;
     bool has_login; /* one was fetched, or failed for a reason that may pass */
     char problem[ERR_TEXT_BYTES];
     struct gate_contact contact;
-    char witness[JSZ_NAME_BYTES]; /* the server of another region that was the first to reply */
+    int64_t direct_ns; /* as contact.relayed_ns, but only through the own region's usual link */
+    char witness
+        [JSZ_NAME_BYTES]; /* the server of another region that was the first to reply there */
+
+    struct gate_pool *scouts; /* NULL while that link has contact */
+    struct login own_login;   /* for them: fetching it again could block beyond the lease */
+    size_t next_url;
+    int64_t scouts_ns, scouts_life_ns; /* when they were opened, and for how long */
 };
 
-struct gate_query *gate_query_open(const struct config *config, const char *region)
+static void close_pool(struct gate_pool *pool)
+{
+    /* An abandoned connection may still fetch its login. */
+    static struct gate_pool *volatile abandoned;
+    if (pool == NULL) {
+        return;
+    }
+    nats_queue_close(pool->queue);
+    if (nats_client_close(pool->client, CLOSE_MS) == ST_OK) {
+        free(pool);
+    } else {
+        abandoned = pool;
+        (void)abandoned;
+    }
+}
+
+/* NULL without memory. */
+static struct gate_pool *open_pool(size_t count)
 {
     const struct nats_client_options options = {
         .name = "farshore gate", .max_msgs = MAX_MSGS, .max_bytes = MAX_BYTES, .is_eager = true};
-    struct gate_query *query = calloc(1, sizeof(*query));
-    if (query != NULL && nats_lib_open(NULL) == ST_OK &&
-        nats_client_open(&query->client, &options, NULL) == ST_OK) {
-        query->queue = nats_queue_open(query->client);
+    struct gate_pool *pool = calloc(1, sizeof(*pool) + count * sizeof(pool->links[0]));
+    if (pool != NULL && nats_client_open(&pool->client, &options, NULL) == ST_OK) {
+        pool->queue = nats_queue_open(pool->client);
     }
-    if (query == NULL || query->queue == NULL) {
-        gate_query_close(query);
+    if (pool == NULL || pool->queue == NULL) {
+        close_pool(pool);
+        return NULL;
+    }
+    pool->count = count;
+    return pool;
+}
+
+struct gate_query *gate_query_open(const struct config *config, const char *region)
+{
+    struct gate_query *query = calloc(1, sizeof(*query));
+    if (query != NULL && nats_lib_open(NULL) == ST_OK) {
+        query->regions = open_pool(config->regions.count);
+    }
+    if (query == NULL || query->regions == NULL) {
+        free(query);
         return NULL;
     }
     query->config = config;
     query->region = region;
-    nats_queue_watch_links(query->queue);
+    nats_queue_watch_links(query->regions->queue);
     return query;
 }
 
 void gate_query_close(struct gate_query *query)
 {
-    if (query == NULL) {
-        return;
-    }
-    nats_queue_close(query->queue);
-    /* An abandoned connection may still fetch its login. */
-    static struct gate_query *volatile abandoned;
-    if (nats_client_close(query->client, CLOSE_MS) == ST_OK) {
+    if (query != NULL) {
+        close_pool(query->scouts);
+        close_pool(query->regions);
+        login_forget(&query->own_login);
         free(query);
-    } else {
-        abandoned = query;
-        (void)abandoned;
     }
+}
+
+static bool is_in_own_region(const struct gate_query *query, const struct gate_link *link)
+{
+    return strcmp(link->region->name, query->region) == 0;
 }
 
 static void note_problem(struct gate_query *query, const struct config_region *region,
@@ -92,24 +143,38 @@ static void note_problem(struct gate_query *query, const struct config_region *r
     }
 }
 
+/* url: the only one to use; NULL for all of the login's. */
+static void connect_link(const struct gate_query *query, struct gate_pool *pool,
+                         struct gate_link *link, struct login *login, const char *const *url)
+{
+    const struct nats_login_source source =
+        login_renewal_begin(&link->renewal, link->region, query->config->path, -1);
+    struct nats_endpoint endpoint = login_region(login, &source);
+    if (url != NULL) {
+        endpoint.urls = url;
+        endpoint.url_count = 1;
+    }
+    (void)nats_client_connect(pool->client, &link->nats, &endpoint, link, &login->err);
+}
+
 static void connect_region(struct gate_query *query, size_t index)
 {
     const struct config_region *region =
         (const struct config_region *)query->config->regions.rows + index;
-    struct gate_link *link = &query->links[index];
-    struct login login = {.region = region, .cancel_fd = -1};
+    struct gate_link *link = &query->regions->links[index];
     link->region = region;
-    login_resolve(&login, query->config->path);
-    if (login.status == ST_OK) {
-        const struct nats_login_source source =
-            login_renewal_begin(&link->renewal, region, query->config->path, -1);
-        const struct nats_endpoint endpoint = login_region(&login, &source);
-        (void)nats_client_connect(query->client, &link->nats, &endpoint, link, &login.err);
+    struct login other = {0};
+    struct login *login = is_in_own_region(query, link) ? &query->own_login : &other;
+    login_forget(login);
+    *login = (struct login){.region = region, .cancel_fd = -1};
+    login_resolve(login, query->config->path);
+    if (login->status == ST_OK) {
+        connect_link(query, query->regions, link, login, NULL);
     }
-    query->has_login = query->has_login || login.status != ST_NOT_FOUND;
-    text_copy(link->problem, sizeof(link->problem), login.err.text);
-    note_problem(query, region, login.err.text);
-    login_forget(&login);
+    query->has_login = query->has_login || login->status != ST_NOT_FOUND;
+    text_copy(link->problem, sizeof(link->problem), login->err.text);
+    note_problem(query, region, login->err.text);
+    login_forget(&other);
 }
 
 /* The own region is a route too: gateways that ended at the stopped server take 1 s to reconnect. */
@@ -117,38 +182,86 @@ void gate_query_connect(struct gate_query *query)
 {
     const struct config_region *regions = query->config->regions.rows;
     for (size_t i = 0; i < query->config->regions.count; i++) {
-        if (query->links[i].nats.conn == NULL && config_region_has_urls(&regions[i])) {
+        if (query->regions->links[i].nats.conn == NULL && config_region_has_urls(&regions[i])) {
             connect_region(query, i);
         }
     }
 }
 
+/* ---- scouts ---- */
+
+static void open_scouts(struct gate_query *query)
+{
+    struct login *login = &query->own_login;
+    query->scouts = login->status == ST_OK && login->url_count > 0 ? open_pool(SCOUTS) : NULL;
+    for (size_t i = 0; query->scouts != NULL && i < SCOUTS; i++) {
+        struct gate_link *link = &query->scouts->links[i];
+        link->region = login->region;
+        link->is_scout = link->is_queried = true;
+        connect_link(query, query->scouts, link, login,
+                     &login->urls[query->next_url++ % login->url_count]);
+    }
+}
+
+/* Behind a load balancer, all scouts may end on the same servers, so those without success are replaced. */
+void gate_query_scout(struct gate_query *query, bool is_allowed)
+{
+    const struct gate_contact *contact = &query->contact;
+    int64_t now_ns = clock_mono_ns();
+    bool is_needless = !is_allowed || now_ns - query->direct_ns < GATE_CALM_NS;
+    bool is_due = contact->alone_ns > contact->relayed_ns &&
+                  now_ns - contact->relayed_ns >= GATE_CALM_NS &&
+                  now_ns - query->scouts_ns >= query->scouts_life_ns;
+    if (is_needless || is_due) {
+        close_pool(query->scouts);
+        query->scouts = NULL;
+    }
+    if (is_needless) {
+        query->scouts_life_ns = 0;
+    } else if (is_due) {
+        open_scouts(query);
+        /* A long outage replaces them ever more rarely. */
+        int64_t last_ns = query->scouts_ns > contact->relayed_ns ? query->scouts_life_ns : 0;
+        query->scouts_life_ns = last_ns > 0 ? last_ns + last_ns / 2 : FIRST_SCOUTS_NS;
+        query->scouts_ns = now_ns;
+    }
+}
+
 /* ---- pings ---- */
 
-void gate_query_ping(struct gate_query *query, const char *server, bool is_calm)
+static void ping_pool(const struct gate_query *query, struct gate_pool *pool, const char *body,
+                      bool is_narrow)
 {
     const unsigned no_round = 0;
-    const struct nats_request_options options = {.replies =
-                                                     is_calm ? NATS_REPLIES_ONE : NATS_REPLIES_MANY,
+    const struct nats_request_options options = {.replies = is_narrow ? NATS_REPLIES_ONE
+                                                                      : NATS_REPLIES_MANY,
                                                  .timeout_ns = PING_NS,
                                                  .tag = &no_round,
                                                  .tag_bytes = sizeof(no_round)};
+    for (size_t i = 0; pool != NULL && i < pool->count; i++) {
+        struct gate_link *link = &pool->links[i];
+        if (atomic_load(&link->nats.is_up) && (!is_narrow || is_in_own_region(query, link))) {
+            (void)nats_queue_send(pool->queue, &link->nats,
+                                  &(struct nats_outgoing){.subject = PING_SUBJECT, .body = body},
+                                  &options);
+        }
+    }
+}
+
+void gate_query_ping(struct gate_query *query, const char *server, bool is_calm)
+{
+    bool is_narrow = is_calm && clock_mono_ns() - query->direct_ns < GATE_CALM_NS;
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     struct json_out json = json_out_object(&body);
     json_bool(&json, "js-enabled-only", true); /* the server then checks no stream */
-    json_text_if_any(&json, "server_name", is_calm ? query->witness : NULL);
+    json_text_if_any(&json, "server_name", is_narrow ? query->witness : NULL);
     json_bool(&json, "exact_match", true);
     json_close(&json, '}');
     query->server = server;
-    for (size_t i = 0; i < query->config->regions.count && !body.has_failed; i++) {
-        struct gate_link *link = &query->links[i];
-        if (atomic_load(&link->nats.is_up) &&
-            (!is_calm || strcmp(link->region->name, query->region) == 0)) {
-            (void)nats_queue_send(
-                query->queue, &link->nats,
-                &(struct nats_outgoing){.subject = PING_SUBJECT, .body = body.text}, &options);
-        }
+    if (!body.has_failed) {
+        ping_pool(query, query->regions, body.text, is_narrow);
+        ping_pool(query, query->scouts, body.text, is_narrow);
     }
     strbuf_destroy(&body);
 }
@@ -164,8 +277,19 @@ static bool is_other_region(const struct gate_query *query, const char *cluster)
     return is_known && strcmp(cluster, query->region) != 0;
 }
 
-/* Returns true if it is from another region. */
-static bool take_pong(struct gate_query *query, const struct nats_event *event, bool is_relayed)
+/*
+ * When the last ping was sent that crossed the region's border on this link, in both directions.
+ * Another region's URLs may be a name that leads to the own one, so there both sides must have replied.
+ */
+static int64_t crossed_ns(const struct gate_query *query, const struct gate_link *link)
+{
+    return is_in_own_region(query, link) || link->other_ns < link->own_ns ? link->other_ns
+                                                                          : link->own_ns;
+}
+
+/* Returns true if it is from another region, or shows contact with one. */
+static bool take_pong(struct gate_query *query, const struct nats_event *event,
+                      struct gate_link *link)
 {
     struct gate_contact *contact = &query->contact;
     struct jsz_reply reply;
@@ -174,14 +298,24 @@ static bool take_pong(struct gate_query *query, const struct nats_event *event, 
         return false;
     }
     bool is_other = is_other_region(query, reply.server.cluster);
-    contact->replied_ns = is_other ? event->mono_ns : contact->replied_ns;
-    if (is_relayed && is_other && sent_ns > contact->relayed_ns) {
-        contact->since_ns = sent_ns - contact->relayed_ns > PING_NS ? sent_ns : contact->since_ns;
-        contact->relayed_ns = sent_ns;
+    bool is_own = strcmp(reply.server.cluster, query->region) == 0;
+    bool is_inside = is_in_own_region(query, link);
+    contact->replied_ns =
+        is_other ? wide_later(contact->replied_ns, event->mono_ns) : contact->replied_ns;
+    link->other_ns = is_other ? wide_later(link->other_ns, sent_ns) : link->other_ns;
+    link->own_ns = is_own ? wide_later(link->own_ns, sent_ns) : link->own_ns;
+    if (is_inside && !link->is_scout && is_other && sent_ns > query->direct_ns) {
+        query->direct_ns = sent_ns;
         text_copy(query->witness, sizeof(query->witness), reply.server.name);
-    } else if (is_relayed && sent_ns > contact->own_ns &&
-               text_equal(reply.server.name, query->server) &&
-               strcmp(reply.server.cluster, query->region) == 0) {
+    }
+    int64_t proof_ns = crossed_ns(query, link);
+    if (proof_ns > contact->relayed_ns) {
+        contact->since_ns = proof_ns - contact->relayed_ns > PING_NS ? proof_ns : contact->since_ns;
+        contact->relayed_ns = proof_ns;
+        return true;
+    }
+    if (is_inside && is_own && sent_ns > contact->own_ns &&
+        text_equal(reply.server.name, query->server)) {
         if (contact->alone_ns <= contact->relayed_ns || sent_ns - contact->own_ns > PING_NS) {
             contact->alone_ns = sent_ns;
         }
@@ -199,25 +333,35 @@ const struct gate_contact *gate_query_contact(const struct gate_query *query)
 
 void gate_query_begin(struct gate_query *query, int64_t limit_ns)
 {
+    struct gate_link *best = NULL;
     query->round++;
     query->round_limit_ns = limit_ns;
-    for (size_t i = 0; i < query->config->regions.count; i++) {
-        query->links[i].is_queried = false;
+    for (size_t i = 0; i < query->regions->count; i++) {
+        query->regions->links[i].is_queried = false;
+    }
+    /* The replies are large, so only one scout asks: the one with the latest contact. */
+    for (size_t i = 0; query->scouts != NULL && i < query->scouts->count; i++) {
+        struct gate_link *link = &query->scouts->links[i];
+        best = link->other_ns > (best != NULL ? best->other_ns : 0) ? link : best;
+        link->is_queried = true;
+    }
+    if (best != NULL) {
+        best->is_queried = false;
     }
 }
 
-static void send_requests(struct gate_query *query)
+static void send_requests(const struct gate_query *query, struct gate_pool *pool)
 {
     const struct nats_outgoing request = {.subject = GATE_SUBJECT, .body = GATE_BODY};
     const struct nats_request_options options = {.replies = NATS_REPLIES_MANY,
                                                  .timeout_ns = query->round_limit_ns,
                                                  .tag = &query->round,
                                                  .tag_bytes = sizeof(query->round)};
-    for (size_t i = 0; i < query->config->regions.count; i++) {
-        struct gate_link *link = &query->links[i];
+    for (size_t i = 0; pool != NULL && i < pool->count; i++) {
+        struct gate_link *link = &pool->links[i];
         if (!link->is_queried && atomic_load(&link->nats.is_up)) {
             link->is_queried =
-                nats_queue_send(query->queue, &link->nats, &request, &options) == ST_OK;
+                nats_queue_send(pool->queue, &link->nats, &request, &options) == ST_OK;
         }
     }
 }
@@ -227,7 +371,7 @@ static bool take_event(struct gate_query *query, const struct nats_event *event,
                        struct gate_replies *replies)
 {
     struct gate_link *link = event->link->context;
-    bool is_own = strcmp(link->region->name, query->region) == 0;
+    bool is_own = is_in_own_region(query, link);
     unsigned round = 0;
     memcpy(&round, event->request.tag, sizeof(round));
     const char *problem =
@@ -245,7 +389,7 @@ static bool take_event(struct gate_query *query, const struct nats_event *event,
     } else if (event->kind == NATS_EVENT_REPLY) {
         link->problem[0] = '\0';
         if (round == 0) {
-            return take_pong(query, event, is_own);
+            return take_pong(query, event, link);
         }
         if (round == query->round && replies != NULL) {
             gate_replies_take(replies, event->bytes, event->length);
@@ -257,17 +401,22 @@ static bool take_event(struct gate_query *query, const struct nats_event *event,
 void gate_query_wait(struct gate_query *query, int64_t until_ns, struct gate_replies *replies)
 {
     bool has_pong = false;
+    struct nats_event *event = NULL;
     while (!has_pong && (replies == NULL || !gate_replies_are_complete(replies, false))) {
-        struct nats_event *event = NULL;
         if (replies != NULL) {
-            send_requests(query);
+            send_requests(query, query->regions);
+            send_requests(query, query->scouts);
         }
-        enum fs_status status = nats_queue_next(query->queue, until_ns, &event);
+        enum fs_status status = nats_queue_next(query->regions->queue, until_ns, &event);
         if (status != ST_OK) {
             (void)clock_sleep_ns(status == ST_TIMEOUT ? 0 : until_ns - clock_mono_ns());
             break;
         }
         has_pong = take_event(query, event, replies);
+        free(event);
+    }
+    while (query->scouts != NULL && nats_queue_next(query->scouts->queue, 0, &event) == ST_OK) {
+        (void)take_event(query, event, replies);
         free(event);
     }
 }
@@ -288,7 +437,7 @@ void gate_query_explain(const struct gate_query *query, char *out, size_t out_by
 {
     char text[2 * ERR_TEXT_BYTES] = "";
     for (size_t i = 0; i < query->config->regions.count && text[0] == '\0'; i++) {
-        const struct gate_link *link = &query->links[i];
+        const struct gate_link *link = &query->regions->links[i];
         struct nats_link_status status;
         if (link->region == NULL || (atomic_load(&link->nats.is_up) && link->problem[0] == '\0')) {
             continue;

@@ -7,16 +7,20 @@
 #include "config/config_types.h"
 #include "gate_replies.h"
 
+/* A watcher pings each second, so contact that is older than this was interrupted. */
+#define GATE_CALM_NS INT64_C(1500000000)
+
 struct gate_query;
 
 /* What the replies to gate_query_ping() have shown. The times are of clock_mono_ns(), and 0 at first. */
 struct gate_contact {
     int64_t replied_ns; /* when another region's last reply arrived, by any route */
     /* When a ping was sent: */
-    int64_t relayed_ns; /* the last that another region answered through the own one */
-    int64_t since_ns;   /* the first of those after a gap */
-    int64_t own_ns;     /* the last that the own server answered */
-    int64_t alone_ns;   /* the first of those after relayed_ns, or after a gap */
+    int64_t
+        relayed_ns;   /* the last that any server of the own region exchanged with another region */
+    int64_t since_ns; /* the first of those after a gap */
+    int64_t own_ns;   /* the last that the own server answered */
+    int64_t alone_ns; /* the first of those after relayed_ns, or after a gap */
 };
 
 /* region is the server's, and borrowed. NULL without memory. */
@@ -35,8 +39,15 @@ void gate_query_begin(struct gate_query *query, int64_t limit_ns);
  */
 void gate_query_wait(struct gate_query *query, int64_t until_ns, struct gate_replies *replies);
 
-/* server: the own one's name. is_calm: ask only the server that answered last; otherwise ask all,
- * by every route. */
+/*
+ * Before each ping. While the own server responds and no other region does, open connections to the
+ * own region's other servers, which may still reach one. Close them once they are needless, or not
+ * allowed. It fetches no login, and takes at most 100 ms.
+ */
+void gate_query_scout(struct gate_query *query, bool is_allowed);
+
+/* server: the own one's name. is_calm: ask only the server that answered last, if the usual route
+ * works; otherwise ask all, by every route. */
 void gate_query_ping(struct gate_query *query, const char *server, bool is_calm);
 
 /* Valid until gate_query_close(). */

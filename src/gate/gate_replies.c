@@ -11,7 +11,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/plan_step.h"
-#include "farshore/core/replaced.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/feeds/survey.h"
 #include "store/store.h"
@@ -31,7 +30,7 @@ void gate_replies_end(struct gate_replies *replies)
     free(replies->servers);
     free(replies->mirrors);
     free(replies->replicas);
-    free((void *)replies->records);
+    gate_records_end(&replies->records);
     *replies = (struct gate_replies){0};
 }
 
@@ -80,19 +79,6 @@ static void take_mirror(struct gate_replies *replies, const char *account,
     }
 }
 
-static void take_record(struct gate_replies *replies, struct json_span entries)
-{
-    const char **rows =
-        grow(replies, (void *)replies->records, replies->record_count, sizeof(*rows));
-    char *text = strndup(entries.length > 0 ? entries.text : "", entries.length);
-    replies->others.has_failed = replies->others.has_failed || text == NULL;
-    if (rows != NULL) {
-        replies->records = rows;
-        rows[replies->record_count++] = keep(replies, text);
-    }
-    free(text);
-}
-
 static void take_stream(void *context, const struct jsz_account *account, struct json_reader *in)
 {
     const struct reading *reading = context;
@@ -117,8 +103,11 @@ static void take_stream(void *context, const struct jsz_account *account, struct
                               .created_ns = stream.created_ns,
                               .is_elsewhere = reading->is_elsewhere,
                               .has_leader = stream.leader[0] != '\0'};
-    if (reading->is_elsewhere && strcmp(stream.name, REPLACED_STREAM) == 0) {
-        take_record(replies, replaced_read(stream.config));
+    if (strcmp(stream.name, REPLACED_STREAM) == 0) {
+        gate_records_add(&replies->records, key,
+                         reading->is_elsewhere ? replaced_read(stream.config)
+                                               : (struct json_span){0});
+        replies->others.has_failed = replies->others.has_failed || replies->records.has_failed;
     } else if (reading->is_elsewhere) {
         take_mirror(replies, key, &stream);
     }
@@ -247,17 +236,6 @@ void gate_replies_settle(struct gate_replies *replies)
     ready_facts_settle(&replies->others);
     gate_sort(replies->mirrors, replies->mirror_count, sizeof(*replies->mirrors));
     gate_sort(replies->replicas, replies->replica_count, sizeof(*replies->replicas));
-}
-
-bool gate_replies_list_replaced(const struct gate_replies *replies, struct gate_name name)
-{
-    struct replaced_entry entry = replaced_entry_of(name.account, name.stream, replies->region);
-    for (size_t i = 0; i < replies->record_count; i++) {
-        if (replaced_has(json_span_text(replies->records[i]), entry)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 const struct gate_server *gate_replies_find(const struct gate_replies *replies, const char *name)

@@ -8,6 +8,7 @@
 
 #include "farshore/core/jsz.h"
 #include "farshore/core/readiness_facts.h"
+#include "gate_record.h"
 
 /* The request whose replies gate_replies_take() reads. */
 #define GATE_SUBJECT "$SYS.REQ.SERVER.PING.JSZ"
@@ -57,8 +58,8 @@ struct gate_replies {
     struct gate_server *servers;
     struct gate_mirror *mirrors;
     struct gate_replica *replicas;
-    const char **records; /* each replica's record of replaced origins (core/replaced.h) */
-    size_t server_count, mirror_count, replica_count, record_count;
+    size_t server_count, mirror_count, replica_count;
+    struct gate_records records; /* those of the own region are listed without their entries */
     int64_t meta_size;
     bool
         has_old_server; /* one would apply the meta log entry by entry, and start old streams again */
@@ -83,9 +84,6 @@ void gate_sort(void *rows, size_t count, size_t size);
 /* The first sorted row of that name, and in *found how many there are. NULL if there is none. */
 const void *gate_find(const void *rows, size_t count, size_t size, struct gate_name name,
                       size_t *found);
-
-/* Does the record of replaced origins have this stream of the gate's region? */
-bool gate_replies_list_replaced(const struct gate_replies *replies, struct gate_name name);
 
 /* NULL if no server of that name has replied. */
 const struct gate_server *gate_replies_find(const struct gate_replies *replies, const char *name);

@@ -18,7 +18,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
 #include "farshore/core/own_names.h"
-#include "farshore/core/replaced.h"
 #include "farshore/core/tail_record.h"
 #include "store/store.h"
 
@@ -34,7 +33,6 @@ void gate_store_begin(struct gate_store *store)
     *store = (struct gate_store){0};
     ready_facts_begin(&store->texts, alloc_heap());
     strbuf_init(&store->peers, alloc_heap());
-    strbuf_init(&store->record, alloc_heap());
 }
 
 /* A rename or a link cannot leave its mount, and the server needs to write only the root. */
@@ -213,6 +211,10 @@ static void take_assignment(void *context, const char *account, const char *stre
     struct gate_replica *row = &rows[(*count)++];
     *row = (struct gate_replica){.name = {keep_clean(store, account), keep_clean(store, stream)},
                                  .order = store->assigned_count + store->deleted_count};
+    bool is_journal = strcmp(stream, REPLACED_STREAM) == 0;
+    if (is_journal) {
+        gate_records_drop(&store->records, row->name.account);
+    }
     if (assignment.length == 0) {
         return;
     }
@@ -227,10 +229,9 @@ static void take_assignment(void *context, const char *account, const char *stre
     row->after_seq = tail.after_seq;
     row->origin_created_ns = tail.origin_created_ns;
     (void)json_get_time(assignment, "created", &row->created_ns);
-    if (strcmp(stream, REPLACED_STREAM) == 0) {
-        struct json_span entries = replaced_read(json_get(assignment, "stream"));
-        strbuf_reset(&store->record);
-        strbuf_put_bytes(&store->record, entries.length > 0 ? entries.text : "", entries.length);
+    if (is_journal) {
+        gate_records_add(&store->records, row->name.account,
+                         replaced_read(json_get(assignment, "stream")));
     }
 }
 
@@ -256,7 +257,8 @@ enum fs_status gate_store_read(struct gate_store *store, const char *key, struct
         gate_sort(store->assigned, store->assigned_count, sizeof(*store->assigned));
         gate_sort(store->deleted, store->deleted_count, sizeof(*store->deleted));
     }
-    return status == ST_OK && (store->texts.has_failed || store->record.has_failed)
+    store->record_account = gate_record_account(store->lock_account, &store->records, NULL);
+    return status == ST_OK && (store->texts.has_failed || store->records.has_failed)
                ? err_set(err, ST_NO_MEMORY, "out of memory")
                : status;
 }
@@ -266,10 +268,20 @@ void gate_store_end(struct gate_store *store)
     free(store->streams);
     free(store->assigned);
     free(store->deleted);
-    strbuf_destroy(&store->record);
+    gate_records_end(&store->records);
     strbuf_destroy(&store->peers);
     ready_facts_end(&store->texts);
     *store = (struct gate_store){0};
+}
+
+enum tri gate_store_lists_replaced(const struct gate_store *store, struct gate_name name,
+                                   const char *region)
+{
+    if (!gate_records_list(&store->records, store->record_account,
+                           replaced_entry_of(name.account, name.stream, region))) {
+        return TRI_NO;
+    }
+    return store->record_account != NULL ? TRI_YES : TRI_UNKNOWN;
 }
 
 bool gate_store_is_placed_in(const struct gate_store *store, const char *region)

@@ -35,14 +35,20 @@ struct gate_store {
     struct strbuf peers;         /* the meta group's peers.idx; empty for a single server */
     bool are_peers_known;
     bool has_raft_folder;
+    const char *lock_account; /* gate.lock_account or NULL; the caller sets it before the read */
     /* The meta state. */
     bool is_meta_unreadable;
     struct gate_replica *assigned; /* every version of each stream that it has, sorted */
     size_t assigned_count;
     struct gate_replica *deleted; /* the name and order of each deletion that its log has, sorted */
     size_t deleted_count;
-    struct strbuf record; /* its last version of the record of replaced origins */
-    bool is_foreign;      /* gate_compare() found that the replies are another deployment's */
+    struct gate_records records; /* the last version of each journal that it has not deleted */
+    const char *record_account;  /* of the journal that counts; NULL if none, or in doubt */
+    /* What gate_compare() found. */
+    bool is_foreign; /* the replies are another deployment's */
+    bool
+        is_in_doubt; /* a journal that may not be farshore's lists more than was found superseded */
+    bool lacks_mirror; /* a superseded stream has no mirror or marker of the failover */
     struct gate_stream *streams;
     size_t stream_count;
     size_t encrypted_count; /* streams whose config needs the key, or another one */
@@ -62,6 +68,11 @@ enum fs_status gate_store_locate(struct gate_store *store, const char *dir, stru
 /* After gate_store_locate(): list the streams. key may be NULL. Free with gate_store_end(). */
 enum fs_status gate_store_read(struct gate_store *store, const char *key, struct err *err);
 void gate_store_end(struct gate_store *store);
+
+/* Does the meta state's record of replaced origins have this stream of that region? UNKNOWN if only
+ * a journal that may not be farshore's has it. */
+enum tri gate_store_lists_replaced(const struct gate_store *store, struct gate_name name,
+                                   const char *region);
 
 /* True if a stream's placement names this region, and none names another. */
 bool gate_store_is_placed_in(const struct gate_store *store, const char *region);

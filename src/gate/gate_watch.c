@@ -2,11 +2,12 @@
  * gate_watch.c - stay beside a server: notice lost contact, look for a failover, and stop the server
  * on proof of one, or when its lease ends.
  *
- * How:   one small request a second shows that another region responds through this one. After any
- *        gap, the watcher asks what the gate asks until the answer is complete.
+ * How:   one small request a second shows that a server of this region reaches another region. After
+ *        any gap, the watcher asks what the gate asks until the answer is complete.
  * Rules: the server gets a signal only on evidence from replies, so a watcher that cannot log in does
  *        nothing. The store is set aside while the server is stopped, and the kill follows, because a
- *        supervisor may start the server again at once and without the gate.
+ *        supervisor may start the server again at once and without the gate. A mark on the disk lets
+ *        the next watcher finish that.
  * See:   gate.h; docs/RETURN.md; tests/integration/keep_names/watcher.py
  */
 #include <errno.h>
@@ -30,6 +31,7 @@
 #define ALONE_NS (700 * NS_PER_MS) /* for the other regions to respond as the own server has */
 #define CONNECT_NS (10 * NS_PER_S) /* between attempts to fetch a login */
 #define QUIET_NS (5 * NS_PER_S)    /* a problem that passes sooner is not logged */
+#define FINISH_NS (5 * NS_PER_S)   /* for the replies that an unfinished stop needs */
 #define FIRST_ROUND_NS NS_PER_S
 #define LONGEST_ROUND_NS (16 * NS_PER_S)
 
@@ -48,9 +50,12 @@ struct watcher {
     char finding[WATCHER_PROBLEM_BYTES]; /* why the store cannot be judged; "" if it can */
     int64_t connect_ns;
 
-    struct gate_store store; /* only located, except during a round */
-    pid_t pid;               /* 0: no server was found */
-    int64_t lease_ns;        /* when the lease last began */
+    struct gate_store store;               /* only located, except during a round */
+    pid_t pid;                             /* 0: no server was found */
+    char no_server[WATCHER_PROBLEM_BYTES]; /* why not */
+    int64_t lease_ns;                      /* when the lease last began */
+    int64_t
+        finish_ns; /* when to kill a server that an earlier watcher has stopped; 0: it is none */
 
     bool is_unchecked, has_acted; /* has_acted: since the last check that found no failover */
     struct gate_replies replies;
@@ -67,7 +72,9 @@ static void find_server(struct watcher *watcher)
     if (before != 0 && gate_is_server(before)) {
         return;
     }
-    watcher->pid = gate_find_server(watcher->store.root, options->pid_file);
+    watcher->pid = gate_find_server(watcher->store.root, options->pid_file, watcher->no_server,
+                                    sizeof(watcher->no_server));
+    watcher->finish_ns = 0;
     if (watcher->pid == 0) {
         return;
     }
@@ -75,6 +82,16 @@ static void find_server(struct watcher *watcher)
     watcher->lease_ns = clock_mono_ns();
     if (watcher->report.server[0] == '\0') {
         (void)gate_read_server_name(watcher->pid, watcher->report.server, WATCHER_NAME_BYTES);
+    }
+    if (gate_is_marked(&watcher->store, GATE_MARK_STOPPING) &&
+        system_process_is_stopped(watcher->pid)) {
+        watcher->finish_ns = watcher->lease_ns + FINISH_NS;
+        gate_print(options->out,
+                   "an earlier watcher stopped the server (process %ld) because of a failover, and "
+                   "ended before it had killed it; this watcher finishes the stop",
+                   (long)watcher->pid);
+    } else {
+        gate_set_mark(&watcher->store, GATE_MARK_STOPPING, false);
     }
 }
 
@@ -84,6 +101,8 @@ static void kill_server(struct watcher *watcher)
         gate_print(watcher->options->out, "WARNING: process %ld may not be signalled",
                    (long)watcher->pid);
     }
+    gate_set_mark(&watcher->store, GATE_MARK_STOPPING, false);
+    watcher->finish_ns = 0;
 }
 
 /* ---- looking for a failover ---- */
@@ -93,8 +112,9 @@ static bool read_store(struct watcher *watcher)
     const struct gate_options *options = watcher->options;
     struct err err = {0};
     gate_store_end(&watcher->store);
-    bool is_read = gate_store_locate(&watcher->store, options->store, &err) == ST_OK &&
-                   gate_store_read(&watcher->store, options->key, &err) == ST_OK;
+    bool is_read = gate_store_locate(&watcher->store, options->store, &err) == ST_OK;
+    watcher->store.lock_account = options->config->gate.lock_account;
+    is_read = is_read && gate_store_read(&watcher->store, options->key, &err) == ST_OK;
     const char *other = gate_find_other_region(&watcher->store, options);
     if (is_read && watcher->store.is_unknown) {
         (void)err_set(&err, ST_UNSUPPORTED, "this farshore does not know the store's format");
@@ -123,18 +143,11 @@ static bool serves_old_streams(struct watcher *watcher)
            (watcher->store.assigned_count > 0 || watcher->store.is_meta_unreadable);
 }
 
-static void restart_server(struct watcher *watcher)
+static void set_aside_and_kill(struct watcher *watcher)
 {
     const struct gate_options *options = watcher->options;
     struct err err = {0};
     bool are_groups_known = false;
-    if (!gate_pause_server(watcher->pid)) {
-        return;
-    }
-    if (!read_store(watcher) || !serves_old_streams(watcher)) { /* it has caught up meanwhile */
-        (void)kill(watcher->pid, SIGCONT);
-        return;
-    }
     /* The gate knows how long an older server must wait. */
     bool is_due = !watcher->replies.has_old_server;
     enum fs_status status =
@@ -149,6 +162,34 @@ static void restart_server(struct watcher *watcher)
     if (status != ST_OK) {
         gate_print(options->out, "WARNING: %s", err.text);
     }
+}
+
+static void restart_server(struct watcher *watcher)
+{
+    gate_set_mark(&watcher->store, GATE_MARK_STOPPING, true);
+    bool is_paused = gate_pause_server(watcher->pid);
+    if (is_paused && read_store(watcher) && serves_old_streams(watcher)) {
+        set_aside_and_kill(watcher);
+        return;
+    }
+    if (is_paused) { /* it has caught up meanwhile */
+        (void)kill(watcher->pid, SIGCONT);
+    }
+    gate_set_mark(&watcher->store, GATE_MARK_STOPPING, false);
+}
+
+/* Any part of the store may have moved, so the server must not continue, whatever the replies show. */
+static void finish_stop(struct watcher *watcher, bool is_stale)
+{
+    if (is_stale) {
+        set_aside_and_kill(watcher);
+        return;
+    }
+    kill_server(watcher);
+    gate_print(watcher->options->out,
+               "the stopped server (process %ld) is killed; its gate checks the store at the next "
+               "start",
+               (long)watcher->pid);
 }
 
 static void begin_round(struct watcher *watcher, int64_t now_ns)
@@ -171,7 +212,11 @@ static void end_round(struct watcher *watcher, int64_t now_ns)
     gate_replies_settle(replies);
     bool is_complete = gate_replies_are_complete(replies, true);
     bool is_stale = serves_old_streams(watcher);
-    if (watcher->store.is_foreign) {
+    if (watcher->finish_ns != 0) {
+        if (gate_replies_have_majority(replies)) {
+            finish_stop(watcher, gate_compare(&watcher->store, replies));
+        }
+    } else if (watcher->store.is_foreign) {
         text_copy(watcher->finding, sizeof(watcher->finding),
                   "the servers that respond share no stream with this store; check the gate's "
                   "configuration");
@@ -179,6 +224,8 @@ static void end_round(struct watcher *watcher, int64_t now_ns)
                !watcher->has_acted) {
         /* The returning servers force an election, and erase their streams as soon as it ends. */
         restart_server(watcher);
+    } else if (watcher->store.is_in_doubt) {
+        text_copy(watcher->finding, sizeof(watcher->finding), GATE_DOUBT);
     } else if (!is_stale && is_complete && contact->since_ns <= watcher->round_ns &&
                now_ns - contact->relayed_ns < GATE_PROOF_NS) {
         watcher->is_unchecked = watcher->has_acted = false;
@@ -232,9 +279,9 @@ static void check_lease(struct watcher *watcher, int64_t now_ns)
     const struct gate_options *options = watcher->options;
     const struct gate_contact *contact = gate_query_contact(watcher->query);
     char lease[DURATION_TEXT_BYTES];
-    bool is_marked = watcher->is_unchecked && gate_is_marked_fenced(&watcher->store);
+    bool is_marked = watcher->is_unchecked && gate_is_marked(&watcher->store, GATE_MARK_FENCED);
     if (is_marked && now_ns - contact->replied_ns < URGENT_STEP_NS) {
-        gate_mark_fenced(&watcher->store, false);
+        gate_set_mark(&watcher->store, GATE_MARK_FENCED, false);
         is_marked = false;
         watcher->lease_ns = now_ns;
     }
@@ -249,13 +296,14 @@ static void check_lease(struct watcher *watcher, int64_t now_ns)
     }
     watcher->lease_ns = now_ns;
     if (is_marked || may_be_failed_over(watcher)) {
-        gate_mark_fenced(&watcher->store, true);
+        gate_set_mark(&watcher->store, GATE_MARK_FENCED, true);
         kill_server(watcher);
         (void)duration_print_exact(lease, watcher->report.self_fence_ns);
-        gate_print(options->out,
-                   "no other region has responded for %s (gate.self_fence), so the server (process "
-                   "%ld) is killed; it may start again once one responds",
-                   lease, (long)watcher->pid);
+        gate_print(
+            options->out,
+            "no server of %s has reached another region for %s (gate.self_fence), so the "
+            "server (process %ld) is killed; it may start again once another region responds",
+            options->region, lease, (long)watcher->pid);
         watcher->pid = 0;
     }
 }
@@ -282,13 +330,12 @@ static void log_problem(const struct watcher *watcher, struct logged_problem *lo
 
 static const char *find_server_problem(const struct watcher *watcher)
 {
-    return watcher->pid == 0
-               ? "no nats-server process uses the store; if one runs, start the watcher "
-                 "as its user and in its PID namespace, or give --pid-file"
+    return watcher->pid == 0 ? watcher->no_server
            : kill(watcher->pid, 0) != 0
                ? "the watcher may not signal the server; start it as the server's user"
            : watcher->report.server[0] == '\0'
-               ? "the server's configuration has no plain server_name; give it with --name"
+               ? "the watcher cannot read a plain server_name in the server's main configuration "
+                 "file; give it with --name"
                : "";
 }
 
@@ -312,7 +359,7 @@ static void report(struct watcher *watcher, int64_t now_ns)
     }
     log_problem(watcher, &watcher->logged[1], report->store_problem, now_ns);
     log_problem(watcher, &watcher->logged[2], report->login_problem, now_ns);
-    if (watcher->pid != 0 || !gate_is_marked_fenced(&watcher->store)) {
+    if (watcher->pid != 0 || !gate_is_marked(&watcher->store, GATE_MARK_FENCED)) {
         log_problem(watcher, &watcher->logged[3], report->server_problem, now_ns);
     }
 }
@@ -324,7 +371,7 @@ static void take_step(struct watcher *watcher)
 {
     const struct gate_contact *contact = gate_query_contact(watcher->query);
     int64_t began_ns = clock_mono_ns();
-    bool is_calm = !watcher->is_unchecked && began_ns - contact->relayed_ns < 3 * CALM_STEP_NS / 2;
+    bool is_calm = !watcher->is_unchecked && began_ns - contact->relayed_ns < GATE_CALM_NS;
     if (began_ns >= watcher->connect_ns) {
         gate_query_connect(watcher->query);
         system_heap_trim();
@@ -335,6 +382,7 @@ static void take_step(struct watcher *watcher)
     }
     find_server(watcher);
     report(watcher, began_ns);
+    gate_query_scout(watcher->query, watcher->report.self_fence_ns > 0 && watcher->pid != 0);
     gate_query_ping(watcher->query, watcher->report.server, is_calm);
     int64_t end_ns = began_ns + (is_calm ? CALM_STEP_NS / 2 : URGENT_STEP_NS), now_ns = began_ns;
     while (now_ns < end_ns) {
@@ -345,6 +393,9 @@ static void take_step(struct watcher *watcher)
             end_ns = began_ns + CALM_STEP_NS;
         }
     }
+    if (watcher->finish_ns != 0 && now_ns >= watcher->finish_ns) {
+        finish_stop(watcher, false);
+    }
     if (watcher->report.self_fence_ns > 0) {
         check_lease(watcher, clock_mono_ns());
     }
@@ -354,7 +405,7 @@ enum fs_status gate_watch(const struct gate_options *options,
                           const volatile sig_atomic_t *is_ending, struct err *err)
 {
     struct watcher watcher = {.options = options,
-                              .report.self_fence_ns = options->config->gate.self_fence_ns,
+                              .report.self_fence_ns = gate_lease_ns(options->config),
                               .is_unchecked = true,
                               .round_limit_ns = FIRST_ROUND_NS};
     text_copy(watcher.report.region, WATCHER_NAME_BYTES, options->region);
@@ -368,6 +419,10 @@ enum fs_status gate_watch(const struct gate_options *options,
         gate_print(options->out, "watching %s", watcher.store.root);
     } else if (status == ST_OK) {
         status = err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    if (status == ST_OK && watcher.report.self_fence_ns != options->config->gate.self_fence_ns) {
+        gate_print(options->out, "WARNING: gate.self_fence is ignored, because the configuration "
+                                 "has no arbiter; add the arbiter's region, or remove the key");
     }
     while (status == ST_OK && *is_ending == 0) {
         take_step(&watcher);

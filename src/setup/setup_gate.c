@@ -3,7 +3,8 @@
  *
  * Rules: the configuration names only files beside it, so one folder serves a host and a Secret.
  *        A region's name has only letters, digits and "-_.", and is quoted so that YAML reads text.
- *        Neither systemd nor Kubernetes may hold up or stop a server because its watcher fails.
+ *        Neither systemd nor Kubernetes may hold up or stop a server because its watcher fails. Only
+ *        the end of the watcher's container, as for lack of memory, makes the pod unready.
  * See:   docs/SETUP.md "Gates"; the chart `nats` of github.com/nats-io/k8s, version 2.14.2
  */
 #include "setup_gate.h"
@@ -15,10 +16,13 @@
 #include "config/config.h"
 #include "config/version.h"
 #include "connect/login.h"
+#include "connect/operator.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/pair_notes.h"
+#include "farshore/core/replaced.h"
+#include "farshore/core/self_fence.h"
 
 #define FOLDER "/etc/farshore-gate"
 #define CONFIG_FILE FOLDER "/gate.yaml"
@@ -219,7 +223,68 @@ static const char account_logins[] =
     "#   - $JS.API.STREAM.CREATE." PAIR_NOTES "\n"
     "#   - $JS.API.CONSUMER.DURABLE.CREATE." PAIR_NOTES ".unused\n";
 
-static void put_head(const struct config *config, const struct login *logins, struct strbuf *out)
+/* Ask the servers for the account of the first operator.app login. On failure, key stays empty. */
+static void find_lock_account(const struct config *config, char key[JSZ_NAME_BYTES],
+                              struct err *err)
+{
+    const struct operator_options options = {
+        .config = config, .name = "setup", .run = "gate", .cancel_fd = -1};
+    struct operator_link *link = NULL;
+    struct api_accounts accounts;
+    if (operator_open(&link, &options, err) != ST_OK) {
+        return;
+    }
+    api_accounts(operator_api(link), NULL, &accounts);
+    const char *at = accounts.keys.text;
+    for (size_t i = 0; i < accounts.count; i++, at += strlen(at) + 1) {
+        if (i == accounts.home) {
+            text_copy(key, JSZ_NAME_BYTES, at);
+        }
+    }
+    (void)err_set(err, ST_TIMEOUT, "%.400s", accounts.unknown);
+    strbuf_destroy(&accounts.keys);
+    operator_close(link);
+}
+
+static void put_gate_section(const struct config *config, struct strbuf *out, struct err *warning)
+{
+    char lease[DURATION_TEXT_BYTES], hold[DURATION_TEXT_BYTES], found[JSZ_NAME_BYTES] = "";
+    struct err why = {0};
+    int64_t lease_ns = self_fence_lease_ns(config->gate.self_fence_ns, config->regions.count);
+    if (config->gate.lock_account == NULL) {
+        find_lock_account(config, found, &why);
+    }
+    const char *account = config->gate.lock_account != NULL ? config->gate.lock_account : found;
+    if (account[0] == '\0') {
+        strbuf_put(out,
+                   "# gate.lock_account is missing: the lock's account could not be queried.\n");
+        (void)err_set(warning, ST_NOT_FOUND,
+                      "gate.lock_account is left out, so a stream " REPLACED_STREAM
+                      " in a second account would put the gates in doubt. Repeat the command once "
+                      "the first nats.operator.app login works: %.250s",
+                      why.text);
+    }
+    if (lease_ns != config->gate.self_fence_ns) {
+        strbuf_put(out, "# gate.self_fence is left out, because it needs an arbiter.\n");
+    }
+    strbuf_put(out, account[0] != '\0' || lease_ns > 0 ? "gate:\n" : "");
+    if (account[0] != '\0') {
+        strbuf_put(
+            out,
+            "  # Only this account's record of a failover counts. farshore 0.4.0 rejects the key.\n"
+            "  lock_account: ");
+        strbuf_put_json(out, account);
+        strbuf_put(out, "\n");
+    }
+    if (lease_ns > 0) {
+        (void)duration_print_exact(lease, lease_ns);
+        (void)duration_print_exact(hold, config->verdict.hold_ns);
+        STRBUF_PUT(out, "  self_fence: ", lease, "\nverdict: {hold: ", hold, "}\n");
+    }
+}
+
+static void put_head(const struct config *config, const struct login *logins, struct strbuf *out,
+                     struct err *warning)
 {
     bool is_fencing = is_fenced_on_return(config);
     STRBUF_PUT(out,
@@ -235,12 +300,7 @@ static void put_head(const struct config *config, const struct login *logins, st
     if (config->lock.region != NULL) {
         STRBUF_PUT(out, "lock: {region: \"", config->lock.region, "\"}\n");
     }
-    if (config->gate.self_fence_ns > 0) {
-        char lease[DURATION_TEXT_BYTES], hold[DURATION_TEXT_BYTES];
-        (void)duration_print_exact(lease, config->gate.self_fence_ns);
-        (void)duration_print_exact(hold, config->verdict.hold_ns);
-        STRBUF_PUT(out, "gate: {self_fence: ", lease, "}\nverdict: {hold: ", hold, "}\n");
-    }
+    put_gate_section(config, out, warning);
 }
 
 static enum fs_status put_config(const struct config *config, struct strbuf *out, struct err *err)
@@ -264,7 +324,7 @@ static enum fs_status put_config(const struct config *config, struct strbuf *out
         }
     }
     if (status == ST_OK) {
-        put_head(config, logins, out);
+        put_head(config, logins, out, err);
         strbuf_put(out, "regions:\n");
         for (size_t i = 0; i < count; i++) {
             put_region(logins, i, out);
@@ -348,7 +408,10 @@ static void put_watcher_unit(const struct setup_gate *gate, const char *region, 
         "User=nats\n",
         is_fenced_on_return(gate->config)
             ? ""
-            : "# For an encrypted store, add --key-env VARIABLE or --key-file FILE.\n",
+            : "# For an encrypted store, add --key-env VARIABLE or --key-file FILE.\n"
+              "# If the server's main configuration file lacks a plain store_dir or server_name, "
+              "add\n"
+              "# --pid-file with the server's pid_file, or --name.\n",
         "ExecStart=");
     put_command(gate, "gate watch", region, out);
     strbuf_put(out, "\n"
@@ -382,6 +445,7 @@ static const char helm_settings[] =
     "  # Set this to your build of packaging/Containerfile. global.image.registry applies unless it names a registry.\n"
     "  image: \"localhost/farshore:" FARSHORE_VERSION "\"\n"
     "  # The added containers get each of these where the server's has a request or a limit, so the QoS class stays.\n"
+    "  # Allow 64Mi for each 1,000 replicated streams: an out-of-memory kill makes the whole pod unready.\n"
     "  resources: {cpu: 200m, memory: 256Mi, ephemeral-storage: 64Mi}\n"
     "  # For an encrypted store, add --key-env=VARIABLE, with a variable of the server's container.\n"
     "  options:\n"

@@ -30,7 +30,10 @@ enum fs_status setup_gate_check(const struct setup_gate *gate, struct err *err);
 
 /*
  * Append the part; a single one is a complete file. The configuration reads each `view` login, to
- * learn its kind, and may block as login_resolve() does. No secret is appended.
+ * learn its kind, and may block as login_resolve() does. Unless gate.lock_account is set, it also asks
+ * the servers for the account of the first operator.app login. No secret is appended.
+ *
+ * Returns  ST_OK also if that account stays unknown; err then has a warning.
  */
 enum fs_status setup_gate_put(const struct setup_gate *gate, struct strbuf *out, struct err *err);
 

@@ -21,7 +21,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         at += length + 1;
     }
     gate_replies_settle(&replies);
-    (void)gate_replies_list_replaced(&replies, (struct gate_name){"SHOP", "ORDERS"});
+    (void)gate_records_list(&replies.records, gate_record_account(NULL, &replies.records, NULL),
+                            replaced_entry_of("SHOP", "ORDERS", "east"));
     bool has_news = gate_replies_count_others(&replies) > 0;
     FS_ASSERT(has_news || !gate_replies_are_complete(&replies, true));
     FS_ASSERT(has_news || !gate_replies_have_quorum(&replies));

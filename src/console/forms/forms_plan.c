@@ -16,6 +16,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/model_copy.h"
+#include "farshore/core/self_fence.h"
 #include "farshore/net/worker.h"
 #include "forms_impl.h"
 #include "marked_form.h"
@@ -96,7 +97,7 @@ static void take_request(struct forms *forms)
     request->keeps_names = forms->planning.keeps_names;
     request->priority = plan_priority_of(config);
     request->accept = config_accept_list(config);
-    request->self_fence_ns = config->gate.self_fence_ns;
+    request->self_fence_ns = self_fence_lease_ns(config->gate.self_fence_ns, config->regions.count);
     request->max_sequence_gap = config->failover.max_sequence_gap;
     request->kube = plan_kube_settings_of(config);
     request->custom = custom_steps_check(config, verb, &forms->ask.asked.problems);

@@ -14,6 +14,7 @@
 #include "config/config_kube.h"
 #include "config/state_folder.h"
 #include "farshore/base/option.h"
+#include "farshore/core/self_fence.h"
 #include "farshore/core/stream_ref.h"
 
 #define OBSERVE_NS (3 * NS_PER_S)
@@ -122,7 +123,8 @@ enum fs_status plan_query_config(const struct options *options, const struct con
         .has_limit = options->max_erase.is_given,
         .limit = options->max_erase.value};
     asked->request.accept = config_accept_list(config);
-    asked->request.self_fence_ns = config->gate.self_fence_ns;
+    asked->request.self_fence_ns =
+        self_fence_lease_ns(config->gate.self_fence_ns, config->regions.count);
     asked->request.max_sequence_gap = config->failover.max_sequence_gap;
     asked->request.kube = plan_kube_settings_of(config);
     asked->request.custom = custom_steps_check(config, asked->request.verb, &asked->problems);

@@ -29,6 +29,7 @@ def check_setup(site):
     folder = os.path.join(site.dir, "gate")
     os.mkdir(folder)
     text = site.farshore("setup", "gate", "config").stdout
+    check("the gate's configuration names the lock's account", f'lock_account: "{site.accounts["SHOP"].key}"' in text, text)
     config = write_private(os.path.join(folder, "gate.yaml"), text)
     shutil.copy(site.accounts["SYS"].creds, os.path.join(folder, "view.creds"))
     shutil.copy(site.ca, os.path.join(folder, "ca.pem"))
@@ -41,7 +42,8 @@ def check_setup(site):
         "nats": {"view": {"user": "viewer", "password": "hunter2"}, "operator": {"sys": {"token": "hunter3"}}},
         "regions": [{"name": "no", "role": "primary", "nats": {"urls": site.urls("east")}},
                     {"name": "1.0", "role": "standby",
-                     "nats": {"urls": site.urls("west"), "view": {"user": "viewer", "password": "hunter4"}}}]}))
+                     "nats": {"urls": site.urls("west"), "view": {"user": "viewer", "password": "hunter4"}}},
+                    {"name": "third", "role": "arbiter"}]}))
 
     def setup(*words):
         return site.farshore("setup", "gate", *words, config=secret)
@@ -49,7 +51,8 @@ def check_setup(site):
     text = setup("--store", '/a b/"100%$x').stdout
     check("no secret is printed", "hunter" not in text and 'password_file: "1.0.view.password"' in text, text)
     check("the drop-in quotes its arguments", r'--store "/a b/\"100%%$$x" --region "no"' in text, text)
-    check("the gate's configuration has the lease", "gate: {self_fence: 90s}\nverdict: {hold: 2m}\n" in text, text)
+    check("the gate's configuration has the lease", "gate:\n  self_fence: 90s\nverdict: {hold: 2m}\n" in text, text)
+    check("and says that the lock's account is unknown", "gate.lock_account is missing" in text, text)
     for words in (["helm"], ["watcher"], ["systemd", "--region", "nowhere"], ["--store", "relative"], ["chart"]):
         check(f"setup gate {' '.join(words)} is refused", setup(*words).returncode == 64)
 

@@ -8,6 +8,7 @@ import concurrent.futures
 import glob
 import json
 import os
+import resource
 import shutil
 import signal
 import subprocess
@@ -18,10 +19,10 @@ import time
 import parts
 from checks import check, retry
 from deployment import ORIGINS, Deployment
-from gate import EAST, ORDERS, check_tail, export, fail_over, frozen, gate, gate_command, others, strand, unreplicated
+from gate import EAST, ORDERS, SAMPLE_S, TAIL, check_tail, export, fail_over, freeze_east, frozen, gate, gate_command, others, strand, unreplicated
 from guards import AFTER_RESTART
 from operator_mode import write_private
-from servers import TERM, die_with_parent
+from servers import TERM, die_with_parent, free_ports
 
 
 def watch(site, name, *options):
@@ -118,6 +119,48 @@ def check_misconfigured(site):
     shutil.rmtree(os.path.join(site.dir, EAST, "set-aside"))  # so that new links show when the next watcher works
 
 
+def regions_of(site):
+    with open(site.config, encoding="utf-8") as file:
+        return json.load(file)["regions"]
+
+
+def check_without_arbiter(site):
+    """The other region's death would look the same."""
+    pair = with_config(site, gate={"self_fence": "2s"}, regions=[row for row in regions_of(site) if row["role"] != "arbiter"])
+    watcher = watch(site, EAST, *pair)
+    wait_until_sound(site)
+    check("a watcher without an arbiter reports no lease", report_of(site)["self_fence_ns"] == 0 and "no arbiter" in log_of(site, EAST))
+    with frozen(*others(site)):
+        time.sleep(5)
+    check("and does not fence", site.running[EAST].poll() is None, log_of(site, EAST))
+    watcher.terminate()
+    watcher.wait()
+    site.wait_for_meta_leader()
+
+
+def check_route_without_way_out(site):
+    """The watcher's connection ends on a server of east that has no gateways, while its own server has them."""
+    client, route, unused = free_ports(3)
+    lone, nowhere = "east-n2", f"tls://127.0.0.1:{unused}"
+    site.launch(lone, f'server_name: "{lone}"\nlisten: "127.0.0.1:{client}"\n{site.login_config("east")}'
+                      f'cluster {{name: "east", listen: "127.0.0.1:{route}", routes: {json.dumps(site.urls("east", "route"))}}}\n')
+    site.wait_until_listening(lone, client)
+    through_lone = f"tls://127.0.0.1:{client}"
+    for how, own, outside in (("through another region", [through_lone], None),
+                              ("through its other URL", [through_lone, *site.urls("east")], [nowhere])):
+        regions = [{**row, "nats": {**row["nats"], "urls": own if row["name"] == "east" else outside or row["nats"]["urls"]}}
+                   for row in regions_of(site)]
+        with frozen(site.running[EAST]):  # so that only the lone server accepts the connection
+            watcher = watch(site, EAST, *with_config(site, gate={"self_fence": "3s"}, regions=regions))
+            time.sleep(3)
+        time.sleep(7)
+        check(f"a watcher that sees its region's contact {how} does not fence", site.running[EAST].poll() is None, log_of(site, EAST))
+        watcher.terminate()
+        watcher.wait()
+    site.stop(lone)
+    site.wait_for_meta_leader()
+
+
 def check_self_fence(site):
     fencing = with_config(site, gate={"self_fence": "3s"})
     watch(site, EAST, *fencing)
@@ -145,6 +188,8 @@ def check_self_fence(site):
 def without_failover(farshore):
     with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
         check_releases(site)
+        check_without_arbiter(site)
+        check_route_without_way_out(site)
         check_misconfigured(site)
         check_self_fence(site)
 
@@ -260,6 +305,31 @@ def after_failover(farshore):
         check_moves_by_owner(site)
 
 
+def unfinished_stop(farshore):
+    """A limit on the size of files kills the first watcher at its first write, which follows its SIGSTOP."""
+    def limit_files():
+        die_with_parent()
+        resource.setrlimit(resource.RLIMIT_FSIZE, (0, 0))
+
+    with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
+        site.publish("orders.new", ["first"], "east")
+        with unreplicated(site):
+            site.publish("orders.new", TAIL, "east")
+            time.sleep(SAMPLE_S)
+            (server,) = freeze_east(site)
+        fail_over(site)
+        first = subprocess.run([*gate_command(site, EAST), "watch"], env=site.env, capture_output=True, timeout=60, check=False,
+                               preexec_fn=limit_files)
+        check("the first watcher dies, and leaves the server stopped", first.returncode == -signal.SIGXFSZ and server.poll() is None, first)
+        for part in glob.glob(os.path.join(site.dir, EAST, "jetstream/*/_js_/_meta_/*/")):  # as if it had got further
+            shutil.rmtree(part)
+        watch(site, EAST)
+        check("the next watcher kills the server", server.wait(30) == -signal.SIGKILL, log_of(site, EAST))
+        check("after it has set the origin aside", not blocks(site, "jetstream", "ORDERS")
+              and glob.glob(os.path.join(site.dir, EAST, "set-aside/streams/*/ORDERS/*/stream/msgs/*.blk")), log_of(site, EAST))
+        retry("the removal of the mark", lambda: not os.path.exists(os.path.join(site.dir, EAST, "set-aside/stopping")))
+
+
 if __name__ == "__main__":
-    for part in parts.select([without_failover, after_failover, failback]):
+    for part in parts.select([without_failover, after_failover, unfinished_stop, failback]):
         part(sys.argv[1])

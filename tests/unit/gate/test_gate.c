@@ -43,6 +43,8 @@
     ASSIGNED("ORDERS", OLD, "")                                                                    \
     "," ASSIGNED("JOBS_MIRROR", OLD,                                                               \
                  ",\"mirror\":{\"name\":\"JOBS\"}") "," ASSIGNED("FARSHORE_JOURNAL", OLD, "")
+#define GUESTS_JOURNAL(more, config)                                                               \
+    "{\"guest\":true," more "\"stream\":{\"name\":\"FARSHORE_JOURNAL\"" config "}}"
 #define PROMOTED_JOBS STREAM("JOBS_MIRROR", OLD, "\"subjects\":[\"jobs.*\"]")
 #define PEER(name, active) "{\"name\":\"" name "\",\"active\":" active "}"
 #define EAST_2_ID "prDk1ikP"
@@ -54,6 +56,8 @@ struct scene {
     char dir[64];
     struct gate_replies replies;
     struct gate_store store;
+    const char *lock_account;
+    const char *guest_streams; /* what each server also runs in the account GUEST; NULL none */
 };
 
 static int renames_left = -1; /* until one fails; negative: none does */
@@ -76,7 +80,8 @@ enum fs_status __wrap_store_read_streams(const char *folder, const char *key, ta
     for (struct json_list rows = json_list(json_span_text(meta_state), "");
          json_list_object(&rows);) {
         assert_true(json_get_text(rows.item, "stream.name", name, sizeof(name)));
-        take(context, "SHOP", name, rows.item);
+        take(context, json_has(rows.item, "guest") ? "GUEST" : "SHOP", name,
+             json_has(rows.item, "deleted") ? (struct json_span){0} : rows.item);
     }
     return meta_state != NULL ? ST_OK : ST_REFUSED;
 }
@@ -98,12 +103,14 @@ static void reply(struct scene *scene, const char *name, const char *leader, con
                   const char *streams)
 {
     char text[2048];
-    int length = snprintf(
-        text, sizeof(text),
-        "{\"server\":{\"name\":\"%s\",\"cluster\":\"%.*s\",\"ver\":\"2.12.15\"},\"data\":{"
-        "\"meta_cluster\":{\"leader\":\"%s\",\"cluster_size\":5,\"replicas\":[%s]},"
-        "\"account_details\":[{\"name\":\"SHOP\",\"id\":\"SHOP\",\"stream_detail\":[%s]}]}}",
-        name, (int)strcspn(name, "-"), name, leader, peers, streams);
+    int length =
+        snprintf(text, sizeof(text),
+                 "{\"server\":{\"name\":\"%s\",\"cluster\":\"%.*s\",\"ver\":\"2.12.15\"},\"data\":{"
+                 "\"meta_cluster\":{\"leader\":\"%s\",\"cluster_size\":5,\"replicas\":[%s]},"
+                 "\"account_details\":[{\"name\":\"SHOP\",\"id\":\"SHOP\",\"stream_detail\":[%s]},"
+                 "{\"name\":\"GUEST\",\"id\":\"GUEST\",\"stream_detail\":[%s]}]}}",
+                 name, (int)strcspn(name, "-"), name, leader, peers, streams,
+                 scene->guest_streams != NULL ? scene->guest_streams : "");
     gate_replies_take(&scene->replies, text, (size_t)length);
 }
 
@@ -143,6 +150,7 @@ static bool compare(struct scene *scene)
     gate_store_end(&scene->store);
     gate_replies_settle(&scene->replies);
     assert_int_equal(gate_store_locate(&scene->store, scene->dir, NULL), ST_OK);
+    scene->store.lock_account = scene->lock_account;
     assert_int_equal(gate_store_read(&scene->store, NULL, NULL), ST_OK);
     return gate_compare(&scene->store, &scene->replies);
 }
@@ -289,6 +297,74 @@ static void only_a_record_makes_a_namesake_a_replacement(void **state)
     assert_int_equal(
         fate_beside(scene, RUNNING_ORDERS("2020-01-01T00:00:00Z", "") "," JOURNAL(RECORD)),
         GATE_REPLACED);
+}
+
+static void only_the_journal_of_the_lock_account_is_a_record(void **state)
+{
+    struct scene *scene = *state;
+    scene->lock_account = "SHOP";
+    scene->guest_streams = JOURNAL(RECORD);
+    assert_int_equal(fate_beside(scene, JOURNAL("")), GATE_CURRENT);
+    assert_int_equal(fate_beside(scene, NEW_ORDERS "," JOURNAL("")), GATE_CURRENT);
+    assert_false(scene->store.is_in_doubt);
+    /* Nor can the other journal hide the record, by having its entry earlier. */
+    meta_state = "[" OWN_STREAMS "," GUESTS_JOURNAL("", "," RECORD) "]";
+    assert_int_equal(fate_beside(scene, JOURNAL(RECORD)), GATE_FENCED);
+    assert_int_equal(fate_beside(scene, NEW_ORDERS "," JOURNAL(RECORD)), GATE_REPLACED);
+}
+
+static void without_a_known_lock_account_a_second_journal_is_doubt_and_no_proof(void **state)
+{
+    struct scene *scene = *state;
+    scene->guest_streams = JOURNAL("");
+    assert_int_equal(fate_beside(scene, JOURNAL("")), GATE_CURRENT);
+    assert_false(scene->store.is_in_doubt); /* neither lists anything */
+    scene->guest_streams = JOURNAL(RECORD);
+    assert_int_equal(fate_beside(scene, NEW_ORDERS "," JOURNAL("")), GATE_CURRENT);
+    assert_true(scene->store.is_in_doubt);
+    assert_int_equal(fate_beside(scene, PROMOTED_JOBS), GATE_CURRENT); /* SHOP's does not respond */
+    assert_true(scene->store.is_in_doubt);
+    assert_int_equal(fate_beside(scene, NEW_ORDERS "," NEW_MIRROR(NEW) "," JOURNAL(RECORD)),
+                     GATE_REPLACED);
+    assert_false(scene->store.is_in_doubt);
+    scene->guest_streams = NULL;
+    scene->lock_account = "MISSPELT";
+    assert_int_equal(fate_beside(scene, JOURNAL(RECORD)), GATE_CURRENT);
+    assert_true(scene->store.is_in_doubt);
+}
+
+static enum tri is_listed_locally(struct scene *scene)
+{
+    (void)compare(scene);
+    return gate_store_lists_replaced(&scene->store, (struct gate_name){"SHOP", "ORDERS"}, "east");
+}
+
+static void the_meta_state_keeps_the_accounts_journals_apart(void **state)
+{
+    struct scene *scene = *state;
+    meta_state = "[" ASSIGNED("FARSHORE_JOURNAL", OLD, "," RECORD) "," GUESTS_JOURNAL("", "") "]";
+    assert_int_equal(is_listed_locally(scene), TRI_UNKNOWN);
+    scene->lock_account = "SHOP";
+    assert_int_equal(is_listed_locally(scene), TRI_YES);
+    meta_state = "[" OWN_STREAMS "," GUESTS_JOURNAL("", "," RECORD) "]";
+    assert_int_equal(is_listed_locally(scene), TRI_NO);
+    scene->lock_account = NULL;
+    meta_state = "[" ASSIGNED("FARSHORE_JOURNAL", OLD, "," RECORD) "," GUESTS_JOURNAL(
+        "", "") "," GUESTS_JOURNAL("\"deleted\":true,", "") "]";
+    assert_int_equal(is_listed_locally(scene), TRI_YES);
+}
+
+static void a_home_marker_counts_only_in_its_own_account(void **state)
+{
+    struct scene *scene = *state;
+    scene->guest_streams = NEW_ORDERS "," BARE_MIRROR;
+    assert_int_equal(fate_beside(scene, NEW_ORDERS "," JOURNAL("")), GATE_CURRENT);
+    /* Nor does it tell when another account's failover ended. */
+    assert_int_equal(fate_beside(scene, NEW_ORDERS "," JOURNAL(RECORD)), GATE_REPLACED);
+    assert_true(scene->store.lacks_mirror);
+    assert_int_equal(fate_beside(scene, NEW_ORDERS "," BARE_MIRROR "," JOURNAL(RECORD)),
+                     GATE_REPLACED);
+    assert_false(scene->store.lacks_mirror);
 }
 
 static void the_mirrors_of_released_versions_are_records(void **state)
@@ -552,6 +628,10 @@ int main(void)
         TEST(mirrors_moves_and_the_own_region_supersede_nothing),
         TEST(servers_that_joined_since_are_known_by_their_leader),
         TEST(only_a_record_makes_a_namesake_a_replacement),
+        TEST(only_the_journal_of_the_lock_account_is_a_record),
+        TEST(without_a_known_lock_account_a_second_journal_is_doubt_and_no_proof),
+        TEST(the_meta_state_keeps_the_accounts_journals_apart),
+        TEST(a_home_marker_counts_only_in_its_own_account),
         TEST(the_mirrors_of_released_versions_are_records),
         TEST(a_replica_of_the_running_stream_stays_whatever_the_records_say),
         TEST(another_deployment_with_the_same_names_replaces_nothing),
