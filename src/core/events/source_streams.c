@@ -944,6 +944,9 @@ static const struct state_field mirror_columns[] = {
     COLUMN_ADDED("pause_ns", pause_ns, STATE_I64),
     COLUMN_ADDED("earlier_pause_ns", earlier_pause_ns, STATE_I64),
     COLUMN_ADDED("pauses", pauses, STATE_I64),
+    COLUMN_ADDED("is_hidden", is_hidden, STATE_BOOL),
+    COLUMN_OF("logged_state", logged_state, STATE_BYTE, .count = 1, .limit = MIRROR_CAUGHT_UP + 2,
+              .is_added = true),
 };
 #undef ROW
 

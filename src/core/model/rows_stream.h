@@ -96,6 +96,14 @@ struct shared_loss {
     bool is_rpo_at_least;
 };
 
+/* Of a mirrored work queue; see core/health/taken_jobs.h. */
+struct taken_jobs {
+    char *uncovered;    /* a subject that no consumer covers now; NULL none */
+    int64_t at_ns;      /* UTC: when the mirror could last take a job; 0 never */
+    uint64_t after_seq; /* workers had finished the jobs up to this one; 0 unknown */
+    bool is_suspect;    /* the last sweep found an uncovered subject */
+};
+
 /* A row whose name is NULL is free. */
 struct stream_row {
     uint32_t next_free;
@@ -180,10 +188,12 @@ struct stream_row {
     char *stuck_server;    /* the last one whose replica had stopped; NULL none */
     int64_t stuck_mono_ns; /* of that report */
     bool refuses_writes;   /* ALARM_NO_WRITES */
+    bool has_wrong_reads;  /* of a mirror: ALARM_WRONG_READS */
     struct return_harm harm;
     struct past_harm past_harm;
     struct domain_pair pair;
     struct shared_loss shared;
+    struct taken_jobs taken;
 };
 
 /* A row that is not shown is free. */
@@ -210,6 +220,8 @@ struct mirror_row {
     int64_t pause_ns, earlier_pause_ns;
     int64_t pauses; /* how many were sampled */
     bool is_gone;
+    uint8_t logged_state; /* 1 + the last state in the log, while a change is withheld; else 0 */
+    bool is_hidden;       /* it is not in model->shown; see core/health/orphans.c */
     /* Where model->mirrored counts it; derived by roles.c. */
     bool is_counted;
     uint8_t counted_from, counted_to;

@@ -10,10 +10,14 @@
 /* Read once for each config, because views need them for thousands of streams. 0 is no limit. */
 struct stream_traits {
     int64_t max_msgs, max_bytes, max_age_ns, max_per_subject, max_msg_bytes;
+    int64_t deleted_at_ns; /* orphan_read_time() */
     bool is_known;
     bool is_sealed;
     bool is_aggregate;   /* it has sources and no subjects */
     bool drops_consumed; /* its retention is not `limits` */
+    bool is_work_queue;
+    bool is_auto;      /* it has the observer's mark */
+    bool answers_gets; /* of a mirror: the direct gets for its origin's name */
     bool has_rollups, has_ttls;
     bool has_start;  /* of a mirror: opt_start_seq or opt_start_time */
     bool has_filter; /* of a mirror: a filter or a transform, even one that changes nothing */
