@@ -318,6 +318,7 @@ static bool take_pong(struct gate_query *query, const struct nats_event *event,
         text_equal(reply.server.name, query->server)) {
         if (contact->alone_ns <= contact->relayed_ns || sent_ns - contact->own_ns > PING_NS) {
             contact->alone_ns = sent_ns;
+            contact->noticed_ns = event->mono_ns;
         }
         contact->own_ns = sent_ns;
     }

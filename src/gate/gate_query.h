@@ -15,6 +15,7 @@ struct gate_query;
 /* What the replies to gate_query_ping() have shown. The times are of clock_mono_ns(), and 0 at first. */
 struct gate_contact {
     int64_t replied_ns; /* when another region's last reply arrived, by any route */
+    int64_t noticed_ns; /* when the reply of alone_ns arrived, which a paused server sends late */
     /* When a ping was sent: */
     int64_t
         relayed_ns;   /* the last that any server of the own region exchanged with another region */

@@ -28,7 +28,7 @@
 
 #define CALM_STEP_NS NS_PER_S
 #define URGENT_STEP_NS (200 * NS_PER_MS)
-#define ALONE_NS (700 * NS_PER_MS) /* for the other regions to respond as the own server has */
+#define ALONE_NS (700 * NS_PER_MS) /* for the other regions to respond, also through scouts */
 #define CONNECT_NS (10 * NS_PER_S) /* between attempts to fetch a login */
 #define QUIET_NS (5 * NS_PER_S)    /* a problem that passes sooner is not logged */
 #define FINISH_NS (5 * NS_PER_S)   /* for the replies that an unfinished stop needs */
@@ -288,7 +288,7 @@ static void check_lease(struct watcher *watcher, int64_t now_ns)
     watcher->lease_ns =
         contact->relayed_ns > watcher->lease_ns ? contact->relayed_ns : watcher->lease_ns;
     bool is_alone = contact->alone_ns > watcher->lease_ns &&
-                    now_ns - contact->alone_ns >= ALONE_NS &&
+                    now_ns - contact->noticed_ns >= ALONE_NS &&
                     now_ns - contact->own_ns < GATE_PROOF_NS;
     if (watcher->pid == 0 ||
         (!is_marked && (!is_alone || now_ns - watcher->lease_ns < watcher->report.self_fence_ns))) {

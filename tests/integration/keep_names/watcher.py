@@ -307,10 +307,6 @@ def after_failover(farshore):
 
 def unfinished_stop(farshore):
     """A limit on the size of files kills the first watcher at its first write, which follows its SIGSTOP."""
-    def limit_files():
-        die_with_parent()
-        resource.setrlimit(resource.RLIMIT_FSIZE, (0, 0))
-
     with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
         site.publish("orders.new", ["first"], "east")
         with unreplicated(site):
@@ -318,9 +314,14 @@ def unfinished_stop(farshore):
             time.sleep(SAMPLE_S)
             (server,) = freeze_east(site)
         fail_over(site)
-        first = subprocess.run([*gate_command(site, EAST), "watch"], env=site.env, capture_output=True, timeout=60, check=False,
-                               preexec_fn=limit_files)
-        check("the first watcher dies, and leaves the server stopped", first.returncode == -signal.SIGXFSZ and server.poll() is None, first)
+        pid_file = os.path.join(site.dir, "east.pid")  # which holds the watcher back until it has logged in
+        first = subprocess.Popen([*gate_command(site, EAST), "watch", "--pid-file", pid_file], env=site.env, stdout=subprocess.PIPE,
+                                 text=True, preexec_fn=die_with_parent)
+        site.children.append(first)
+        check("the first watcher waits for its server", any("--pid-file" in line for line in first.stdout))
+        resource.prlimit(first.pid, resource.RLIMIT_FSIZE, (0, 0))
+        write_private(pid_file, str(server.pid))
+        check("it dies, and leaves the server stopped", first.wait(60) == -signal.SIGXFSZ and server.poll() is None)
         for part in glob.glob(os.path.join(site.dir, EAST, "jetstream/*/_js_/_meta_/*/")):  # as if it had got further
             shutil.rmtree(part)
         watch(site, EAST)
