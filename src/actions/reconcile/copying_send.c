@@ -28,6 +28,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "subject_route.h"
 
@@ -58,7 +59,7 @@ struct sender {
     struct copy_reader reader;
     struct strbuf subject, headers, original; /* of the message that is being sent */
     bool is_verified;                         /* the successor has replied */
-    bool has_transform, allows_ttl, stops_republish;
+    bool allows_ttl, stops_republish;
     struct flight flights[IN_FLIGHT_MOST];
     uint64_t number, oldest; /* the next number, and the oldest that may be unacknowledged */
     size_t out, bytes;
@@ -274,27 +275,27 @@ static enum fs_status put_headers(struct sender *sender, const struct stream_mes
     return sender->headers.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
 }
 
-/* Set *out to the subject that the successor stores as the message's own. */
+/*
+ * Set *out to the subject that the successor stores as the message's own. A file or a watcher may name any
+ * subject, and the operator's login may publish to other streams too.
+ */
 static enum fs_status find_subject(struct sender *sender, const struct stream_message *message,
                                    const char **out, struct err *err)
 {
     struct copying *copying = sender->copying;
-    *out = message->subject;
-    if (!sender->has_transform) {
-        return ST_OK;
-    }
     enum route_result result =
         subject_route(json_span_buf(&copying->config), message->subject, &sender->subject);
     if (sender->subject.has_failed) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     if (result == ROUTE_NONE) {
+        char shown[80];
+        (void)text_clean(shown, sizeof(shown), message->subject, strlen(message->subject));
         copying->is_refused_by_config = true;
         return err_set(err, ST_REFUSED,
-                       "message %" PRIu64
-                       ": with its present subjects and subject_transform, %.255s "
-                       "cannot store a message under that message's subject",
-                       message->seq, copying->options.successor);
+                       "message %" PRIu64 " was not sent: with its present subjects and "
+                       "subject_transform, %.100s cannot store a message under the subject %s",
+                       message->seq, copying->options.successor, shown);
     }
     if (result == ROUTE_RANDOM) { /* its subject will differ, so only a "recon:" id identifies it */
         (void)copy_index_rename(copying->index, message->seq);
@@ -475,7 +476,6 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
     sender->right = right;
     sender->all = counts.missing;
     struct json_span config = json_span_buf(&copying->config);
-    sender->has_transform = json_has(config, "subject_transform");
     sender->allows_ttl = json_is_true(config, "allow_msg_ttl");
     sender->stops_republish = can_stop_republish(config);
     strbuf_init(&sender->subject, alloc_heap());

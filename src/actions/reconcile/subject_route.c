@@ -352,15 +352,18 @@ static bool listens_on(struct json_span config, const char *subject)
 enum route_result subject_route(struct json_span config, const char *stored, struct strbuf *out)
 {
     struct json_span transform = json_get(config, "subject_transform");
+    strbuf_reset(out);
+    if (!json_has(transform, "dest") || json_is_text(transform, "dest", "")) {
+        strbuf_put(out, stored);
+        return listens_on(config, stored) ? ROUTE_EXACT : ROUTE_NONE;
+    }
     struct route route = {.config = config, .out = out};
     (void)json_get_text(transform, "dest", route.destination, sizeof(route.destination));
     if (!json_get_text(transform, "src", route.source, sizeof(route.source)) ||
         route.source[0] == '\0') {
         memcpy(route.source, ">", 2);
     }
-    strbuf_reset(out);
-    if (route.destination[0] == '\0' ||
-        (!permission_covers(route.source, stored) && listens_on(config, stored))) {
+    if (!permission_covers(route.source, stored) && listens_on(config, stored)) {
         strbuf_put(out, stored);
         return ROUTE_EXACT;
     }
@@ -372,9 +375,6 @@ enum route_result subject_route(struct json_span config, const char *stored, str
 
 bool subject_is_published(struct json_span config, const char *stored)
 {
-    if (!json_has(config, "subject_transform")) {
-        return listens_on(config, stored);
-    }
     struct strbuf subject;
     strbuf_init(&subject, alloc_heap());
     bool is_routed = subject_route(config, stored, &subject) != ROUTE_NONE;

@@ -1,8 +1,8 @@
 /*
- * subject_route.h - find the subject to publish on, so that a stream with a subject_transform
- * stores a message under a given subject.
+ * subject_route.h - find the subject to publish on, so that a stream stores a message under a given
+ * subject. It is always one of that stream's subjects, so the message reaches no other stream.
  *
- * Any subject that the transform maps to the stored one will do, so a transform that drops tokens
+ * Any subject that a subject_transform maps to the stored one will do, so a transform that drops tokens
  * is no obstacle. The stream's config is not touched, which keeps live publishers safe.
  */
 #ifndef FARSHORE_ACTIONS_SUBJECT_ROUTE_H

@@ -39,7 +39,8 @@ static void a_copy_keeps_its_own_headers(void **state)
         .seq = 7,
         PACKED("A\0one\0A\0two\0Nats-Stream-Source\0M 7\0Nats-Msg-Id\0x-1\0Nats-Rollup\0all\0"
                "nats-expected-last-sequence\0"
-               "6\0Nats-Expected-Stream\0OLD\0Nats-Batch-Id\0b\0Odd\0\xff\x01")};
+               "6\0Nats-Expected-Stream\0OLD\0Nats-Batch-Id\0b\0Nats-Trace-"
+               "Dest\0other\0Odd\0\xff\x01")};
     copy_put_headers(&message, "OLD", 0, false, &out);
     assert_packed(wanted, sizeof(wanted));
 }

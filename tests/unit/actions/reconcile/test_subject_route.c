@@ -43,6 +43,21 @@ static void a_subject_that_the_transform_leaves_alone_is_kept(void **state)
     expect("in.>\",\"kept.>", "in.>", "kept.>", "kept.a", ROUTE_EXACT, "kept.a");
 }
 
+static void a_subject_of_another_stream_has_no_route(void **state)
+{
+    const struct json_span plain = json_span_text("{\"subjects\":[\"orders.>\"]}");
+    struct strbuf out;
+    (void)state;
+    strbuf_init(&out, alloc_heap());
+    assert_int_equal(subject_route(plain, "$KV.FLAGS.mode", &out), ROUTE_NONE);
+    assert_int_equal(subject_route(plain, "orders.a", &out), ROUTE_EXACT);
+    assert_string_equal(out.text, "orders.a");
+    strbuf_destroy(&out);
+    expect("in.>", "in.>", "", "other.a", ROUTE_NONE, NULL);
+    expect("in.>", "in.>", "kept.>", "other.a", ROUTE_NONE, NULL);
+    expect("in.>", ">", "kept.>", "kept.other.a", ROUTE_NONE, NULL);
+}
+
 static void a_dropped_token_is_taken_from_the_subjects_or_made_up(void **state)
 {
     (void)state;
@@ -87,6 +102,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_transform_is_inverted_once),
         cmocka_unit_test(a_subject_that_the_transform_leaves_alone_is_kept),
+        cmocka_unit_test(a_subject_of_another_stream_has_no_route),
         cmocka_unit_test(a_dropped_token_is_taken_from_the_subjects_or_made_up),
         cmocka_unit_test(split_tokens_are_joined),
         cmocka_unit_test(a_partition_is_checked_or_searched),
