@@ -11,6 +11,7 @@
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/account_shares.h"
 #include "farshore/core/account_tier.h"
 #include "farshore/core/wide.h"
 
@@ -176,7 +177,7 @@ static size_t choose_system(const struct discovery *found, size_t jetstream)
 /*
  * farshore's buckets are in the account of the first application login. That must be the account
  * which has them already, and else the same one for every operator who gives the same accounts.
- * So space decides only between accounts that are short of it. Across domains an account counts
+ * So space decides only between accounts that are short of it, and then the name FARSHORE. Across domains an account counts
  * with its twin, so that both regions get the same order.
  */
 static int rank(const struct discovery *found, const struct discovery_login *login)
@@ -232,6 +233,10 @@ static bool is_before(const struct discovery *found, const struct discovery_logi
     bool is_choice = rank_a >= 2 && rank_a <= 4 && rank_b >= 2 && rank_b <= 4;
     if (is_choice && lack_of(found, a) != lack_of(found, b)) {
         return lack_of(found, a) < lack_of(found, b);
+    }
+    bool is_own = strcmp(a->account.name, SHARE_HOME_NAME) == 0;
+    if (is_choice && is_own != (strcmp(b->account.name, SHARE_HOME_NAME) == 0)) {
+        return is_own;
     }
     order = order != 0 ? order : strcmp(a->account.name, b->account.name);
     return (order != 0 ? order : strcmp(a->account.key, b->account.key)) < 0;

@@ -9,9 +9,13 @@
 
 #include <string.h>
 
+#include "farshore/actions/own_streams.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/account_shares.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/leaf_link.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/pull_bridge.h"
 #include "farshore/core/rehearsal.h"
 #include "farshore/core/step_subjects.h"
@@ -20,6 +24,11 @@
 #include "farshore/core/watcher_report.h"
 
 #define MONITORING "$SYS.REQ.SERVER.PING\n$SYS.REQ.SERVER.PING.*\n"
+/* Not every endpoint: PROFILEZ costs a server much, and EXPVARZ shows its command line. */
+#define PING "$SYS.REQ.SERVER.PING"
+#define VIEWING                                                                                    \
+    PING "\n" PING ".ACCOUNTZ\n" PING ".CONNZ\n" SHARE_CONNZ_SUBJECT "\n" PING ".GATEWAYZ\n" PING  \
+         ".JSZ\n" PING ".LEAFZ\n" PING ".ROUTEZ\n" PING ".STATSZ\n" PING ".VARZ\n"
 #define PROBING "$SYS.REQ.SERVER.PING.CONNZ\n$JS.API.STREAM.NAMES\n$JS.API.STREAM.INFO.*\n"
 #define POLLING "$JS.API.STREAM.NAMES\n$JS.API.STREAM.INFO.*\n$JS.API.CONSUMER.LIST.*\n"
 #define READING_RUNS "farshore.told.run\nfarshore.told.lock\nfarshore.told.state.>\n"
@@ -33,12 +42,14 @@
 
 static const struct {
     const char *always;
-    const char *first; /* only in the account that stores farshore's own streams */
+    const char *home; /* only in the account that stores farshore's own streams */
 } publishes[] = {
     [SETUP_ACCOUNT_VIEW] = {POLLING READING_RUNS, ""},
     [SETUP_ACCOUNT_OBSERVE] = {POLLING PROBING, OBSERVING},
-    [SETUP_VIEW] = {MONITORING READING_RUNS WATCHER_STATUS_SUBJECT "\n", ""},
-    [SETUP_GATE] = {"$SYS.REQ.SERVER.*.JSZ\n$SYS.REQ.SERVER.*.HEALTHZ\n", ""},
+    [SETUP_VIEW] = {VIEWING READING_RUNS WATCHER_STATUS_SUBJECT "\n", ""},
+    [SETUP_GATE] = {"$SYS.REQ.SERVER.*.JSZ\n$SYS.REQ.SERVER.*.HEALTHZ\n" SHARE_REPLY_SUBJECTS "\n",
+                    ""},
+    [SETUP_DOMAIN_WATCHER] = {SETUP_DOMAIN_WATCHER_SUBJECTS(""), ""},
     [SETUP_OPERATOR_SYS] = {MONITORING, ""},
     [SETUP_OBSERVE] = {PROBING, OBSERVING},
     [SETUP_OPERATOR_APP] = {CANARY_SUBJECT "\n", REHEARSING},
@@ -102,28 +113,24 @@ static void put_stream_subjects(enum setup_role role, const struct ready_stream 
 void setup_stream_subjects(enum setup_role role, const struct setup_account *account,
                            struct strbuf *out)
 {
-    for (size_t i = 0; account != NULL && role != SETUP_ACCOUNT_VIEW && i < account->stream_count;
-         i++) {
+    bool publishes_messages = role != SETUP_ACCOUNT_VIEW && role != SETUP_DOMAIN_WATCHER;
+    for (size_t i = 0; account != NULL && publishes_messages && i < account->stream_count; i++) {
         put_stream_subjects(role, &account->streams[i], out);
     }
 }
 
-void setup_publish_subjects(enum setup_role role, const struct setup_account *account,
-                            const struct strategy *strategy, struct strbuf *out)
+void setup_publish_subjects(enum setup_role role, bool is_home, const struct strategy *strategy,
+                            struct strbuf *out)
 {
     strbuf_put(out, ACCOUNT_USER_INFO "\n");
     strbuf_put(out, publishes[role].always);
     if (role == SETUP_OPERATOR_SYS || role == SETUP_OPERATOR_APP) {
         put_declared(role == SETUP_OPERATOR_SYS ? SUBJECT_BY_SYS : SUBJECT_BY_APP, strategy, out);
     }
-    if (account == NULL || role == SETUP_ACCOUNT_VIEW) {
-        return;
-    }
-    if (role == SETUP_OPERATOR_APP && account->is_first) {
+    if (role == SETUP_OPERATOR_APP && is_home) {
         put_declared(SUBJECT_BY_FIRST_APP, strategy, out);
     }
-    strbuf_put(out, account->is_first ? publishes[role].first : "");
-    setup_stream_subjects(role, account, out);
+    strbuf_put(out, is_home ? publishes[role].home : "");
 }
 
 void setup_subscribe_subjects(enum setup_role role, struct strbuf *out)
@@ -146,12 +153,34 @@ void setup_subscribe_subjects(enum setup_role role, struct strbuf *out)
 }
 
 void setup_link_test_subjects(const struct setup_facts *facts, const struct setup_account *account,
-                              struct strbuf *publish, struct strbuf *subscribe)
+                              bool is_home, struct strbuf *publish, struct strbuf *subscribe)
 {
-    strbuf_put(publish, account->is_first ? LEAF_RESULT_SUBJECT "\n" LEAF_RESULT_GET "\n" : "");
+    strbuf_put(publish, is_home ? LEAF_RESULT_SUBJECT "\n" LEAF_RESULT_GET "\n" : "");
     strbuf_put(subscribe, LEAF_PROBE_SUBJECTS("\n") "\n");
     setup_stream_subjects(SETUP_OPERATOR_APP, account, subscribe);
     if (facts->far != NULL) {
         setup_stream_subjects(SETUP_OPERATOR_APP, setup_find_twin(facts->far, account), subscribe);
+    }
+}
+
+/* The first subject covers CREATE, UPDATE, DELETE, PURGE and RESTORE, and the second MSG.DELETE. */
+static void put_stream_requests(const char *stream, struct strbuf *out)
+{
+    STRBUF_PUT(out, "$JS.API.STREAM.*.", stream, "\n$JS.API.STREAM.*.*.", stream, "\n");
+}
+
+void setup_denied_subjects(const struct setup_facts *facts, struct strbuf *out)
+{
+    static const char *const prefixes[] = {OWN_LOCK_STREAM, OWN_STATE_COPY, OWN_JOURNAL_COPY};
+    const char *const regions[] = {facts->primary, facts->standby};
+    char name[OWN_NAME_BYTES];
+    strbuf_put(out, "$KV.FARSHORE_LOCK.>\n$KV.FARSHORE_STATE.>\nfarshore.journal.>\n");
+    for (size_t i = 0; i < OWN_STREAM_COUNT; i++) {
+        put_stream_requests(own_stream_table[i].stream, out);
+    }
+    for (size_t i = 0; facts->domain == NULL && i < ARRAY_COUNT(regions); i++) {
+        for (size_t k = 0; regions[i] != NULL && k < ARRAY_COUNT(prefixes); k++) {
+            put_stream_requests(own_name(name, prefixes[k], regions[i]), out);
+        }
     }
 }

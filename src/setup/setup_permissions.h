@@ -5,32 +5,46 @@
 #define FARSHORE_SETUP_SETUP_PERMISSIONS_H
 
 #include "farshore/base/strbuf.h"
+#include "farshore/core/pair_notes.h"
 #include "farshore/core/strategy.h"
 #include "setup_facts.h"
 
 enum setup_role {
     SETUP_ACCOUNT_VIEW, /* `view` and `observe` without the system account, which poll streams */
     SETUP_ACCOUNT_OBSERVE,
-    SETUP_VIEW,         /* in the system account */
-    SETUP_OPERATOR_SYS, /* in the system account */
-    SETUP_GATE,         /* in the system account: gates and watchers, which also respond */
+    SETUP_VIEW,           /* in the view account of core/account_shares.h */
+    SETUP_OPERATOR_SYS,   /* in the system account */
+    SETUP_GATE,           /* in the gate account: gates and watchers, which also respond */
+    SETUP_DOMAIN_WATCHER, /* across domains, in each account */
     SETUP_OBSERVE,
     SETUP_OPERATOR_APP,
 };
 
-/*
- * Append the subjects, each once and followed by a line feed.
- *
- * account  of SETUP_OBSERVE and SETUP_OPERATOR_APP; else NULL.
- */
-void setup_publish_subjects(enum setup_role role, const struct setup_account *account,
-                            const struct strategy *strategy, struct strbuf *out);
-/* Append those of them that come from the account's streams. account may be NULL. */
+/* What actions/domain_keeper.h sends besides USER.INFO, one subject in a line after the prefix. */
+/* clang-format off */
+#define SETUP_DOMAIN_WATCHER_SUBJECTS(prefix)                                                      \
+    prefix "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.>\n"                                               \
+    prefix "$JS.API.STREAM.NAMES\n"                                                                \
+    prefix "$JS.API.STREAM.LIST\n"                                                                 \
+    prefix "$JS.API.STREAM.INFO.*\n"                                                               \
+    prefix "$JS.API.STREAM.UPDATE.*\n"                                                             \
+    prefix "$JS.API.STREAM.CREATE." PAIR_NOTES "\n"                                                \
+    prefix "$JS.API.CONSUMER.DURABLE.CREATE." PAIR_NOTES ".unused\n"
+/* clang-format on */
+
+/* These functions append subjects, each once and followed by a line feed. */
+
+/* Those that depend on no stream. is_home: the user's account has the lock and the state. */
+void setup_publish_subjects(enum setup_role role, bool is_home, const struct strategy *strategy,
+                            struct strbuf *out);
+/* Those that come from the account's streams. account may be NULL. */
 void setup_stream_subjects(enum setup_role role, const struct setup_account *account,
                            struct strbuf *out);
 void setup_subscribe_subjects(enum setup_role role, struct strbuf *out);
-/* Across domains: append what `check` needs of operator.app to test the link, and to store the result. */
+/* Across domains: what `check` needs of operator.app to test the link, and to store the result. */
 void setup_link_test_subjects(const struct setup_facts *facts, const struct setup_account *account,
-                              struct strbuf *publish, struct strbuf *subscribe);
+                              bool is_home, struct strbuf *publish, struct strbuf *subscribe);
+/* Those that change farshore's own streams, which an application in their account must be denied. */
+void setup_denied_subjects(const struct setup_facts *facts, struct strbuf *out);
 
 #endif

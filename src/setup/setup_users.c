@@ -3,36 +3,83 @@
  *
  * Rules: names and subjects come from the servers, so each is quoted for where it is written. Names of
  *        users, files and variables are built from letters and digits alone. No secret is printed.
- * See:   setup_permissions.c has the subjects; docs/SETUP.md "Least-privilege users"
+ * See:   setup_permissions.c has the subjects, and setup_shares.c what joins the accounts; docs/SECURITY.md
  */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/array.h"
+#include "farshore/core/own_names.h"
 #include "setup_advice.h"
 #include "setup_permissions.h"
+#include "setup_shares.h"
 
 #define LABEL_BYTES 64
 #define USER_BYTES (LABEL_BYTES + 32)
 #define VARIABLE_BYTES (USER_BYTES + 16)
-#define OBSERVER_SUBJECT "farshore.told.>"
-#define STATE_GET "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE."
-
-static const char *const mappings[][2] = {
-    {"farshore.told.run", STATE_GET "run"},
-    {"farshore.told.lock", "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.lock"},
-    {"farshore.told.state.*", STATE_GET "{{wildcard(1)}}"},
-    {"farshore.told.state.*.*", STATE_GET "{{wildcard(1)}}.{{wildcard(2)}}"},
-};
 
 struct advice_ctx {
     const struct setup_facts *facts;
-    const struct setup_account *first; /* NULL: the account of the first login is unknown */
-    const char *system;                /* the system account's name */
+    const struct setup_account *home; /* for the lock and the state; NULL: it is unknown */
+    struct share_names names;
     bool is_nsc;
     struct strbuf *out;
 };
+
+static const struct setup_account new_home = {
+    .key = SHARE_HOME_NAME, .name = SHARE_HOME_NAME, .has_login = true};
+
+/* ---- accounts ---- */
+
+static bool has_lock(const struct setup_facts *facts)
+{
+    bool is_found = false;
+    for (size_t i = 0; facts != NULL && i < facts->account_count; i++) {
+        const struct setup_account *account = &facts->accounts[i];
+        is_found = is_found || account->has_lock;
+        for (size_t k = 0; k < account->stream_count; k++) {
+            is_found = is_found || own_is_lock(account->streams[k].name);
+        }
+    }
+    return is_found;
+}
+
+/* An existing lock stays where it is. A new one gets an account that no application uses. */
+static const struct setup_account *choose_home(const struct setup_facts *facts)
+{
+    const struct setup_account *first = NULL, *own = &new_home;
+    for (size_t i = 0; i < facts->account_count; i++) {
+        const struct setup_account *account = &facts->accounts[i];
+        first = account->is_first ? account : first;
+        own = account->has_login && strcmp(account->name, SHARE_HOME_NAME) == 0 ? account : own;
+    }
+    if (first == NULL || facts->has_no_system_account || has_lock(facts) || has_lock(facts->far)) {
+        return first;
+    }
+    const struct setup_account *twin =
+        facts->far != NULL ? setup_find_twin(facts->far, first) : NULL;
+    return first->stream_count > 0 || (twin != NULL && twin->stream_count > 0) ? own : first;
+}
+
+/* The accounts with a login, the home account first. Start with *at = 0; NULL after the last. */
+static const struct setup_account *next_account(const struct advice_ctx *ctx, size_t *at)
+{
+    while (*at <= ctx->facts->account_count) {
+        size_t index = (*at)++;
+        const struct setup_account *account =
+            index == 0 ? ctx->home : &ctx->facts->accounts[index - 1];
+        if (account != NULL && account->has_login && (index == 0 || account != ctx->home)) {
+            return account;
+        }
+    }
+    return NULL;
+}
+
+static bool is_global(const struct setup_account *account)
+{
+    return strcmp(account->key, ACCOUNT_GLOBAL) == 0;
+}
 
 /* ---- names ---- */
 
@@ -55,7 +102,7 @@ static void user_name(const struct advice_ctx *ctx, enum setup_role role,
         [SETUP_ACCOUNT_VIEW] = "view", [SETUP_ACCOUNT_OBSERVE] = "observe",
         [SETUP_VIEW] = "view",         [SETUP_OPERATOR_SYS] = "operator-sys",
         [SETUP_OBSERVE] = "observe",   [SETUP_OPERATOR_APP] = "operator",
-        [SETUP_GATE] = "gate"};
+        [SETUP_GATE] = "gate",         [SETUP_DOMAIN_WATCHER] = "gate"};
     char label[LABEL_BYTES], other[LABEL_BYTES];
     if (account == NULL) {
         (void)snprintf(out, USER_BYTES, "farshore-%s", words[role]);
@@ -63,7 +110,8 @@ static void user_name(const struct advice_ctx *ctx, enum setup_role role,
     }
     plain_label(account->name, label);
     size_t twins = label[0] == '\0' || strcmp(label, "sys") == 0 ? 1 : 0;
-    for (const struct setup_account *earlier = ctx->facts->accounts; earlier < account; earlier++) {
+    for (size_t i = 0; i < ctx->facts->account_count && &ctx->facts->accounts[i] != account; i++) {
+        const struct setup_account *earlier = &ctx->facts->accounts[i];
         plain_label(earlier->name, other);
         twins += earlier->has_login && strcmp(label, other) == 0 ? 1 : 0;
     }
@@ -117,52 +165,17 @@ void setup_put_nsc_subjects(struct strbuf *out, const char *flag, const char *li
     strbuf_destroy(&field);
 }
 
-static void put_nsc(struct strbuf *out, const char *command, const char *account)
-{
-    strbuf_printf(out, "nsc %s --account ", command);
-    strbuf_put_shell(out, account);
-}
-
 static void put_nsc_user(struct strbuf *out, const char *account, const char *user,
-                         const char *publish, const char *subscribe, bool responds)
+                         const char *publish, const char *subscribe)
 {
-    put_nsc(out, "add user", account);
-    strbuf_printf(out, " --name %s%s", user, responds ? " --allow-pub-response" : "");
+    strbuf_put(out, "add_user --account ");
+    strbuf_put_shell(out, account);
+    strbuf_printf(out, " --name %s", user);
     setup_put_nsc_subjects(out, "--allow-pub", publish);
     setup_put_nsc_subjects(out, "--allow-sub", subscribe);
-    strbuf_put_char(out, '\n');
-    put_nsc(out, "generate creds", account);
-    strbuf_printf(out, " --name %s --output-file %s.creds\n\n", user, user);
-}
-
-static void put_nsc_wallboard(const struct advice_ctx *ctx)
-{
-    struct strbuf *out = ctx->out;
-    const char *account = ctx->first->name;
-    strbuf_put(out, "# Let the wallboard, which has only the view user, read the lock, the "
-                    "current run\n# and the observer's state.\n");
-    for (size_t i = 0; i < ARRAY_COUNT(mappings); i++) {
-        put_nsc(out, "add mapping", account);
-        strbuf_printf(out, " --from '%s' --to '%s'\n", mappings[i][0], mappings[i][1]);
-    }
-    if (ctx->facts->has_no_system_account) {
-        put_nsc(out, "push", account);
-        strbuf_put(out, " \"$@\"\n\n");
-        return;
-    }
-    put_nsc(out, "add export", account);
-    strbuf_put(out, " --name farshore --service --private --subject '" OBSERVER_SUBJECT "'\n");
-    put_nsc(out, "generate activation", account);
-    strbuf_put(out, " --subject '" OBSERVER_SUBJECT "' --target-account ");
-    strbuf_put_shell(out, ctx->facts->system.key);
-    strbuf_put(out, " --output-file farshore-activation.jwt\n");
-    put_nsc(out, "add import", ctx->system);
-    strbuf_put(out, " --name farshore --token farshore-activation.jwt\n"
-                    "rm farshore-activation.jwt\n");
-    put_nsc(out, "push", account);
-    strbuf_put(out, " \"$@\"\n");
-    put_nsc(out, "push", ctx->system);
-    strbuf_put(out, " \"$@\"\n\n");
+    strbuf_put(out, "\nnsc generate creds --account ");
+    strbuf_put_shell(out, account);
+    strbuf_printf(out, " --name %s >%s.creds\n\n", user, user);
 }
 
 /* ---- server configuration ---- */
@@ -186,14 +199,14 @@ void setup_put_conf_subjects(struct strbuf *out, const char *key, const char *li
 }
 
 static void put_conf_user(struct strbuf *out, const char *user, const char *publish,
-                          const char *subscribe, bool responds)
+                          const char *subscribe)
 {
     char variable[VARIABLE_BYTES];
     password_variable(user, variable);
     strbuf_printf(out, "      { user: \"%s\", password: $%s, permissions: {\n", user, variable);
     setup_put_conf_subjects(out, "publish", publish);
     setup_put_conf_subjects(out, "subscribe", subscribe);
-    STRBUF_PUT(out, responds ? "        allow_responses: true\n" : "", "      } }\n");
+    strbuf_put(out, "      } }\n");
 }
 
 /* A key has no escapes: it ends at the next quote of the kind that it began with. */
@@ -207,130 +220,150 @@ static void put_conf_key(struct strbuf *out, const char *name)
     strbuf_printf(out, "%c: {\n", quote);
 }
 
-static void put_conf_wallboard(const struct advice_ctx *ctx)
-{
-    strbuf_put(
-        ctx->out,
-        "    # Lets the wallboard read the lock, the current run and the observer's state.\n");
-    if (!ctx->facts->has_no_system_account) {
-        strbuf_put(ctx->out, "    exports: [ { service: \"" OBSERVER_SUBJECT "\", accounts: [");
-        setup_put_conf_text(ctx->out, ctx->system, strlen(ctx->system));
-        strbuf_put(ctx->out, "] } ]\n");
-    }
-    strbuf_put(ctx->out, "    mappings: {\n");
-    for (size_t i = 0; i < ARRAY_COUNT(mappings); i++) {
-        strbuf_printf(ctx->out, "      \"%s\": \"%s\"\n", mappings[i][0], mappings[i][1]);
-    }
-    strbuf_put(ctx->out, "    }\n");
-}
-
 /* ---- both ---- */
 
-static void put_user(const struct advice_ctx *ctx, enum setup_role role,
+/* account is NULL for a user whose account has no streams. */
+static void put_user(const struct advice_ctx *ctx, enum setup_role role, const char *account_name,
                      const struct setup_account *account)
 {
     char user[USER_BYTES];
     struct strbuf publish, subscribe;
+    bool is_home = account != NULL && account == ctx->home;
     strbuf_init(&publish, ctx->out->alloc);
     strbuf_init(&subscribe, ctx->out->alloc);
     user_name(ctx, role, account, user);
-    setup_publish_subjects(role, account, strategy_choose(ctx->facts->region != NULL, true),
+    setup_publish_subjects(role, is_home, strategy_choose(ctx->facts->region != NULL, true),
                            &publish);
+    setup_stream_subjects(role, account, &publish);
     if (account != NULL && ctx->facts->far != NULL) {
         setup_stream_subjects(role, setup_find_twin(ctx->facts->far, account), &publish);
     }
     setup_subscribe_subjects(role, &subscribe);
     if (role == SETUP_OPERATOR_APP && account != NULL && ctx->facts->domain != NULL) {
-        setup_link_test_subjects(ctx->facts, account, &publish, &subscribe);
+        setup_link_test_subjects(ctx->facts, account, is_home, &publish, &subscribe);
     }
     if (ctx->is_nsc) {
-        put_nsc_user(ctx->out, account != NULL ? account->name : ctx->system, user, publish.text,
-                     subscribe.text, role == SETUP_GATE);
+        put_nsc_user(ctx->out, account_name, user, publish.text, subscribe.text);
     } else {
-        put_conf_user(ctx->out, user, publish.text, subscribe.text, role == SETUP_GATE);
+        put_conf_user(ctx->out, user, publish.text, subscribe.text);
     }
     ctx->out->has_failed = ctx->out->has_failed || publish.has_failed || subscribe.has_failed;
     strbuf_destroy(&subscribe);
     strbuf_destroy(&publish);
 }
 
-/* The users of an account; NULL is the system account. */
 static void put_users(const struct advice_ctx *ctx, const struct setup_account *account)
 {
+    bool has_system = !ctx->facts->has_no_system_account;
     strbuf_put(ctx->out, ctx->is_nsc ? "" : "    users: [\n");
-    if (!ctx->facts->has_no_system_account) {
-        put_user(ctx, account != NULL ? SETUP_OBSERVE : SETUP_VIEW, account);
-    } else {
-        if (account == ctx->first) {
-            put_user(ctx, SETUP_ACCOUNT_VIEW, account);
-        }
-        put_user(ctx, SETUP_ACCOUNT_OBSERVE, account);
+    if (!has_system && account == ctx->home) {
+        put_user(ctx, SETUP_ACCOUNT_VIEW, account->name, account);
     }
-    put_user(ctx, account != NULL ? SETUP_OPERATOR_APP : SETUP_OPERATOR_SYS, account);
-    if (account == NULL) {
-        put_user(ctx, SETUP_GATE, NULL);
+    put_user(ctx, has_system ? SETUP_OBSERVE : SETUP_ACCOUNT_OBSERVE, account->name, account);
+    put_user(ctx, SETUP_OPERATOR_APP, account->name, account);
+    if (ctx->facts->domain != NULL) {
+        put_user(ctx, SETUP_DOMAIN_WATCHER, account->name, account);
     }
     strbuf_put(ctx->out, ctx->is_nsc ? "" : "    ]\n");
 }
 
-static void put_script(const struct advice_ctx *ctx)
+/* The system account, and the two accounts that import from it. Each has one user. */
+static void put_system_users(const struct advice_ctx *ctx)
 {
-    strbuf_put(
-        ctx->out,
-        "#!/bin/sh\n"
-        "# Least-privilege NATS users for farshore. Run this where nsc has the signing keys.\n"
-        "# It writes one creds file for each user into the current directory. Its arguments\n"
-        "# go to \"nsc push\", for example: sh users.sh -u nats://HOST:4222 --ca-cert ca.pem\n"
-        "set -e\n\n");
-    if (!ctx->facts->has_no_system_account) {
-        put_users(ctx, NULL);
-    }
-    for (size_t i = 0; i < ctx->facts->account_count; i++) {
-        if (ctx->facts->accounts[i].has_login) {
-            put_users(ctx, &ctx->facts->accounts[i]);
+    static const struct {
+        enum share_account account;
+        enum setup_role role;
+    } users[] = {
+        {SHARE_SYSTEM, SETUP_OPERATOR_SYS}, {SHARE_VIEW, SETUP_VIEW}, {SHARE_GATE, SETUP_GATE}};
+    struct strbuf *out = ctx->out;
+    for (size_t i = 0; i < ARRAY_COUNT(users); i++) {
+        const char *name = ctx->names.of[users[i].account];
+        if (name != NULL && ctx->is_nsc) {
+            if (users[i].account != SHARE_SYSTEM) {
+                STRBUF_PUT(out, "add_account ", name, "\n");
+            }
+            put_user(ctx, users[i].role, name, NULL);
+        } else if (name != NULL) {
+            put_conf_key(out, name);
+            strbuf_put(out, "    users: [\n");
+            put_user(ctx, users[i].role, name, NULL);
+            strbuf_put(out, "    ]\n");
+            share_put_conf(&ctx->names, users[i].account, out);
+            strbuf_put(out, "  }\n");
         }
-    }
-    if (ctx->first != NULL) {
-        put_nsc_wallboard(ctx);
     }
 }
 
-static void put_conf_system(const struct advice_ctx *ctx)
+static const char script_start[] =
+    "#!/bin/sh\n"
+    "# Least-privilege NATS users for farshore. Run this where nsc has the signing keys.\n"
+    "# It writes one creds file for each user into the current directory. Its arguments\n"
+    "# go to \"nsc push\", for example: sh users.sh -u nats://HOST:4222 --ca-cert ca.pem\n"
+    "# A user that exists keeps its key, and gets the permissions that it lacks.\n"
+    "set -e\n"
+    "umask 077\n"
+    "add_account() {\n"
+    "  nsc describe account --name \"$1\" >/dev/null 2>&1 && return\n"
+    "  nsc add account --name \"$1\"\n"
+    "  nsc edit account --name \"$1\" --sk generate\n"
+    "}\n"
+    "add_user() {\n"
+    "  if nsc describe user \"$1\" \"$2\" \"$3\" \"$4\" >/dev/null 2>&1; then verb=edit; else "
+    "verb=add; fi\n"
+    "  nsc \"$verb\" user \"$@\"\n"
+    "}\n\n";
+
+static void put_script(const struct advice_ctx *ctx)
 {
     struct strbuf *out = ctx->out;
-    put_conf_key(out, ctx->system);
-    put_users(ctx, NULL);
-    if (ctx->first != NULL && strcmp(ctx->first->key, ACCOUNT_GLOBAL) != 0) {
-        strbuf_put(out, "    imports: [ { service: { account: ");
-        setup_put_conf_text(out, ctx->first->name, strlen(ctx->first->name));
-        strbuf_put(out, ", subject: \"" OBSERVER_SUBJECT "\" } } ]\n");
+    const struct setup_account *account = NULL;
+    const char *system = ctx->names.of[SHARE_SYSTEM];
+    strbuf_put(out, script_start);
+    put_system_users(ctx);
+    if (ctx->home == &new_home) {
+        strbuf_put(out, "add_account " SHARE_HOME_NAME "\nnsc edit account --name " SHARE_HOME_NAME
+                        " --js-disk-storage -1\n");
     }
-    strbuf_put(out, "  }\n");
+    for (size_t at = 0; (account = next_account(ctx, &at)) != NULL;) {
+        put_users(ctx, account);
+    }
+    setup_put_nsc_shares(&ctx->names, out);
+    if (system != NULL) {
+        strbuf_put(
+            out,
+            "# If the system account still has a user farshore-view or farshore-gate, revoke it\n"
+            "# once every process has the new creds, and push that account again:\n"
+            "#   nsc delete user --revoke --name USER --account ");
+        strbuf_put_shell(out, system);
+        strbuf_put(out, "\n\n");
+    }
 }
 
 static void put_conf(const struct advice_ctx *ctx)
 {
     struct strbuf *out = ctx->out;
-    const struct setup_account *global = NULL;
-    strbuf_put(out,
-               "# Least-privilege NATS users for farshore. Merge these entries into the accounts\n"
-               "# of every server, set the password variables in its environment, and restart it.\n"
-               "accounts {\n");
-    if (!ctx->facts->has_no_system_account) {
-        put_conf_system(ctx);
-    }
-    for (size_t i = 0; i < ctx->facts->account_count; i++) {
-        const struct setup_account *account = &ctx->facts->accounts[i];
-        if (account->has_login && strcmp(account->key, ACCOUNT_GLOBAL) == 0) {
+    const struct setup_account *account = NULL, *global = NULL;
+    STRBUF_PUT(
+        out,
+        "# Least-privilege NATS users for farshore. Merge these entries into the accounts\n"
+        "# of every server, set the password variables in its environment, and restart it.\n",
+        ctx->facts->has_no_system_account
+            ? ""
+            : "# If the system account has a user farshore-view or farshore-gate, remove it.\n",
+        "accounts {\n");
+    put_system_users(ctx);
+    for (size_t at = 0; (account = next_account(ctx, &at)) != NULL;) {
+        if (is_global(account)) {
             global = account;
-        } else if (account->has_login) {
-            put_conf_key(out, account->name);
-            put_users(ctx, account);
-            if (account == ctx->first) {
-                put_conf_wallboard(ctx);
-            }
-            strbuf_put(out, "  }\n");
+            continue;
         }
+        put_conf_key(out, account->name);
+        strbuf_put(out, account == &new_home ? "    jetstream: enabled\n" : "");
+        put_users(ctx, account);
+        if (account == ctx->home) {
+            share_put_conf(&ctx->names, SHARE_HOME, out);
+        }
+        strbuf_put(out, "  }\n");
     }
     strbuf_put(out, "}\n");
     if (global != NULL) {
@@ -341,6 +374,49 @@ static void put_conf(const struct advice_ctx *ctx)
         strbuf_put(out, "}\n");
     }
     strbuf_put_char(out, '\n');
+}
+
+/* ---- the account of the lock and the state ---- */
+
+static void put_denials(const struct advice_ctx *ctx)
+{
+    struct strbuf *out = ctx->out;
+    struct strbuf subjects;
+    strbuf_init(&subjects, out->alloc);
+    setup_denied_subjects(ctx->facts, &subjects);
+    strbuf_put(out, ctx->is_nsc ? "#   nsc edit user --name USER --account "
+                                : "#   permissions: { publish: { deny: [\n");
+    if (ctx->is_nsc) {
+        strbuf_put_shell(out, ctx->home->name);
+    }
+    for (const char *line = subjects.text; *line != '\0';) {
+        int length = (int)strcspn(line, "\n");
+        strbuf_printf(out, ctx->is_nsc ? " \\\n#     --deny-pub '%.*s'" : "#     \"%.*s\"\n",
+                      length, line);
+        line += length + (line[length] == '\n' ? 1 : 0);
+    }
+    strbuf_put(out, ctx->is_nsc ? "\n\n" : "#   ] } }\n\n");
+    out->has_failed = out->has_failed || subjects.has_failed;
+    strbuf_destroy(&subjects);
+}
+
+static void put_home_advice(const struct advice_ctx *ctx)
+{
+    if (strcmp(ctx->home->name, SHARE_HOME_NAME) == 0) {
+        strbuf_put(
+            ctx->out,
+            "# The account " SHARE_HOME_NAME " is for farshore's lock, state and journal. Give no\n"
+            "# application a user there, and use the logins below for `farshore setup`.\n\n");
+        return;
+    }
+    STRBUF_PUT(
+        ctx->out, "# farshore's lock, state and journal are in the account ", ctx->home->name,
+        ".\n"
+        "# Its users can take the lock, and change the configs and positions that a failover\n"
+        "# applies to every account. An account of farshore's own is recommended: see\n"
+        "# \"The lock and the state\" in the manual's SECURITY.md. As long as applications\n"
+        "# use this account, deny these subjects to each of their users:\n");
+    put_denials(ctx);
 }
 
 /* ---- the matching part of farshore's configuration ---- */
@@ -360,28 +436,39 @@ static void put_login(const struct advice_ctx *ctx, const char *prefix, enum set
 
 static void put_logins(const struct advice_ctx *ctx, const char *prefix, enum setup_role role)
 {
-    if (ctx->first != NULL) {
-        put_login(ctx, prefix, role, ctx->first);
+    const struct setup_account *account = NULL;
+    for (size_t at = 0; (account = next_account(ctx, &at)) != NULL;) {
+        put_login(ctx, prefix, role, account);
     }
-    for (size_t i = 0; i < ctx->facts->account_count; i++) {
-        const struct setup_account *account = &ctx->facts->accounts[i];
-        if (account->has_login && account != ctx->first) {
-            put_login(ctx, prefix, role, account);
-        }
+}
+
+static struct share_names name_accounts(const struct setup_facts *facts,
+                                        const struct setup_account *home)
+{
+    struct share_names names = {0};
+    /* The default account cannot export. */
+    names.of[SHARE_HOME] = home != NULL && !is_global(home) ? home->name : NULL;
+    if (!facts->has_no_system_account) {
+        names.of[SHARE_SYSTEM] =
+            facts->system.name[0] != '\0' ? facts->system.name : facts->system.key;
+        names.of[SHARE_VIEW] = SHARE_VIEW_NAME;
+        names.of[SHARE_GATE] = facts->domain == NULL ? SHARE_GATE_NAME : NULL;
     }
+    return names;
 }
 
 void setup_advise_users(const struct setup_facts *facts, struct strbuf *out)
 {
-    struct advice_ctx ctx = {.facts = facts,
-                             .system = facts->system.name[0] != '\0' ? facts->system.name
-                                                                     : facts->system.key,
-                             .is_nsc = setup_is_operator_mode(facts),
-                             .out = out};
-    for (size_t i = 0; i < facts->account_count; i++) {
-        ctx.first = facts->accounts[i].is_first ? &facts->accounts[i] : ctx.first;
-    }
+    const struct setup_account *home = choose_home(facts);
+    const struct advice_ctx ctx = {.facts = facts,
+                                   .home = home,
+                                   .names = name_accounts(facts, home),
+                                   .is_nsc = setup_is_operator_mode(facts),
+                                   .out = out};
     (ctx.is_nsc ? put_script : put_conf)(&ctx);
+    if (home != NULL) {
+        put_home_advice(&ctx);
+    }
     if (facts->region != NULL) {
         strbuf_printf(
             out,
@@ -397,7 +484,7 @@ void setup_advise_users(const struct setup_facts *facts, struct strbuf *out)
                    "# Then use these logins in farshore's configuration, and keep nats.tls:\n");
     }
     strbuf_put(out, "# nats:\n");
-    put_login(&ctx, "  view:", SETUP_VIEW, facts->has_no_system_account ? ctx.first : NULL);
+    put_login(&ctx, "  view:", SETUP_VIEW, facts->has_no_system_account ? home : NULL);
     strbuf_put(out, "#   observe:\n");
     put_logins(&ctx, "    -", SETUP_OBSERVE);
     strbuf_put(out, "#   operator:\n");

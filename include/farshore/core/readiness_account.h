@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "farshore/core/names.h"
+
 enum ready_login_kind {
     READY_LOGIN_SYS,
     READY_LOGIN_APP,
@@ -36,6 +38,10 @@ struct ready_login {
     const char *publish;  /* those, as permission_read() has them; NULL: no restrictions */
     bool is_user_info_denied;
     const char *why; /* NULL when it works */
+    /* Of a view login: the system account's key on its server, or NULL if that is unknown; and whether a
+     * watcher of its region is connected to that account. */
+    const char *system_account;
+    enum tri has_system_watchers;
 };
 
 /* An account's usage and limits as $JS.API.INFO reports them; a limit of -1 is none. */

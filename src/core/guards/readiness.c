@@ -49,6 +49,7 @@
     X(ready_check_watchers)                                                                        \
     X(ready_check_reclaim)                                                                         \
     X(ready_check_logins)                                                                          \
+    X(ready_check_privileges)                                                                      \
     X(ready_check_clock)                                                                           \
     X(ready_check_limits)                                                                          \
     X(ready_check_buckets)                                                                         \

@@ -429,6 +429,7 @@ static void run_rounds(struct survey *survey)
         take_events(survey, clock_mono_ns() + STEP_NS);
     }
     survey_settle_watchers(survey);
+    survey_find_system_watchers(survey);
     survey_settle_logins(survey);
 }
 

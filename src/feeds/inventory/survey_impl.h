@@ -56,6 +56,7 @@ struct survey_link {
     bool has_user, has_ping, is_ping_refused, has_info, has_names;
     struct account_id account; /* its key is "" until it is established */
     char server_id[SURVEY_TEXT_BYTES];
+    char system_account[ACCOUNT_BYTES]; /* its key, by the VARZ of that server; "" unknown */
     uint64_t client_id;
     char cluster[SURVEY_TEXT_BYTES]; /* of its server, by USER.INFO */
     bool is_scanned;                 /* its account's streams were read through it */
@@ -95,6 +96,7 @@ struct survey {
     int64_t open_resamples;
     bool has_lost;                  /* a queue of the library was full */
     int64_t assets[SURVEY_REGIONS]; /* the most of one server */
+    enum tri has_system_watchers[SURVEY_REGIONS];
     struct survey_sizes sizes;
     struct survey_link *links; /* one for each login */
 };
@@ -142,6 +144,11 @@ bool survey_expects_watchers(const struct survey *survey);
 /* After the last reply: a watcher that was asked and is silent does not run. */
 void survey_settle_watchers(struct survey *survey);
 
+/* ---- survey_system.c ---- */
+
+/* Set survey->has_system_watchers, once the watchers are known. */
+void survey_find_system_watchers(struct survey *survey);
+
 /* ---- survey_account.c ---- */
 
 /* Without the system account: read the streams of every login's account. */
@@ -165,7 +172,7 @@ void survey_take_users(void *context, struct json_span reply);
 /* ---- survey_route.c ---- */
 
 /*
- * Send a request to the servers of a region that has a domain, and pass each reply to `take`.
+ * Send a request to the servers of a region, and pass each reply to `take`.
  * `body` is an open object, which is completed here. True if every server that is known has replied.
  */
 bool survey_gather(struct survey *survey, size_t region, const char *subject, struct json_out *body,

@@ -72,6 +72,14 @@ static void take_leaf_listener(struct ready_facts *facts, struct json_span body)
     }
 }
 
+static void take_system_account(struct survey_link *link, struct json_span body)
+{
+    if (json_is_text(body, "server.id", link->server_id)) {
+        (void)json_get_text(body, "data.system_account", link->system_account,
+                            sizeof(link->system_account));
+    }
+}
+
 static void take_sizes(struct survey *survey, const struct survey_request *tag,
                        struct json_span body)
 {
@@ -173,6 +181,7 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
         return;
     case SURVEY_VARZ:
         take_leaf_listener(link->survey->facts, body);
+        take_system_account(link, body);
         take_sizes(link->survey, &tag, body);
         return;
     case SURVEY_COUNTS:
@@ -337,6 +346,10 @@ static void settle_login(struct survey *survey, const struct survey_link *link)
     row->has_permissions = link->user.is_answer;
     row->publish = link->publish;
     row->is_user_info_denied = link->is_user_info_denied;
+    if (link->system_account[0] != '\0') {
+        row->system_account = ready_text(facts, link->system_account);
+        row->has_system_watchers = survey->has_system_watchers[link->login->region];
+    }
     row->state = link->login->state;
     if (row->state == READY_LOGIN_WORKS) {
         evaluate_link(link, row, &why);

@@ -68,7 +68,9 @@ bool survey_gather(struct survey *survey, size_t region, const char *subject, st
     for (uint32_t i = 0; i < facts->server_count; i++) {
         missing += text_equal(facts->servers[i].region, facts->regions[region].name) ? 1 : 0;
     }
-    json_text(body, "domain", facts->regions[region].domain);
+    const char *domain = facts->regions[region].domain;
+    const char *filter = domain != NULL ? domain : facts->regions[region].name;
+    json_text(body, domain != NULL ? "domain" : "cluster", filter);
     json_close(body, '}');
     struct nats_queue *queue = link != NULL ? nats_queue_open(survey->client) : NULL;
     const struct nats_outgoing message = {.subject = subject, .body = body->buf->text};
@@ -77,7 +79,8 @@ bool survey_gather(struct survey *survey, size_t region, const char *subject, st
     while (is_open && missing > 0 && nats_queue_next(queue, INT64_MAX, &event) == ST_OK) {
         struct json_span reply = json_span(event->bytes, event->length);
         is_open = event->kind == NATS_EVENT_REPLY;
-        if (is_open && json_is_text(reply, "server.domain", facts->regions[region].domain) &&
+        if (is_open &&
+            json_is_text(reply, domain != NULL ? "server.domain" : "server.cluster", filter) &&
             json_type(reply, "data") == JSON_OBJECT) {
             take(context, reply);
             missing--;

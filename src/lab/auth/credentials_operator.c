@@ -24,14 +24,19 @@ struct authority {
 };
 
 struct keys {
-    struct authority operator, system;
-    struct authority accounts[LAB_ACCOUNTS_MAX];
+    struct authority operator;
+    struct authority accounts[LAB_ACCOUNTS_MAX - LAB_VIEW_ACCOUNT];
     int account_count;
 };
 
 static const struct authority *authority_of(const struct keys *keys, int account)
 {
-    return account == LAB_SYSTEM_ACCOUNT ? &keys->system : &keys->accounts[account];
+    return &keys->accounts[account - LAB_VIEW_ACCOUNT];
+}
+
+static const char *key_of(const struct keys *keys, int account)
+{
+    return authority_of(keys, account)->identity.public;
 }
 
 static bool create_authority(struct authority *out, enum jwt_kind kind)
@@ -77,75 +82,105 @@ static void put_operator(struct strbuf *out, const struct keys *keys)
     struct json_out nats = begin_claims(&text, "operator");
 
     put_signer(&nats, &keys->operator);
-    json_text(&nats, "system_account", keys->system.identity.public);
+    json_text(&nats, "system_account", key_of(keys, LAB_SYSTEM_ACCOUNT));
     end_claims(&nats, out, &keys->operator.identity, &keys->operator.identity, "lab");
 }
 
-/* Open the export or import of an account's service: APP's is farshore's, the others are unused. */
-static void open_service(struct json_out *nats, int account)
+static const char *type_of(const struct account_share *share)
 {
-    char unused[64];
-
-    (void)snprintf(unused, sizeof(unused), PRELOAD_SERVICE "%s", accounts_name(account));
-    json_open(nats, NULL, '{');
-    json_text_if_any(nats, "name", account == 0 ? "farshore" : NULL);
-    json_text(nats, "subject", account == 0 ? LAB_RUN_SERVICE : unused);
-    json_text(nats, "type", "service");
+    return share->kind == SHARE_EVENTS ? "stream" : "service";
 }
 
-static void put_activation(struct json_out *import, const struct keys *keys)
+static void open_share(struct json_out *nats, const struct account_share *share)
+{
+    json_open(nats, NULL, '{');
+    json_text(nats, "subject", share->subject);
+    json_text(nats, "type", type_of(share));
+}
+
+/*
+ * The system account imports an unused service of each further account, so that each server loads those
+ * at its start. When 2.9.10 loads an account only at its first use, it may leave its streams out of JSZ.
+ */
+static void open_preload(struct json_out *nats, int account)
+{
+    char subject[64];
+
+    (void)snprintf(subject, sizeof(subject), PRELOAD_SERVICE "%s", accounts_name(account));
+    open_share(nats, &(struct account_share){.kind = SHARE_ONE_REPLY, .subject = subject});
+}
+
+static void put_activation(struct json_out *import, const struct keys *keys,
+                           const struct account_share *share)
 {
     struct strbuf text;
     struct json_out nats = begin_claims(&text, "activation");
 
-    json_text(&nats, "subject", LAB_RUN_SERVICE);
-    json_text(&nats, "kind", "service");
+    json_text(&nats, "subject", share->subject);
+    json_text(&nats, "kind", type_of(share));
     strbuf_put_char(json_out_key(import, "token"), '"'); /* a JWT needs no escapes */
-    end_claims(&nats, import->buf, &keys->accounts[0].identity, &keys->system.identity, "farshore");
+    end_claims(&nats, import->buf, &authority_of(keys, accounts_number(share->exporter))->identity,
+               &authority_of(keys, accounts_number(share->importer))->identity, "farshore");
     strbuf_put_char(import->buf, '"');
 }
 
-/*
- * The export of APP is private, so its import carries an activation token.
- *
- * The other imports are never used: they make each server load those accounts at its start. When
- * 2.9.10 loads an account only at its first use, it may leave the account's streams out of JSZ.
- */
-static void put_imports(struct json_out *nats, const struct keys *keys)
+static void put_imports(struct json_out *nats, const struct keys *keys, int account)
 {
+    const struct account_share *share = NULL;
+
     json_open(nats, "imports", '[');
-    for (int i = 0; i < keys->account_count; i++) {
-        open_service(nats, i);
-        json_text(nats, "account", keys->accounts[i].identity.public);
-        if (i == 0) {
-            put_activation(nats, keys);
+    for (size_t i = 0; (share = account_share_at(i)) != NULL; i++) {
+        if (accounts_number(share->importer) == account) {
+            open_share(nats, share);
+            json_text(nats, "account", key_of(keys, accounts_number(share->exporter)));
+            json_text_if_any(nats, "local_subject", share->renamed);
+            put_activation(nats, keys, share);
+            json_close(nats, '}');
         }
+    }
+    for (int i = 1; account == LAB_SYSTEM_ACCOUNT && i < keys->account_count; i++) {
+        open_preload(nats, i);
+        json_text(nats, "account", key_of(keys, i));
         json_close(nats, '}');
     }
     json_close(nats, ']');
 }
 
-static void put_export(struct json_out *nats, int account)
+static void put_exports(struct json_out *nats, int account)
 {
+    const struct account_share *share = NULL;
+
     json_open(nats, "exports", '[');
-    open_service(nats, account);
-    if (account == 0) {
-        json_bool(nats, "token_req", true);
+    for (size_t i = 0; (share = account_share_at(i)) != NULL; i++) {
+        if (accounts_number(share->exporter) == account && share->renamed == NULL) {
+            open_share(nats, share);
+            json_text_if_any(nats, "response_type",
+                             share->kind == SHARE_MANY_REPLIES ? "Stream" : NULL);
+            json_bool(nats, "token_req", true);
+            json_close(nats, '}');
+        }
     }
-    json_close(nats, '}');
+    if (account > 0) {
+        open_preload(nats, account);
+        json_close(nats, '}');
+    }
     json_close(nats, ']');
 }
 
-static void put_mappings(struct json_out *nats)
+static void put_mappings(struct json_out *nats, int account)
 {
+    const struct share_mapping *mapping = NULL;
+
     json_open(nats, "mappings", '{');
-    for (size_t i = 0; i < LAB_MAPPINGS; i++) {
-        json_open(nats, lab_mappings[i].from, '[');
-        json_open(nats, NULL, '{');
-        json_text(nats, "subject", lab_mappings[i].to);
-        json_int(nats, "weight", 100);
-        json_close(nats, '}');
-        json_close(nats, ']');
+    for (size_t i = 0; (mapping = share_mapping_at(i)) != NULL; i++) {
+        if (accounts_number(mapping->account) == account) {
+            json_open(nats, mapping->from, '[');
+            json_open(nats, NULL, '{');
+            json_text(nats, "subject", mapping->to);
+            json_int(nats, "weight", 100);
+            json_close(nats, '}');
+            json_close(nats, ']');
+        }
     }
     json_close(nats, '}');
 }
@@ -164,21 +199,16 @@ static void put_account(struct strbuf *out, const struct keys *keys, int account
     json_bool(&nats, "wildcards", true);
     json_int(&nats, "conn", -1);
     json_int(&nats, "leaf", -1);
-    if (account != LAB_SYSTEM_ACCOUNT) {
+    if (account >= 0) {
         json_int(&nats, "mem_storage", -1);
         json_int(&nats, "disk_storage", -1);
         json_int(&nats, "streams", -1);
         json_int(&nats, "consumer", -1);
     }
     json_close(&nats, '}');
-    if (account == LAB_SYSTEM_ACCOUNT) {
-        put_imports(&nats, keys);
-    } else {
-        put_export(&nats, account);
-    }
-    if (account == 0) {
-        put_mappings(&nats);
-    }
+    put_imports(&nats, keys, account);
+    put_exports(&nats, account);
+    put_mappings(&nats, account);
     end_claims(&nats, out, &keys->operator.signer, &own->identity, accounts_name(account));
 }
 
@@ -191,10 +221,9 @@ static enum fs_status write_conf(const struct lab_layout *layout, const struct k
     strbuf_put(&out, "operator: \"");
     put_operator(&out, keys);
     strbuf_printf(&out, "\"\nsystem_account: \"%s\"\nresolver: MEMORY\nresolver_preload {\n",
-                  keys->system.identity.public);
-    for (int i = LAB_SYSTEM_ACCOUNT; i < layout_account_count(layout); i++) {
-        strbuf_printf(&out, "  # %s\n  %s: \"", accounts_name(i),
-                      authority_of(keys, i)->identity.public);
+                  key_of(keys, LAB_SYSTEM_ACCOUNT));
+    for (int i = LAB_VIEW_ACCOUNT; i < layout_account_count(layout); i++) {
+        strbuf_printf(&out, "  # %s\n  %s: \"", accounts_name(i), key_of(keys, i));
         put_account(&out, keys, i);
         strbuf_put(&out, "\"\n");
     }
@@ -262,15 +291,13 @@ static enum fs_status write_users(const struct lab_layout *layout, const struct 
 enum fs_status credentials_write_operator(struct lab_layout *layout, struct err *err)
 {
     struct keys keys = {.account_count = layout_account_count(layout)};
-    bool has_keys = create_authority(&keys.operator, JWT_OPERATOR) &&
-                    create_authority(&keys.system, JWT_ACCOUNT);
+    bool has_keys = create_authority(&keys.operator, JWT_OPERATOR);
 
-    for (int i = 0; i < layout_account_count(layout) && has_keys; i++) {
-        has_keys = create_authority(&keys.accounts[i], JWT_ACCOUNT);
+    for (int i = LAB_VIEW_ACCOUNT; i < layout_account_count(layout) && has_keys; i++) {
+        has_keys = create_authority(&keys.accounts[i - LAB_VIEW_ACCOUNT], JWT_ACCOUNT);
     }
     for (int i = LAB_SYSTEM_ACCOUNT; i < layout_account_count(layout) && has_keys; i++) {
-        text_copy(layout->account_keys[i + 1], sizeof(layout->account_keys[0]),
-                  authority_of(&keys, i)->identity.public);
+        text_copy(layout->account_keys[i + 1], sizeof(layout->account_keys[0]), key_of(&keys, i));
     }
     enum fs_status status = has_keys ? write_conf(layout, &keys, err)
                                      : err_set(err, ST_IO, "libcrypto cannot create Ed25519 keys");

@@ -34,6 +34,8 @@ static void put_user(struct strbuf *out, const struct lab_user *user)
 static void put_account(struct strbuf *out, int account, const struct lab_user *users,
                         size_t user_count)
 {
+    struct share_names names;
+
     strbuf_printf(out, "  %s {\n    users [\n", accounts_name(account));
     for (size_t i = 0; i < user_count; i++) {
         if (users[i].account == account) {
@@ -41,19 +43,14 @@ static void put_account(struct strbuf *out, int account, const struct lab_user *
         }
     }
     strbuf_put(out, "    ]\n");
-    if (account == LAB_SYSTEM_ACCOUNT) {
-        strbuf_put(out, "    imports [ { service: { account: APP, subject: \"" LAB_RUN_SERVICE
-                        "\" } } ]\n");
-    } else {
-        strbuf_put(out, "    jetstream: enabled\n");
+    strbuf_put(out, account >= 0 ? "    jetstream: enabled\n" : "");
+    for (size_t i = 0; i < SHARE_ACCOUNTS; i++) {
+        names.of[i] = accounts_name(accounts_number((enum share_account)i));
     }
-    if (account == 0) {
-        strbuf_put(out, "    exports [ { service: \"" LAB_RUN_SERVICE "\", accounts: [SYS] } ]\n"
-                        "    mappings {\n");
-        for (size_t i = 0; i < LAB_MAPPINGS; i++) {
-            strbuf_printf(out, "      \"%s\": \"%s\"\n", lab_mappings[i].from, lab_mappings[i].to);
+    for (size_t i = 0; i < SHARE_ACCOUNTS; i++) {
+        if (accounts_number((enum share_account)i) == account) {
+            share_put_conf(&names, (enum share_account)i, out);
         }
-        strbuf_put(out, "    }\n");
     }
     strbuf_put(out, "  }\n");
 }
@@ -67,7 +64,7 @@ enum fs_status credentials_write_passwords(const struct lab_layout *layout, stru
 
     strbuf_init(&out, alloc_heap());
     strbuf_put(&out, "accounts {\n");
-    for (int i = LAB_SYSTEM_ACCOUNT; i < layout_account_count(layout); i++) {
+    for (int i = LAB_VIEW_ACCOUNT; i < layout_account_count(layout); i++) {
         put_account(&out, i, users, user_count);
     }
     strbuf_put(&out, "}\nsystem_account: SYS\n");

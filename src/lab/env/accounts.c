@@ -65,33 +65,21 @@ const struct lab_account lab_work_queue = {
     .durables = {{.stream = "JOBS", .subject = "jobs.>", .name = "runner"}},
 };
 
-const struct lab_mapping lab_mappings[LAB_MAPPINGS] = {
-    {.from = "farshore.told.run",
-     .to = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run"},
-    {.from = "farshore.told.lock",
-     .to = "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.lock"},
-    {.from = "farshore.told.state.*",
-     .to = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.{{wildcard(1)}}"},
-    {.from = "farshore.told.state.*.*",
-     .to =
-         "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.{{wildcard(1)}}.{{wildcard(2)}}"},
-};
-
 static const struct lab_user view_user = {
     .name = "view",
-    .account = LAB_SYSTEM_ACCOUNT,
+    .account = LAB_VIEW_ACCOUNT,
     .publish = {"$SYS.REQ.SERVER.PING", "$SYS.REQ.SERVER.PING.>", "$SYS.REQ.USER.INFO",
                 "farshore.told.run", "farshore.told.lock", "farshore.told.state.>",
-                WATCHER_STATUS_SUBJECT},
+                WATCHER_STATUS_SUBJECT, SHARE_CONNZ_SUBJECT},
     .subscribe = {"_INBOX.>", "$SYS.SERVER.*.STATSZ", "$SYS.SERVER.*.SHUTDOWN",
                   "$SYS.SERVER.*.LAMEDUCK", "$JS.EVENT.ADVISORY.STREAM.>"},
 };
 
 static const struct lab_user gate_user = {
     .name = "gate",
-    .account = LAB_SYSTEM_ACCOUNT,
+    .account = LAB_GATE_ACCOUNT,
     .publish = {"$SYS.REQ.SERVER.*.JSZ", "$SYS.REQ.SERVER.*.HEALTHZ", "$SYS.REQ.USER.INFO",
-                "_INBOX.>"},
+                SHARE_REPLY_SUBJECTS},
     .subscribe = {"_INBOX.>", WATCHER_SUBJECTS},
 };
 
@@ -166,5 +154,15 @@ size_t accounts_users(int account_count, bool has_link_users, struct lab_user ou
 
 const char *accounts_name(int account)
 {
-    return account == LAB_SYSTEM_ACCOUNT ? "SYS" : lab_accounts[account].name;
+    static const char *const names[] = {SHARE_VIEW_NAME, SHARE_GATE_NAME, "SYS"};
+    return account < 0 ? names[account - LAB_VIEW_ACCOUNT] : lab_accounts[account].name;
+}
+
+int accounts_number(enum share_account account)
+{
+    static const int numbers[] = {[SHARE_HOME] = 0,
+                                  [SHARE_VIEW] = LAB_VIEW_ACCOUNT,
+                                  [SHARE_GATE] = LAB_GATE_ACCOUNT,
+                                  [SHARE_SYSTEM] = LAB_SYSTEM_ACCOUNT};
+    return numbers[account];
 }

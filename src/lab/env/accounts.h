@@ -9,8 +9,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "farshore/core/account_shares.h"
+
 #define LAB_ACCOUNTS_MAX 8
-#define LAB_SYSTEM_ACCOUNT (-1) /* in place of an application account's number */
+/* In place of an application account's number. */
+#define LAB_SYSTEM_ACCOUNT (-1)
+#define LAB_GATE_ACCOUNT (-2)
+#define LAB_VIEW_ACCOUNT (-3) /* the lowest */
 #define LAB_ORIGINS_MAX 2
 #define LAB_DURABLES_MAX 3
 #define LAB_USERS_MAX (3 + 3 * LAB_ACCOUNTS_MAX)
@@ -83,20 +88,10 @@ struct lab_user {
 /* The users of a lab with account_count application accounts. Returns their number. */
 size_t accounts_users(int account_count, bool has_link_users, struct lab_user out[LAB_USERS_MAX]);
 
-/* Also of LAB_SYSTEM_ACCOUNT. */
+/* Also of the accounts with negative numbers. */
 const char *accounts_name(int account);
 
-/*
- * The first account exports this service to the system account and maps its subjects to reads
- * of farshore's buckets, so that the user `view` can see the current run, the lock and the observer's state.
- */
-#define LAB_RUN_SERVICE "farshore.told.>"
-#define LAB_MAPPINGS 4
-
-struct lab_mapping {
-    const char *from, *to;
-};
-
-extern const struct lab_mapping lab_mappings[LAB_MAPPINGS];
+/* The number of an account of core/account_shares.h. */
+int accounts_number(enum share_account account);
 
 #endif

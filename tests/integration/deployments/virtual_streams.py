@@ -57,7 +57,7 @@ def configure_dns(site, dns):
 
 
 def check_ready(site):
-    unready = [one for one in site.checks().values() if one["result"] != "GO" and one["id"] != "places"]
+    unready = [one for one in site.checks().values() if one["result"] != "GO" and one["id"] not in ("places", "privileges")]
     expect("check raises no alarm", not unready, unready)
     plan = site.json("plan", "failover")
     expect("a failover away from a living region is refused", plan["exit_code"] == 2 and guards.state_of(plan, "G1") == "STOP", plan)

@@ -32,14 +32,16 @@ KEY = ("--key-env", "JS_KEY")
 
 
 class Site(Deployment):
-    """Two encrypted replicas, and the system users that `setup users` prints."""
+    """Two encrypted replicas, and the gate's user as 0.4.0 printed it: in the system account."""
 
     def __init__(self, farshore, cipher):
         super().__init__(farshore, servers=2, origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False,
                          jetstream=f'cipher: {cipher}, key: "a test key"')
         self.env["JS_KEY"], self.watchers = "a test key", {}
         self.script = self.farshore("setup", "users").stdout
-        self.users = {name: self.printed_user(name) for name in ("gate", "operator-sys")}
+        gate = self.accounts["SYS"].user("gate", ["$SYS.REQ.USER.INFO", "$SYS.REQ.SERVER.*.JSZ", "$SYS.REQ.SERVER.*.HEALTHZ"],
+                                         allow_subscribe=["_INBOX.>", "farshore.gate.>"], responds=True)
+        self.users = {"gate": gate, "operator-sys": self.printed_user("operator-sys")}
         with open(self.config, encoding="utf-8") as file:
             self.settings = json.load(file)
         self.settings["nats"]["operator"]["sys"] = {"creds_file": self.users["operator-sys"]}
@@ -49,7 +51,7 @@ class Site(Deployment):
         """Writes its creds file, which has the same path each time."""
         words = shlex.split(self.script.partition(f"--name farshore-{name} ")[2].partition("nsc generate")[0].replace("\\\n", ""))
         publish, subscribe = ([words[at + 1] for at, word in enumerate(words) if word == flag] for flag in ("--allow-pub", "--allow-sub"))
-        return self.accounts["SYS"].user(name, publish, deny_publish, subscribe, responds="--allow-pub-response" in words)
+        return self.accounts["SYS"].user(name, publish, deny_publish, subscribe)
 
     def gate_words(self, name, *words, port=None):
         regions = [{**region, "nats": {"urls": [f"tls://127.0.0.1:{port}"]}} if port and region["name"] == "east" else region

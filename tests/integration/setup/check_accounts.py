@@ -78,7 +78,7 @@ def user_info_denied(place):
     place.check_finds("without USER.INFO the view establishes the accounts, but the permissions are unchecked",
                  place.config("denied", place.denied), logins="WARN")
     checks = place.check_finds("without CONNZ as well they are unknown", place.config("unknown", place.denied, view=place.no_connz),
-                          logins="UNKNOWN", limits="UNKNOWN", buckets="UNKNOWN")
+                               logins="UNKNOWN", limits="UNKNOWN", buckets="UNKNOWN", privileges="WARN")
     expect("the remedy names both subjects", USER_INFO in checks["logins"]["remedy"] and CONNZ in checks["logins"]["remedy"])
 
 

@@ -224,8 +224,8 @@ def mirrors(nats, origins):
     code, out = farshore(nats, "setup", "--mirrors")
     expect("then nothing is missing", code == 0 and "missing  " not in out, code, out)
     code, out = farshore(nats, "setup", "users")
-    expect("the users are nsc commands", code == 0 and "nsc add user --account BILLING" in out and
-           "nsc add user --account SYS" in out, code, out)
+    expect("the users are nsc commands", code == 0 and "add_user --account BILLING" in out and
+           "add_user --account SYS" in out, code, out)
 
 
 def create():
@@ -272,7 +272,9 @@ class Configured(Testbed):
         return super().server_config(region, name).replace(self.operator.server_config(), "system_account: SYS\n" + accounts)
 
     def client(self, account, region):
-        return Client(self.ports[self.regions[region][0]]["client"], ACCOUNTS[account], headers=True)
+        login = ([ACCOUNTS[account]] if account in ACCOUNTS else
+                 ["farshore-operator-farshore", self.env["FARSHORE_OPERATOR_FARSHORE_PASSWORD"]])
+        return Client(self.ports[self.regions[region][0]]["client"], *login, headers=True)
 
 
 def run(nats, verb, waive=(), retry_on=()):
@@ -289,7 +291,7 @@ def run(nats, verb, waive=(), retry_on=()):
 
 def is_saved(nats, key, count):
     """Has the observer stored that many configs under the key?"""
-    reply = nats.api("SHOP", "west", "STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
+    reply = nats.api("FARSHORE", "west", "STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
     return base64.b64decode(reply["message"]["data"]).count(b'"raw":"{') >= count
 
 
