@@ -15,11 +15,15 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/health/origin_break.h"
+#include "core/health/run_effects.h"
 #include "core/health/stream_life.h"
 #include "core/health/subject_drift.h"
+#include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
+#include "farshore/base/text.h"
 
 #define FORGET_NS (60 * NS_PER_S)         /* how long what is gone is still shown */
 #define FORGET_MIRROR_NS (600 * NS_PER_S) /* a mirror: it was part of what a failover needs */
@@ -92,6 +96,7 @@ static void free_stream(struct model *model, uint32_t stream)
     model_free_text(model, &row->peers);
     model_free_text(model, &row->raft);
     model_free_text(model, &row->stuck_server);
+    model_free_text(model, &row->taken.uncovered);
     subject_forget(model, row);
     memset(row, 0, sizeof(*row));
     row->region = ROW_NONE;
@@ -162,13 +167,44 @@ static bool is_origin_settled(const struct model *model, const struct mirror_row
     return true;
 }
 
-static void log_gone(struct model *model, uint32_t stream, const char *why)
+/* The observer deletes its mirror of a deleted stream, and logs that itself. */
+static bool is_retired(const struct model *model, const struct mirror_row *row)
+{
+    return row->is_hidden || (model->streams[row->stream].traits.is_auto &&
+                              (stream_is_deleted(&model->streams[row->origin]) ||
+                               origin_break_of(model, row) == ORIGIN_RECREATED));
+}
+
+/* The origins that one sweep has missed share a line. */
+struct gone_origins {
+    char first[CHANGE_TEXT_BYTES];
+    const char *why;
+    int64_t count;
+};
+
+static void log_origins(struct model *model, struct gone_origins *gone)
+{
+    char more[48] = "";
+    if (gone->count > 1) {
+        LINE_ADD(more, sizeof(more), " (and ");
+        line_count(more, sizeof(more), gone->count - 1);
+        LINE_ADD(more, sizeof(more), " more)");
+    }
+    if (gone->count > 0) {
+        CHANGE(model, SEV_WARN, "stream ", gone->first, more,
+               " is gone, but its mirrors remain: ", gone->why);
+    }
+    gone->count = 0;
+}
+
+static void log_gone(struct model *model, uint32_t stream, const char *why,
+                     struct gone_origins *gone)
 {
     const struct stream_row *row = &model->streams[stream];
     if (row->mirror != ROW_NONE) {
         struct mirror_row *mirror = &model->mirrors[row->mirror];
         bool is_settled = is_origin_settled(model, mirror);
-        if (is_settled && stream_is_move_copy(row)) {
+        if (is_settled && (stream_is_move_copy(row) || is_retired(model, mirror))) {
             return;
         }
         mirror->state = MIRROR_LAST_KNOWN;
@@ -177,7 +213,13 @@ static void log_gone(struct model *model, uint32_t stream, const char *why)
         CHANGE_OF(model, TOPIC_MIRROR, is_settled ? SEV_WARN : SEV_CRIT, "mirror ", row->stream,
                   " is gone: ", why, is_settled ? "" : "; its origin is silent too");
     } else if (row->first_mirror != ROW_NONE) {
-        CHANGE(model, SEV_WARN, "stream ", row->stream, " is gone, but its mirrors remain: ", why);
+        if (gone->count++ == 0) {
+            text_copy(gone->first, sizeof(gone->first), row->stream);
+            gone->why = why;
+        }
+        if (run_effects_are_as_recorded(model)) {
+            log_origins(model, gone);
+        }
     }
 }
 
@@ -201,7 +243,8 @@ static uint32_t find_silent_destination(const struct model *model, const struct 
     return other != ROW_NONE && !judge_answers(model, other) ? other : ROW_NONE;
 }
 
-static void sweep_stream(struct model *model, uint32_t stream, const struct listed *since)
+static void sweep_stream(struct model *model, uint32_t stream, const struct listed *since,
+                         struct gone_origins *gone)
 {
     struct stream_row *row = &model->streams[stream];
     if (row->gone_mono_ns == NEVER) {
@@ -214,7 +257,7 @@ static void sweep_stream(struct model *model, uint32_t stream, const struct list
             return;
         }
         row->gone_mono_ns = model->mono_ns;
-        log_gone(model, stream, is_unlisted ? GONE_TEXT : LEADERLESS_TEXT);
+        log_gone(model, stream, is_unlisted ? GONE_TEXT : LEADERLESS_TEXT, gone);
     }
     uint32_t destination = find_silent_destination(model, row);
     if (destination != ROW_NONE) {
@@ -323,6 +366,7 @@ static bool has_left(const struct model *model, uint32_t server)
 void forget_sweep(struct model *model)
 {
     struct listed since[REGIONS];
+    struct gone_origins gone = {0};
     for (uint32_t r = 0; r < model->region_count && r < REGIONS; r++) {
         since[r] = listed_since(model, r);
     }
@@ -334,9 +378,10 @@ void forget_sweep(struct model *model)
         if (model->regions[row->region].verdict == VERDICT_RETIRED) {
             drop_retired_stream(model, i);
         } else {
-            sweep_stream(model, i, &since[row->region]);
+            sweep_stream(model, i, &since[row->region], &gone);
         }
     }
+    log_origins(model, &gone);
     for (uint32_t at = model->server_order_count; at-- > 0;) {
         if (has_left(model, model->server_order[at])) {
             forget_server(model, at);

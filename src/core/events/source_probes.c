@@ -11,6 +11,7 @@
 
 #include "core/health/judge.h"
 #include "core/health/run_effects.h"
+#include "core/health/stream_life.h"
 #include "core/model/wiring.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
@@ -327,11 +328,48 @@ void writes_moved(struct model *model, const char *stream)
     }
 }
 
+#define IN_FLIGHT_NS (200 * NS_PER_MS) /* a list of streams that was made before a deletion */
+#define DELETION_WAIT_NS (10 * NS_PER_S)
+
+/* The stream that last accepted the probe; NULL if that is not known. */
+static const struct stream_row *find_owner(const struct model *model, const struct write_row *write)
+{
+    for (uint32_t i = 0; write->owner_region != ROW_NONE && i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->region == write->owner_region && text_equal(row->subject, write->subject) &&
+            text_equal(row->stream, write->stream)) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
+/*
+ * A probe finds that a stream was deleted before a poll does. So "no responders" counts only once the
+ * servers have listed the stream again, or have had the time for that.
+ */
+static bool may_be_deleted(const struct model *model, struct write_row *write,
+                           const struct stream_row *owner)
+{
+    write->failing_mono_ns = write->failing_mono_ns != 0 ? write->failing_mono_ns : model->mono_ns;
+    int64_t wait_ns =
+        wide_least(MISSES * judge_streams_interval(model, owner->region), DELETION_WAIT_NS);
+    return owner->gone_mono_ns == NEVER && model->regions[owner->region].verdict == VERDICT_OK &&
+           owner->seen_mono_ns < wide_add(write->failing_mono_ns, IN_FLIGHT_NS) &&
+           model_age(model, write->failing_mono_ns) < wait_ns && !run_is_changing_writers(model);
+}
+
 static void apply_write(struct model *model, const struct event *any)
 {
     const struct evt_write *event = &any->u.write;
     struct write_row *row = write_of(model, event);
     if (row == NULL) {
+        return;
+    }
+    bool has_vanished = event->result == WRITE_NO_RESPONDERS && row->result == WRITE_TAKEN &&
+                        !run_effects_are_as_recorded(model);
+    const struct stream_row *stream = has_vanished ? find_owner(model, row) : NULL;
+    if (stream != NULL && may_be_deleted(model, row, stream)) {
         return;
     }
     char owner[NAME_MAX_BYTES] = "";
@@ -341,8 +379,10 @@ static void apply_write(struct model *model, const struct event *any)
     bool is_first = row->mono_ns == NEVER;
     bool had_failed = write_has_failed(row);
     row->result = event->result;
-    if (had_failed != write_has_failed(row)) {
-        row->failing_mono_ns = had_failed ? 0 : model->mono_ns;
+    if (!write_has_failed(row)) {
+        row->failing_mono_ns = 0;
+    } else if (!had_failed && row->failing_mono_ns == 0) {
+        row->failing_mono_ns = model->mono_ns;
     }
     row->code = event->code;
     row->rtt_ns = wide_clamp(event->rtt_ns, -1, INTERVAL_MAX_NS);
@@ -356,7 +396,9 @@ static void apply_write(struct model *model, const struct event *any)
     if (is_new || (row->stream != NULL && model_may_have_two_writers(model))) {
         row->owner_region = region_of_answer(model, row);
     }
-    log_write(model, row, before, has_owner ? owner : NULL, is_first);
+    if (stream == NULL || !stream_is_deleted(stream)) {
+        log_write(model, row, before, has_owner ? owner : NULL, is_first);
+    }
     judge_life(model, row->owner_region);
 }
 

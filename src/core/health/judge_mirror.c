@@ -170,6 +170,24 @@ static enum mirror_state state_of_mirror(const struct model *model, const struct
     return lag_ns > LAG_BEHIND_NS ? MIRROR_BEHIND : MIRROR_CAUGHT_UP;
 }
 
+/*
+ * A mirror stalls when its origin is deleted, which only the next poll shows. One line then reports the deletion,
+ * so a stall is logged once the origin was seen again, or a poll has had the time to miss it.
+ */
+static bool is_withheld(const struct model *model, const struct mirror_row *row)
+{
+    const struct stream_row *origin = &model->streams[row->origin];
+    if (run_effects_are_as_recorded(model) || origin->region == ROW_NONE) {
+        return false;
+    }
+    int64_t interval = judge_streams_interval(model, origin->region);
+    return row->is_hidden || stream_is_deleted(origin) ||
+           (row->state == MIRROR_STALLED &&
+            origin->seen_mono_ns < row->since.mono_ns - interval / 2 &&
+            model->regions[origin->region].verdict == VERDICT_OK &&
+            model_age(model, row->since.mono_ns) < MISSES * interval);
+}
+
 void judge_mirror(struct model *model, uint32_t mirror)
 {
     struct mirror_row *row = &model->mirrors[mirror];
@@ -177,16 +195,23 @@ void judge_mirror(struct model *model, uint32_t mirror)
         return; /* it is not shown, so its changes are not logged */
     }
     enum mirror_state state = state_of_mirror(model, row);
-    if (state == row->state) {
+    enum mirror_state logged =
+        row->logged_state != 0 ? (enum mirror_state)(row->logged_state - 1) : row->state;
+    bool has_changed = state != row->state;
+    if (has_changed) {
+        row->state = state;
+        model_begin_since(model, &row->since);
+    }
+    row->logged_state = state != logged && is_withheld(model, row) ? (uint8_t)(logged + 1) : 0;
+    if (state == logged || row->logged_state != 0) {
+        model->changes += has_changed ? 1 : 0;
+        model->revision += has_changed ? 1 : 0;
         return;
     }
-    enum mirror_state before = row->state;
-    row->state = state;
-    model_begin_since(model, &row->since);
     /* A move's temporary copy loses contact whenever its origin moves. */
     bool is_intended =
         stream_is_move_copy(&model->streams[row->stream]) && run_is_moving_streams(model);
     CHANGE_OF(model, TOPIC_MIRROR_STATE, is_intended ? SEV_INFO : severity_of_mirror(state),
               "mirror ", model->streams[row->stream].stream, "  ",
-              name_of(&names_mirror_state, before), " -> ", name_of(&names_mirror_state, state));
+              name_of(&names_mirror_state, logged), " -> ", name_of(&names_mirror_state, state));
 }

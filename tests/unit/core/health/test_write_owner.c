@@ -1,5 +1,6 @@
 /*
- * test_write_owner.c - whose stream answered a write probe, when accounts have streams of one name.
+ * test_write_owner.c - whose stream answered a write probe, when accounts have streams of one name,
+ * and what follows when that stream is deleted.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -161,6 +162,65 @@ static void the_same_stream_name_and_region_let_only_the_probed_loss_grow(void *
     assert_false(world_mirror_view(&world, "BILL", "COPY").loss.is_growing);
 }
 
+/* A second in which rg1 lists its streams, the mirror has lost contact, and the probe finds no stream. */
+static void second_without_responders(bool is_listed, int64_t silence_ns)
+{
+    struct event probe = {.type = EVT_WRITE,
+                          .u.write = {.via = "rg1",
+                                      .subject = "orders.farshore-probe",
+                                      .result = WRITE_NO_RESPONDERS,
+                                      .rtt_ns = WORLD_MS}};
+    struct event origin = world_stream("APP", "ORDERS", 0, seq);
+    struct event copy = world_stream("APP", "COPY", 4, seq);
+    struct event mirror = world_mirror("APP", "COPY", "ORDERS", silence_ns);
+    world_post(&world, &probe);
+    world_second(&world);
+    world_post(&world, &copy);
+    world_post(&world, &mirror);
+    if (is_listed) {
+        world_post(&world, &origin);
+    }
+    for (unsigned server = 0; server < 3; server++) {
+        struct event list = {.type = EVT_STREAMS,
+                             .u.streams = {.server = world_server_name(server),
+                                           .cluster = "rg1",
+                                           .is_complete = true}};
+        world_post(&world, &list);
+    }
+}
+
+static void lose_responders(bool is_listed)
+{
+    for (int i = 0; i < 4; i++) {
+        world_second(&world);
+        orders("APP", 0, 4, "orders.>");
+        taken();
+    }
+    for (int64_t i = 2; i < 8; i++) {
+        second_without_responders(is_listed, i * NS_PER_S);
+    }
+}
+
+static void a_deleted_stream_gets_one_line_and_degrades_no_region(void **state)
+{
+    (void)state;
+    lose_responders(false);
+    assert_true(world_has_change(&world, "stream ORDERS is gone"));
+    assert_false(world_has_change(&world, "DEGRADED"));
+    assert_false(world_has_change(&world, "no responders"));
+    assert_false(world_has_change(&world, "STALLED"));
+    assert_false(world_has_change(&world, "LAST KNOWN"));
+}
+
+static void a_listed_stream_without_responders_degrades_its_region(void **state)
+{
+    (void)state;
+    lose_responders(true);
+    assert_true(world_has_change(&world, "rg1 OK -> DEGRADED"));
+    assert_true(world_has_change(&world, "accepted -> no responders"));
+    assert_true(world_has_change(&world, "CAUGHT UP -> STALLED"));
+}
+
 int main(void)
 {
 #define ONE(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -171,6 +231,10 @@ int main(void)
         ONE(another_accounts_writes_let_no_loss_grow),
         ONE(an_answer_belongs_to_the_account_that_was_probed),
         ONE(the_same_stream_name_and_region_let_only_the_probed_loss_grow),
+        cmocka_unit_test_setup_teardown(a_deleted_stream_gets_one_line_and_degrades_no_region,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(a_listed_stream_without_responders_degrades_its_region,
+                                        begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
