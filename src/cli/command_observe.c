@@ -44,16 +44,6 @@ static void warn_of_login(const struct config *config)
     }
 }
 
-static bool has_operator_login(const struct config *config)
-{
-    const struct config_region *regions = config->regions.rows;
-    bool has_login = false;
-    for (size_t i = 0; i < config->regions.count; i++) {
-        has_login = has_login || regions[i].nats.operator_login.app.count > 0;
-    }
-    return has_login;
-}
-
 static int observe(const struct options *options, struct config *config)
 {
     const struct observe_args *args = options->own;
@@ -62,7 +52,7 @@ static int observe(const struct options *options, struct config *config)
                                       .mode = "observe",
                                       .is_observer = true,
                                       .listen = args->listen != NULL ? &args->address : NULL};
-    if (config->copies.auto_mirror.count > 0 && !has_operator_login(config)) {
+    if (config->copies.auto_mirror.count > 0 && !config_has_operator_login(config)) {
         return command_fail(EXIT_CONFIG,
                             "observe: copies.auto_mirror needs a login in nats.operator.app for "
                             "each account; add them, or remove the key");
@@ -86,19 +76,20 @@ static int run_observe(const struct options *options)
 const struct command cmd_observe = {
     .name = "observe",
     .summary = "run as a service that saves what a failover needs",
-    .details =
-        "Watches and records the deployment without a screen. Every 10 s it saves what "
-        "would be lost with\n"
-        "a region to the standby's bucket FARSHORE_STATE: the streams' configurations and "
-        "sequences, the\n"
-        "consumers' ack floors, and the verdicts. Every other farshore process starts from "
-        "that state.\n"
-        "It writes only with the `observe` login, and prints one line for each change. "
-        "SIGINT, SIGTERM\n"
-        "and SIGHUP stop it. `farshore setup unit` prints a systemd unit.\n"
-        "It posts verdict changes and runs to the webhooks of notifications.webhooks.\n"
-        "With copies.auto_mirror and copies.repair_interval, it also starts `farshore setup` and\n"
-        "`farshore run repair` as child processes, which use the operator's logins.\n",
+    .details = "Watches and records the deployment without a screen. Every 10 s it saves what "
+               "would be lost with\n"
+               "a region to the standby's bucket FARSHORE_STATE: the streams' configurations and "
+               "sequences, the\n"
+               "consumers' ack floors, and the verdicts. Every other farshore process starts from "
+               "that state.\n"
+               "It writes only with the `observe` login, and prints one line for each change. "
+               "SIGINT, SIGTERM\n"
+               "and SIGHUP stop it. `farshore setup unit` prints a systemd unit.\n"
+               "It posts verdict changes and runs to the webhooks of notifications.webhooks.\n"
+               "It also starts child processes, which use the operator's logins: `farshore setup` "
+               "to erase\n"
+               "replaced objects from mirrors, `farshore setup` and `farshore orphans` for\n"
+               "copies.auto_mirror, and `farshore run repair` for copies.repair_interval.\n",
     .options = {&record_options, &own_options},
     .needs_config_file = true,
     .run = run_observe,

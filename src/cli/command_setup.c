@@ -27,6 +27,7 @@
 #include "setup/setup_advice.h"
 #include "setup/setup_create.h"
 #include "setup/setup_differences.h"
+#include "setup/setup_erase.h"
 #include "setup/setup_fit.h"
 #include "setup/setup_gate.h"
 #include "setup/setup_nack.h"
@@ -34,13 +35,14 @@
 #include "setup/setup_report.h"
 #include "setup/setup_spread.h"
 #include "setup/setup_tail.h"
+#include "setup/setup_warnings.h"
 
 #define CONFIRMATION "yes"
 #define REASON "farshore setup"
 #define SMALLEST_TAIL_BYTES (INT64_C(1) << 20) /* the default max_payload */
 
 struct setup_args {
-    bool yes, repair, mirrors, tail_mirrors, unattended;
+    bool yes, repair, mirrors, tail_mirrors, unattended, erase_replaced;
     struct option_list streams;
     const char *tail_mirror_size, *region, *store;
     struct option_number max_erase;
@@ -63,6 +65,9 @@ static const struct option_spec own_table[] = {
      OWN(streams)},
     {"--unattended", NULL, "with --mirrors --yes: one turn of the observer's copies.auto_mirror",
      OWN(unattended)},
+    {"--erase-replaced", NULL,
+     "with --yes: only erase replaced and deleted objects from the mirrors of object stores",
+     OWN(erase_replaced)},
     {"--repair", NULL, "then show `plan repair`; with --yes, run it", OWN(repair)},
     {"--max-erase", "N", "with --repair: erase at most N messages from mirrors (with --yes: 0)",
      OPTION_IN(struct setup_args, max_erase), .range = &max_erase_range},
@@ -173,6 +178,9 @@ static int print_gate(const struct options *options, const struct config *config
     int code = EXIT_CONFIG;
     if (setup_gate_put(&gate, &out, &err) == ST_OK) {
         code = flush_text(&out) ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
+        if (err.status != ST_OK) {
+            fprintf(stderr, "farshore: setup gate: warning: %s\n", err.text);
+        }
     } else {
         fprintf(stderr, "farshore: setup gate: %s\n", err.text);
     }
@@ -313,22 +321,35 @@ static enum fs_status spread_own(struct setup_ctx *ctx, const struct permit *per
     return own_spread(regions, &locking, &ctx->err);
 }
 
+/* The observer's runs are brief, so other runs wait for their lock. */
+static bool is_brief(const struct setup_ctx *ctx)
+{
+    return ctx->args->unattended || ctx->args->erase_replaced;
+}
+
+static struct setup_creation creation_of(struct setup_ctx *ctx, const struct permit *permit,
+                                         const char *reason)
+{
+    struct setup_state *state = &ctx->state;
+    return (struct setup_creation){.api = ctx->api,
+                                   .permit = permit,
+                                   .state = state,
+                                   .hold_ns = is_brief(ctx) ? LOCK_BRIEF_NS : 0,
+                                   .head = {.run = ctx->run,
+                                            .verb = "setup",
+                                            .from = state->facts.primary,
+                                            .to = state->facts.standby,
+                                            .sentence = CONFIRMATION,
+                                            .reason = reason,
+                                            .operator_ = ctx->user,
+                                            .host = ctx->host}};
+}
+
 static enum fs_status create_mirrors(struct setup_ctx *ctx, const struct permit *permit)
 {
     struct setup_state *state = &ctx->state;
-    const struct setup_creation creation = {
-        .api = ctx->api,
-        .permit = permit,
-        .state = state,
-        .hold_ns = state->is_unattended ? LOCK_BRIEF_NS : 0,
-        .head = {.run = ctx->run,
-                 .verb = "setup",
-                 .from = state->facts.primary,
-                 .to = state->facts.standby,
-                 .sentence = CONFIRMATION,
-                 .reason = state->is_unattended ? "the observer's copies.auto_mirror" : REASON,
-                 .operator_ = ctx->user,
-                 .host = ctx->host}};
+    const struct setup_creation creation = creation_of(
+        ctx, permit, state->is_unattended ? "the observer's copies.auto_mirror" : REASON);
     return setup_missing_mirrors(state) + setup_missing_mirrors(&ctx->far) > 0
                ? setup_create_mirrors(&creation, &ctx->err)
                : ST_OK;
@@ -452,11 +473,24 @@ static int set_up_unattended(struct setup_ctx *ctx)
         status = create_mirrors(ctx, permit);
         permit_free(permit);
         setup_report_streams(&ctx->state, &ctx->out);
+        setup_report_warnings(&ctx->state, &ctx->out);
     }
     if (!flush_text(&ctx->out)) {
         return SETUP_EXIT_UNKNOWN;
     }
     return status == ST_OK ? (int)setup_exit_code(&ctx->state) : fail(ctx, status);
+}
+
+static int erase_replaced(struct setup_ctx *ctx)
+{
+    struct permit *permit = confirm(ctx);
+    if (permit == NULL) {
+        return fail(ctx, err_set(&ctx->err, ST_NO_MEMORY, "out of memory"));
+    }
+    const struct setup_creation job = creation_of(ctx, permit, REASON " --erase-replaced");
+    enum setup_exit code = setup_erase_replaced(&job, &ctx->config->copies.archives, &ctx->out);
+    permit_free(permit);
+    return flush_text(&ctx->out) ? (int)code : SETUP_EXIT_UNKNOWN;
 }
 
 /* A list that lacks a stream would be applied as if it were complete, so nothing is printed then. */
@@ -525,8 +559,7 @@ static void name_run(struct setup_ctx *ctx)
     user_name_read(ctx->user, sizeof(ctx->user));
     (void)text_clean(ctx->host, sizeof(ctx->host), host, strlen(host));
     (void)!getentropy(&random, sizeof(random));
-    journal_make_run(ctx->run, clock_wall_ns(),
-                     ctx->state.is_unattended ? LOCK_BRIEF_VERB : "setup", random);
+    journal_make_run(ctx->run, clock_wall_ns(), is_brief(ctx) ? LOCK_BRIEF_VERB : "setup", random);
 }
 
 /* Each domain gets a state of its own. */
@@ -590,6 +623,8 @@ static int take_config(struct setup_ctx *ctx, struct config *config)
     ctx->state.erases_origins = strategy_erases_origins(config_strategy(config));
     if (ctx->state.is_unattended) {
         ctx->state.patterns = config->copies.auto_mirror;
+        ctx->state.share = config->copies.auto_mirror_share;
+        ctx->state.may_take_jobs = config->copies.auto_mirror_may_take_jobs;
         ctx->state.wants_tails = ctx->state.erases_origins;
     }
     ctx->state.accept = config_accept_list(config);
@@ -735,6 +770,10 @@ static int check_usage(const struct options *options, const char *word)
         return usage_error(
             "setup: --unattended needs --mirrors and --yes, and excludes --streams and --repair");
     }
+    if (args->erase_replaced &&
+        (!args->yes || args->mirrors || args->tail_mirrors || args->repair)) {
+        return usage_error("setup: --erase-replaced needs --yes, and excludes the other work");
+    }
     if (word != NULL && args->tail_mirrors) {
         return usage_error("setup %s only prints: it does not take --tail-mirrors", word);
     }
@@ -784,8 +823,10 @@ static int run_with_config(struct setup_ctx *ctx, struct config *config, const c
         return code == 0 ? connect_and_run(ctx, text_equal(word, "nack") ? print_nack : print_users)
                          : code;
     }
-    code =
-        code == 0 ? connect_and_run(ctx, ctx->args->unattended ? set_up_unattended : set_up) : code;
+    code = code == 0 ? connect_and_run(ctx, ctx->args->erase_replaced ? erase_replaced
+                                            : ctx->args->unattended   ? set_up_unattended
+                                                                      : set_up)
+                     : code;
     return code == 0 && ctx->args->repair ? repair(ctx->options, config) : code;
 }
 
@@ -847,8 +888,8 @@ const struct command cmd_setup = {
         "object store; with --tail-mirrors, a small copy of each mirrored origin in its own "
         "region.\n"
         "Creates it after --yes, or after \"yes\" is typed on a terminal. Existing streams\n"
-        "change only with --repair, so it is safe to run again. The subcommands only print "
-        "files:\n"
+        "change only with --repair or --erase-replaced, so it is safe to run again.\n"
+        "The subcommands only print files:\n"
         "  users    least-privilege users, as nsc commands or as server configuration\n"
         "  unit     a systemd unit: the observer's (observe, the default), the wallboard's "
         "(wall),\n"

@@ -113,4 +113,7 @@ void config_show(const struct config *config, struct strbuf *out);
 /* Append every key with its help, indented as it nests. */
 void config_print_keys(struct strbuf *out);
 
+/* Has any region a login in nats.operator.app? */
+bool config_has_operator_login(const struct config *config);
+
 #endif

@@ -670,14 +670,20 @@ static void check_accepted_risks(const struct config *config, struct config_prob
     }
 }
 
-static void check_copies(const struct config *config, struct config_problems *problems)
+bool config_has_operator_login(const struct config *config)
 {
-    const struct config_copies *copies = &config->copies;
     const struct config_region *regions = config->regions.rows;
     bool has_login = config->nats.operator_login.app.count > 0;
     for (size_t i = 0; i < config->regions.count; i++) {
         has_login = has_login || regions[i].nats.operator_login.app.count > 0;
     }
+    return has_login;
+}
+
+static void check_copies(const struct config *config, struct config_problems *problems)
+{
+    const struct config_copies *copies = &config->copies;
+    bool has_login = config_has_operator_login(config);
     if (copies->repair_interval_ns > 0 && !has_login) {
         config_problem_add(
             problems, CONFIG_WARNING, copies->place,

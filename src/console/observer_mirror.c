@@ -3,13 +3,14 @@
  *
  * How:   the model shows what lacks a mirror, and a digest says whether a child has seen it in that
  *        state. What setup skips is left until it changes. What fails is tried again with a back-off,
- *        because the model does not show when there is space again.
- * Rules: the observer deletes no mirror. The child is not killed when the observer stops, because it
- *        would leave the lock held.
+ *        because the model does not show when there is space again. Nor does it show the limits,
+ *        so a child also runs to measure the budget: when the copies have changed, and every 5 minutes.
+ * Rules: the child is not killed when the observer stops, because it would leave the lock held.
  * See:   observer_mirror.h; tests/unit/console/test_observer_mirror.c
  */
 #include "observer_mirror.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,16 +20,21 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/subprocess.h"
 #include "farshore/base/system.h"
+#include "farshore/base/text.h"
 #include "farshore/core/view_unmirrored.h"
+#include "farshore/core/wide.h"
 
 #define TIMEOUT_NS (2 * NS_PER_MINUTE)
 #define OUTPUT_BYTES ((size_t)16 << 20)
-#define LINE_BYTES 1024
+#define LINE_BYTES (OBSERVER_WARNING_BYTES + 32)
 /* Between two children. A run that waits for the lock gets it in this time. */
 #define PAUSE_NS NS_PER_S
 #define IDLE_PAUSE_NS (5 * NS_PER_S) /* after one that created nothing */
 #define FIRST_BACKOFF_NS (10 * NS_PER_S)
 #define LAST_BACKOFF_NS (5 * NS_PER_MINUTE)
+#define MEASURE_PAUSE_NS (10 * NS_PER_S)
+#define CHANGED_PART 16 /* of the copies' bytes */
+#define LEAST_CHANGED_BYTES (INT64_C(1) << 20)
 
 /* ---- sets; without memory, a digest is missing, and its work or warning is repeated ---- */
 
@@ -77,6 +83,7 @@ void observer_mirror_begin(struct observer_mirror *self, const struct config_lis
                                      .note = note,
                                      .context = context,
                                      .retry_ns = INT64_MAX,
+                                     .measured_ns = INT64_MIN,
                                      .backoff_ns = FIRST_BACKOFF_NS};
     strbuf_init(&self->output, alloc_heap());
 }
@@ -89,9 +96,17 @@ void observer_mirror_end(struct observer_mirror *self)
     strbuf_destroy(&self->output);
 }
 
+/* Such a warning may end without a change of the copies. */
+static bool has_warning(const struct observer_mirror *self)
+{
+    return self->warnings[WARNING_NO_ROOM][0] != '\0' ||
+           self->warnings[WARNING_WORK_QUEUE][0] != '\0';
+}
+
 void observer_mirror_forget(struct observer_mirror *self)
 {
     self->tried.count = 0;
+    self->measured.count = has_warning(self) ? -1 : self->measured.count;
     self->backoff_ns = FIRST_BACKOFF_NS;
 }
 
@@ -107,11 +122,24 @@ static void warn_of_replaced(const struct observer_mirror *self, const struct un
     self->note(self->context, SEV_WARN, text);
 }
 
+static bool is_measurement_due(const struct observer_mirror *self, const struct copies_view *copies,
+                               int64_t now_ns)
+{
+    const struct copies_view *before = &self->measured;
+    bool has_changed = copies->count != before->count ||
+                       imaxabs(copies->bytes - before->bytes) >
+                           wide_later(before->bytes / CHANGED_PART, LEAST_CHANGED_BYTES);
+    int64_t pause_ns = (has_changed ? MEASURE_PAUSE_NS : LAST_BACKOFF_NS) +
+                       copies->streams * OBSERVER_STREAM_PAUSE_NS;
+    return now_ns >= wide_add(self->measured_ns, pause_ns);
+}
+
 bool observer_mirror_is_due(struct observer_mirror *self, const struct model *model, int64_t now_ns,
                             bool may_start)
 {
     struct digest_set all = {0}, seen = {0}, replaced = {0};
     struct unmirrored_view view;
+    struct copies_view copies;
     for (size_t at = 0;
          view_unmirrored(model, self->patterns->rows, self->patterns->count, &at, &view);) {
         if (view.need == UNMIRRORED_REPLACED) {
@@ -127,11 +155,19 @@ bool observer_mirror_is_due(struct observer_mirror *self, const struct model *mo
         }
     }
     if (all.count == 0) {
-        self->warned.count = 0;
         self->backoff_ns = FIRST_BACKOFF_NS;
     }
-    bool is_due = may_start && all.count > 0 && now_ns >= self->earliest_ns &&
-                  (seen.count < all.count || now_ns >= self->retry_ns);
+    if (seen.count < self->tried.count && has_warning(self)) {
+        self->measured.count = -1; /* a warning may be about a stream that needs nothing now */
+    }
+    view_copies(model, &copies);
+    bool has_work = all.count > 0 && (seen.count < all.count || now_ns >= self->retry_ns);
+    bool is_due = may_start && now_ns >= self->earliest_ns &&
+                  (has_work || is_measurement_due(self, &copies, now_ns));
+    if (is_due) {
+        self->measured = copies;
+        self->measured_ns = now_ns;
+    }
     set_replace(&self->replaced, replaced);
     set_replace(&self->tried, is_due ? all : seen);
     free(is_due ? seen.rows : all.rows);
@@ -140,25 +176,32 @@ bool observer_mirror_is_due(struct observer_mirror *self, const struct model *mo
 
 /* ---- the child ---- */
 
-void observer_mirror_run(struct observer_mirror *self, const char *config_path)
+int observer_run_setup(const char *config_path, const char *option, const char *second_option,
+                       struct strbuf *output)
 {
     char program[FILE_PATH_BYTES];
     struct subprocess_result result;
     struct err err = {0};
     (void)system_program_to_run(program);
-    const char *const argv[] = {program,    "setup",     "--unattended", "--mirrors",
-                                "--config", config_path, "--yes",        NULL};
+    const char *const argv[] = {program, "setup", "--config",    config_path,
+                                "--yes", option,  second_option, NULL};
     const struct subprocess child = {.name = "farshore setup",
                                      .argv = argv,
                                      .timeout_ns = TIMEOUT_NS,
                                      .max_output_bytes = OUTPUT_BYTES,
                                      .is_job = true};
     (void)subprocess_run(&child, &result, &err);
-    strbuf_reset(&self->output);
-    strbuf_put_bytes(&self->output, result.output.text, result.output.length);
-    strbuf_put(&self->output, result.exit_status < 0 ? err.text : "");
-    self->exit_status = result.exit_status;
+    int exit_status = result.exit_status;
+    strbuf_reset(output);
+    strbuf_put_bytes(output, result.output.text, result.output.length);
+    strbuf_put(output, exit_status < 0 ? err.text : "");
     subprocess_result_end(&result);
+    return exit_status;
+}
+
+void observer_mirror_run(struct observer_mirror *self, const char *config_path)
+{
+    self->exit_status = observer_run_setup(config_path, "--unattended", "--mirrors", &self->output);
 }
 
 static bool starts_with(const char *line, const char *word)
@@ -180,6 +223,19 @@ static uint64_t digest_of_warning(const char *line)
     return hash;
 }
 
+/* text: "ID" or "ID WARNING". The model logs these, in every process. */
+static void take_warning(struct observer_mirror *self, const char *text)
+{
+    size_t length = strcspn(text, " ");
+    for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
+        const char *id = name_of(&names_observer_warning, kind);
+        if (strlen(id) == length && starts_with(text, id)) {
+            text_copy(self->warnings[kind], sizeof(self->warnings[kind]),
+                      text + length + strspn(text + length, " "));
+        }
+    }
+}
+
 /* Returns whether the child has created anything. */
 static bool log_output(struct observer_mirror *self)
 {
@@ -193,6 +249,8 @@ static bool log_output(struct observer_mirror *self)
         if (starts_with(line, "created ")) {
             has_created = true;
             self->note(self->context, SEV_INFO, line);
+        } else if (starts_with(line, OBSERVER_WARNING_LINE)) {
+            take_warning(self, line + strlen(OBSERVER_WARNING_LINE));
         } else if (length > 0 && !starts_with(line, "missing ")) {
             uint64_t digest = digest_of_warning(line);
             if (!set_has(&self->warned, digest)) {

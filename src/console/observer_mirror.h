@@ -11,6 +11,11 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
+#include "farshore/core/observer_warning.h"
+#include "farshore/core/view_copies.h"
+
+/* A child lists all streams, so each of them lengthens the pause before one that is not urgent. */
+#define OBSERVER_STREAM_PAUSE_NS INT64_C(2000000)
 
 struct digest_set {
     uint64_t *rows; /* sorted */
@@ -27,8 +32,11 @@ struct observer_mirror {
     int64_t earliest_ns;        /* of the next child */
     int64_t retry_ns;           /* when to try the same work again; INT64_MAX never */
     int64_t backoff_ns;
-    struct strbuf output; /* of the child */
-    int exit_status;      /* -1: it did not exit by itself */
+    struct copies_view measured; /* when the last child began, which also measured the budget */
+    int64_t measured_ns;         /* then; INT64_MIN never */
+    char warnings[OBSERVER_WARNINGS][OBSERVER_WARNING_BYTES]; /* for the heartbeat; "" none */
+    struct strbuf output;                                     /* of the child */
+    int exit_status;                                          /* -1: it did not exit by itself */
 };
 
 /* patterns is borrowed. note() gets each line for the log. */
@@ -44,10 +52,15 @@ bool observer_mirror_is_due(struct observer_mirror *self, const struct model *mo
 /* Treat all work as new: after a run, an outage or an upgrade, setup may decide otherwise. */
 void observer_mirror_forget(struct observer_mirror *self);
 
+/* Run `farshore setup --yes` with an option or two, and replace `output` with what it prints. Returns its exit
+ * status, or -1. It blocks. */
+int observer_run_setup(const char *config_path, const char *option, const char *second_option,
+                       struct strbuf *output);
+
 /* Run the child, and set output and exit_status. It blocks, so it must not be called on an event loop. */
 void observer_mirror_run(struct observer_mirror *self, const char *config_path);
 
-/* Log the output, without the warnings of the child before, and schedule the next one. Returns whether
+/* Log the output, without the warnings of the child before, set `warnings`, and schedule the next one. Returns whether
  * the child has created anything. */
 bool observer_mirror_finish(struct observer_mirror *self, int64_t now_ns);
 

@@ -115,6 +115,7 @@ static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *starts_single, boo
     setup_query_consumers(ctx->origin_api, &ctx->reads, &origin);
     bool is_same = origin.config != NULL &&
                    text_equal(origin.region, ctx->mirror->origin->region) &&
+                   text_equal(origin.retention, ctx->mirror->origin->retention) &&
                    setup_mirror_obstacle(ctx->facts, &origin) == NULL &&
                    setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
                    setup_complete_config(ctx->mirror, &config) &&
@@ -389,6 +390,7 @@ static bool renew_tail_config(struct mirror_ctx *ctx)
         (void)err_set(&err, ST_REFUSED, "the mirror %.255s is missing or does not respond",
                       tail->tail_of);
     } else if (origin.config == NULL || !text_equal(origin.region, tail->region) ||
+               !text_equal(origin.retention, tail->origin->retention) ||
                !setup_is_origin(&origin) ||
                tail_mirror_obstacle(json_span_text(origin.config),
                                     json_span_text(origin.consumer_list),
@@ -625,15 +627,20 @@ static bool has_reservations(const struct setup_creation *creation)
            (state->far != NULL && state->far->reservations.count > 0);
 }
 
+struct lock_options setup_lock_options(const struct setup_creation *creation)
+{
+    return (struct lock_options){.api = creation->api,
+                                 .region = creation->state->facts.lock_region,
+                                 .operator_ = creation->head.operator_,
+                                 .host = creation->head.host,
+                                 .run = creation->head.run,
+                                 .permit = creation->permit};
+}
+
 static enum fs_status create_locked(const struct setup_creation *creation, struct journal *journal,
                                     const struct step_texts *texts, size_t count, struct err *err)
 {
-    const struct lock_options locking = {.api = creation->api,
-                                         .region = creation->state->facts.lock_region,
-                                         .operator_ = creation->head.operator_,
-                                         .host = creation->head.host,
-                                         .run = creation->head.run,
-                                         .permit = creation->permit};
+    const struct lock_options locking = setup_lock_options(creation);
     const struct run_copy_options copying = {.api = creation->api,
                                              .permit = creation->permit,
                                              .region = locking.region,

@@ -5,6 +5,7 @@
 #define FARSHORE_SETUP_SETUP_CREATE_H
 
 #include "farshore/actions/api.h"
+#include "farshore/actions/lock.h"
 #include "setup_report.h"
 
 struct setup_creation {
@@ -14,6 +15,8 @@ struct setup_creation {
     int64_t hold_ns; /* after the lock was held this long, no further mirror is begun; 0 no limit */
     struct journal_head head; /* run, verb, operator_ and host are required */
 };
+
+struct lock_options setup_lock_options(const struct setup_creation *creation);
 
 /*
  * Create each wanted mirror that is MISSING, in both regions, then each such tail mirror and

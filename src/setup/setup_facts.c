@@ -208,6 +208,7 @@ static void add_store(struct setup_facts *facts, const struct ready_server *serv
         .tags = keep_json(facts, json_get(reply, "server.tags")),
     };
     for (size_t i = 0; i < ARRAY_COUNT(server->space); i++) {
+        more[facts->store_count].limit_bytes[i] = server->space[i].limit_bytes;
         more[facts->store_count].free_bytes[i] =
             server->space[i].limit_bytes > 0 ? server_space_free(&server->space[i]) : -1;
     }

@@ -30,6 +30,7 @@ struct setup_account {
     size_t stream_count;
     const char *info; /* its reply to $JS.API.INFO; NULL none */
     bool is_tiered;
+    int64_t snapshot_bytes;          /* of its deleted streams, in the observer's files */
     char list_error[ERR_TEXT_BYTES]; /* why the streams are not all known; "" they are */
 };
 
@@ -38,6 +39,7 @@ struct setup_store {
     const char *name, *region;
     const char *tags;      /* a JSON array; may be NULL */
     int64_t free_bytes[2]; /* on disk and in memory; -1 unknown */
+    int64_t limit_bytes[2];
 };
 
 struct setup_facts {

@@ -4,7 +4,7 @@
  * How:   in the order of their importance: farshore's own streams, mirrors with their origins' limits,
  *        mirrors of queues, tail mirrors. The last two fill up, so setup chooses their size.
  * Rules: those share at most half of the space that a failover does not need. The other half is for
- *        the applications' streams to grow.
+ *        the applications' streams to grow. The observer's must also leave budget for later streams.
  * See:   setup_fit.h; tests/unit/setup/test_setup.c
  */
 #include "setup_fit.h"
@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
 #include "farshore/core/wide.h"
+#include "setup_budget.h"
 #include "setup_room.h"
 #include "setup_spread.h"
 #include "setup_tail.h"
@@ -28,6 +29,14 @@
 #define ASSUMED_MESSAGE_BYTES 1024          /* in a stream that holds none */
 #define SOURCE_HEADER_BYTES 128 /* Nats-Stream-Source, in each message of a tail mirror */
 #define OWN_SHARE 8 /* one of farshore's own streams reserves at most this part of the free space */
+
+#define AMPLE_SHARE                                                                                \
+    16 /* of what is left of the budget: the most that a stream gets beyond its needs */
+
+struct ledgers {
+    struct setup_room *room;
+    struct setup_budget *budget; /* NULL unless the observer creates the streams */
+};
 
 /* ---- farshore's own streams ---- */
 
@@ -164,7 +173,7 @@ struct entry {
     bool is_shared;
 };
 
-static void size_entry(struct entry *entry)
+static void size_entry(struct entry *entry, const struct setup_budget *budget)
 {
     const struct ready_stream *origin = entry->row->origin;
     bool is_tail = entry->row->tail_of != NULL;
@@ -180,6 +189,11 @@ static void size_entry(struct entry *entry)
                             : wide_later(TAIL_MIRROR_BYTES, origin->limits.bytes);
     entry->claim.max_bytes = wide_later(entry->needed, round_up(ample));
     entry->claim.fills_up = true;
+    if (budget != NULL) {
+        int64_t most = round_up(setup_budget_bytes_left(budget, &entry->claim) / AMPLE_SHARE);
+        entry->claim.max_bytes =
+            wide_later(entry->needed, setup_smaller(entry->claim.max_bytes, most));
+    }
 }
 
 /* Do the two draw on the same space, in the account or on the servers? */
@@ -228,7 +242,7 @@ static void share(struct entry *entries, size_t count, bool is_in_account, int64
     }
 }
 
-static void share_all(const struct setup_room *room, struct entry *entries, size_t count)
+static void share_all(const struct ledgers *ledgers, struct entry *entries, size_t count)
 {
     for (int is_in_account = 0; is_in_account < 2; is_in_account++) {
         for (size_t i = 0; i < count; i++) {
@@ -237,11 +251,15 @@ static void share_all(const struct setup_room *room, struct entry *entries, size
         for (size_t i = 0; i < count; i++) {
             struct setup_claim any = entries[i].claim;
             any.tags = (struct json_span){0};
-            if (!entries[i].is_shared) {
-                share(&entries[i], count - i, is_in_account,
-                      (is_in_account ? setup_room_in_account : setup_room_in_region)(room, &any) /
-                          2);
+            if (entries[i].is_shared) {
+                continue;
             }
+            int64_t left =
+                (is_in_account ? setup_room_in_account : setup_room_in_region)(ledgers->room, &any);
+            if (ledgers->budget != NULL) {
+                left = setup_smaller(left, setup_budget_bytes_left(ledgers->budget, &any));
+            }
+            share(&entries[i], count - i, is_in_account, left / 2);
         }
     }
 }
@@ -301,9 +319,10 @@ static void keep_for_existing(const struct setup_state *state, struct setup_room
     }
 }
 
-static void book(const struct setup_state *state, struct setup_room *room, struct setup_mirror *row,
-                 const struct setup_claim *claim)
+static void book(const struct setup_state *state, const struct ledgers *ledgers,
+                 struct setup_mirror *row, const struct setup_claim *claim)
 {
+    struct setup_room *room = ledgers->room;
     char why[ERR_TEXT_BYTES];
     bool is_tail = row->tail_of != NULL;
     /* The consumer that feeds a copy of a stream with the retention `limits` has one replica. */
@@ -323,9 +342,13 @@ static void book(const struct setup_state *state, struct setup_room *room, struc
         row->state = SETUP_MIRROR_FAILED;
         text_copy(row->why, sizeof(row->why), "out of memory");
         return;
-    } else if (needs_copy && state->is_unattended ? setup_room_fits_beside(room, claim, &copy, why)
-                                                  : setup_room_fits(room, claim, why)) {
+    } else if ((needs_copy && state->is_unattended ? setup_room_fits_beside(room, claim, &copy, why)
+                                                   : setup_room_fits(room, claim, why)) &&
+               (ledgers->budget == NULL || setup_budget_allows(ledgers->budget, claim, why))) {
         setup_room_take(room, claim);
+        if (ledgers->budget != NULL) {
+            setup_budget_take(ledgers->budget, claim);
+        }
         if (needs_copy) {
             setup_room_keep(room, &copy);
         }
@@ -334,7 +357,7 @@ static void book(const struct setup_state *state, struct setup_room *room, struc
     row->is_too_large = true;
     row->state = is_tail && setup_is_gated(&state->facts, row->origin) ? SETUP_MIRROR_SKIPPED
                                                                        : SETUP_MIRROR_FAILED;
-    (void)snprintf(row->why, sizeof(row->why), "it does not fit: %.400s%s", why,
+    (void)snprintf(row->why, sizeof(row->why), SETUP_MISFIT "%.400s%s", why,
                    is_tail && state->tail_bytes > SETUP_MIB ? ", or lower --tail-mirror-size" : "");
 }
 
@@ -362,8 +385,15 @@ static bool has_failed_mirror(const struct setup_state *state, const struct setu
     return false;
 }
 
+/* A mirror or tail mirror removes the jobs that arrive while its work queue has no consumer for them. */
+static bool needs_opt_in(const struct setup_state *state, const struct setup_mirror *row)
+{
+    return state->is_unattended && setup_is_work_queue(row->origin) &&
+           !setup_names_origin(&state->may_take_jobs, row);
+}
+
 /* entries: space for one of each row. */
-static void fit_rows(const struct setup_state *state, struct setup_room *room,
+static void fit_rows(const struct setup_state *state, const struct ledgers *ledgers,
                      struct setup_mirrors *rows, struct entry *entries)
 {
     size_t count = 0;
@@ -376,25 +406,32 @@ static void fit_rows(const struct setup_state *state, struct setup_room *room,
         if (row->tail_of != NULL && has_failed_mirror(state, row)) {
             row->state = SETUP_MIRROR_SKIPPED;
             text_copy(row->why, sizeof(row->why), "its mirror does not fit");
+            row->lacks_mirror = true;
+        } else if (needs_opt_in(state, row)) {
+            row->state = SETUP_MIRROR_SKIPPED;
+            text_copy(row->why, sizeof(row->why),
+                      "a mirror removes the jobs that arrive while the queue has no consumer; to "
+                      "accept that, list the queue under copies.auto_mirror_may_take_jobs");
+            row->needs_opt_in = true;
         } else if (row->tail_of != NULL && state->tail_bytes > 0) {
             entry.claim.max_bytes = row->max_bytes = state->tail_bytes;
             entry.claim.fills_up = true;
-            book(state, room, row, &entry.claim);
+            book(state, ledgers, row, &entry.claim);
         } else if (row->tail_of != NULL || setup_is_queue(row->origin)) {
-            size_entry(&entry);
+            size_entry(&entry, ledgers->budget);
             entries[count++] = entry;
         } else {
-            book(state, room, row, &entry.claim);
+            book(state, ledgers, row, &entry.claim);
         }
     }
-    share_all(room, entries, count);
+    share_all(ledgers, entries, count);
     for (struct entry *entry = entries; entry < entries + count; entry++) {
-        int64_t largest = setup_room_largest(room, &entry->claim) / SETUP_MIB * SETUP_MIB;
+        int64_t largest = setup_room_largest(ledgers->room, &entry->claim) / SETUP_MIB * SETUP_MIB;
         entry->row->max_bytes = entry->claim.max_bytes =
             wide_later(entry->least, setup_smaller(entry->claim.max_bytes, largest));
         /* A mirror is worth more than the space for a second copy; a tail mirror is not. */
         entry->claim.spares_failover = entry->row->tail_of != NULL;
-        book(state, room, entry->row, &entry->claim);
+        book(state, ledgers, entry->row, &entry->claim);
         note_window(entry);
     }
 }
@@ -434,18 +471,24 @@ enum fs_status setup_fit(struct setup_state *state, struct err *err)
 {
     struct setup_room *room = setup_room_open(&state->facts);
     struct entry *entries = calloc(state->mirrors.count + state->tails.count + 1, sizeof(*entries));
-    if (room == NULL || entries == NULL) {
+    const struct ledgers ledgers = {
+        room, state->is_unattended ? setup_budget_open(&state->facts, room, state->share) : NULL};
+    if (room == NULL || entries == NULL || (state->is_unattended && ledgers.budget == NULL)) {
+        free(ledgers.budget);
         free(entries);
         free(room);
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     enum fs_status status = fit_own(state, room, err);
     keep_for_existing(state, room);
+    if (ledgers.budget != NULL) {
+        setup_budget_find_excess(ledgers.budget, &state->patterns, state->excess);
+    }
     if (state->wants_mirrors) {
-        fit_rows(state, room, &state->mirrors, entries);
+        fit_rows(state, &ledgers, &state->mirrors, entries);
     }
     if (state->wants_tails) {
-        fit_rows(state, room, &state->tails, entries);
+        fit_rows(state, &ledgers, &state->tails, entries);
     }
     fit_spread(state, room);
     struct strbuf lines;
@@ -453,6 +496,7 @@ enum fs_status setup_fit(struct setup_state *state, struct err *err)
     setup_room_report(room, &lines);
     state->shortages = ready_text(&state->facts.inventory, lines.text);
     strbuf_destroy(&lines);
+    free(ledgers.budget);
     free(entries);
     free(room);
     return status;

@@ -11,6 +11,7 @@
 /*
  * Give each missing tail mirror, and each missing mirror of a queue, its max_bytes. What does not
  * fit becomes FAILED, with the numbers and the remedy. Sets own_servers, own_bytes and shortages.
+ * Unattended, the budget applies too, `excess` is set, and a work queue without the opt-in is SKIPPED.
  *
  * Returns  ST_OK; ST_REFUSED: farshore's own streams do not fit; ST_NO_MEMORY.
  */

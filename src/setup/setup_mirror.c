@@ -130,6 +130,17 @@ bool setup_is_listed(const struct config_list *entries, const struct setup_accou
     return false;
 }
 
+bool setup_is_concerned(const struct config_list *patterns, const struct setup_account *account)
+{
+    const char *const *rows = patterns->rows;
+    bool is_named = patterns->count == 0;
+    for (size_t i = 0; i < patterns->count && !is_named; i++) {
+        const char *slash = strrchr(rows[i], '/');
+        is_named = slash != NULL && setup_is_named(rows[i], account, slash + 1);
+    }
+    return is_named;
+}
+
 /* Does the region `to` have a mirror of the stream, or the origin that it mirrors? */
 static bool is_paired(const struct setup_direction *direction, const struct ready_stream *stream)
 {
@@ -289,14 +300,19 @@ bool setup_mirrors_find(const struct setup_facts *facts, const struct config_lis
     return out->rows != NULL;
 }
 
+bool setup_names_origin(const struct config_list *patterns, const struct setup_mirror *row)
+{
+    return setup_is_listed(patterns, row->account, row->origin->name) ||
+           (row->far_account != NULL &&
+            setup_is_listed(patterns, row->far_account, row->origin->name));
+}
+
 void setup_mirrors_limit(struct setup_mirrors *mirrors, const struct config_list *patterns)
 {
     size_t count = 0;
     for (size_t i = 0; i < mirrors->count; i++) {
         struct setup_mirror *row = &mirrors->rows[i];
-        if (patterns->count == 0 || setup_is_listed(patterns, row->account, row->origin->name) ||
-            (row->far_account != NULL &&
-             setup_is_listed(patterns, row->far_account, row->origin->name))) {
+        if (patterns->count == 0 || setup_names_origin(patterns, row)) {
             memmove(&mirrors->rows[count++], row, sizeof(*row));
         } else {
             strbuf_destroy(&row->config);

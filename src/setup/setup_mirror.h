@@ -12,6 +12,8 @@
 #include "farshore/core/tail_mirror.h"
 #include "setup_origin.h"
 
+#define SETUP_MISFIT "it does not fit: " /* begins `why` with is_too_large */
+
 enum setup_mirror_state {
     SETUP_MIRROR_MISSING,
     SETUP_MIRROR_SKIPPED, /* this kind of stream must not be mirrored */
@@ -35,6 +37,8 @@ struct setup_mirror {
     int64_t max_bytes;                  /* chosen by setup_fit(); 0: as in config */
     bool is_auto;                       /* the observer creates it, so it gets AUTO_MARK_KEY */
     bool is_too_large;                  /* setup_fit() found no space for it */
+    bool needs_opt_in;                  /* the observer leaves out this work queue */
+    bool lacks_mirror;                  /* of a tail mirror: setup_fit() has left out its mirror */
     char why[ERR_TEXT_BYTES];           /* the reason for the state, or a caveat; "" if none */
     struct strbuf config;               /* the STREAM.CREATE body, where it was MISSING */
 };
@@ -55,6 +59,9 @@ struct setup_mirrors {
  */
 bool setup_mirrors_find(const struct setup_facts *facts, const struct config_list *accept_loss,
                         struct setup_mirrors *out);
+
+/* Does a pattern name the row's origin, in the account of either region? */
+bool setup_names_origin(const struct config_list *patterns, const struct setup_mirror *row);
 
 /* Drop the rows whose origins no pattern names. No patterns drop nothing. Pointers to rows become invalid. */
 void setup_mirrors_limit(struct setup_mirrors *mirrors, const struct config_list *patterns);
@@ -78,6 +85,9 @@ const char *setup_mirror_obstacle(const struct setup_facts *facts,
 bool setup_is_named(const char *entry, const struct setup_account *account, const char *stream);
 bool setup_is_listed(const struct config_list *entries, const struct setup_account *account,
                      const char *stream);
+
+/* Can one of the patterns name a stream of the account? Any can if there is none. */
+bool setup_is_concerned(const struct config_list *patterns, const struct setup_account *account);
 
 /* Set max_bytes in a config; 0 changes nothing. False without memory. */
 bool setup_put_limit(struct strbuf *config, int64_t max_bytes);

@@ -265,24 +265,12 @@ void setup_report_misfits(const struct setup_state *state, struct strbuf *out)
     report_misfits(state, out);
 }
 
-/* Can one of the patterns name a stream of the account? Any can if there is none. */
-static bool is_concerned(const struct config_list *patterns, const struct setup_account *account)
-{
-    const char *const *rows = patterns->rows;
-    bool is_named = patterns->count == 0;
-    for (size_t i = 0; i < patterns->count && !is_named; i++) {
-        const char *slash = strrchr(rows[i], '/');
-        is_named = slash != NULL && setup_is_named(rows[i], account, slash + 1);
-    }
-    return is_named;
-}
-
 static void report_accounts(const struct setup_state *state, struct strbuf *out)
 {
     const struct setup_facts *facts = &state->facts;
     for (size_t i = 0; i < facts->account_count; i++) {
         const struct setup_account *account = &facts->accounts[i];
-        if (account->list_error[0] == '\0' && !is_concerned(&state->patterns, account)) {
+        if (account->list_error[0] == '\0' && !setup_is_concerned(&state->patterns, account)) {
             continue;
         }
         if (account->list_error[0] != '\0') {
@@ -300,15 +288,24 @@ static void report_accounts(const struct setup_state *state, struct strbuf *out)
     }
 }
 
+static bool is_in_warnings(const struct setup_mirror *row)
+{
+    return row->is_too_large || row->needs_opt_in || row->lacks_mirror;
+}
+
 void setup_report_streams(const struct setup_state *state, struct strbuf *out)
 {
     for (; state != NULL; state = state->far) {
         for (size_t i = 0; i < state->mirrors.count; i++) {
-            report_mirror(&state->mirrors.rows[i], out);
+            if (!is_in_warnings(&state->mirrors.rows[i])) {
+                report_mirror(&state->mirrors.rows[i], out);
+            }
         }
         report_reservations(&state->reservations, out);
         for (size_t i = 0; state->wants_tails && i < state->tails.count; i++) {
-            report_tail(&state->tails.rows[i], out);
+            if (!is_in_warnings(&state->tails.rows[i])) {
+                report_tail(&state->tails.rows[i], out);
+            }
         }
         report_accounts(state, out);
     }
@@ -410,7 +407,7 @@ static void put_command(struct strbuf *out, const char *config, const char *comm
     strbuf_printf(out, "%-38s # %s\n", command, comment);
 }
 
-static bool may_be_empty(const struct setup_state *state, const struct setup_mirror *row)
+bool setup_may_be_empty(const struct setup_state *state, const struct setup_mirror *row)
 {
     for (size_t i = 0; i < state->accept.count; i++) {
         const struct accept_entry *entry = accept_at(&state->accept, i);
@@ -436,7 +433,7 @@ static void put_way_out(const struct setup_state *state, struct strbuf *out)
         if (row->state != SETUP_MIRROR_SKIPPED ||
             setup_mirror_obstacle(row->facts, row->origin) == NULL ||
             !(setup_is_queue(row->origin) || mqtt_is_handshake(row->origin->name)) ||
-            !setup_is_origin(row->origin) || may_be_empty(state, row)) {
+            !setup_is_origin(row->origin) || setup_may_be_empty(state, row)) {
             continue;
         }
         (void)snprintf(name, sizeof(name), "%s/%s", row->account->name, row->origin->name);

@@ -35,15 +35,18 @@ struct setup_state {
     struct setup_mirrors reservations; /* across domains */
     bool wants_mirrors;                /* --mirrors */
     bool wants_tails;                  /* --tail-mirrors */
-    bool is_unattended;                /* no mirror may take the space that a failover needs */
+    bool is_unattended;                /* the budget applies, and a failover's space is spared */
+    int64_t share;                     /* copies.auto_mirror_share */
+    struct config_list may_take_jobs;  /* copies.auto_mirror_may_take_jobs */
     bool erases_origins;               /* strategy_erases_origins() */
     int64_t tail_bytes;                /* --tail-mirror-size; 0 not given */
     struct config_list patterns;       /* --streams; none: every stream */
     struct accept_list accept;         /* failover.accept */
     /* From setup_fit(). */
-    unsigned own_servers;  /* the replicas of farshore's own new streams */
-    int64_t own_bytes;     /* the most that each reserves; 0 not decided */
-    const char *shortages; /* warning lines about the space for a failover; may be NULL */
+    unsigned own_servers;        /* the replicas of farshore's own new streams */
+    int64_t own_bytes;           /* the most that each reserves; 0 not decided */
+    const char *shortages;       /* warning lines about the space for a failover; may be NULL */
+    char excess[ERR_TEXT_BYTES]; /* if unattended: a limit whose budget is exceeded; "" none */
 };
 
 /* Missing things that a confirmation would create. Tail mirrors and reservations count as mirrors. */
@@ -58,8 +61,12 @@ void setup_report(const struct setup_state *state, struct strbuf *out);
 /* Append only the lines of what does not fit. */
 void setup_report_misfits(const struct setup_state *state, struct strbuf *out);
 
-/* Append only the lines about single streams, and about what hides streams that a pattern may name. */
+/* Append only the lines about single streams that setup_report_warnings() does not sum up, and about what
+ * hides streams that a pattern may name. */
 void setup_report_streams(const struct setup_state *state, struct strbuf *out);
+
+/* Does failover.accept let a failover create the origin empty? */
+bool setup_may_be_empty(const struct setup_state *state, const struct setup_mirror *row);
 
 /* The worst of all lines. */
 enum setup_exit setup_exit_code(const struct setup_state *state);

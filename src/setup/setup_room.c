@@ -111,6 +111,18 @@ static struct pool *reserve(struct setup_room *room, const struct setup_claim *c
     return pool;
 }
 
+struct setup_claim setup_claim_of_stream(const struct setup_account *account,
+                                         const struct ready_stream *stream)
+{
+    return (struct setup_claim){.account = account,
+                                .region = stream->region,
+                                .replicas = stream->replicas,
+                                .is_in_memory = text_equal(stream->storage, "memory"),
+                                .bytes = wide_count(stream->bytes),
+                                .max_bytes = wide_count(stream->limits.bytes),
+                                .fills_up = tail_mirror_origin(stream->name) != NULL};
+}
+
 static void open_account(struct setup_room *room, const struct setup_account *account)
 {
     struct pool *pools = &room->pools[(size_t)(account - room->facts->accounts) * TIERS];
@@ -118,14 +130,10 @@ static void open_account(struct setup_room *room, const struct setup_account *ac
         pools[i].tier = account_tier_of(json_span_text(account->info), i + 1);
     }
     for (size_t i = 0; i < account->stream_count; i++) {
-        const struct ready_stream *stream = &account->streams[i];
-        const struct setup_claim claim = {.account = account,
-                                          .replicas = stream->replicas,
-                                          .is_in_memory = text_equal(stream->storage, "memory"),
-                                          .max_bytes = stream->limits.bytes};
+        const struct setup_claim claim = setup_claim_of_stream(account, &account->streams[i]);
         struct pool *pool = reserve(room, &claim);
-        if (tail_mirror_origin(stream->name) != NULL) { /* it will fill up */
-            add_to(&pool->taken[0], claim.max_bytes - wide_count(stream->bytes), 1);
+        if (claim.fills_up) {
+            add_to(&pool->taken[0], claim.max_bytes - claim.bytes, 1);
         }
     }
 }
@@ -267,6 +275,22 @@ static int64_t left_for(const struct setup_room *room, const struct setup_claim 
     }
     *server = room->facts->stores[chosen[count - 1]].name;
     return left_on(room, chosen[count - 1], claim->is_in_memory, after_kept);
+}
+
+struct budget setup_room_fullest_server(const struct setup_room *room,
+                                        const struct setup_claim *claim, const char **name)
+{
+    size_t chosen[TIERS];
+    size_t count = choose_servers(room, claim, false, chosen);
+    int64_t left =
+        count > 0 ? left_on(room, chosen[count - 1], claim->is_in_memory, false) : UNLIMITED;
+    if (left == UNLIMITED) {
+        return (struct budget){.limit = -1};
+    }
+    const struct setup_store *store = &room->facts->stores[chosen[count - 1]];
+    int64_t limit = store->limit_bytes[claim->is_in_memory];
+    *name = store->name;
+    return (struct budget){.limit = limit, .used = wide_add(limit, -left)};
 }
 
 int64_t setup_room_in_region(const struct setup_room *room, const struct setup_claim *claim)

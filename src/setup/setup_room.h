@@ -7,6 +7,7 @@
 #ifndef FARSHORE_SETUP_SETUP_ROOM_H
 #define FARSHORE_SETUP_SETUP_ROOM_H
 
+#include "farshore/core/budget.h"
 #include "farshore/core/json_decode.h"
 #include "setup_facts.h"
 
@@ -32,6 +33,10 @@ struct setup_claim {
     bool spares_failover; /* it fits only beside what setup_room_keep() has kept */
 };
 
+/* What an existing stream has. */
+struct setup_claim setup_claim_of_stream(const struct setup_account *account,
+                                         const struct ready_stream *stream);
+
 /* NULL without memory. It borrows the facts; free() ends it. */
 struct setup_room *setup_room_open(const struct setup_facts *facts);
 
@@ -53,6 +58,10 @@ int64_t setup_room_in_region(const struct setup_room *room, const struct setup_c
 
 /* The highest max_bytes that the account and the servers allow this one stream. */
 int64_t setup_room_largest(const struct setup_room *room, const struct setup_claim *claim);
+
+/* The limit and the use of the fullest server that would get a replica. Its name is set if there is a limit. */
+struct budget setup_room_fullest_server(const struct setup_room *room,
+                                        const struct setup_claim *claim, const char **name);
 
 /* Append a warning line for each account and region that has less free than is kept. */
 void setup_room_report(const struct setup_room *room, struct strbuf *out);

@@ -73,8 +73,9 @@ static void put_instructions(enum setup_unit unit, const char *program, struct s
         ", mode 0600. Copy the nats CLI contexts that the\n"
         "# configuration names into nats/context there, and change the paths in them.\n",
         unit == SETUP_UNIT_OBSERVE
-            ? "# The observer opens the logins view and observe. With copies.auto_mirror or\n"
-              "# copies.repair_interval, it also needs those of nats.operator.\n"
+            ? "# The observer opens the logins view and observe. With copies.auto_mirror,\n"
+              "# copies.repair_interval or a mirrored object store, it also needs those of "
+              "nats.operator.\n"
             : "");
 }
 

@@ -13,6 +13,7 @@
 
 #include "farshore/core/names.h"
 #include "farshore/core/names_recorder.h"
+#include "farshore/core/observer_warning.h"
 
 struct evt_past_server {
     const char *server;
@@ -60,7 +61,9 @@ struct evt_past_stream {
     uint64_t thrown_seq, thrown_held_seq; /* ORIGIN_THROWN_BACK: its and its mirrors' sequence */
     int64_t thrown_at_ns;                 /* UTC */
     int64_t
-        mirrored_at_ns; /* UTC: when its old origin in another domain became its mirror; 0 not */
+        mirrored_at_ns;  /* UTC: when its old origin in another domain became its mirror; 0 not */
+    int64_t taken_at_ns; /* UTC: when its mirror could last take its jobs; 0 no alarm */
+    uint64_t taken_after_seq; /* workers had finished the jobs up to this one */
 };
 
 /* What was seen when the region returned that a failover deleted this stream from. Times are UTC. */
@@ -155,6 +158,7 @@ struct evt_observer {
     int64_t age_ns;     /* of the heartbeat; -1: there is none, and `trouble` has the reason */
     enum recorder_health recording;
     const char *trouble; /* a recording error, or why there is no heartbeat; NULL none */
+    const char *warnings[OBSERVER_WARNINGS]; /* NULL none */
 };
 
 #endif

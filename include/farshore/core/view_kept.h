@@ -14,6 +14,7 @@
 
 #include "farshore/core/model.h"
 #include "farshore/core/names_recorder.h"
+#include "farshore/core/observer_warning.h"
 
 /* The config of an origin of mirrors, or of a mirror (of the first 4,000). */
 struct kept_config {
@@ -78,8 +79,9 @@ struct observer_view {
     int64_t started_ns;             /* UTC; 0 unknown */
     enum recorder_health recording; /* of a known host */
     const char *trouble;            /* NULL none */
-    enum severity severity;         /* having no observer is not a fault */
-    char text[OBSERVER_TEXT_BYTES]; /* a summary: "on watch1, wrote 3s ago" */
+    const char *warnings[OBSERVER_WARNINGS]; /* of an observer that is ALIVE; NULL none */
+    enum severity severity;                  /* having no observer is not a fault */
+    char text[OBSERVER_TEXT_BYTES];          /* a summary: "on watch1, wrote 3s ago" */
 };
 
 void view_observer(const struct model *model, struct observer_view *out);

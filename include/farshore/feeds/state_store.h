@@ -70,6 +70,9 @@ struct state_role state_store_role(const struct state_store *store);
 /* Write at the next tick, which shows whether another observer has taken over. */
 void state_store_confirm_role(struct state_store *store);
 
+/* Set a warning of the observer's heartbeat; "" ends it. The text is copied. Accepts a NULL store. */
+void state_store_warn(struct state_store *store, enum observer_warning kind, const char *text);
+
 /* Begin to store an EVT_ACKNOWLEDGED, which every process reads within 10 s. Not for an observer. */
 void state_store_acknowledge(struct state_store *store, const char *by, int64_t until_ns);
 

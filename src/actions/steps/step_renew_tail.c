@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/auto_mark.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/move_copy.h"
 #include "farshore/core/stream_ref.h"
@@ -56,8 +57,9 @@ static enum step_check check_renewed(struct step_ctx *ctx)
     return checked;
 }
 
-/* Delete the step's stream. The outcome is also OK if it does not exist. */
-static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+/* Delete the step's stream. The outcome is also OK if it does not exist. was_auto may be NULL. */
+static enum fs_status delete_old(struct step_ctx *ctx, bool *was_auto, struct api_reply *reply,
+                                 struct err *err)
 {
     const struct plan_step *step = ctx->step;
     enum step_check checked = step_query_stream(ctx, step->stream, reply);
@@ -67,6 +69,9 @@ static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, 
     }
     if (checked != STEP_CHECK_YES) {
         return err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
+    }
+    if (was_auto != NULL) {
+        *was_auto = auto_mark_is_set(json_get(json_span_buf(&reply->body), "config"));
     }
     enum step_check held = query_held(ctx, json_span_buf(&reply->body));
     if (held == STEP_CHECK_NO_RESPONSE) {
@@ -89,8 +94,8 @@ static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, 
     return api_change(ctx->api, &ctx->right, &request, reply, err);
 }
 
-static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, struct api_reply *reply,
-                                 struct err *err)
+static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, bool is_auto,
+                                 struct api_reply *reply, struct err *err)
 {
     const char *planned = ctx->body;
     struct tail_mirror_spec spec = {.name = ctx->step->stream,
@@ -101,13 +106,17 @@ static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, struc
         !json_get_i64(json_span_text(planned), "max_bytes", &spec.max_bytes)) {
         return err_set(err, ST_INVALID, "the step does not describe a tail mirror");
     }
-    struct strbuf config;
+    struct strbuf config, marked;
     strbuf_init(&config, alloc_heap());
+    strbuf_init(&marked, alloc_heap());
     tail_mirror_put_config(&spec, &config);
-    ctx->body = config.text;
     enum fs_status status = config.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                              : step_send(ctx, reply, err);
+                            : is_auto         ? auto_mark_put(json_span_buf(&config), &marked, err)
+                                              : ST_OK;
+    ctx->body = is_auto ? marked.text : config.text;
+    status = status == ST_OK ? step_send(ctx, reply, err) : status;
     ctx->body = planned;
+    strbuf_destroy(&marked);
     strbuf_destroy(&config);
     return status;
 }
@@ -127,12 +136,13 @@ static enum fs_status execute_renew(struct step_ctx *ctx, struct api_reply *repl
         step_query_state(ctx, name, &copy) == STEP_CHECK_YES && copy.last_seq < mirror.last_seq) {
         mirror = copy;
     }
-    enum fs_status status = delete_old(ctx, reply, err);
+    bool was_auto = false;
+    enum fs_status status = delete_old(ctx, &was_auto, reply, err);
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
         return status;
     }
     ctx->was_sent = true;
-    return create_new(ctx, mirror.last_seq + 1, reply, err);
+    return create_new(ctx, mirror.last_seq + 1, was_auto, reply, err);
 }
 
 const struct step_ops step_ops_renew_tail = {
@@ -158,7 +168,7 @@ static enum step_check check_detached(struct step_ctx *ctx)
 /* The mirror is deleted after the tail mirror, so one wait covers the consumers of both. */
 static enum fs_status execute_detach(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    enum fs_status status = delete_old(ctx, reply, err);
+    enum fs_status status = delete_old(ctx, NULL, reply, err);
     if (status == ST_OK && reply->outcome != OUTCOME_REFUSED &&
         !coverage_is_own(ctx->step->stream) &&
         !strategy_is_across_domains(api_strategy(ctx->api))) {

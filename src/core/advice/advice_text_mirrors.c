@@ -6,18 +6,31 @@
 #include "advice_text.h"
 #include "core/util/shell_word.h"
 #include "farshore/core/pair_notes.h"
+#include "farshore/core/view_kept.h"
 
 void step_text_bare(const struct step_region *region, struct step_view *out)
 {
     const struct situation *now = region->now;
+    struct observer_view observer = {0};
+    if (now->model != NULL) {
+        view_observer(now->model, &observer);
+    }
     out->setup = "--mirrors";
     step_say(out, "create a mirror of ");
     step_say_names(out, now->coverage.stream, now->coverage.bare);
     LINE_ADD(
         out->text, ADVICE_BYTES, " in ", now->coverage.standby, ": a failover from ", region->name,
         now->coverage.bare > 1 ? " would lose all their messages" : " would lose all its messages");
-    step_cost(out, "run `farshore setup --mirrors`, or list streams that may be lost under "
-                   "objectives.accept_loss");
+    if (observer.warnings[WARNING_NO_ROOM] != NULL) {
+        step_cost(out, "the observer lacks room, as `farshore status` shows: raise the limit or "
+                       "copies.auto_mirror_share, or ");
+    } else if (observer.warnings[WARNING_WORK_QUEUE] != NULL) {
+        step_cost(out, "a mirror can take a work queue's jobs: to accept that, set "
+                       "copies.auto_mirror_may_take_jobs, or ");
+    } else {
+        step_cost(out, "run `farshore setup --mirrors`, or ");
+    }
+    step_cost(out, "list streams that may be lost under objectives.accept_loss");
 }
 
 void step_text_tailless(const struct step_region *region, struct step_view *out)

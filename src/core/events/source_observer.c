@@ -3,9 +3,32 @@
  *
  * See: core/views/view_observer.c
  */
+#include <string.h>
+
 #include "farshore/base/text.h"
 #include "farshore/core/wide.h"
 #include "source.h"
+
+static bool has_same_headline(const char *a, const char *b)
+{
+    size_t length = strcspn(a, ":");
+    return b != NULL && strcspn(b, ":") == length && memcmp(a, b, length) == 0;
+}
+
+/* A line of the log is short, so the headline, the cause and the remedy each get their own. */
+static void take_warning(struct model *model, char **slot, const char *text)
+{
+    bool is_new = text != NULL && !has_same_headline(text, *slot);
+    model_set_text(model, slot, text);
+    for (const char *at = is_new ? *slot : NULL; at != NULL && *at != '\0';) {
+        char part[CHANGE_TEXT_BYTES];
+        size_t length = strcspn(at, at == *slot ? ":" : ";");
+        length += at[length] != '\0' ? 1 : 0;
+        text_copy(part, length < sizeof(part) ? length + 1 : sizeof(part), at);
+        CHANGE(model, SEV_WARN, at == *slot ? "auto_mirror: " : "auto_mirror: ...", part);
+        at += length;
+    }
+}
 
 static void apply_observer(struct model *model, const struct event *any)
 {
@@ -25,6 +48,9 @@ static void apply_observer(struct model *model, const struct event *any)
     model_set_text(model, &row->version, event->version);
     model_set_text(model, &row->also, event->also);
     model_set_text(model, &row->trouble, event->trouble);
+    for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
+        take_warning(model, &row->warnings[kind], event->warnings[kind]);
+    }
     row->started_ns = event->started_ns;
     row->recording = event->recording;
     row->mono_ns =
@@ -40,6 +66,9 @@ static const struct event_field observer_fields[] = {
     I64("age_ns", observer.age_ns, UNIT_NS),
     ENUM("recording", observer.recording, names_recorder_health),
     TEXT("trouble", observer.trouble),
+    TEXT("no_room", observer.warnings[WARNING_NO_ROOM]),
+    TEXT("work_queue", observer.warnings[WARNING_WORK_QUEUE]),
+    TEXT("over_budget", observer.warnings[WARNING_OVER_BUDGET]),
 };
 
 static const struct event_info events[] = {

@@ -298,6 +298,9 @@ static const struct state_field model_columns[] = {
     COLUMN_ADDED("keeps_names", keeps_names, STATE_BOOL),
     COLUMN_ADDED("accept_empty", accept_empty, STATE_RAW),
     COLUMN_ADDED("acknowledged_ns", acknowledged_ns, STATE_I64),
+    COLUMN_ADDED("observer_no_room", observer.warnings[WARNING_NO_ROOM], STATE_TEXT),
+    COLUMN_ADDED("observer_work_queue", observer.warnings[WARNING_WORK_QUEUE], STATE_TEXT),
+    COLUMN_ADDED("observer_over_budget", observer.warnings[WARNING_OVER_BUDGET], STATE_TEXT),
 };
 #undef ROW
 

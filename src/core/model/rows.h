@@ -10,6 +10,7 @@
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
 #include "farshore/core/names_recorder.h"
+#include "farshore/core/observer_warning.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/witness.h"
@@ -152,6 +153,7 @@ struct transition_row {
 /* The observer's last heartbeat. */
 struct observer_row {
     char *host, *version, *also, *trouble; /* host NULL: no observer is known */
+    char *warnings[OBSERVER_WARNINGS];     /* NULL none */
     int64_t started_ns;
     int64_t mono_ns; /* when it wrote; NEVER */
     uint32_t bucket; /* the stream that it writes to, or ROW_NONE */

@@ -27,6 +27,14 @@ static const char *const state_words[] = {
 
 const struct name_table names_observer_state = {state_words, ARRAY_COUNT(state_words)};
 
+static const char *const warning_names[] = {
+    [WARNING_NO_ROOM] = "no-room",
+    [WARNING_WORK_QUEUE] = "work-queue",
+    [WARNING_OVER_BUDGET] = "over-budget",
+};
+
+const struct name_table names_observer_warning = {warning_names, OBSERVER_WARNINGS};
+
 /* The bucket as the servers of its region list it; NULL while none does. */
 static const struct stream_row *listed_bucket(const struct model *model, uint32_t bucket)
 {
@@ -123,6 +131,9 @@ void view_observer(const struct model *model, struct observer_view *out)
                                   .started_ns = row->started_ns,
                                   .recording = row->recording,
                                   .trouble = row->trouble};
+    for (size_t i = 0; out->state == OBSERVER_ALIVE && i < OBSERVER_WARNINGS; i++) {
+        out->warnings[i] = row->warnings[i];
+    }
     bool is_sick = out->state == OBSERVER_OLD ||
                    (out->state == OBSERVER_ALIVE && row->recording == RECORDER_FAILING);
     out->severity = is_sick                          ? SEV_WARN

@@ -205,6 +205,17 @@ void state_store_confirm_role(struct state_store *store)
     }
 }
 
+void state_store_warn(struct state_store *store, enum observer_warning kind, const char *text)
+{
+    if (store == NULL || text_equal(store->warnings[kind], text)) {
+        return;
+    }
+    for (struct state_store *one = store; one != NULL; one = one->next) {
+        text_copy(one->warnings[kind], sizeof(one->warnings[kind]), text);
+    }
+    state_store_confirm_role(store); /* which writes the heartbeat */
+}
+
 void state_store_acknowledge(struct state_store *store, const char *by, int64_t until_ns)
 {
     struct state_head head = {

@@ -55,7 +55,7 @@ static struct event heartbeat_of(const struct state_store *store)
     struct recorder_view recorder;
     view_recorder(store->model, &recorder);
     bool has_other = store->also[0] != '\0' && clock_mono_ns() - store->also_ns < STATE_SILENT_NS;
-    return (struct event){.type = EVT_OBSERVER,
+    struct event event = {.type = EVT_OBSERVER,
                           .at_ns = store->head.at_ns,
                           .u.observer = {.host = store->host,
                                          .version = store->version,
@@ -63,6 +63,10 @@ static struct event heartbeat_of(const struct state_store *store)
                                          .started_ns = store->started_ns,
                                          .recording = recorder.health,
                                          .trouble = recorder.reason}};
+    for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
+        event.u.observer.warnings[kind] = text_unless_empty(store->warnings[kind]);
+    }
+    return event;
 }
 
 static void put_history(struct state_store *store)

@@ -2,7 +2,9 @@
  * status_observer.c - the observer in `status`.
  */
 #include <stdio.h>
+#include <string.h>
 
+#include "farshore/base/text.h"
 #include "farshore/core/view_kept.h"
 #include "section.h"
 
@@ -20,6 +22,16 @@ static void json_observer(const struct status_input *in, struct json_out *out)
               row.host != NULL ? name_of(&names_recorder_health, row.recording) : NULL);
     json_text(out, "trouble", row.trouble);
     json_text(out, "standby", row.also);
+    json_open(out, "warnings", '[');
+    for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
+        if (row.warnings[kind] != NULL) {
+            json_open(out, NULL, '{');
+            json_text(out, "id", name_of(&names_observer_warning, kind));
+            json_text(out, "text", row.warnings[kind]);
+            json_close(out, '}');
+        }
+    }
+    json_close(out, ']');
     json_close(out, '}');
 }
 
@@ -28,6 +40,11 @@ static void text_observer(const struct status_input *in, struct strbuf *out)
     struct observer_view observer;
     view_observer(in->model, &observer);
     strbuf_printf(out, "observer: %s\n", observer.text);
+    for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
+        if (observer.warnings[kind] != NULL) {
+            strbuf_printf(out, "  %s\n", observer.warnings[kind]);
+        }
+    }
 }
 
 static void metrics_observer(const struct status_input *in, struct strbuf *out)
@@ -57,6 +74,14 @@ static void evaluate_observer(const struct model *model, struct judgement *out)
                        "the observer on %.64s has stopped saving the state: restart it",
                        observer.host);
         status_raise(out, STATUS_WARNING, what, "");
+    }
+    for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
+        const char *text = observer.warnings[kind];
+        if (text != NULL) {
+            (void)snprintf(what, sizeof(what), "%.*s", (int)strcspn(text, ":"), text);
+            (void)text_drop_partial(what);
+            status_raise(out, STATUS_WARNING, what, "");
+        }
     }
 }
 

@@ -316,6 +316,7 @@ enum theme_role observer_text(const struct model *model, char *out, size_t out_b
     char age[DURATION_TEXT_BYTES] = "";
 
     view_observer(model, &observer);
+    bool is_over_budget = observer.warnings[WARNING_OVER_BUDGET] != NULL;
     if (observer.age_ns >= 0) {
         (void)duration_print_age(age, observer.age_ns);
     }
@@ -331,8 +332,10 @@ enum theme_role observer_text(const struct model *model, char *out, size_t out_b
         break;
     case OBSERVER_ALIVE:
         (void)snprintf(out, out_bytes, "%s%s", age,
-                       observer.severity == SEV_WARN ? " rec FAILING" : "");
+                       observer.severity == SEV_WARN ? " rec FAILING"
+                       : is_over_budget              ? " over budget"
+                                                     : "");
         break;
     }
-    return observer.severity == SEV_WARN ? ROLE_WARN : ROLE_TOP;
+    return observer.severity == SEV_WARN || is_over_budget ? ROLE_WARN : ROLE_TOP;
 }

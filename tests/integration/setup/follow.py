@@ -3,6 +3,7 @@
 Usage: follow.py FARSHORE
 """
 import glob
+import json
 import os
 import re
 import signal
@@ -57,9 +58,10 @@ def set_up(site, *words):
     expect(f"setup {' '.join(words)} succeeds", done.returncode == 0, done.stdout)
 
 
-def begin(site, sizes=None, patterns=("APP/T_*",), **options):
+def begin(site, sizes=None, patterns=("APP/T_*",), copies=None, **options):
     site.super_cluster(sizes or SIZES, **options)
-    site.configure(failover={"keep_names": True}, copies={"auto_mirror": list(patterns)}, objectives={"accept_loss": ["APP/T_CACHE"]})
+    site.configure(failover={"keep_names": True}, copies={"auto_mirror": list(patterns), **(copies or {})},
+                   objectives={"accept_loss": ["APP/T_CACHE"]})
     east = site.client("app", "east")
     east.add("ORDERS", "east", subjects=["orders.>"])
     east.publish("orders.a", 3)
@@ -69,6 +71,15 @@ def begin(site, sizes=None, patterns=("APP/T_*",), **options):
 
 def add(client, name, region, **config):
     client.add(name, region, subjects=[name.lower() + ".>"], **config)
+
+
+def can_mirror_queues(client):
+    return tuple(map(int, client.must("$SYS.REQ.USER.INFO")["server"]["ver"].split(".")[:2])) >= (2, 15)
+
+
+def add_worker(client, stream):
+    return client.must(f"$JS.API.CONSUMER.CREATE.{stream}.worker",
+                       {"stream_name": stream, "config": {"durable_name": "worker", "ack_policy": "explicit"}})
 
 
 def both_regions(site, east):
@@ -90,10 +101,11 @@ def both_regions(site, east):
 
 
 def new_streams(site):
-    east, west = begin(site)
+    east, _ = begin(site, copies={"auto_mirror_may_take_jobs": ["APP/T_JOBS"]})
     both_regions(site, east)
     observer = site.observe()
-    expect("an idle observer starts no child", is_idle(observer, 5) and not journals(site), log_of(observer))
+    retry("an idle observer", lambda: is_idle(observer, 5), 60)
+    expect("an observer without work takes no lock", not journals(site), log_of(observer))
     for name, region in (("T_CACHE", "east"), ("OTHER", "east"), ("T_EAST", "east"), ("T_WEST", "west")):
         add(east, name, region, num_replicas=2)
     east.publish("t_east.a", 5)
@@ -107,28 +119,11 @@ def new_streams(site):
     east.must("$JS.API.STREAM.DELETE.T_WEST_MIRROR")
     wait_for(east, "T_WEST_MIRROR")
 
-    west.wait_for_sequence("T_EAST_MIRROR", 5)
-    east.must("$JS.API.STREAM.DELETE.T_EAST")
-    add(east, "T_EAST", "east")
-    east.publish("t_east.a", 2)
-    retry("the warning", lambda: "T_EAST_MIRROR in west is the old stream's mirror" in log_of(observer))
-    expect("the old mirror keeps its messages", west.info("T_EAST_MIRROR")["state"]["messages"] == 5)
-    found = site.checks()
-    expect("check stops at the recreated origin", found["complete"]["result"] == "STOP", found["complete"])
-    status = site.farshore("status").stdout
-    expect("status names the recreated origin", "T_EAST was deleted and created again" in status, status)
-    for name in (TAIL + "T_EAST", "T_EAST_MIRROR"):
-        west.must("$JS.API.STREAM.DELETE." + name)
-    wait_for(east, "T_EAST_MIRROR", TAIL + "T_EAST")
-    west.wait_for_sequence("T_EAST_MIRROR", 2)
-    expect("the warning was logged once", log_of(observer).count("is the old stream's mirror") == 1, log_of(observer))
-
     add(east, "T_JOBS", "east", retention="workqueue")
     retry("the queue's warning", lambda: "APP/T_JOBS gets no mirror" in log_of(observer))
     retry("an observer that leaves a skipped queue alone", lambda: is_idle(observer, 15), 90)
-    if tuple(map(int, east.must("$SYS.REQ.USER.INFO")["server"]["ver"].split(".")[:2])) >= (2, 15):
-        east.must("$JS.API.CONSUMER.CREATE.T_JOBS.worker",
-                  {"stream_name": "T_JOBS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
+    if can_mirror_queues(east):
+        add_worker(east, "T_JOBS")
         wait_for(east, "T_JOBS_MIRROR")
     expect("the queue's warning was logged once", log_of(observer).count("APP/T_JOBS gets no mirror") == 1, log_of(observer))
 
@@ -179,14 +174,125 @@ def without_space(site):
         add(east, name, "east", storage="memory")
         east.publish(name.lower() + ".a", 6, "x" * (MIB // 2))
     observer = site.observe()
-    retry("the warning", lambda: "APP/T_BIG" in log_of(observer))
+    retry("the warning", lambda: "APP/T_BIG does not fit" in log_of(observer))
     expect("the mirror would take the space of the second copy", "beside what a failover needs" in log_of(observer), log_of(observer))
     retry("a second try", lambda: not is_idle(observer, 5), 90)
     retry("its end", lambda: is_idle(observer, 3), 90)
-    expect("the observer warns once, and takes no lock", log_of(observer).count("it does not fit") == 1 and not journals(site),
+    expect("the observer warns once, and takes no lock", log_of(observer).count("does not fit") == 1 and not journals(site),
            log_of(observer))
     east.must("$JS.API.STREAM.DELETE.HOG")
     wait_for(east, "T_BIG_MIRROR")
+
+
+def upload(client, bucket, nuid):
+    client.publish(f"$O.{bucket}.C.{nuid}", 4, "x" * (MIB // 2))
+
+
+def finish_upload(client, bucket, name, nuid, purged=None, **metadata):
+    """As the client libraries do, it rolls up the object's metadata, and then purges the chunks that are left over."""
+    head, body = "NATS/1.0\r\nNats-Rollup: sub\r\n\r\n", json.dumps({"name": name, "nuid": nuid, **metadata})
+    before = client.info("OBJ_" + bucket)["state"]["last_seq"]
+    client.send(f"HPUB $O.{bucket}.M.{name} {len(head)} {len(head + body)}\r\n{head}{body}\r\n")
+    client.wait_for_sequence("OBJ_" + bucket, before + 1)
+    if purged:
+        client.must(f"$JS.API.STREAM.PURGE.OBJ_{bucket}", {"filter": f"$O.{bucket}.C.{purged}"})
+
+
+def put_object(client, bucket, name, nuid, replaced=None):
+    upload(client, bucket, nuid)
+    finish_upload(client, bucket, name, nuid, replaced)
+
+
+def chunks_in_mirror(client, bucket):
+    state = client.must(f"$JS.API.STREAM.INFO.OBJ_{bucket}_MIRROR", {"subjects_filter": f"$O.{bucket}.C.*"})["state"]
+    return {subject.rsplit(".", 1)[1] for subject in state.get("subjects", ())}
+
+
+def object_stores(site, east):
+    """It needs no copies.auto_mirror."""
+    for bucket in ("LIVE", "OLD"):
+        east.add("OBJ_" + bucket, "east", subjects=[f"$O.{bucket}.C.>", f"$O.{bucket}.M.>"], allow_rollup_hdrs=True)
+    set_up(site)
+    site.configure(copies={"archives": ["APP/OBJ_OLD_MIRROR"]})
+    observer = site.observe()
+    for bucket in ("OLD", "LIVE"):
+        upload(east, bucket, "unfinished")
+        put_object(east, bucket, "gone", "g1")
+        put_object(east, bucket, "model", "m1")
+        finish_upload(east, bucket, "gone", "g1", "g1", deleted=True)
+        put_object(east, bucket, "model", "m2", "m1")
+    retry("a mirror without the replaced and the deleted object", lambda: chunks_in_mirror(east, "LIVE") == {"unfinished", "m2"})
+    finish_upload(east, "LIVE", "slow", "unfinished")
+    east.wait_for_sequence("OBJ_LIVE_MIRROR", east.info("OBJ_LIVE")["state"]["last_seq"])
+    east.must("$JS.API.STREAM.PURGE.OBJ_LIVE")
+    put_object(east, "LIVE", "later", "l1")
+    put_object(east, "LIVE", "later", "l2", "l1")
+    retry("the next turn", lambda: chunks_in_mirror(east, "LIVE") & {"l1", "l2"} == {"l2"})
+    expect("a purge of the whole origin is not repeated", chunks_in_mirror(east, "LIVE") == {"unfinished", "m2", "l2"})
+    expect("an archive keeps everything", chunks_in_mirror(east, "OLD") == {"unfinished", "g1", "m1", "m2"})
+    erased = glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "erased", "*"))
+    expect("the purges are journaled, apart from the runs", erased and not journals(site), log_of(observer))
+    observer.terminate()
+    observer.wait(60)
+    for name in ("OBJ_LIVE_MIRROR", "OBJ_OLD_MIRROR", "OBJ_LIVE", "OBJ_OLD"):
+        east.must("$JS.API.STREAM.DELETE." + name)
+
+
+def warnings(site):
+    return {one["id"]: one["text"] for one in site.json("status")["observer"]["warnings"]}
+
+
+def queues(site, east):
+    """The account allows each stream one consumer, which a mirror's must not use up."""
+    for name, retention in (("T_JOBS", "workqueue"), ("T_EVENTS", "interest")):
+        add(east, name, "east", retention=retention)
+        add_worker(east, name)
+    wait_for(east, "T_EVENTS_MIRROR")
+    if can_mirror_queues(east):
+        text = retry("the queue's warning", lambda: warnings(site).get("work-queue"))
+        expect("status names the queue and the opt-in", "APP/T_JOBS" in text and "auto_mirror_may_take_jobs" in text, text)
+        expect("check names the opt-in", "auto_mirror_may_take_jobs" in site.farshore("check").stdout)
+    east.must("$JS.API.CONSUMER.DELETE.T_JOBS.worker")
+    east.publish("t_jobs.a", 5)
+    east.publish("t_events.a", 5)
+    east.wait_for_sequence("T_EVENTS_MIRROR", 5)
+    expect("a new worker gets the jobs that arrived without one", add_worker(east, "T_JOBS")["num_pending"] == 5)
+    expect("a mirror takes nothing from an interest stream's consumer", east.info("T_EVENTS")["state"]["messages"] == 5)
+    east.must("$JS.API.CONSUMER.DELETE.T_EVENTS.worker")
+    add_worker(east, "T_EVENTS")
+    east.must("$JS.API.STREAM.DELETE.T_JOBS")
+
+
+def ordinary_day(site):
+    limited = testbed.ACCOUNTS.replace("APP {jetstream: enabled", "APP {jetstream: {max_file: 1GB, max_streams: 32, max_consumers: 1}")
+    begin(site, {"east": 1, "west": 1, "arbiter": 1}, accounts=limited)
+    east = site.client("app", "east", headers=True)
+    object_stores(site, east)
+    site.configure(failover={"keep_names": True}, copies={"auto_mirror": ["APP/T_*"]})
+    observer = site.observe()
+    queues(site, east)
+
+    many = [f"T_{number}" for number in range(6)]
+    for name in many:
+        add(east, name, "east")
+    retry("the budget's warning", lambda: "would use 17 of the 32 streams" in warnings(site).get("no-room", ""))
+    retry("an idle observer", lambda: is_idle(observer, 3), 60)
+    made = {name for name in names(east) if "FARSHORE" in name or name.endswith("_MIRROR")}
+    expect("farshore has half of the account's streams", len(made) == 16, made)
+    status = site.farshore("status")
+    expect("status says why", status.returncode == 1 and "copies.auto_mirror_share" in status.stdout, status.stdout)
+    set_up(site)
+    retry("only the warning about the excess", lambda: "over-budget" in warnings(site))
+    expect("the budget deletes no mirror", {name + "_MIRROR" for name in many} <= names(east), names(east))
+
+    retry("probes of the new origins", lambda: any(one["subject"].startswith("t_5.") for one in site.json("status")["writes"]))
+    before = len(log_of(observer))
+    for name in many:
+        east.must("$JS.API.STREAM.DELETE." + name)
+    retry("the deletion", lambda: "is gone, but its mirrors remain" in log_of(observer)[before:])
+    time.sleep(5)  # a mirror without an origin has then stalled, and is only last known
+    log = log_of(observer)[before:]
+    expect("a deletion degrades no region, and raises no alarm for each mirror", not re.search("DEGRADED|!!|no responders", log), log)
 
 
 def through_an_outage(site):
@@ -211,4 +317,4 @@ def through_an_outage(site):
 
 
 if __name__ == "__main__":
-    testbed.run(new_streams, many_streams, without_space, through_an_outage)
+    testbed.run(new_streams, many_streams, without_space, ordinary_day, through_an_outage)

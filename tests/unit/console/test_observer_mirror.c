@@ -22,6 +22,8 @@ static void note(void *context, enum severity severity, const char *text)
     STRBUF_PUT((struct strbuf *)context, severity == SEV_WARN ? "W " : "I ", text, "\n");
 }
 
+static int wait_for_child(void);
+
 static int set_up(void **state)
 {
     uint64_t seq = 0;
@@ -30,6 +32,7 @@ static int set_up(void **state)
     now_ns = 0;
     strbuf_init(&notes, alloc_heap());
     observer_mirror_begin(&observer, &pattern_list, note, &notes);
+    assert_int_equal(wait_for_child(), 0); /* the first one measures the budget */
     return 0;
 }
 
@@ -64,10 +67,10 @@ static void add_queue(int64_t consumers)
     world_post(&world, &event);
 }
 
-/* The seconds until a child is due; -1 if none is within an hour. */
+/* The seconds until a child is due; -1 if only the one that measures the budget every 5 minutes would be. */
 static int wait_for_child(void)
 {
-    for (int seconds = 0; seconds < 3600; seconds++, now_ns += NS_PER_S) {
+    for (int seconds = 0; seconds <= 300; seconds++, now_ns += NS_PER_S) {
         if (observer_mirror_is_due(&observer, world.model, now_ns, true)) {
             return seconds;
         }
@@ -92,7 +95,7 @@ static void only_a_named_origin_of_the_two_regions_starts_a_child(void **state)
     add_stream("OTHER", 0);
     add_stream("T_CACHE", 0);
     add_stream("T_ARBITER", 6);
-    assert_int_equal(wait_for_child(), -1);
+    assert_false(observer_mirror_is_due(&observer, world.model, now_ns + NS_PER_MINUTE, true));
     add_stream("T_1", 3);
     assert_false(observer_mirror_is_due(&observer, world.model, now_ns, false));
     assert_int_equal(wait_for_child(), 0);
@@ -151,6 +154,37 @@ static void a_recreated_origin_is_a_warning_and_starts_no_child(void **state)
     assert_string_equal(strchr(warning, '\n'), "\n");
 }
 
+static void the_budget_is_measured_when_the_mirrors_grow_and_every_5_minutes(void **state)
+{
+    (void)state;
+    struct event event = world_stream("APP", "AGENTESE_MIRROR", 3, 2000);
+    event.u.stream.bytes = 64 << 20;
+    world_second(&world);
+    world_post(&world, &event);
+    assert_int_equal(wait_for_child(), 11);
+    end_child(0, "finding  no-room\nfinding  over-budget too large: 64 MiB\nfinding  later x\n");
+    assert_string_equal(observer.warnings[WARNING_OVER_BUDGET], "too large: 64 MiB");
+    assert_int_equal(wait_for_child(), -1);
+    assert_int_equal(wait_for_child(), 0);
+    end_child(3, "");
+    assert_string_equal(observer.warnings[WARNING_OVER_BUDGET], "too large: 64 MiB");
+    end_child(0, "finding  over-budget\n");
+    assert_string_equal(observer.warnings[WARNING_OVER_BUDGET], "");
+    assert_string_equal(notes.text, "");
+}
+
+static void a_warning_is_renewed_when_its_stream_needs_nothing_any_more(void **state)
+{
+    struct event event = {.type = EVT_SETTINGS};
+    (void)state;
+    add_queue(1);
+    assert_int_equal(wait_for_child(), 0);
+    end_child(0, "finding  work-queue APP/T_JOBS is unprotected\n");
+    event.u.settings = (struct evt_settings){.interval_ns = NS_PER_S, .accept_loss = "APP/T_JOBS"};
+    world_post(&world, &event);
+    assert_int_equal(wait_for_child(), 11);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -161,6 +195,8 @@ int main(void)
         TEST(a_lack_of_space_is_logged_once_and_tried_again_ever_later),
         TEST(a_child_that_ran_out_of_time_is_followed_by_the_next),
         TEST(a_recreated_origin_is_a_warning_and_starts_no_child),
+        TEST(the_budget_is_measured_when_the_mirrors_grow_and_every_5_minutes),
+        TEST(a_warning_is_renewed_when_its_stream_needs_nothing_any_more),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,11 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/core/auto_mark.h"
 #include "farshore/feeds/survey.h"
 #include "setup/setup_advice.h"
 #include "setup/setup_fit.h"
 #include "setup/setup_nack.h"
 #include "setup/setup_tail.h"
+#include "setup/setup_warnings.h"
 
 #define SYSTEM_KEY "ABJ7EGGVAPTNLWDVZPTJO2BR25CWDQ5EPUSAZRQZJXCJCO7GRLTYEWXJ"
 
@@ -789,6 +791,7 @@ static void an_unattended_mirror_leaves_the_space_of_every_second_copy(void **st
 {
     (void)state;
     setup.erases_origins = setup.is_unattended = true;
+    setup.share = 100;
     take_limits(0, "{`limits`:{`max_storage`:157286400},`storage`:0}");
     add_large("east", "A");
     add_large("east", "B");
@@ -797,6 +800,120 @@ static void an_unattended_mirror_leaves_the_space_of_every_second_copy(void **st
     expect_text("/B_MIRROR of B (west): it does not fit: it needs 40");
     expect_text("beside what a failover needs");
     assert_string_equal(setup.shortages != NULL ? setup.shortages : "", "");
+}
+
+/* ---- the observer's budget ---- */
+
+/* One turn of the observer. Returns how many mirrors and tail mirrors it would create. */
+static size_t take_turn(const char *limits)
+{
+    setup_mirrors_end(&setup.tails);
+    setup_mirrors_end(&setup.mirrors);
+    setup.is_unattended = true;
+    setup.share = 50;
+    setup.tail_bytes = 0;
+    if (limits != NULL) {
+        take_limits(0, limits);
+    }
+    find_mirrors();
+    strbuf_reset(&out);
+    setup_report_streams(&setup, &out);
+    setup_report_warnings(&setup, &out);
+    return setup_missing_mirrors(&setup);
+}
+
+static void all_that_farshore_has_made_counts_against_the_streams(void **state)
+{
+    (void)state;
+    add_stream("west", "`name`:`FARSHORE_JOURNAL`");
+    add_stream("west", "`name`:`DELETED_MIRROR`,`mirror`:{`name`:`DELETED`}");
+    add_stream("west", "`name`:`MARKED`,`mirror`:{`name`:`X`},`metadata`:{`farshore.auto`:`true`}");
+    add_stream("west", "`name`:`THEIRS`,`mirror`:{`name`:`X`}");
+    add_stream("east", "`name`:`A`");
+    add_stream("east", "`name`:`B`");
+    add_stream("east", "`name`:`C`");
+    assert_int_equal(take_turn("{`streams`:7,`limits`:{`max_streams`:12}}"), 2);
+    expect_text("no-room the mirror of R&D's/C does not fit: 10 of the 12 streams of account R&D's "
+                "would be in use");
+    assert_true(auto_mark_is_set(json_span_buf(&setup.mirrors.rows[0].config)));
+    assert_int_equal(take_turn("{`streams`:3,`limits`:{`max_streams`:8}}"), 1);
+    expect_text("R&D's/B does not fit (and 1 more): farshore would use 5 of the 8 streams");
+    expect_text("over-budget\n");
+    assert_null(strstr(out.text, "C_MIRROR"));
+    assert_int_equal(take_turn("{`streams`:3,`limits`:{`max_streams`:5}}"), 0);
+    expect_text("over-budget the mirrors have outgrown their budget: farshore uses 3 of the 5");
+}
+
+static void replicas_reservations_and_snapshots_count_against_the_bytes(void **state)
+{
+    static const char *const limits = "{`limits`:{`max_storage`:104857600,`max_memory`:10485760}}";
+    (void)state;
+    add_stream("east", "`name`:`A`,`num_replicas`:2,`max_bytes`:12582912");
+    add_stream("east", "`name`:`B`,`storage`:`memory`,`max_bytes`:4194304");
+    assert_int_equal(take_turn(limits), 1);
+    expect_text("R&D's/B does not fit: 8.0 MiB of the 10.0 MiB of memory of account R&D's would");
+    setup.facts.accounts[0].snapshot_bytes = 30 * MIB;
+    assert_int_equal(take_turn(limits), 0);
+    expect_text("R&D's/A does not fit (and 1 more): farshore would use 54.0 MiB of the 100 MiB");
+}
+
+static void each_tier_has_its_own_budget(void **state)
+{
+    (void)state;
+    add_stream("west", "`name`:`FARSHORE_JOURNAL`,`num_replicas`:2");
+    add_stream("east", "`name`:`A`,`num_replicas`:2");
+    add_stream("east", "`name`:`B`,`num_replicas`:1");
+    assert_int_equal(take_turn("{`tiers`:{`R1`:{`streams`:1,`limits`:{`max_streams`:3}},"
+                               "`R2`:{`streams`:2,`limits`:{`max_streams`:3}}}}"),
+                     1);
+    expect_text("R&D's/A does not fit: farshore would use 2 of the 3 streams of tier R2 of");
+}
+
+static void the_servers_bound_an_account_without_limits(void **state)
+{
+    (void)state;
+    take_servers("2.15.3", 9000, 99);
+    setup.wants_tails = setup.erases_origins = false;
+    for (const char *name = "ABCD"; *name != '\0'; name++) {
+        add_large("east", (const char[]){*name, '\0'});
+    }
+    assert_int_equal(take_turn(NULL), 0);
+    expect_text("the limits of account R&D's are unknown");
+    assert_int_equal(take_turn("{`limits`:{}}"), 3);
+    expect_text("would use 160 MiB of the 300 MiB of file storage of the servers in west");
+    take_servers("2.15.3", 9000, 59);
+    setup.wants_tails = setup.erases_origins = false;
+    assert_int_equal(take_turn("{`limits`:{}}"), 0);
+    expect_text("would use 40.0 MiB of the 60.0 MiB of file storage of server w");
+}
+
+static void a_tail_mirror_leaves_budget_for_later_streams(void **state)
+{
+    (void)state;
+    take_servers("2.15.3", 9000, 9000);
+    add_stream("east", "`name`:`A`");
+    assert_int_equal(take_turn("{`limits`:{`max_storage`:104857600}}"), 2);
+    assert_int_equal(setup.tails.rows[0].max_bytes, 4 * MIB);
+    assert_true(auto_mark_is_set(json_span_buf(&setup.tails.rows[0].config)));
+}
+
+static void the_observer_copies_a_work_queue_only_by_the_opt_in(void **state)
+{
+    const char *allowed[] = {"KEY/JOB*"};
+    (void)state;
+    take_servers("2.15.3", 9000, 9000);
+    add_stream("east", "`name`:`JOBS`,`subjects`:[`j`],`retention`:`workqueue`");
+    give_consumers("JOBS", WORKER);
+    assert_int_equal(take_turn("{`limits`:{}}"), 0);
+    expect_text("work-queue the work queue R&D's/JOBS is unprotected, without a mirror: ");
+    expect_text("copies.auto_mirror_may_take_jobs\n");
+    setup.may_take_jobs = (struct config_list){allowed, 1};
+    assert_int_equal(take_turn(NULL), 2);
+    expect_text("work-queue\n");
+    setup.may_take_jobs.count = 0;
+    add_stream("west", "`name`:`JOBS_MIRROR`,`mirror`:{`name`:`JOBS`}");
+    assert_int_equal(take_turn(NULL), 0);
+    expect_text("R&D's/JOBS is unprotected, without a tail mirror");
 }
 
 static void print_nack(bool has_existing)
@@ -904,6 +1021,12 @@ int main(void)
         TEST(a_lock_in_an_account_without_a_login_is_found),
         TEST(nsc_commands_quote_names_and_subjects),
         TEST(server_configuration_quotes_them_too),
+        TEST(all_that_farshore_has_made_counts_against_the_streams),
+        TEST(replicas_reservations_and_snapshots_count_against_the_bytes),
+        TEST(each_tier_has_its_own_budget),
+        TEST(the_servers_bound_an_account_without_limits),
+        TEST(a_tail_mirror_leaves_budget_for_later_streams),
+        TEST(the_observer_copies_a_work_queue_only_by_the_opt_in),
         TEST(the_unit_runs_an_installed_program),
         TEST(a_pattern_that_matches_no_stream_is_reported),
     };

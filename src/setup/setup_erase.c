@@ -1,0 +1,272 @@
+/*
+ * setup_erase.c - erase the chunks of replaced and deleted objects from the mirrors of object stores.
+ *
+ * Why:   a mirror copies no purge, and an object store's has no max_bytes, so it would fill the account.
+ * Rules: chunks are erased only if no metadata in the mirror refers to them, so an accidental purge of the origin
+ *        is not repeated. An upload in progress has no metadata either. So the origin must have purged the chunks,
+ *        and the mirror must then have caught up, before its metadata is read for the last time.
+ *        This may run every few seconds. Its journals therefore have a folder of their own, which keeps the newest,
+ *        and no copy in FARSHORE_JOURNAL, where they would push out those of failovers.
+ * See:   setup_erase.h; tests/integration/setup/ordinary_day.py
+ */
+#include "setup_erase.h"
+
+#include <dirent.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "config/state_folder.h"
+#include "farshore/actions/lock.h"
+#include "farshore/actions/object_chunks.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/file.h"
+#include "farshore/base/text.h"
+
+#define JOURNALS_FOLDER "erased"
+#define JOURNALS_MOST 100
+#define STEP "erase"
+#define OBJECTS_MOST 256 /* of one mirror in one turn */
+#define CATCH_UP_NS (5 * NS_PER_S)
+#define PAUSE_NS (50 * NS_PER_MS)
+
+struct eraser {
+    const struct setup_creation *job;
+    struct journal *journal;
+    struct lock *lock;
+    int64_t until_ns; /* monotonic; set when the lock is taken */
+    bool has_more, has_failed;
+    struct strbuf *out;
+};
+
+struct pair {
+    struct object_store mirror, origin;
+    struct object_ids chunks; /* in the mirror */
+    struct object_metadata metadata;
+    const char *unused[OBJECTS_MOST]; /* of `chunks` */
+    size_t unused_count;
+    int64_t read_at_ns; /* UTC, before the first read */
+    uint64_t last_seq;  /* of the origin, after it lacked the unused chunks */
+};
+
+/* ---- the proof ---- */
+
+/* Only a leader's numbers are current. */
+static enum fs_status read_last_seq(const struct object_store *store, uint64_t *seq,
+                                    struct err *err)
+{
+    char subject[SETUP_NAME_BYTES + 32];
+    struct api_reply reply = {0};
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", store->stream);
+    const struct api_request request = {.region = store->region, .subject = subject};
+    enum fs_status status = api_read(store->api, &request, &reply, err);
+    struct json_span info = json_span_buf(&reply.body);
+    *seq = json_u64(info, "state.last_seq");
+    if (status == ST_OK && (reply.outcome != OUTCOME_OK ||
+                            (json_has(info, "cluster") && !json_has(info, "cluster.leader")))) {
+        status = err_set(err, ST_TIMEOUT, "the leader of %.200s does not respond%s%.200s",
+                         store->stream, reply.text[0] != '\0' ? ": " : "", reply.text);
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+static enum fs_status await_mirror(struct pair *pair, struct err *err)
+{
+    uint64_t seq = 0;
+    int64_t until_ns = clock_mono_ns() + CATCH_UP_NS;
+    enum fs_status status = read_last_seq(&pair->origin, &pair->last_seq, err);
+    while (status == ST_OK && (status = read_last_seq(&pair->mirror, &seq, err)) == ST_OK &&
+           seq < pair->last_seq) {
+        if (clock_mono_ns() >= until_ns) {
+            return err_set(err, ST_TIMEOUT, "the mirror is behind its origin");
+        }
+        clock_sleep_ns(PAUSE_NS);
+    }
+    return status;
+}
+
+/* List the chunks that no metadata of the mirror refers to so far, and that the origin no longer has. */
+static enum fs_status find_unused(struct pair *pair, struct err *err)
+{
+    enum fs_status status = object_list_chunks(&pair->mirror, &pair->chunks, err);
+    status = status == ST_OK ? object_read_metadata(&pair->mirror, &pair->metadata, err) : status;
+    for (size_t i = 0;
+         status == ST_OK && i < pair->chunks.count && pair->unused_count < OBJECTS_MOST; i++) {
+        const char *id = pair->chunks.rows[i];
+        uint64_t seq = 0;
+        int64_t at_ns = 0;
+        if (!object_ids_have(&pair->metadata.ids, id) &&
+            (status = object_find_chunk(&pair->origin, id, &seq, &at_ns, err)) == ST_OK &&
+            seq == 0) {
+            pair->unused[pair->unused_count++] = id;
+        }
+    }
+    if (status != ST_OK || pair->unused_count == 0) {
+        return status;
+    }
+    status = await_mirror(pair, err);
+    return status == ST_OK ? object_read_metadata(&pair->mirror, &pair->metadata, err) : status;
+}
+
+/* ---- the lock and the journal ---- */
+
+static int is_journal(const struct dirent *entry)
+{
+    return strstr(entry->d_name, "-" LOCK_BRIEF_VERB "-") != NULL;
+}
+
+/* A journal's name begins with its time. */
+static void remove_old_journals(const char *folder)
+{
+    struct dirent **entries = NULL;
+    int count = scandir(folder, &entries, is_journal, alphasort);
+    for (int i = 0; i < count; i++) {
+        if (count - i >= JOURNALS_MOST) {
+            (void)dir_remove_tree(folder, entries[i]->d_name, NULL);
+        }
+        free(entries[i]);
+    }
+    free((void *)entries);
+}
+
+static enum fs_status begin_changes(struct eraser *eraser, struct err *err)
+{
+    const struct setup_creation *job = eraser->job;
+    const struct lock_options locking = setup_lock_options(job);
+    const struct plan_step step = {.kind = DO_PRUNE,
+                                   .id = STEP,
+                                   .title = "erase the chunks of replaced and deleted objects",
+                                   .region = locking.region};
+    char folder[FILE_PATH_BYTES];
+    if (!state_folder(JOURNALS_FOLDER, folder, sizeof(folder))) {
+        return err_set(err, ST_IO, "no directory for the journal: set $HOME or $XDG_STATE_HOME");
+    }
+    remove_old_journals(folder);
+    enum fs_status status = journal_begin(&eraser->journal, folder, &job->head, &step, 1, err);
+    status = status == ST_OK ? lock_take(&eraser->lock, &locking, err) : status;
+    eraser->until_ns = status == ST_OK ? clock_mono_ns() + job->hold_ns : 0;
+    return status;
+}
+
+/* ---- one mirror ---- */
+
+static enum fs_status erase_unused(struct eraser *eraser, const struct pair *pair, size_t *objects,
+                                   struct err *err)
+{
+    uint64_t chunks = 0;
+    enum fs_status status = ST_OK;
+    for (size_t i = 0; status == ST_OK && pair->last_seq > 0 && i < pair->unused_count; i++) {
+        if (object_ids_have(&pair->metadata.ids, pair->unused[i])) {
+            continue;
+        }
+        status = eraser->lock == NULL ? begin_changes(eraser, err) : ST_OK;
+        if (status != ST_OK || clock_mono_ns() >= eraser->until_ns) {
+            eraser->has_more = true;
+            break;
+        }
+        const struct api_right right = {.permit = eraser->job->permit,
+                                        .lock = eraser->lock,
+                                        .journal = eraser->journal,
+                                        .step = STEP,
+                                        .planned_ns = pair->read_at_ns,
+                                        .drop.claim = DROP_NAMED};
+        uint64_t before = chunks;
+        status = object_purge_chunks(&pair->mirror, &right, pair->unused[i], pair->last_seq,
+                                     &chunks, err);
+        *objects += chunks > before ? 1 : 0;
+    }
+    eraser->has_more = eraser->has_more || (pair->unused_count == OBJECTS_MOST && *objects > 0);
+    return status;
+}
+
+/* A mirror with a filter or a transform may lack metadata that its origin has. */
+static bool may_have_unused(const struct ready_stream *mirror, const struct ready_stream *origin)
+{
+    struct json_span config = json_span_text(mirror->config);
+    return strncmp(origin->name, OBJECT_STORE_PREFIX, strlen(OBJECT_STORE_PREFIX)) == 0 &&
+           mirror->msgs > origin->msgs && !mirror->is_filtered &&
+           !json_is_true(config, "deny_purge") && !json_has(config, "mirror.subject_transforms") &&
+           !json_has(config, "subject_transform");
+}
+
+static void erase_from(struct eraser *eraser, const struct setup_account *account,
+                       const struct ready_stream *mirror, const struct ready_stream *origin)
+{
+    struct api *api = eraser->job->api;
+    const char *bucket = origin->name + strlen(OBJECT_STORE_PREFIX);
+    struct pair pair = {
+        .mirror = {api_in_account(api, account->key), mirror->region, mirror->name, bucket},
+        .origin = {api_in_account(api, origin->account), origin->region, origin->name, bucket},
+        .read_at_ns = clock_wall_ns()};
+    struct err err = {0};
+    size_t objects = 0;
+    enum fs_status status = find_unused(&pair, &err);
+    status = status == ST_OK ? erase_unused(eraser, &pair, &objects, &err) : status;
+    if (objects > 0) {
+        strbuf_printf(eraser->out, "erased   %zu replaced or deleted %s from %s/%s\n", objects,
+                      objects == 1 ? "object" : "objects", account->name, mirror->name);
+    }
+    if (status != ST_OK) {
+        eraser->has_failed = true;
+        strbuf_printf(eraser->out, "unknown  %s/%s may keep replaced objects: %s\n", account->name,
+                      mirror->name, err.text);
+    }
+    object_ids_end(&pair.metadata.ids);
+    object_ids_end(&pair.chunks);
+}
+
+/* ---- all mirrors ---- */
+
+static void erase_in(struct eraser *eraser, const struct setup_facts *facts,
+                     const struct setup_account *account, const struct config_list *archives)
+{
+    if (account->list_error[0] != '\0') {
+        eraser->has_failed = true;
+        strbuf_printf(eraser->out, "unknown  mirrors of account %s: %s\n", account->name,
+                      account->list_error);
+    }
+    for (size_t i = 0; i < account->stream_count; i++) {
+        const struct ready_stream *mirror = &account->streams[i];
+        const struct ready_stream *origin = setup_find_origin(facts, account, mirror);
+        if (origin == NULL && mirror->origin != NULL &&
+            setup_is_mirror_of(mirror, mirror->origin)) {
+            /* beside it, since a failover */
+            origin = ready_find_stream(&facts->inventory, account->key, mirror->origin);
+        }
+        if (origin == NULL || !may_have_unused(mirror, origin) || setup_is_own(mirror->name) ||
+            setup_is_listed(archives, account, mirror->name)) {
+            continue;
+        }
+        if (clock_mono_ns() >= eraser->until_ns) {
+            eraser->has_more = true;
+            return;
+        }
+        erase_from(eraser, account, mirror, origin);
+    }
+}
+
+enum setup_exit setup_erase_replaced(const struct setup_creation *job,
+                                     const struct config_list *archives, struct strbuf *out)
+{
+    struct eraser eraser = {.job = job, .until_ns = INT64_MAX, .out = out};
+    for (const struct setup_state *one = job->state; one != NULL; one = one->far) {
+        eraser.has_failed = eraser.has_failed || one->query_error[0] != '\0';
+        for (size_t i = 0; i < one->facts.account_count; i++) {
+            erase_in(&eraser, &one->facts, &one->facts.accounts[i], archives);
+        }
+    }
+    if (eraser.journal != NULL) {
+        const struct journal_answer outcome = {
+            .outcome = eraser.has_failed ? OUTCOME_UNKNOWN : OUTCOME_OK, .text = ""};
+        (void)journal_outcome(eraser.journal, STEP, &outcome, NULL);
+        (void)journal_end(eraser.journal, !eraser.has_failed, "", NULL);
+    }
+    lock_give(eraser.lock);
+    journal_close(eraser.journal);
+    return eraser.has_failed ? SETUP_EXIT_UNKNOWN
+           : eraser.has_more ? SETUP_EXIT_MISSING
+                             : SETUP_EXIT_DONE;
+}
