@@ -258,7 +258,8 @@ static void add_remedies(struct ready_ctx *ctx, const struct faults *faults)
             "fix nats.view of the region in the configuration: the server rejects its credentials");
     }
     if (faults->is_view_wrong && view_has_system_account(ctx->model)) {
-        ADD_REMEDY(ctx, "give nats.view a user of the system account, which alone sees all servers "
+        ADD_REMEDY(ctx, "give nats.view the view user of `farshore setup users`, or a user of the "
+                        "system account, which alone sees all servers "
                         "and streams; without one, set no_system_account: true");
     }
     if (ctx->check->remedy.length > 0) {

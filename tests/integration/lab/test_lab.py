@@ -701,7 +701,7 @@ def check_accounts(lab, count):
 
 def check_restricted_users(lab):
     port = lab.ports()["rg1-n1"]["wan_client_port"]
-    for user, allowed, denied in (("view", "farshore.told.lock", "$JS.API.META.LEADER.STEPDOWN"),
+    for user, allowed, denied in (("view", "farshore.told.lock", "$SYS.SERVER.NONE.SHUTDOWN"),
                                   ("observe2", "$SYS.REQ.USER.INFO", "app2.other")):
         client = Client(port, creds=os.path.join(lab.dir, "creds", user + ".creds"), ca=os.path.join(lab.dir, "tls", "ca.pem"))
         client.send("PUB %s 0\r\n\r\nPUB %s 0\r\n\r\n" % (allowed, denied))

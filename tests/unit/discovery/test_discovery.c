@@ -125,6 +125,21 @@ static void the_buckets_go_to_an_account_with_space_unless_they_exist(void **sta
     assert_int_equal(found->order[1], 1);
 }
 
+static void the_account_farshore_gets_the_buckets_unless_they_exist(void **state)
+{
+    (void)state;
+    add_login("a", "KEY_A");
+    add_login("own", "FARSHORE");
+    add_region("east", 3, ACCOUNT("A", ORIGIN("X")));
+    add_region("west", 3, ACCOUNT("A", MIRROR("X")));
+    discovery_assign_roles(found);
+    discovery_assign_logins(found);
+    assert_int_equal(found->order[1], 2);
+    found->accounts[0].has_lock = true;
+    discovery_assign_logins(found);
+    assert_int_equal(found->order[1], 1);
+}
+
 static void roles_follow_origins_and_mirrors(void **state)
 {
     (void)state;
@@ -292,6 +307,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         TEST(roles_follow_origins_and_mirrors),
+        TEST(the_account_farshore_gets_the_buckets_unless_they_exist),
         TEST(the_buckets_go_to_an_account_with_space_unless_they_exist),
         TEST(tail_mirrors_are_no_application_streams),
         TEST(one_server_before_2_10_turns_keep_names_off),
