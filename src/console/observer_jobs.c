@@ -3,7 +3,7 @@
  *
  * Rules: a job is a child process, whose own rules decide what is safe. The observer adds what only
  *        its long view knows: every region is OK, and no other run is open.
- * See:   observer_mirror.h; failover/run/repair_job.h; docs/CONFIG.md "Copies"
+ * See:   observer_mirror.h; observer_objects.h; failover/run/repair_job.h; docs/CONFIG.md "Copies"
  */
 #include "observer_jobs.h"
 
@@ -61,22 +61,31 @@ static void note_mirror(void *context, enum severity severity, const char *text)
     note(context, severity, "auto_mirror", text);
 }
 
+static bool has_unfinished_move(const struct observer_jobs *self)
+{
+    struct alarms_view alarms;
+    view_alarms(session_model(self->session), &alarms);
+    return alarms.counts[ALARM_UNFINISHED] > 0;
+}
+
+static bool is_locked(const struct observer_jobs *self)
+{
+    struct holder_view holder;
+    view_holder(session_model(self->session), &holder);
+    return holder.state == LOCK_OTHERS;
+}
+
 static bool is_mirror_due(struct observer_jobs *self, bool is_calm, bool may_start)
 {
-    const struct model *model = session_model(self->session);
-    struct alarms_view alarms;
-    struct holder_view holder;
     if (self->config->copies.auto_mirror.count == 0) {
         return false;
     }
-    view_alarms(model, &alarms);
-    view_holder(model, &holder);
-    if (!is_calm || alarms.counts[ALARM_UNFINISHED] > 0) {
+    if (!is_calm || has_unfinished_move(self)) {
         observer_mirror_forget(&self->mirror);
         return false;
     }
-    return observer_mirror_is_due(&self->mirror, model, clock_mono_ns(),
-                                  may_start && holder.state != LOCK_OTHERS);
+    return observer_mirror_is_due(&self->mirror, session_model(self->session), clock_mono_ns(),
+                                  may_start && !is_locked(self));
 }
 
 static void run_mirror(struct observer_jobs *self)
@@ -89,6 +98,38 @@ static void finish_mirror(struct observer_jobs *self)
     if (observer_mirror_finish(&self->mirror, clock_mono_ns())) {
         self->is_link_due = config_strategy(self->config)->fence == FENCE_ON_RETURN;
     }
+    for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
+        state_store_warn(session_store(self->session), kind, self->mirror.warnings[kind]);
+    }
+}
+
+/* ---- replaced objects ---- */
+
+static void note_objects(void *context, enum severity severity, const char *text)
+{
+    note(context, severity, "object stores", text);
+}
+
+static bool are_objects_due(struct observer_jobs *self, bool is_calm, bool may_start)
+{
+    const struct config_list *archives = &self->config->copies.archives;
+    struct surplus_view surplus;
+    (void)is_calm;
+    view_object_surplus(session_model(self->session),
+                        &(struct stream_priority){archives->rows, archives->count}, &surplus);
+    return observer_objects_is_due(&self->objects, &surplus, clock_mono_ns(),
+                                   may_start && surplus.digest != 0 && !is_locked(self) &&
+                                       !has_unfinished_move(self));
+}
+
+static void run_objects(struct observer_jobs *self)
+{
+    observer_objects_run(&self->objects, self->config->path);
+}
+
+static void finish_objects(struct observer_jobs *self)
+{
+    observer_objects_finish(&self->objects, clock_mono_ns());
 }
 
 /* ---- the link between domains, which a failover trusts only for the subjects that `check` has tested ---- */
@@ -161,6 +202,10 @@ static void finish_repair(struct observer_jobs *self)
 
 /* The most urgent first. */
 static const struct observer_job jobs[] = {
+    {.name = "object stores",
+     .is_due = are_objects_due,
+     .run = run_objects,
+     .finish = finish_objects},
     {.name = "auto_mirror", .is_due = is_mirror_due, .run = run_mirror, .finish = finish_mirror},
     {.name = "auto_mirror", .is_due = is_link_due, .run = run_link, .finish = finish_link},
     {.name = "repair", .is_due = is_repair_due, .run = run_repair, .finish = finish_repair},
@@ -227,13 +272,14 @@ void observer_jobs_open(struct observer_jobs *self, struct ev_loop *loop, struct
                         const struct config *config)
 {
     const struct config_copies *copies = &config->copies;
-    if (copies->repair_interval_ns <= 0 && copies->auto_mirror.count == 0) {
+    if (!config_has_operator_login(config)) {
         return;
     }
     self->loop = loop;
     self->session = session;
     self->config = config;
     observer_mirror_begin(&self->mirror, &copies->auto_mirror, note_mirror, session);
+    observer_objects_begin(&self->objects, note_objects, session);
     postpone_repair(self);
     ev_timer_init(&self->timer, on_timer, TICK_S, TICK_S);
     self->timer.data = self;
@@ -251,5 +297,6 @@ void observer_jobs_close(struct observer_jobs *self)
         pthread_join(self->thread, NULL);
         self->running = NULL;
     }
+    observer_objects_end(&self->objects);
     observer_mirror_end(&self->mirror);
 }

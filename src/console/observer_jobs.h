@@ -1,5 +1,5 @@
 /*
- * observer_jobs.h - an observer's unattended work: copies.auto_mirror and copies.repair_interval.
+ * observer_jobs.h - an observer's unattended work: copies.auto_mirror, replaced objects and copies.repair_interval.
  *
  * Thread: the loop's.
  */
@@ -12,6 +12,7 @@
 
 #include "failover/run/repair_job.h"
 #include "observer_mirror.h"
+#include "observer_objects.h"
 #include "session/session.h"
 
 /* Zero-initialise. */
@@ -24,13 +25,14 @@ struct observer_jobs {
     const struct observer_job *running; /* its part of the members below is the thread's */
     atomic_bool is_stopping, has_ended;
     struct observer_mirror mirror;
+    struct observer_objects objects;
     bool is_link_due; /* new mirrors have subjects for which the link is not verified */
     struct repair_job repair;
     int64_t repair_due_mono_ns;
     char repair_logged[2 * ERR_TEXT_BYTES]; /* the last problem, which is not logged again */
 };
 
-/* It does nothing without an opt-in. */
+/* It does nothing without an operator's login. */
 void observer_jobs_open(struct observer_jobs *self, struct ev_loop *loop, struct session *session,
                         const struct config *config);
 
