@@ -243,6 +243,18 @@ static uint32_t find_silent_destination(const struct model *model, const struct 
     return other != ROW_NONE && !judge_answers(model, other) ? other : ROW_NONE;
 }
 
+/* The silence that an origin's mirrors have reported since its deletion says nothing about its region. */
+static void withdraw_silence(struct model *model, const struct stream_row *origin)
+{
+    for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        uint32_t region = model->streams[model->mirrors[m].stream].region;
+        if (region < CONTACT_REGIONS && origin->region < CONTACT_REGIONS) {
+            struct contact *contact = &model->contacts[region][origin->region];
+            contact->report_mono_ns = contact->contact_mono_ns;
+        }
+    }
+}
+
 static void sweep_stream(struct model *model, uint32_t stream, const struct listed *since,
                          struct gone_origins *gone)
 {
@@ -258,6 +270,9 @@ static void sweep_stream(struct model *model, uint32_t stream, const struct list
         }
         row->gone_mono_ns = model->mono_ns;
         log_gone(model, stream, is_unlisted ? GONE_TEXT : LEADERLESS_TEXT, gone);
+        if (!run_effects_are_as_recorded(model)) {
+            withdraw_silence(model, row);
+        }
     }
     uint32_t destination = find_silent_destination(model, row);
     if (destination != ROW_NONE) {

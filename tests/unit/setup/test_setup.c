@@ -623,12 +623,12 @@ static void nsc_commands_quote_names_and_subjects(void **state)
     take(setup_take_accountz, "{`data`:{`account_detail`:{`decoded_jwt`:{`name`:`my sys`}}}}");
     add_stream("east", "`name`:`A`,`subjects`:[`a.*`,`b,\\`$(c)`]");
     setup_advise_users(&setup.facts, &out);
-    expect_text("nsc add user --account 'my sys' --name farshore-view \\\n");
-    expect_text("nsc add user --account 'R&D'\\''s' --name farshore-observe-rds \\\n");
-    expect_text("--name farshore-gate --allow-pub-response \\\n");
+    expect_text("add_user --account 'my sys' --name farshore-operator-sys \\\n");
+    expect_text("add_user --account 'R&D'\\''s' --name farshore-observe-rds \\\n");
+    expect_text("add_user --account FARSHORE_GATE --name farshore-gate \\\n");
     expect_text("--allow-pub a.farshore-probe \\\n");
     expect_text("--allow-pub '\"b,\"\"$(c)\"' \\\n");
-    expect_text("--target-account " SYSTEM_KEY);
+    expect_text("add_import FARSHORE_VIEW 'my sys' '$SYS.REQ.SERVER.PING'\n");
     assert_null(strstr(out.text, "LOGS"));
 }
 
@@ -645,6 +645,26 @@ static void server_configuration_quotes_them_too(void **state)
     expect_text("\"b\\\"c\"\n");
     expect_text("user: \"farshore-observe-rds-2\", password: $FARSHORE_OBSERVE_RDS_2_PASSWORD");
     expect_text("authorization {\n    users: [\n      { user: \"farshore-observe-g\"");
+}
+
+static void only_a_new_lock_gets_an_account_of_its_own(void **state)
+{
+    (void)state;
+    take(setup_take_accountz, "{`data`:{`system_account`:`SYS`}}");
+    add_stream("east", "`name`:`A`,`subjects`:[`a`]");
+    setup_advise_users(&setup.facts, &out);
+    expect_text("  \"FARSHORE\": {\n    jetstream: enabled\n");
+    expect_text("#     app:\n#       - {user: farshore-operator-farshore,");
+    assert_null(strstr(strstr(out.text, "\"R&D's\": {"), "$KV.FARSHORE_"));
+    assert_null(strstr(out.text, "deny"));
+
+    strbuf_reset(&out);
+    setup.facts.accounts[0].has_lock = true;
+    setup_advise_users(&setup.facts, &out);
+    assert_null(strstr(out.text, "\"FARSHORE\""));
+    expect_text("#     app:\n#       - {user: farshore-operator-rds,");
+    expect_text("deny: [\n#     \"$KV.FARSHORE_LOCK.>\"\n#     \"$KV.FARSHORE_STATE.>\"\n");
+    expect_text("#     \"$JS.API.STREAM.*.FARSHORE_LOCK_east\"\n");
 }
 
 static void the_unit_runs_an_installed_program(void **state)
@@ -854,7 +874,7 @@ static void replicas_reservations_and_snapshots_count_against_the_bytes(void **s
     expect_text("R&D's/B does not fit: 8.0 MiB of the 10.0 MiB of memory of account R&D's would");
     setup.facts.accounts[0].snapshot_bytes = 30 * MIB;
     assert_int_equal(take_turn(limits), 0);
-    expect_text("R&D's/A does not fit (and 1 more): farshore would use 54.0 MiB of the 100 MiB");
+    expect_text("R&D's/A does not fit (and 1 more): farshore would use 54.0 MiB of the 100.0 MiB");
 }
 
 static void each_tier_has_its_own_budget(void **state)
@@ -880,7 +900,7 @@ static void the_servers_bound_an_account_without_limits(void **state)
     assert_int_equal(take_turn(NULL), 0);
     expect_text("the limits of account R&D's are unknown");
     assert_int_equal(take_turn("{`limits`:{}}"), 3);
-    expect_text("would use 160 MiB of the 300 MiB of file storage of the servers in west");
+    expect_text("would use 160.0 MiB of the 300.0 MiB of file storage of the servers in west");
     take_servers("2.15.3", 9000, 59);
     setup.wants_tails = setup.erases_origins = false;
     assert_int_equal(take_turn("{`limits`:{}}"), 0);
@@ -1027,6 +1047,7 @@ int main(void)
         TEST(the_servers_bound_an_account_without_limits),
         TEST(a_tail_mirror_leaves_budget_for_later_streams),
         TEST(the_observer_copies_a_work_queue_only_by_the_opt_in),
+        TEST(only_a_new_lock_gets_an_account_of_its_own),
         TEST(the_unit_runs_an_installed_program),
         TEST(a_pattern_that_matches_no_stream_is_reported),
     };
