@@ -114,8 +114,8 @@ static int check_regions(const struct config *config, const char *own)
     }
     if (config->has_no_system_account || !has_route) {
         return command_fail(EXIT_CONFIG,
-                            "gate: %s needs the URLs of another region, and a view login in the "
-                            "system account; `farshore setup gate` prints such a configuration",
+                            "gate: %s needs the URLs of another region, and a view login that may "
+                            "query the servers; `farshore setup gate` prints such a configuration",
                             config->path);
     }
     return 0;

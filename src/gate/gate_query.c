@@ -378,7 +378,8 @@ static bool take_event(struct gate_query *query, const struct nats_event *event,
     const char *problem =
         event->kind == NATS_EVENT_ERROR ? event->error->text
         : event->kind == NATS_EVENT_REPLY && event->status == NATS_STATUS_NO_RESPONDERS
-            ? "the view login is not in the system account"
+            ? "no server responds to the view login; use farshore-gate and its account from "
+              "`farshore setup users`"
             : NULL;
     if (event->kind == NATS_EVENT_STATE && !is_own) {
         struct nats_link_status status;

@@ -20,9 +20,9 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/jsz.h"
-#include "farshore/core/pair_notes.h"
 #include "farshore/core/replaced.h"
 #include "farshore/core/self_fence.h"
+#include "setup_permissions.h"
 
 #define FOLDER "/etc/farshore-gate"
 #define CONFIG_FILE FOLDER "/gate.yaml"
@@ -212,16 +212,10 @@ static const char system_login[] =
 
 /* What actions/domain_keeper.h sends. */
 static const char account_logins[] =
-    "# Each account needs a user of its own in both regions. accountN is the account of your Nth\n"
-    "# operator.app login. The user subscribes to _INBOX.>, and publishes only to:\n"
-    "#   - $SYS.REQ.USER.INFO\n"
-    "#   - $JS.API.DIRECT.GET.KV_FARSHORE_LOCK.>\n"
-    "#   - $JS.API.STREAM.NAMES\n"
-    "#   - $JS.API.STREAM.LIST\n"
-    "#   - $JS.API.STREAM.INFO.*\n"
-    "#   - $JS.API.STREAM.UPDATE.*\n"
-    "#   - $JS.API.STREAM.CREATE." PAIR_NOTES "\n"
-    "#   - $JS.API.CONSUMER.DURABLE.CREATE." PAIR_NOTES ".unused\n";
+    "# Each account needs a user of its own in both regions: farshore-gate-ACCOUNT from\n"
+    "# `farshore setup users`. accountN is the account of your Nth operator.app login. The user\n"
+    "# subscribes to _INBOX.>, and publishes only to:\n"
+    "#   - $SYS.REQ.USER.INFO\n" SETUP_DOMAIN_WATCHER_SUBJECTS("#   - ");
 
 /* Ask the servers for the account of the first operator.app login. On failure, key stays empty. */
 static void find_lock_account(const struct config *config, char key[JSZ_NAME_BYTES],
@@ -610,7 +604,7 @@ enum fs_status setup_gate_put(const struct setup_gate *gate, struct strbuf *out,
     bool has_gate = !is_fenced_on_return(gate->config);
     if (has_gate && gate->config->has_no_system_account) {
         return err_set(err, ST_UNSUPPORTED,
-                       "a gate needs a login of the system account, and no_system_account is set");
+                       "a gate needs the system account's services, and no_system_account is set");
     }
     enum fs_status status = begin_part(gate, SETUP_GATE_CONFIG, "config", "", out)
                                 ? put_config(gate->config, out, err)
