@@ -7,7 +7,7 @@
  *        and the mirror must then have caught up, before its metadata is read for the last time.
  *        This may run every few seconds. Its journals therefore have a folder of their own, which keeps the newest,
  *        and no copy in FARSHORE_JOURNAL, where they would push out those of failovers.
- * See:   setup_erase.h; tests/integration/setup/ordinary_day.py
+ * See:   setup_erase.h; tests/integration/setup/follow.py
  */
 #include "setup_erase.h"
 
