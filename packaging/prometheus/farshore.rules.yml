@@ -231,6 +231,16 @@ groups:
           description: 'These messages exist only in that region. Run "farshore plan reconcile".'
           runbook: docs/OPERATIONS.md#reconcile
 
+      - alert: FarshoreWatcherDown
+        expr: farshore_watcher_up == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The watcher of server {{ $labels.server }} is dead or hung.'
+          description: 'Its links can fill the disk. Restart "farshore gate watch" beside that server.'
+          runbook: docs/RETURN.md#a-dead-or-hung-watcher
+
       # 4 is UNSERVED.
       - alert: FarshoreFencedNotPromoted
         expr: farshore_region_moved == 4

@@ -71,9 +71,9 @@ static void *open_entry(void *context)
         .name = "-",
         .run = "plan",
         /* for G34, G38 and G51 */
-        .has_system =
-            request->keeps_names ||
-            verb_has(request->verb, VERB_ONLY_FLAGS | VERB_RECLAIMS | VERB_RETIRES | VERB_REPAIRS),
+        .has_system = request->keeps_names ||
+                      verb_has(request->verb, VERB_ONLY_FLAGS | VERB_ONLY_CLEARS | VERB_RECLAIMS |
+                                                  VERB_RETIRES | VERB_REPAIRS),
         .cancel_fd = cmd->cancel_fd};
     cmd->status = operator_open(&cmd->link, &options, &cmd->err);
     if (verb_has(cmd->asked->request.verb, VERB_CHANGES_DNS) &&

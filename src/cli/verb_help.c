@@ -117,6 +117,11 @@ static const struct verb_page pages[] = {
      "A mirror can stay ASLEEP for a minute after its origin returns. This verb steps down the "
      "leaders of such mirrors, and changes no stream. It cannot help a mirror with one replica.",
      .docs = "OPERATIONS.md"},
+    {"clear",
+     "A failback or demote deletes the folders whose messages are recovered, and `farshore status` "
+     "lists the others. This verb has the watchers of --from delete those. A folder that is not "
+     "proved recovered needs a waiver.",
+     .docs = "RETURN.md", .example = "--from rg1 --streams ORDERS"},
     {"leader",
      "Use it before maintenance, so that stopping a region does not also cost an election. Without "
      "--to, the leader leaves the region that has the streams. No stream changes.",

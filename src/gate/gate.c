@@ -205,6 +205,7 @@ static void tend_links(const struct gate *gate, bool is_proven)
     struct gate_judging judging = {.store = gate->options->store,
                                    .region = gate->region,
                                    .key = gate->options->key,
+                                   .lock_account = gate->options->config->gate.lock_account,
                                    .out = gate->options->out};
     if (gate_tend_links(&judging, is_proven, !is_proven, &err) != ST_OK) {
         gate_print(gate->options->out, "WARNING: the store is not preserved: %s", err.text);

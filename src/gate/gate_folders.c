@@ -13,6 +13,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
@@ -33,6 +34,7 @@ static void destroy(struct gate_folders *folders)
     nats_secret_free(folders->options.server);
     nats_secret_free(folders->options.store);
     nats_secret_free(folders->options.key);
+    nats_secret_free(folders->options.lock_account);
     pthread_cond_destroy(&folders->changed);
     pthread_mutex_destroy(&folders->mutex);
     pthread_mutex_destroy(&folders->listing_mutex);
@@ -53,7 +55,9 @@ struct gate_folders *gate_folders_open(const struct gate_folders_options *option
     own->server = strdup(options->server);
     own->store = strdup(options->store);
     own->key = options->key != NULL ? strdup(options->key) : NULL;
-    if (own->server == NULL || own->store == NULL || (own->key == NULL && options->key != NULL)) {
+    own->lock_account = options->lock_account != NULL ? strdup(options->lock_account) : NULL;
+    if (own->server == NULL || own->store == NULL || (own->key == NULL && options->key != NULL) ||
+        (own->lock_account == NULL && options->lock_account != NULL)) {
         destroy(folders);
         return NULL;
     }
@@ -73,18 +77,6 @@ void gate_folders_close(struct gate_folders *folders)
     if (is_unused) {
         destroy(folders);
     }
-}
-
-void gate_folders_tend(struct gate_folders *folders)
-{
-    if (pthread_mutex_trylock(&folders->listing_mutex) != 0) {
-        return;
-    }
-    if (folders->listed != NULL && clock_mono_ns() - folders->listed_ns > LISTING_KEPT_NS) {
-        gate_listing_forget(folders);
-        system_heap_trim();
-    }
-    pthread_mutex_unlock(&folders->listing_mutex);
 }
 
 /* ---- replies ---- */
@@ -161,6 +153,7 @@ static void *run_job(void *context)
     *link = job->next;
     bool is_last_user = folders->is_closed && folders->jobs == NULL;
     pthread_mutex_unlock(&folders->mutex);
+    free(job->body);
     free(job);
     if (is_last_user) {
         destroy(folders);
@@ -169,7 +162,7 @@ static void *run_job(void *context)
     return NULL;
 }
 
-/* With the mutex held. */
+/* With the mutex held. It takes wanted->body. */
 static void start_job(struct gate_folders *folders, const struct gate_job *wanted, size_t most,
                       const struct gate_request *request)
 {
@@ -189,6 +182,7 @@ static void start_job(struct gate_folders *folders, const struct gate_job *wante
         text_copy(job->reply, sizeof(job->reply), request->reply);
     }
     if (job == NULL || thread_start(&thread, run_job, job, NULL) != ST_OK) {
+        free(wanted->body);
         free(job);
         send_problem(folders, request->reply, "it is serving other requests", "busy");
         return;
@@ -200,7 +194,8 @@ static void start_job(struct gate_folders *folders, const struct gate_job *wante
 void gate_folders_list(struct gate_folders *folders, const struct gate_request *request)
 {
     const struct gate_job job = {.work = gate_listing_work,
-                                 .skip = json_u64(request->body, "skip")};
+                                 .skip = json_u64(request->body, "skip"),
+                                 .lists_all = json_is_true(request->body, "all")};
     pthread_mutex_lock(&folders->mutex);
     start_job(folders, &job, LISTINGS_MOST, request);
     pthread_mutex_unlock(&folders->mutex);
@@ -232,4 +227,47 @@ void gate_folders_fetch(struct gate_folders *folders, const struct gate_request 
         pthread_cond_broadcast(&folders->changed);
     }
     pthread_mutex_unlock(&folders->mutex);
+}
+
+void gate_folders_delete(struct gate_folders *folders, const struct gate_request *request)
+{
+    const struct gate_job job = {
+        .work = gate_deletion_work,
+        .body = strndup(request->body.length > 0 ? request->body.text : "", request->body.length)};
+    pthread_mutex_lock(&folders->mutex);
+    start_job(folders, &job, job.body != NULL ? 1 : 0, request);
+    pthread_mutex_unlock(&folders->mutex);
+}
+
+/* ---- the disk ---- */
+
+void gate_folders_read_disk(struct gate_folders *folders, struct watcher_disk *out)
+{
+    char root[FILE_PATH_BYTES] = ""; /* it may be a file system of its own */
+    (void)path_join(root, sizeof(root), folders->options.store, "jetstream", NULL);
+    int64_t free_bytes = dir_free_bytes(root);
+    free_bytes = free_bytes >= 0 ? free_bytes : dir_free_bytes(folders->options.store);
+    pthread_mutex_lock(&folders->mutex);
+    *out = folders->disk;
+    pthread_mutex_unlock(&folders->mutex);
+    out->is_known = out->is_known && free_bytes >= 0;
+    out->free_bytes = out->is_known ? (uint64_t)free_bytes : 0;
+}
+
+void gate_folders_tend(struct gate_folders *folders)
+{
+    pthread_mutex_lock(&folders->mutex);
+    if (clock_mono_ns() >= folders->count_ns) {
+        start_job(folders, &(struct gate_job){.work = gate_usage_work}, 1,
+                  &(struct gate_request){.reply = ""});
+    }
+    pthread_mutex_unlock(&folders->mutex);
+    if (pthread_mutex_trylock(&folders->listing_mutex) != 0) {
+        return;
+    }
+    if (folders->listed != NULL && clock_mono_ns() - folders->listed_ns > LISTING_KEPT_NS) {
+        gate_listing_forget(folders);
+        system_heap_trim();
+    }
+    pthread_mutex_unlock(&folders->listing_mutex);
 }

@@ -7,6 +7,8 @@
  * How:   a failover deletes the origin, so the folder of a stream that still exists is not the origin's.
  *        A folder belongs to the newest stream of its name that was created before it. The entry in the
  *        record counts for it unless a tail record shows that the entry is an earlier origin's.
+ * Rules: a stream that neither that record nor a tail record names was deleted by its owner, however
+ *        long the watcher was without a proof.
  * Facts: a server stores the meta log before it applies it, so the meta state on its disk has the record
  *        and the deletion when the folder goes. Since 2.15 a folder has its stream's creation time.
  *        Before, it has the time at which its server created the replica, or restarted.
@@ -125,7 +127,7 @@ enum gate_identity gate_identify(const struct gate_store *live, const char *regi
     gather(live, folder, &found, mirror);
     enum tri listed = find_in_record(live, &found, region);
     bool is_listed = listed != TRI_NO;
-    if (was_proven && !is_listed) {
+    if (!is_listed && (was_proven || (!mirror->has_after_seq && !live->is_meta_unreadable))) {
         return GATE_IS_OTHER;
     }
     if (!found.is_dated) {
@@ -149,8 +151,7 @@ enum gate_identity gate_identify(const struct gate_store *live, const char *regi
     if (is_listed) {
         return found.has_earlier_origin || listed == TRI_UNKNOWN ? GATE_IS_UNKNOWN : GATE_IS_ORIGIN;
     }
-    /* A failback removes the entry, and the servers may have refused it. */
-    return found.is_older || live->is_meta_unreadable ? GATE_IS_UNKNOWN : GATE_IS_OTHER;
+    return GATE_IS_UNKNOWN; /* the meta state was read only in part */
 }
 
 bool gate_identify_by_tail(const struct gate_store *live, const struct gate_stream *folder,

@@ -26,6 +26,9 @@
 #define SETTLE_NS NS_PER_S
 #define IDENTIFY_NS (10 * NS_PER_S) /* between judgements of unidentified folders */
 #define REPAIR_NS (5 * NS_PER_S)    /* between full updates while something fails */
+#define POLL_NS (NS_PER_S / 2)      /* between full updates without inotify */
+#define DOUBT_NS (10 * NS_PER_S)    /* for the server to finish writing its meta state */
+#define STALLED_NS (30 * NS_PER_S)
 
 struct watched_folder {
     int id; /* from system_changes_add(); ascends */
@@ -39,16 +42,18 @@ struct gate_linker {
     _Atomic int64_t proof_ns;
 
     struct gate_links links;
-    int changes_fd; /* -1 while the links are not open */
+    bool is_open;   /* the links are */
+    int changes_fd; /* -1 while they are not, or inotify cannot be used */
     struct watched_folder *folders;
     size_t folder_count;
     bool has_lost_root;
     struct gate_judging judging;
-    struct err open_problem, judge_problem;
+    struct err open_problem, judge_problem;               /* the first: also why it polls */
     int64_t ticked_ns, repair_ns, judge_ns, consumers_ns; /* the last three: when each is due */
 
-    pthread_mutex_t mutex;
-    struct watcher_report report; /* guarded by it */
+    pthread_mutex_t mutex; /* guards the rest */
+    struct watcher_report report;
+    int64_t report_ns;
 };
 
 /* ---- changes ---- */
@@ -110,7 +115,7 @@ static void update_all(struct gate_linker *linker)
 {
     linker->links.is_attended = false;
     gate_links_update(&linker->links, "");
-    linker->links.is_attended = true;
+    linker->links.is_attended = linker->changes_fd >= 0;
 }
 
 static void take_change(void *context, int id, enum system_change change, const char *name)
@@ -154,7 +159,26 @@ static void close_links(struct gate_linker *linker)
     gate_links_close(&linker->links);
     file_close(linker->changes_fd);
     linker->changes_fd = -1;
-    linker->has_lost_root = false;
+    linker->is_open = linker->has_lost_root = false;
+}
+
+/* An update of everything must follow, which adds the folders. */
+static void open_changes(struct gate_linker *linker)
+{
+    linker->open_problem = (struct err){0};
+    linker->changes_fd = system_changes_open();
+    if (linker->changes_fd >= 0) {
+        linker->links.on_folder = watch_folder;
+        linker->links.context = linker;
+    } else if (errno == EMFILE) {
+        (void)err_set(&linker->open_problem, ST_IO,
+                      "cannot use inotify, so the watcher polls, and may miss the newest block; "
+                      "raise the sysctl fs.inotify.max_user_instances");
+    } else {
+        (void)err_set_errno(&linker->open_problem, ST_IO, errno,
+                            "the watcher polls, and may miss the newest block, because it cannot "
+                            "use inotify");
+    }
 }
 
 static void open_links(struct gate_linker *linker)
@@ -171,15 +195,12 @@ static void open_links(struct gate_linker *linker)
     }
     status = status == ST_OK ? gate_links_open(&linker->links, &store, err) : status;
     gate_store_end(&store);
-    if (status == ST_OK && (linker->changes_fd = system_changes_open()) < 0) {
-        status = err_set_errno(err, ST_IO, errno, "cannot use inotify");
-    }
     if (status != ST_OK) {
         close_links(linker);
         return;
     }
-    linker->links.on_folder = watch_folder;
-    linker->links.context = linker;
+    linker->is_open = true;
+    open_changes(linker);
     update_all(linker);
     linker->links.has_removed = true; /* perhaps by an earlier process */
 }
@@ -201,6 +222,7 @@ static void judge(struct gate_linker *linker, int64_t before_ns)
         judging->left_bytes > gate_links_bound(&linker->links, held) && !linker->links.has_removed;
     uint64_t bytes = judging->left_bytes;
     judging->before_ns = is_early ? began_ns : before_ns;
+    judging->doubt_ns = began_ns - DOUBT_NS;
     linker->links.has_removed = false;
     linker->judge_problem = (struct err){0};
     (void)gate_judge_removed(judging, &linker->judge_problem);
@@ -214,9 +236,12 @@ static void tend_links(struct gate_linker *linker, int64_t now_ns, bool was_prov
 {
     struct gate_links *links = &linker->links;
     int64_t before_ns = atomic_load(&linker->proof_ns) - SETTLE_NS;
-    if (links->problem.status != ST_OK && now_ns >= linker->repair_ns) {
+    if ((links->problem.status != ST_OK || linker->changes_fd < 0) && now_ns >= linker->repair_ns) {
+        if (linker->changes_fd < 0) {
+            open_changes(linker);
+        }
         update_all(linker);
-        linker->repair_ns = next_turn(now_ns, REPAIR_NS);
+        linker->repair_ns = next_turn(now_ns, linker->changes_fd < 0 ? POLL_NS : REPAIR_NS);
     }
     if (links->is_proven ? !was_proven : now_ns >= linker->consumers_ns) {
         gate_links_update_consumers(links);
@@ -238,17 +263,18 @@ static void tend_links(struct gate_linker *linker, int64_t now_ns, bool was_prov
 static void publish_report(struct gate_linker *linker)
 {
     const struct gate_links *links = &linker->links;
-    const struct err *problem = linker->changes_fd < 0           ? &linker->open_problem
-                                : links->problem.status != ST_OK ? &links->problem
-                                                                 : &linker->judge_problem;
+    const struct err *problem = links->problem.status != ST_OK ? &links->problem
+                                : linker->changes_fd < 0       ? &linker->open_problem
+                                                               : &linker->judge_problem;
     uint64_t held = links->held_bytes + linker->judging.left_bytes;
-    uint64_t most = linker->changes_fd >= 0 ? gate_links_bound(links, held) : 0;
+    uint64_t most = linker->is_open ? gate_links_bound(links, held) : 0;
     pthread_mutex_lock(&linker->mutex);
     if (links->released_early_bytes > 0 && linker->report.released_early_bytes == 0) {
         gate_print(linker->options->out,
                    "WARNING: the disk is short, so the oldest files that the server has removed "
                    "are released without proof that no failover happened");
     }
+    linker->report_ns = clock_mono_ns();
     linker->report.streams = links->streams;
     linker->report.held_bytes = held;
     linker->report.held_bytes_most = most;
@@ -285,11 +311,11 @@ static void *follow_store(void *context)
         if (now_ns < due_ns) {
             continue;
         }
-        if (linker->changes_fd < 0 || linker->has_lost_root || !gate_links_exist(links)) {
+        if (!linker->is_open || linker->has_lost_root || !gate_links_exist(links)) {
             close_links(linker);
             open_links(linker);
         }
-        if (linker->changes_fd >= 0) {
+        if (linker->is_open) {
             tend_links(linker, now_ns, was_proven);
         }
         publish_report(linker);
@@ -308,9 +334,11 @@ struct gate_linker *gate_linker_start(const struct gate_options *options)
     }
     linker->options = options;
     linker->links.lock = linker->changes_fd = -1;
+    linker->report_ns = clock_mono_ns();
     linker->judging = (struct gate_judging){.store = options->store,
                                             .region = options->region,
                                             .key = options->key,
+                                            .lock_account = options->config->gate.lock_account,
                                             .out = options->out};
     atomic_init(&linker->proof_ns, -GATE_PROOF_NS);
     linker->stop_fd = system_event_open();
@@ -328,7 +356,7 @@ void gate_linker_stop(struct gate_linker *linker)
     if (linker != NULL) {
         system_event_raise(linker->stop_fd);
         pthread_join(linker->thread, NULL);
-        if (linker->changes_fd >= 0) {
+        if (linker->is_open) {
             linker->links.is_proven =
                 is_proven(linker, clock_mono_ns()) && !linker->links.has_removed;
             gate_links_leave(&linker->links);
@@ -346,6 +374,17 @@ void gate_linker_prove(struct gate_linker *linker, int64_t at_ns)
     atomic_store(&linker->proof_ns, at_ns);
 }
 
+void gate_note_stall(struct watcher_report *report, int64_t ran_ns, const char *work)
+{
+    if (clock_mono_ns() - ran_ns >= STALLED_NS) {
+        report->is_stalled = true;
+        (void)snprintf(report->store_problem, sizeof(report->store_problem),
+                       "the watcher's thread that %s has stalled; check the disk, and restart the "
+                       "watcher",
+                       work);
+    }
+}
+
 void gate_linker_report(struct gate_linker *linker, struct watcher_report *report)
 {
     pthread_mutex_lock(&linker->mutex);
@@ -354,5 +393,7 @@ void gate_linker_report(struct gate_linker *linker, struct watcher_report *repor
     report->held_bytes_most = linker->report.held_bytes_most;
     report->released_early_bytes = linker->report.released_early_bytes;
     text_copy(report->store_problem, WATCHER_PROBLEM_BYTES, linker->report.store_problem);
+    report->is_stalled = false;
+    gate_note_stall(report, linker->report_ns, "releases the links");
     pthread_mutex_unlock(&linker->mutex);
 }

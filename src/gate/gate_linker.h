@@ -1,7 +1,8 @@
 /*
  * gate_linker.h - the watcher's thread that follows the store with inotify, and keeps its links.
  *
- * It never waits for the network, so a new block is linked within milliseconds.
+ * It never waits for the network, so a new block is linked within milliseconds. Without inotify
+ * it polls.
  */
 #ifndef FARSHORE_GATE_GATE_LINKER_H
 #define FARSHORE_GATE_GATE_LINKER_H
@@ -21,7 +22,10 @@ void gate_linker_stop(struct gate_linker *linker); /* NULL is fine */
 /* No failover had happened at this time of clock_mono_ns(). */
 void gate_linker_prove(struct gate_linker *linker, int64_t at_ns);
 
-/* Fill in the report's numbers and its store_problem. */
+/* Mark the report as stalled if the thread that does `work` last ran long before now, at ran_ns. */
+void gate_note_stall(struct watcher_report *report, int64_t ran_ns, const char *work);
+
+/* Fill in the report's numbers, its store_problem and is_stalled. */
 void gate_linker_report(struct gate_linker *linker, struct watcher_report *report);
 
 #endif

@@ -18,7 +18,6 @@
 #include "farshore/core/json_out.h"
 #include "gate_folders_impl.h"
 #include "gate_store.h"
-#include "store/store_bytes.h"
 #include "store/store_export.h"
 
 #define PAGE_NS NS_PER_S /* no further folder is read after this time */
@@ -65,8 +64,7 @@ static ssize_t filter_bytes(void *context, const char *bytes, size_t count)
 
 struct page {
     struct gate_job *job;
-    const char *aside;
-    const char *names[STORE_FOLDER_NAMES];
+    struct gate_folder_walk walk;
     struct json_out out;
     uint64_t seen; /* folders, on this page and on earlier ones */
     int64_t until_ns;
@@ -81,9 +79,10 @@ static void put_clean(struct json_out *out, const char *key, const char *text)
     json_text_if_any(out, key, clean);
 }
 
-/* Appends nothing for a folder that has no stream yet. */
-static void describe_folder(const struct page *page, struct strbuf *text)
+/* Returns false for a folder that has no stream yet. An unidentified one is not read. */
+static bool describe_folder(const struct page *page, uint64_t bytes, struct strbuf *text)
 {
+    const struct gate_folder_walk *walk = &page->walk;
     struct export_filter filter = {0};
     struct strbuf *const buffers[] = {&filter.line, &filter.head, &filter.end};
     struct err err = {0};
@@ -91,28 +90,32 @@ static void describe_folder(const struct page *page, struct strbuf *text)
         strbuf_init(buffers[i], alloc_heap());
     }
     FILE *file = fopencookie(&filter, "w", (cookie_io_functions_t){.write = filter_bytes});
-    if (file != NULL) {
-        (void)store_export_folder(page->aside, page->names, page->job->folders->options.key, file,
+    if (file != NULL && !walk->is_unidentified) {
+        (void)store_export_folder(walk->aside, walk->names, page->job->folders->options.key, file,
                                   &err);
-        (void)fclose(file);
     }
-    if (filter.end.length > 0 || err.status != ST_OK) {
-        struct json_out out = json_out_object(text);
-        put_clean(&out, "stream", page->names[1]);
-        put_clean(&out, "stamp", page->names[2]);
-        put_clean(&out, "problem", err.text);
-        if (filter.head.length > 0 && filter.end.length > 0) {
-            json_raw(&out, "head", filter.head.text);
-            json_raw(&out, "end", filter.end.text);
-            json_uint(&out, "newest_seq", filter.last_seq);
-            json_int(&out, "newest_ns", filter.last_ns);
-        }
-        json_close(&out, '}');
+    text->has_failed = text->has_failed || file == NULL || fclose(file) != 0;
+    struct json_out out = json_out_object(text);
+    put_clean(&out, "account_key", walk->names[0]);
+    put_clean(&out, "stream", walk->names[1]);
+    put_clean(&out, "stamp", walk->names[2]);
+    json_uint(&out, "bytes", bytes);
+    if (walk->is_unidentified) {
+        json_bool(&out, "unidentified", true);
     }
-    text->has_failed = text->has_failed || file == NULL;
+    put_clean(&out, "problem", err.text);
+    if (filter.head.length > 0 && filter.end.length > 0) {
+        json_raw(&out, "head", filter.head.text);
+        json_raw(&out, "end", filter.end.text);
+        json_uint(&out, "newest_seq", filter.last_seq);
+        json_int(&out, "newest_ns", filter.last_ns);
+    }
+    json_close(&out, '}');
+    bool has_stream = filter.end.length > 0 || err.status != ST_OK;
     for (size_t i = 0; i < ARRAY_COUNT(buffers); i++) {
         strbuf_destroy(buffers[i]);
     }
+    return has_stream;
 }
 
 /* A gate or a watcher may still be moving files into the folder. */
@@ -133,14 +136,14 @@ static uint64_t version_of(const char *path)
 }
 
 /* NULL without memory. */
-static const char *find_listed(const struct page *page, const char *path)
+static const struct gate_listed *find_listed(const struct page *page, const char *path)
 {
     struct gate_folders *folders = page->job->folders;
-    uint64_t version = version_of(path);
+    uint64_t bytes = gate_unshared_bytes(path), version = hash_u64(version_of(path), bytes);
     struct strbuf text;
     for (size_t i = 0; i < folders->listed_count; i++) {
         if (folders->listed[i].version == version) {
-            return folders->listed[i].json;
+            return &folders->listed[i];
         }
     }
     struct gate_listed *rows =
@@ -150,13 +153,14 @@ static const char *find_listed(const struct page *page, const char *path)
     }
     folders->listed = rows;
     strbuf_init(&text, alloc_heap());
-    describe_folder(page, &text);
+    bool is_empty = !describe_folder(page, bytes, &text);
     char *json = text.has_failed ? NULL : strdup(text.text);
     strbuf_destroy(&text);
-    if (json != NULL) {
-        rows[folders->listed_count++] = (struct gate_listed){version, json};
+    if (json == NULL) {
+        return NULL;
     }
-    return json;
+    rows[folders->listed_count] = (struct gate_listed){version, json, is_empty};
+    return &rows[folders->listed_count++];
 }
 
 void gate_listing_forget(struct gate_folders *folders)
@@ -170,42 +174,25 @@ void gate_listing_forget(struct gate_folders *folders)
 }
 
 /* A page has at least one folder, so that the next one begins later. */
-static void add_folder(struct page *page, const char *path)
+static bool add_folder(struct gate_folder_walk *walk, const char *path)
 {
-    bool is_first = page->seen == page->job->skip;
-    const char *json = page->seen >= page->job->skip ? find_listed(page, path) : "";
-    if (json == NULL) {
+    struct page *page = walk->context;
+    bool is_first = page->seen == page->job->skip, is_skipped = page->seen < page->job->skip;
+    const struct gate_listed *listed = is_skipped ? NULL : find_listed(page, path);
+    if (listed == NULL && !is_skipped) {
         (void)err_set(&page->err, ST_NO_MEMORY, "out of memory");
-    } else if (json[0] != '\0') {
-        page->is_full = !is_first && (clock_mono_ns() > page->until_ns ||
-                                      page->out.buf->length + strlen(json) + PAGE_END_BYTES >
-                                          page->job->reply_bytes_most);
+    } else if (listed != NULL && (!listed->is_empty || page->job->lists_all)) {
+        page->is_full =
+            !is_first && (clock_mono_ns() > page->until_ns ||
+                          page->out.buf->length + strlen(listed->json) + PAGE_END_BYTES >
+                              page->job->reply_bytes_most);
         if (page->is_full) {
-            return;
+            return false;
         }
-        json_raw(&page->out, NULL, json);
+        json_raw(&page->out, NULL, listed->json);
     }
     page->seen++;
-}
-
-/* NOLINTNEXTLINE(misc-no-recursion): the tree has three levels */
-static void walk(struct page *page, const char *parent, const char *name, size_t depth)
-{
-    char path[FILE_PATH_BYTES];
-    struct store_list list = {0};
-    if (path_join(path, sizeof(path), parent, name, &page->err) != ST_OK) {
-        return;
-    }
-    if (depth == STORE_FOLDER_NAMES) {
-        add_folder(page, path);
-        return;
-    }
-    (void)store_list_open(&list, path, &page->err);
-    for (size_t i = 0; i < list.count && !page->is_full; i++) {
-        page->names[depth] = list.entries[i]->d_name;
-        walk(page, path, page->names[depth], depth + 1);
-    }
-    store_list_close(&list);
+    return true;
 }
 
 void gate_listing_work(struct gate_job *job)
@@ -215,14 +202,17 @@ void gate_listing_work(struct gate_job *job)
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     struct page page = {.job = job,
-                        .aside = store.aside,
+                        .walk = {.aside = store.aside,
+                                 .includes_unidentified = job->lists_all,
+                                 .visit = add_folder,
+                                 .context = &page},
                         .out = json_out_object(&body),
                         .until_ns = clock_mono_ns() + PAGE_NS};
     json_text(&page.out, "server", folders->options.server);
     json_open(&page.out, "folders", '[');
     if (gate_store_locate(&store, folders->options.store, &page.err) == ST_OK) {
         pthread_mutex_lock(&folders->listing_mutex);
-        walk(&page, store.aside, "streams", 0);
+        gate_walk_folders(&page.walk, &page.err);
         folders->listed_ns = clock_mono_ns();
         pthread_mutex_unlock(&folders->listing_mutex);
     }

@@ -126,6 +126,11 @@ static enum fs_status judge_tree(struct gate_judging *judging, const struct gate
         status == ST_OK && !is_over
             ? gate_identify(live, judging->region, tree.streams, *end != GATE_UNPROVEN, &mirror)
             : GATE_IS_PENDING;
+    /* The end of a log that the server is writing may look damaged. */
+    if (identity == GATE_IS_UNKNOWN && live->is_meta_unreadable && judging->doubt_ns > 0 &&
+        removed_ns > judging->doubt_ns && removed_ns <= clock_mono_ns()) {
+        identity = GATE_IS_PENDING;
+    }
     if (identity == GATE_IS_ORIGIN || identity == GATE_IS_UNKNOWN) {
         tree.streams[0].mirror = identity == GATE_IS_ORIGIN ? &mirror : NULL;
         status = set_aside(judging, &tree, live, identity == GATE_IS_ORIGIN, err);
@@ -202,6 +207,7 @@ enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err)
     judging->left_bytes = 0;
     judging->unidentified = 0;
     enum fs_status status = gate_store_locate(&live, judging->store, err);
+    live.lock_account = judging->lock_account;
     if (status == ST_OK) {
         status =
             path_join(folder, sizeof(folder), live.aside, GATE_LINKS "/" GATE_REMOVED_TREES, err);

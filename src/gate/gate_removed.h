@@ -12,8 +12,10 @@
 struct gate_judging {
     const char *store;        /* the server's store_dir */
     const char *region, *key; /* each may be NULL */
+    const char *lock_account; /* gate.lock_account; may be NULL */
     int64_t before_ns; /* of clock_mono_ns(): a stream that was removed later is not released */
-    FILE *out;         /* gets a line for each stream that is set aside */
+    int64_t doubt_ns; /* one that was removed later waits for a readable meta state; 0: none does */
+    FILE *out;        /* gets a line for each stream that is set aside */
 
     /* The results. */
     size_t left;         /* streams that are still held */

@@ -25,6 +25,7 @@
 #include "farshore/core/watcher_fetch.h"
 #include "farshore/net/nats_lib.h"
 #include "gate_folders.h"
+#include "gate_linker.h"
 
 #define CLOSE_MS 100
 #define MAX_MSGS 256
@@ -36,6 +37,7 @@ struct gate_service {
     const struct config_region *region;
     struct gate_folders *folders;
     char list_subject[WATCHER_SUBJECT_BYTES], fetch_subject[WATCHER_SUBJECT_BYTES];
+    char delete_subject[WATCHER_SUBJECT_BYTES];
     atomic_size_t max_payload;
     int cancel_fd;
     struct login_renewal renewal;
@@ -47,7 +49,7 @@ struct gate_service {
     pthread_mutex_t mutex; /* guards the rest */
     struct nats_conn *conn;
     struct watcher_report report;
-    bool has_report;
+    int64_t report_ns; /* monotonic; 0 before the first */
     char problem[ERR_TEXT_BYTES];
     char denial[ERR_TEXT_BYTES]; /* on the present connection */
 };
@@ -102,10 +104,14 @@ static void reply_status(struct gate_service *service, const char *subject)
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     pthread_mutex_lock(&service->mutex);
-    if (service->has_report) {
-        watcher_report_put(&service->report, &body);
-    }
+    struct watcher_report report = service->report;
+    int64_t report_ns = service->report_ns;
     pthread_mutex_unlock(&service->mutex);
+    if (report_ns != 0) {
+        gate_note_stall(&report, report_ns, "looks for a failover");
+        gate_folders_read_disk(service->folders, &report.disk);
+        watcher_report_put(&report, &body);
+    }
     if (body.length > 0 && !body.has_failed) {
         send_reply(service, subject, &body);
     }
@@ -130,6 +136,8 @@ static void on_message(void *context, size_t subscription, const struct nats_mes
         gate_folders_list(service->folders, &request);
     } else if (strcmp(message->subject, service->fetch_subject) == 0) {
         gate_folders_fetch(service->folders, &request);
+    } else if (strcmp(message->subject, service->delete_subject) == 0) {
+        gate_folders_delete(service->folders, &request);
     }
 }
 
@@ -142,7 +150,8 @@ static void *open_connection(void *context)
     const struct nats_subscription requests[] = {{WATCHER_STATUS_SUBJECT, MAX_MSGS, MAX_BYTES},
                                                  {WATCHER_FOLDERS_SUBJECT, MAX_MSGS, MAX_BYTES},
                                                  {service->list_subject, MAX_MSGS, MAX_BYTES},
-                                                 {service->fetch_subject, MAX_MSGS, MAX_BYTES}};
+                                                 {service->fetch_subject, MAX_MSGS, MAX_BYTES},
+                                                 {service->delete_subject, MAX_MSGS, MAX_BYTES}};
     const char *path = service->options.config->path;
     struct login login = {.region = service->region, .cancel_fd = service->cancel_fd};
     struct nats_conn_options options = {
@@ -198,14 +207,21 @@ struct gate_service *gate_service_open(const struct gate_service_options *option
     if (service == NULL) {
         return NULL;
     }
-    service->folders = gate_folders_open(&(struct gate_folders_options){
-        options->server, options->store, options->key, send_reply, service});
+    service->folders = gate_folders_open(
+        &(struct gate_folders_options){.server = options->server,
+                                       .store = options->store,
+                                       .key = options->key,
+                                       .lock_account = options->config->gate.lock_account,
+                                       .out = options->out,
+                                       .send = send_reply,
+                                       .context = service});
     if (service->folders == NULL) {
         free(service);
         return NULL;
     }
     (void)watcher_subject(WATCHER_FOLDERS_SUBJECT, options->server, service->list_subject);
     (void)watcher_subject(WATCHER_FETCH_SUBJECT, options->server, service->fetch_subject);
+    (void)watcher_subject(WATCHER_DELETE_SUBJECT, options->server, service->delete_subject);
     service->options = *options;
     service->cancel_fd = system_event_open();
     pthread_mutex_init(&service->mutex, NULL);
@@ -226,7 +242,7 @@ void gate_service_tend(struct gate_service *service, const struct watcher_report
 {
     pthread_mutex_lock(&service->mutex);
     service->report = *report;
-    service->has_report = true;
+    service->report_ns = clock_mono_ns();
     pthread_mutex_unlock(&service->mutex);
     gate_folders_tend(service->folders);
     tend_login(service);

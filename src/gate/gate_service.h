@@ -7,6 +7,8 @@
 #ifndef FARSHORE_GATE_GATE_SERVICE_H
 #define FARSHORE_GATE_GATE_SERVICE_H
 
+#include <stdio.h>
+
 #include "config/config_types.h"
 #include "farshore/core/watcher_report.h"
 
@@ -16,6 +18,7 @@ struct gate_service_options {
     const char *region, *server;
     const char *store; /* as --store gives it */
     const char *key;   /* of an encrypted store; or NULL */
+    FILE *out;         /* the watcher's log; may be NULL */
 };
 
 struct gate_service;

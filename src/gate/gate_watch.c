@@ -350,8 +350,9 @@ static void report(struct watcher *watcher, int64_t now_ns)
     gate_query_explain(watcher->query, report->login_problem, WATCHER_PROBLEM_BYTES);
     text_copy(report->server_problem, WATCHER_PROBLEM_BYTES, find_server_problem(watcher));
     if (watcher->service == NULL && report->server[0] != '\0') {
-        watcher->service = gate_service_open(&(struct gate_service_options){
-            options->config, options->region, report->server, options->store, options->key});
+        watcher->service = gate_service_open(
+            &(struct gate_service_options){options->config, options->region, report->server,
+                                           options->store, options->key, options->out});
     }
     if (watcher->service != NULL) {
         gate_service_tend(watcher->service, report);

@@ -150,8 +150,9 @@ static bool has_moved(const struct journal_state *logged)
         has_sent = logged->steps[i].plan.kind != DO_SETUP &&
                    logged->steps[i].sent > logged->steps[i].refused;
     }
-    return has_sent && !verb_name_has(logged->head.verb,
-                                      VERB_ONLY_ELECTS | VERB_ONLY_FLAGS | VERB_ONLY_KUBERNETES);
+    return has_sent &&
+           !verb_name_has(logged->head.verb, VERB_ONLY_ELECTS | VERB_ONLY_FLAGS | VERB_ONLY_CLEARS |
+                                                 VERB_ONLY_KUBERNETES);
 }
 
 /* Find a command or HTTP step that a recent run to `target` started. The search stops at the newest

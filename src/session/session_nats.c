@@ -21,6 +21,7 @@
 #include "farshore/core/view.h"
 #include "farshore/core/view_run.h"
 #include "farshore/core/view_subjects.h"
+#include "farshore/core/view_watchers.h"
 
 struct session_nats {
     const struct feed_env *env;
@@ -139,6 +140,7 @@ static enum fs_status open_nats(const struct feed_env *env, void **out, struct e
                                         .tags = tags,
                                         .fence = config_strategy(config)->fence,
                                         .lists_clients = lists_clients(env),
+                                        .polls_watchers = true,
                                         .region_count = config->regions.count};
     struct logins_options logins = {.loop = env->loop,
                                     .bridge = env->bridge,
@@ -159,12 +161,26 @@ const struct connections *session_nats_connections(void *state)
                : &none;
 }
 
-/* Always true: the caller checks in the model whether the replies are complete. */
+/* A plan needs only the disks of the watchers that respond. `status` also names those that do not. */
+static bool awaits_watchers(const struct session_nats *nats, bool wants_verdict)
+{
+    bool is_waiting = nats->feed != NULL && view_awaits_watchers(nats->env->model, wants_verdict);
+    if (is_waiting) {
+        nats_feed_poll_watchers(nats->feed);
+    }
+    return is_waiting;
+}
+
+static bool needs_time(const void *context)
+{
+    return awaits_watchers(context, true);
+}
+
+/* The caller checks in the model whether the servers' replies are complete. */
 static bool hurry_nats(void *context, const struct agreement *agreement, enum agreement_use use)
 {
     struct session_nats *nats = context;
     const struct model *model = nats->env->model;
-    (void)use;
     for (size_t i = 0; i < view_regions(model) && nats->feed != NULL; i++) {
         struct region_view region;
         view_region(model, i, &region);
@@ -172,7 +188,7 @@ static bool hurry_nats(void *context, const struct agreement *agreement, enum ag
             nats_feed_list_now(nats->feed, region.name);
         }
     }
-    return true;
+    return !awaits_watchers(nats, use == AGREE_FOR_STATUS);
 }
 
 static void stop_nats(void *context)
@@ -199,6 +215,7 @@ static void close_nats(void *context)
 const struct session_feed feed_nats = {
     .open = open_nats,
     .hurry = hurry_nats,
+    .needs_time = needs_time,
     .stop = stop_nats,
     .disconnect = disconnect_nats,
     .close = close_nats,

@@ -21,6 +21,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (watcher_fetch_parse(json_span_buf(&chunk), &fetch)) {
         FS_ASSERT(strchr(fetch.stamp, '/') == NULL && strcmp(fetch.stream, "..") != 0);
     }
+    struct watcher_folder folder;
+    if (watcher_folder_parse(json_span_buf(&chunk), &folder)) {
+        FS_ASSERT(strchr(folder.stream, '/') == NULL && folder.stamp[0] != '.');
+    }
     (void)watcher_key_is_granted(json_span_buf(&chunk), "ORDERS", fetch.key);
     FS_ASSERT(!sealing_open(&(struct sealing){0}, &keys, "label", &chunk, &plain));
     strbuf_destroy(&plain);

@@ -32,6 +32,7 @@
 #include "farshore/core/events_source.h"
 #include "farshore/core/events_stream.h"
 #include "farshore/core/events_transfer.h"
+#include "farshore/core/events_watcher.h"
 
 /*
  * Every event type: its enum name; its body, `struct evt_BODY` and the member `u.BODY`; and the source
@@ -66,6 +67,8 @@
     EVENT(EVT_PEER_LINKS, peer_links, wiring)          /* that reply is complete */             \
     EVENT(EVT_COST, cost, transfer)                    /* the price of data transfer */         \
     EVENT(EVT_GATEWAY_TLS, gateway_tls, transfer)      /* a gateway connection uses TLS */      \
+    EVENT(EVT_WATCHER, watcher, watchers)              /* a watcher's report */                 \
+    EVENT(EVT_WATCHER_POLL, watcher_poll, watchers)    /* a poll of the watchers has ended */   \
     EVENT(EVT_META_PEER, meta_peer, meta)              /* a peer, as the meta leader sees it */ \
     EVENT(EVT_META, meta, meta)                        /* a server's view; follows its peers */ \
     EVENT(EVT_STREAM, stream, streams)                 /* one replica's state of a stream */    \

@@ -21,6 +21,7 @@
 #include "farshore/core/plan_retire.h"
 #include "farshore/core/readiness.h"
 #include "farshore/core/server_space.h"
+#include "farshore/core/watcher_fetch.h"
 
 struct plan_lock {
     enum lock_state state;
@@ -114,11 +115,21 @@ struct plan_waiver {
     const char *id; /* e.g. "G4", or "G23:JOBS" for one stream */
 };
 
+/* A set-aside folder that its watcher can delete. */
+struct plan_folder {
+    const char *server;
+    struct watcher_folder name;
+    int64_t bytes; /* that deleting it frees */
+    size_t import; /* its index in plan_watched.folders, plus 1; 0 if it cannot be imported */
+};
+
 /* The set-aside folders that the watchers have listed. */
 struct plan_watched {
     const struct plan_import *folders; /* sorted by server */
     size_t count;
     const char *notes; /* about what could not be listed, one on each line; or NULL */
+    const struct plan_folder *deletable; /* sorted by server */
+    size_t deletable_count;
 };
 
 struct plan_facts {

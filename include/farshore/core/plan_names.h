@@ -33,7 +33,8 @@
     VERB(VERB_SECRETS, secrets)                                                                    \
     VERB(VERB_RETIRE, retire)                                                                      \
     VERB(VERB_REPAIR, repair)                                                                      \
-    VERB(VERB_OFFLINE, offline)
+    VERB(VERB_OFFLINE, offline)                                                                    \
+    VERB(VERB_CLEAR, clear)
 
 /*
  * STEP_KIND(constant, id, name): the descriptor is DEFINE_STEP_KIND(id, ...) in core (step_kind.h),
@@ -115,7 +116,8 @@
     STEP_KIND(DO_UNBRIDGE, unbridge, "UNBRIDGE")                                                   \
     STEP_KIND(DO_BRIDGE_GETS, bridge_gets, "BRIDGE_GETS")                                          \
     STEP_KIND(DO_UNBRIDGE_GETS, unbridge_gets, "UNBRIDGE_GETS")                                    \
-    STEP_KIND(DO_DROP_ORIGIN, drop_origin, "DROP_ORIGIN")
+    STEP_KIND(DO_DROP_ORIGIN, drop_origin, "DROP_ORIGIN")                                          \
+    STEP_KIND(DO_CLEAR, clear, "CLEAR")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -20,6 +20,16 @@
 #define PLAN_CONTINUED "continued" /* the next step reads the tail mirror, and reports the loss */
 #define PLAN_DELIVERS "delivers"   /* `stream` keeps refused messages: read those, then delete it */
 
+/*
+ * The body of a CLEAR step has "folders": each with the members of watcher_folder_put(), the "id" and
+ * "last_seq" of its export if it has one, and one of these two.
+ */
+#define PLAN_FOLDER_PROOF "proof"       /* the stream whose record of the tail must cover it */
+#define PLAN_FOLDER_UNPROVED "unproved" /* why it may have messages that no stream has */
+/* Its named values. */
+#define PLAN_FREED_BYTES "freed_bytes"
+#define PLAN_OPTIONAL "optional" /* the run goes on if the watcher refuses */
+
 /* One replica's folder in a file of `farshore gate export`, or with a watcher. */
 struct plan_import {
     const char *path; /* absolute; NULL with a watcher */

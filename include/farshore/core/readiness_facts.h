@@ -97,7 +97,10 @@ struct ready_consumer {
 struct ready_watcher {
     enum tri is_running; /* UNKNOWN: no login may ask, or the request was not sent */
     const char *region, *store_problem, *login_problem, *server_problem;
+    const char *lock_account; /* its gate.lock_account; NULL if it has none */
     int64_t self_fence_ns, released_early_bytes;
+    bool has_disk;      /* it reports the next member */
+    int64_t free_bytes; /* on the store's file system, with what only its links hold */
 };
 
 struct ready_server {

@@ -24,6 +24,8 @@
 /* A named value of a MOVE step, if a server may be older than 2.15: the stream's number of
  * replicas. On such servers an application's update can harm a move. */
 #define RELOCATE_OLD_SERVERS "old_servers"
+/* A named value of a MOVE: how many watchers respond, if any reports a disk of the target region. */
+#define RELOCATE_WATCHERS "watchers"
 
 /* Metadata key on a mirror, with JSON in a string: what the next move needs, and neither stream's
  * placement shows. Unlike PLAN_HOME, it does not mean that a move is unfinished. */

@@ -58,6 +58,7 @@ struct tail_record {
     uint64_t lost_at_least;    /* so many of them were known to exist at the failover */
     int64_t origin_created_ns; /* UTC; 0 if unknown */
     bool has_gates;            /* the failover counted on gates to set the origin's files aside */
+    bool is_partial;           /* the promoted mirror lacked messages up to after_seq too */
 
     /* Set by reconcile. */
     bool is_reconciled;    /* a run has copied all that it was given */
@@ -112,6 +113,13 @@ uint64_t tail_record_add_replicas(struct tail_record *record, struct json_span f
 
 /* True if the folder of this server is known to have been read. */
 bool tail_record_has_server(const struct tail_record *record, const char *server);
+
+/*
+ * True if a reconcile has read all that a set-aside folder of this origin has, so that the folder is no
+ * longer the only copy of any message. id and last_seq are those of the head of its export.
+ */
+bool tail_record_has_folder(const struct tail_record *record, const char *server, uint64_t id,
+                            uint64_t last_seq);
 
 /* Note that the tail mirror supplied these sequences. Nothing changes if last_seq is smaller. */
 void tail_record_add_mirrored(struct tail_record *record, uint64_t first_seq, uint64_t last_seq);

@@ -48,7 +48,8 @@ enum verb_trait {
     VERB_ONLY_KUBERNETES = 1 << 20, /* its operands and its phrase's count are Kubernetes objects */
     VERB_RETIRES = 1 << 21, /* it gives up the region `from`, with all that only that region has */
     VERB_REPAIRS = 1 << 22, /* it changes only the copies of living origins; takes --max-erase */
-    VERB_ONLY_FLAGS = 1 << 23, /* it only flags servers offline; its phrase counts those */
+    VERB_ONLY_FLAGS = 1 << 23,  /* it only flags servers offline; its phrase counts those */
+    VERB_ONLY_CLEARS = 1 << 24, /* it only deletes set-aside folders; its phrase counts those */
 };
 
 /* The verbs that can leave a stream's move unfinished, finish one, or be misled by one (move.h). */
@@ -91,7 +92,7 @@ bool verb_has(enum plan_verb verb, unsigned traits);
 bool verb_name_has(const char *name, unsigned traits);
 
 /* The verbs that have a form, in the list's order; index is below VERBS_WITH_FORM. */
-#define VERBS_WITH_FORM (VERBS - 3) /* all but reopen, consumers and repair */
+#define VERBS_WITH_FORM (VERBS - 4) /* all but reopen, consumers, repair and clear */
 enum plan_verb verb_with_form(size_t index);
 
 /* Append one line of help for each verb. */

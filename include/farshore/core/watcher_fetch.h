@@ -1,5 +1,5 @@
 /*
- * watcher_fetch.h - the requests that list and fetch a watcher's set-aside folders.
+ * watcher_fetch.h - the requests that list, fetch and delete a watcher's set-aside folders.
  *
  * Source  docs/FORMATS.md "The watchers' subjects"
  */
@@ -9,14 +9,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "farshore/core/json_out.h"
 #include "farshore/core/watcher_report.h"
 
 #define WATCHER_FOLDERS_SUBJECT "farshore.gate.folders" /* all watchers; with a server, that one */
 #define WATCHER_FETCH_SUBJECT "farshore.gate.fetch"     /* always with a server */
+#define WATCHER_DELETE_SUBJECT "farshore.gate.delete"   /* likewise */
 #define WATCHER_SUBJECT_BYTES (32 + 3 * WATCHER_NAME_BYTES)
 
 #define WATCHER_FETCH_KEY "farshore.fetch" /* in a mirror's metadata: a run's public key, in hex */
 #define WATCHER_KEY_BYTES 32
+
+/* In the metadata of the journal stream: the SHA-256 of the one request that may delete folders. */
+#define WATCHER_DELETE_KEY "farshore.clear"
 
 /* Append a server's name to a subject, as one token. */
 const char *watcher_subject(const char *subject, const char *server,
@@ -39,6 +44,20 @@ void watcher_fetch_put(const struct watcher_fetch *fetch, struct strbuf *out);
 
 /* Accepts any bytes. False if a member is missing, or if a name is not that of one folder. */
 bool watcher_fetch_parse(struct json_span object, struct watcher_fetch *out);
+
+/* One set-aside folder of a server. */
+struct watcher_folder {
+    char account_key[WATCHER_NAME_BYTES], stream[WATCHER_NAME_BYTES], stamp[WATCHER_NAME_BYTES];
+    bool is_unidentified;
+};
+
+/* From an entry of a listing or of a request. Accepts any bytes; false as watcher_fetch_parse(). */
+bool watcher_folder_parse(struct json_span object, struct watcher_folder *out);
+
+/* Write the members that watcher_folder_parse() reads. */
+void watcher_folder_put(const struct watcher_folder *folder, struct json_out *out);
+
+bool watcher_folder_equal(const struct watcher_folder *a, const struct watcher_folder *b);
 
 /* Append "SERVER/ACCOUNT_KEY/STREAM/STAMP", which identifies the folder in the encryption. */
 void watcher_fetch_put_label(const struct watcher_fetch *fetch, const char *server,

@@ -19,6 +19,15 @@
 #define WATCHER_NAME_BYTES 256
 #define WATCHER_PROBLEM_BYTES 400
 
+/* The file system of the store. Watchers before 0.5.0 do not report it. */
+struct watcher_disk {
+    bool is_known;
+    uint64_t free_bytes;
+    uint64_t folders;                    /* of streams, in set-aside */
+    uint64_t folder_bytes;               /* that deleting them would free */
+    char streams[WATCHER_PROBLEM_BYTES]; /* of the first few folders: "ORDERS, JOBS" */
+};
+
 /* Each problem is a sentence without a full stop, and "" if there is none. */
 struct watcher_report {
     char server[WATCHER_NAME_BYTES], region[WATCHER_NAME_BYTES];
@@ -30,6 +39,9 @@ struct watcher_report {
     char store_problem[WATCHER_PROBLEM_BYTES];  /* it cannot link, read or set aside the store */
     char login_problem[WATCHER_PROBLEM_BYTES];  /* it cannot query another region directly */
     char server_problem[WATCHER_PROBLEM_BYTES]; /* it cannot find or signal its server's process */
+    char lock_account[WATCHER_NAME_BYTES];      /* its gate.lock_account; "" if it has none */
+    bool is_stalled; /* it still responds, but its work has stopped; store_problem says so too */
+    struct watcher_disk disk;
 };
 
 /* Append the report as a JSON object. */

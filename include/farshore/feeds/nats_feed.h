@@ -51,6 +51,7 @@ struct nats_feed_options {
     enum fence_method
         fence;          /* FENCE_ON_RETURN: only their configs show that streams have two writers */
     bool lists_clients; /* count the configured regions' clients, as EVT_CLIENT */
+    bool polls_watchers; /* every 10 s, as EVT_WATCHER */
     size_t region_count;
 };
 
@@ -77,6 +78,9 @@ void nats_feed_list_now(struct nats_feed *feed, const char *region_name);
 
 /* Streams have changed: request configs and consumers from all regions at the next tick. */
 void nats_feed_poll_again(struct nats_feed *feed);
+
+/* Poll the watchers of each region now, unless a poll is under way. */
+void nats_feed_poll_watchers(struct nats_feed *feed);
 
 /* A run is changing streams: for some seconds, poll the configs of small regions at every interval. */
 void nats_feed_follow_run(struct nats_feed *feed);

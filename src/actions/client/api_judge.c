@@ -180,7 +180,8 @@ bool api_is_reading(const char *subject)
         "$JS.API.STREAM.INFO.",   "$JS.API.STREAM.MSG.GET.", "$JS.API.DIRECT.GET.",
         "$JS.API.CONSUMER.INFO.", "$JS.API.CONSUMER.NAMES.", "$JS.API.CONSUMER.LIST.",
         "$SYS.REQ.USER.INFO",     "$SYS.REQ.SERVER.PING",    "$SYS.REQ.SERVER.PING.",
-        "$SYS.REQ.ACCOUNT.PING.", "farshore.gate.",
+        "$SYS.REQ.ACCOUNT.PING.", "farshore.gate.status",    "farshore.gate.folders",
+        "farshore.gate.folders.", "farshore.gate.fetch.",
     };
     for (size_t i = 0; i < ARRAY_COUNT(read_subjects); i++) {
         size_t length = strlen(read_subjects[i]);

@@ -36,6 +36,7 @@
 #include "farshore/core/server_space.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_record.h"
+#include "farshore/core/watcher_report.h"
 #include "farshore/core/wide.h"
 #include "step.h"
 
@@ -162,11 +163,51 @@ static void add_server(struct servers *servers, int64_t free_bytes)
     servers->free_bytes[at] = free_bytes;
 }
 
-/* Concurrent moves share the request, which goes through the step's target region. */
-static enum fs_status query_servers(struct step_ctx *ctx, const char *region, bool is_in_memory,
-                                    int64_t wait_ns, struct servers *out, struct err *err)
+/* The watchers' reports, one on each line. Those that are missing leave their disks unknown. */
+static void query_disks(struct step_ctx *ctx, struct api_reply *reply)
 {
-    struct api_reply reply = {0};
+    uint64_t count = json_u64(json_span_text(plan_step_value(ctx->step, RELOCATE_WATCHERS)), "");
+    const struct api_request request = {.region = ctx->step->expect,
+                                        .is_system = true,
+                                        .is_gathered = true,
+                                        .is_shared = true,
+                                        .subject = WATCHER_STATUS_SUBJECT,
+                                        .wait_ns = GATHER_MOST_NS,
+                                        .reply_count = count};
+    if (count > 0) {
+        (void)api_read(ctx->api, &request, reply, NULL);
+    }
+}
+
+/* What the server may take by its limit, unless its disk has less. max_bytes takes nothing there. */
+static int64_t free_bytes_of(struct json_span jsz, const struct position *at,
+                             const struct api_reply *disks)
+{
+    const struct server_space space = server_space_read(json_get(jsz, "data"), at->is_in_memory);
+    int64_t bytes = wide_signed(at->bytes), unused = wide_count(wide_signed(at->max_bytes) - bytes);
+    for (const char *line = disks->body.text; line != NULL && *line != '\0';) {
+        struct json_span text = json_span(line, strcspn(line, "\n"));
+        struct watcher_report report;
+        if (watcher_report_parse(text, &report) && report.disk.is_known &&
+            json_is_text(jsz, "server.name", report.server)) {
+            return wide_least(server_space_free(&space),
+                              wide_add(wide_signed(report.disk.free_bytes), unused));
+        }
+        line += text.length + (line[text.length] != '\0' ? 1 : 0);
+    }
+    return server_space_free(&space);
+}
+
+/* Concurrent moves share the requests, which go through the step's target region.
+ * at: the stream that needs space; NULL if the servers are only counted. */
+static enum fs_status query_servers(struct step_ctx *ctx, const char *region,
+                                    const struct position *at, int64_t wait_ns, struct servers *out,
+                                    struct err *err)
+{
+    struct api_reply reply = {0}, disks = {0};
+    if (at != NULL && !at->is_in_memory) {
+        query_disks(ctx, &disks);
+    }
     const struct api_request request = {.region = ctx->step->expect,
                                         .is_system = true,
                                         .is_gathered = true,
@@ -178,9 +219,7 @@ static enum fs_status query_servers(struct step_ctx *ctx, const char *region, bo
     for (const char *line = reply.body.text; status == ST_OK && line != NULL && *line != '\0';) {
         struct json_span jsz = json_span(line, strcspn(line, "\n"));
         if (json_is_text(jsz, "server.cluster", region) && out->count < SERVERS_MOST) {
-            const struct server_space space =
-                server_space_read(json_get(jsz, "data"), is_in_memory);
-            add_server(out, server_space_free(&space));
+            add_server(out, at != NULL ? free_bytes_of(jsz, at, &disks) : 0);
             out->tagged += placement_matches_tags(json_get(jsz, "server.tags"),
                                                   json_get(relocate_declared_of(ctx), "tags"))
                                ? 1
@@ -188,6 +227,7 @@ static enum fs_status query_servers(struct step_ctx *ctx, const char *region, bo
         }
         line += jsz.length + (line[jsz.length] != '\0' ? 1 : 0);
     }
+    api_reply_end(&disks);
     api_reply_end(&reply);
     return status;
 }
@@ -203,8 +243,7 @@ static bool moves_by_tags(struct step_ctx *ctx, const struct position *at)
     struct servers servers;
     return tags.length > 0 &&
            ((tags.length == planned.length && memcmp(tags.text, planned.text, tags.length) == 0) ||
-            (query_servers(ctx, ctx->step->expect, false, GATHER_MOST_NS, &servers, NULL) ==
-                 ST_OK &&
+            (query_servers(ctx, ctx->step->expect, NULL, GATHER_MOST_NS, &servers, NULL) == ST_OK &&
              servers.tagged >= at->replicas));
 }
 
@@ -294,8 +333,7 @@ static enum fs_status check_server_space(struct step_ctx *ctx, const struct posi
     struct servers servers = {0};
     size_t fitting = 0;
     for (int64_t wait_ns = GATHER_FIRST_NS; wait_ns <= GATHER_MOST_NS; wait_ns *= 4) {
-        enum fs_status status =
-            query_servers(ctx, region, at->is_in_memory, wait_ns, &servers, err);
+        enum fs_status status = query_servers(ctx, region, at, wait_ns, &servers, err);
         if (status != ST_OK) {
             return status;
         }
@@ -436,7 +474,7 @@ static void note_leader(struct watch *watch, bool has_leader)
 static bool is_region_up(struct step_ctx *ctx, const char *region)
 {
     struct servers servers;
-    return query_servers(ctx, region, false, GATHER_MOST_NS, &servers, NULL) == ST_OK &&
+    return query_servers(ctx, region, NULL, GATHER_MOST_NS, &servers, NULL) == ST_OK &&
            servers.count > 0;
 }
 

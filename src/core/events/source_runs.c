@@ -125,6 +125,7 @@ static void print_run_name(const struct run_row *row, char out[CHANGE_TEXT_BYTES
     bool is_of_from = (row->traits & RUN_ONLY_FENCES) != 0 ||
                       text_equal(row->verb, name_of(&names_plan_verb, VERB_UNFENCE)) ||
                       text_equal(row->verb, name_of(&names_plan_verb, VERB_RETIRE)) ||
+                      text_equal(row->verb, name_of(&names_plan_verb, VERB_CLEAR)) ||
                       text_equal(row->verb, name_of(&names_plan_verb, VERB_OFFLINE));
     run_switch_route(row->verb, &from, &to);
     line_set(out, CHANGE_TEXT_BYTES, or_else(row->verb, "a run"));

@@ -230,7 +230,7 @@ DECLARE(retain, LIST(UPDATES));
 DECLARE(move, LIST(STREAM(SOMETIMES, "LEADER.STEPDOWN.{stream}"), UPDATES,
                    LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "DELETE.{stream}.*"),
                    CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*"), APP(SOMETIMES, "$JS.API.INFO"),
-                   JSZ(SOMETIMES), CANCELS(SOMETIMES)));
+                   JSZ(SOMETIMES), SYS(SOMETIMES, WATCHER_STATUS_SUBJECT), CANCELS(SOMETIMES)));
 DECLARE(renew_tail,
         LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
         .any = TAIL);
@@ -239,6 +239,14 @@ DECLARE(end_copy, LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"),
 DECLARE(supersede, LIST(STREAM(REQUIRED, "DELETE.{stream}")), .deletes_stream = true);
 DECLARE(detach, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
         .deletes_stream = true, .any = ORIGIN | MIRROR | TAIL);
+
+DECLARE(clear,
+        LIST(SYS(REQUIRED, WATCHER_FOLDERS_SUBJECT ".*"),
+             SYS(REQUIRED, WATCHER_DELETE_SUBJECT ".*"),
+             OWN(REQUIRED, "$JS.API.STREAM.INFO.FARSHORE_JOURNAL"),
+             OWN(REQUIRED, "$JS.API.STREAM.UPDATE.FARSHORE_JOURNAL"),
+             STREAM(SOMETIMES, "INFO.{stream}")),
+        .is_never_urgent = true);
 
 DECLARE(setup, LIST(OWN(REQUIRED, "$JS.API.STREAM.INFO.KV_FARSHORE_LOCK"),
                     OWN(REQUIRED, "$JS.API.STREAM.CREATE.KV_FARSHORE_LOCK"),

@@ -92,6 +92,11 @@ static uint32_t hash_server(const char *name)
     return (uint32_t)hash_finish(hash_text(HASH_SEED, name)) | 1;
 }
 
+static uint32_t hash_id(uint64_t id)
+{
+    return id != 0 ? (uint32_t)(id ^ id >> 32) | 1 : 0;
+}
+
 /* A watcher's folder has both names, and an export only the id. */
 static void add_replica(struct tail_record *record, struct tail_replica replica)
 {
@@ -121,8 +126,7 @@ uint64_t tail_record_add_replicas(struct tail_record *record, struct json_span f
         int64_t written_ns = 0;
         uint64_t id = json_u64(list.item, "id");
         bool is_watched = json_get_text(list.item, "server", server, sizeof(server));
-        const struct tail_replica replica = {id != 0 ? (uint32_t)(id ^ id >> 32) | 1 : 0,
-                                             is_watched ? hash_server(server) : 0};
+        const struct tail_replica replica = {hash_id(id), is_watched ? hash_server(server) : 0};
         record->replicas = larger(record->replicas, json_u64(list.item, "replicas"));
         if (json_get_time(list.item, "written", &written_ns) && written_ns > record->written_ns) {
             record->written_ns = written_ns;
@@ -148,6 +152,19 @@ bool tail_record_has_server(const struct tail_record *record, const char *server
     return false;
 }
 
+bool tail_record_has_folder(const struct tail_record *record, const char *server, uint64_t id,
+                            uint64_t last_seq)
+{
+    /* The record has one id for each server, whose other folders have the same replica's messages. */
+    bool is_read = record->origin_created_ns > 0 && record->gaps.count == 0 &&
+                   tail_record_has_server(record, server);
+    for (size_t i = 0; i < record->read_count && id != 0; i++) {
+        is_read = is_read || record->read[i].id == hash_id(id);
+    }
+    return is_read && !record->is_partial &&
+           last_seq <= larger(record->imported_seq, record->after_seq);
+}
+
 /* ---- the stored form ---- */
 
 bool tail_record_parse(struct json_span object, struct tail_record *out)
@@ -157,6 +174,7 @@ bool tail_record_parse(struct json_span object, struct tail_record *out)
         {"lost_at_least", JSON_AS_U64(struct tail_record, lost_at_least)},
         {"origin_created", JSON_AS_TIME(struct tail_record, origin_created_ns)},
         {"gates", JSON_AS_BOOL(struct tail_record, has_gates)},
+        {"partial", JSON_AS_BOOL(struct tail_record, is_partial)},
         {"reconciled", JSON_AS_BOOL(struct tail_record, is_reconciled)},
         {"imported", JSON_AS_BOOL(struct tail_record, is_imported)},
         {"imported_seq", JSON_AS_U64(struct tail_record, imported_seq)},
@@ -212,6 +230,9 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
         json_time(&json, "origin_created", record->origin_created_ns);
     }
     json_bool(&json, "gates", record->has_gates);
+    if (record->is_partial) {
+        json_bool(&json, "partial", true);
+    }
     if (record->is_reconciled) {
         json_bool(&json, "reconciled", true);
     }

@@ -95,6 +95,29 @@ bool watcher_fetch_parse(struct json_span object, struct watcher_fetch *out)
            json_get_u64(object, "chunk", &out->chunk);
 }
 
+bool watcher_folder_parse(struct json_span object, struct watcher_folder *out)
+{
+    *out = (struct watcher_folder){.is_unidentified = json_is_true(object, "unidentified")};
+    return read_name(object, "account_key", out->account_key) &&
+           read_name(object, "stream", out->stream) && read_name(object, "stamp", out->stamp);
+}
+
+void watcher_folder_put(const struct watcher_folder *folder, struct json_out *out)
+{
+    json_text(out, "account_key", folder->account_key);
+    json_text(out, "stream", folder->stream);
+    json_text(out, "stamp", folder->stamp);
+    if (folder->is_unidentified) {
+        json_bool(out, "unidentified", true);
+    }
+}
+
+bool watcher_folder_equal(const struct watcher_folder *a, const struct watcher_folder *b)
+{
+    return strcmp(a->stream, b->stream) == 0 && strcmp(a->stamp, b->stamp) == 0 &&
+           strcmp(a->account_key, b->account_key) == 0 && a->is_unidentified == b->is_unidentified;
+}
+
 void watcher_fetch_put_label(const struct watcher_fetch *fetch, const char *server,
                              struct strbuf *out)
 {

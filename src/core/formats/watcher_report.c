@@ -20,6 +20,14 @@ void watcher_report_put(const struct watcher_report *report, struct strbuf *out)
     json_text(&json, "store_problem", report->store_problem);
     json_text(&json, "login_problem", report->login_problem);
     json_text(&json, "server_problem", report->server_problem);
+    json_text(&json, "lock_account", report->lock_account);
+    json_bool(&json, "stalled", report->is_stalled);
+    if (report->disk.is_known) {
+        json_uint(&json, "free_bytes", report->disk.free_bytes);
+        json_uint(&json, "folders", report->disk.folders);
+        json_uint(&json, "folder_bytes", report->disk.folder_bytes);
+        json_text(&json, "folder_streams", report->disk.streams);
+    }
     json_close(&json, '}');
 }
 
@@ -36,10 +44,16 @@ bool watcher_report_parse(struct json_span object, struct watcher_report *out)
         {"store_problem", JSON_AS_TEXT(struct watcher_report, store_problem)},
         {"login_problem", JSON_AS_TEXT(struct watcher_report, login_problem)},
         {"server_problem", JSON_AS_TEXT(struct watcher_report, server_problem)},
+        {"lock_account", JSON_AS_TEXT(struct watcher_report, lock_account)},
+        {"stalled", JSON_AS_BOOL(struct watcher_report, is_stalled)},
+        {"folders", JSON_AS_U64(struct watcher_report, disk.folders)},
+        {"folder_bytes", JSON_AS_U64(struct watcher_report, disk.folder_bytes)},
+        {"folder_streams", JSON_AS_TEXT(struct watcher_report, disk.streams)},
         {0}};
     *out = (struct watcher_report){0};
     if (json_decode_strict(object, fields, out) && out->server[0] != '\0' &&
         out->self_fence_ns >= 0) {
+        out->disk.is_known = json_get_u64(object, "free_bytes", &out->disk.free_bytes);
         return true;
     }
     *out = (struct watcher_report){0};

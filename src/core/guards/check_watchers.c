@@ -7,6 +7,7 @@
  */
 #include "check_watchers.h"
 
+#include "check_fencing.h"
 #include "farshore/base/text.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account_api.h"
@@ -101,12 +102,15 @@ static void judge_settings(struct ready_ctx *ctx, const struct ready_server *ser
         WARN_OF(ctx, server, "correct the watcher's --region", "its watcher runs for region ",
                 watcher->region, ", but the server is in ", server->region);
     }
-    if (watcher->self_fence_ns != ctx->facts->self_fence_ns) {
-        WARN_OF(ctx, server, "set the same gate.self_fence here and in the gate's configuration",
+    if (watcher->self_fence_ns != ready_lease_ns(ctx)) {
+        WARN_OF(ctx, server,
+                "install the output of `farshore setup gate config` again: it needs this "
+                "gate.self_fence, and the arbiter among its regions",
                 "self-fencing is ", print_lease(&own, watcher->self_fence_ns),
-                " in its watcher, but ", print_lease(&configured, ctx->facts->self_fence_ns),
+                " in its watcher, but ", print_lease(&configured, ready_lease_ns(ctx)),
                 " in this configuration, by which plans describe it");
     }
+    ready_judge_lock_account(ctx, server->name, watcher->lock_account);
     /* Where the old origins are fenced on their return, a gate has nothing to do. */
     if (!server->has_gate && ctx->strategy->fence != FENCE_ON_RETURN) {
         WARN_OF(ctx, server, "start the server through a gate, and tag it: `farshore setup gate`",
@@ -187,8 +191,8 @@ static void report(struct ready_ctx *ctx, const struct watcher_counts *counts)
     }
     if (counts->working + counts->unknown < counts->servers) {
         EVIDENCE(ctx, "; the others are unprotected in a network outage or on a frozen machine");
-    } else if (ctx->facts->self_fence_ns > 0) {
-        EVIDENCE(ctx, "; self-fencing after ", ready_print_time(&lease, ctx->facts->self_fence_ns));
+    } else if (ready_lease_ns(ctx) > 0) {
+        EVIDENCE(ctx, "; self-fencing after ", ready_print_time(&lease, ready_lease_ns(ctx)));
     } else {
         EVIDENCE(ctx, "; without self-fencing, a network outage can give a lock two holders, and "
                       "end consumers' loops");
@@ -198,6 +202,7 @@ static void report(struct ready_ctx *ctx, const struct watcher_counts *counts)
 static void check_watchers(struct ready_ctx *ctx)
 {
     struct watcher_counts counts = {0};
+    ready_judge_self_fence(ctx);
     if (!view_has_system_account(ctx->model)) {
         ready_leave_unchecked(ctx, "the watchers are");
         return;

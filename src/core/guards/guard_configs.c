@@ -229,7 +229,7 @@ const struct guard guard_configs = {
     .judge = check_configs,
     .day = {.check = "coverage", .remedy = "remove what keeps the stream out of the plan"},
     .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES |
-              VERB_REPAIRS | VERB_ONLY_FLAGS,
+              VERB_REPAIRS | VERB_ONLY_FLAGS | VERB_ONLY_CLEARS,
     .waiver = WAIVE_WARN,
     .accepts = "that streams are left out, deleted or outdated",
     .remedy = "Correct what the plan lists for the stream, or name only the other streams with "

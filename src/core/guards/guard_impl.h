@@ -124,7 +124,9 @@ struct guard {
     GUARD(clients)                                                                                 \
     GUARD(both_locks)                                                                              \
     GUARD(declarations)                                                                            \
-    GUARD(waiting)
+    GUARD(waiting)                                                                                 \
+    GUARD(disks)                                                                                   \
+    GUARD(unrecovered_folders)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

@@ -397,8 +397,8 @@ const struct guard guard_cooldown = {
     .judge = check_cooldown,
     .day = {.remedy = "finish the earlier run with `farshore run --resume RUN`, or give it up in "
                       "the console (:run)"},
-    .except =
-        VERB_ONLY_ELECTS | VERB_ONLY_FENCES | VERB_ONLY_KUBERNETES | VERB_REPAIRS | VERB_ONLY_FLAGS,
+    .except = VERB_ONLY_ELECTS | VERB_ONLY_FENCES | VERB_ONLY_KUBERNETES | VERB_REPAIRS |
+              VERB_ONLY_FLAGS | VERB_ONLY_CLEARS,
     .waiver = WAIVE_WARN,
     .accepts = "a new run despite an unfinished or recent one",
     .remedy = "Finish the earlier run with `farshore run --resume RUN`, or accept a new run with "

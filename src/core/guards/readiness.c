@@ -48,6 +48,7 @@
     X(ready_check_gate)                                                                            \
     X(ready_check_watchers)                                                                        \
     X(ready_check_reclaim)                                                                         \
+    X(ready_check_disks)                                                                           \
     X(ready_check_logins)                                                                          \
     X(ready_check_privileges)                                                                      \
     X(ready_check_clock)                                                                           \

@@ -29,6 +29,7 @@
     SOURCE(servers) \
     SOURCE(wiring) \
     SOURCE(transfer) \
+    SOURCE(watchers) \
     SOURCE(meta) \
     SOURCE(account_api) \
     SOURCE(probes) \
@@ -86,6 +87,8 @@ struct model {
     struct link_row *links;
     uint32_t link_count, link_capacity, link_limit;
     struct transfer_tables transfer;
+    struct watcher_row *watchers;
+    uint32_t watcher_count, watcher_capacity;
     struct meta_state meta;
     struct account_table accounts;
     struct account_api_tables account_api;

@@ -97,6 +97,21 @@ struct server_row {
     struct server_wiring wiring;
 };
 
+/* A watcher that has responded, or that a server with a gate should have. It may precede its server. */
+struct watcher_row {
+    char *server, *region;
+    char *problem, *folder_streams; /* as in evt_watcher, like the numbers */
+    int64_t free_bytes, folders, folder_bytes;
+    int64_t reply_mono_ns; /* NEVER */
+    uint32_t misses;       /* polls in a row without its reply, up to WATCHER_MISSES */
+    bool has_replied;      /* since the last poll ended */
+    bool is_stalled, is_denied;
+};
+#define WATCHER_MISSES 2
+
+/* The watcher of a server; NULL if it has none. */
+struct watcher_row *watcher_of(const struct model *model, const struct server_row *server);
+
 struct link_row {
     uint32_t from, to; /* regions */
     enum link_state state;

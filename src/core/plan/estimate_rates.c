@@ -50,6 +50,7 @@ static const struct kind_rate {
     [DO_MOVE] = {2500, 20, 80},
     [DO_FOLLOW] = {1500, 20, 1},
     [DO_RENEW_TAIL] = {100, 8, 4},
+    [DO_CLEAR] = {300, 10, 2},
     [DO_LEAD] = {2000, 6, 0},
     [DO_REMOVE_PEER] = {1000, 6, 1},
     [DO_FLIP] = {3000, 0, 0}, /* until all authoritative servers have the change */

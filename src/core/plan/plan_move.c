@@ -18,6 +18,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
 #include "farshore/core/promoted.h"
+#include "plan_clear.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
 #include "plan_unpaired.h"
@@ -394,6 +395,9 @@ static void add_copies(struct plan_ctx *ctx)
     }
     plan_note_other_imports(ctx);
     plan_note_watchers(ctx);
+    if (verb_has(plan->verb, VERB_DEMOTES)) {
+        plan_add_clearing(ctx);
+    }
 }
 
 /* ---- the verbs ---- */

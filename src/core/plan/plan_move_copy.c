@@ -29,6 +29,7 @@
 #include "farshore/core/relocate.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
+#include "plan_clear.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
 #include "plan_unpaired.h"
@@ -71,6 +72,7 @@ const char *plan_move_copy_in(struct plan_ctx *ctx, const struct plan_stream *st
 struct copy_need {
     int64_t bytes;       /* of the copy */
     int64_t moved_bytes; /* of the larger of the origin and its mirror */
+    int64_t held_bytes;  /* that the origin stores */
     int64_t grown_bytes; /* by which the mirror is larger than the origin */
     int64_t replicas;
     bool is_in_memory, is_reserved;
@@ -88,6 +90,7 @@ static struct copy_need need_of(const struct plan_ctx *ctx, const struct plan_st
     bool moves = stream->is_relocated && verb_has(ctx->plan->verb, VERB_MOVES_LIVE);
     return (struct copy_need){
         .bytes = wide_later(held, reserved),
+        .held_bytes = held,
         .moved_bytes = moves ? wide_later(own, mirrored) : 0,
         .grown_bytes =
             stream->is_detached || plan_gives_first_mirror(stream) ? 0 : wide_count(mirrored - own),
@@ -96,11 +99,15 @@ static struct copy_need need_of(const struct plan_ctx *ctx, const struct plan_st
         .is_reserved = reserved > 0};
 }
 
+static bool gets_origin(const struct plan *plan, size_t side)
+{
+    return verb_has(plan->verb, VERB_RETURNS_HOME) == (side == 0);
+}
+
 /* What a server of the region gives up for the stream: its copy, and what then moves there. */
 static int64_t server_need(const struct plan *plan, const struct copy_need *need, size_t side)
 {
-    bool gets_origin = verb_has(plan->verb, VERB_RETURNS_HOME) == (side == 0);
-    return wide_add(need->bytes, gets_origin ? need->moved_bytes : need->grown_bytes);
+    return wide_add(need->bytes, gets_origin(plan, side) ? need->moved_bytes : need->grown_bytes);
 }
 
 /* True unless the region's servers have reported too little space. */
@@ -168,7 +175,14 @@ static const char *take_space(struct plan_ctx *ctx, const struct plan_stream *st
         }
         int64_t *bytes = &budget->server_bytes[side][need.is_in_memory];
         *bytes = wide_add(*bytes, server_need(plan, &need, side));
-        if (!fits_servers(ctx, region, &need, *bytes)) {
+        int64_t copies = need.is_in_memory                                 ? 0
+                         : need.moved_bytes > 0 && gets_origin(plan, side) ? 2
+                                                                           : 1;
+        budget->disk_bytes[side] =
+            wide_add(budget->disk_bytes[side], wide_scale(need.held_bytes, copies, 1));
+        if (!fits_servers(ctx, region, &need, *bytes) ||
+            !plan_disks_may_fit(ctx->model, plan, ctx->facts, region, budget->disk_bytes[side],
+                                need.replicas)) {
             return JOIN(plan, "the servers of ", region, " lack the free space");
         }
         bytes = &budget->account_bytes[need.is_in_memory];

@@ -17,6 +17,7 @@ struct copy_request {
 /* What the copies of a plan's earlier streams take. Zero it for the first stream. */
 struct copy_budget {
     int64_t server_bytes[2][2]; /* on one server, by region and by is_in_memory */
+    int64_t disk_bytes[2];      /* the same on its disk, where max_bytes reserves nothing */
     const char *account;        /* of the last stream */
     int64_t account_bytes[2], account_streams;
 };

@@ -44,6 +44,7 @@ static const struct {
                      PHASE_OTHER},
     [VERB_REPAIR] = {"mirror", "repaired", PHASE_REPAIR},
     [VERB_OFFLINE] = {"server", "flagged offline", PHASE_OFFLINE},
+    [VERB_CLEAR] = {NULL, "the set-aside folders are deleted", PHASE_OTHER},
 };
 
 static bool is_moved(const struct plan_stream *stream)

@@ -739,11 +739,12 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
 
 const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream)
 {
-    const struct tail_record record = {.after_seq = plan_recorded(stream, "settled_seq"),
-                                       .lost_at_least = plan_recorded(stream, "lost_at_least"),
-                                       .origin_created_ns =
-                                           wide_signed(plan_recorded(stream, "origin_created_ns")),
-                                       .has_gates = stream->naming.tail == PLAN_TAIL_GATE};
+    const struct tail_record record = {
+        .after_seq = plan_recorded(stream, "settled_seq"),
+        .lost_at_least = plan_recorded(stream, "lost_at_least"),
+        .origin_created_ns = wide_signed(plan_recorded(stream, "origin_created_ns")),
+        .has_gates = stream->naming.tail == PLAN_TAIL_GATE,
+        .is_partial = stream->naming.has_skipped || stream->is_partial};
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     tail_record_put(&record, &text);

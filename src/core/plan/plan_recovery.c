@@ -17,7 +17,7 @@
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
-#include "plan_impl.h"
+#include "plan_clear.h"
 
 #define CREATED_SKEW_NS (5 * NS_PER_S) /* each replica dates the stream by its own clock */
 
@@ -113,6 +113,15 @@ static const char *find_mismatch(const struct plan_ctx *ctx, const struct plan_s
                : NULL;
 }
 
+bool plan_folder_is_of_record(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const struct tail_record *record, const struct plan_import *folder)
+{
+    /* An export leaves out the messages up to its own after_seq. */
+    return is_of(folder, stream) && folder->after_seq <= record->after_seq &&
+           find_mismatch(ctx, stream, &(struct tail){.record = *record, .has_record = true},
+                         folder) == NULL;
+}
+
 /* The bucket that took the name was created after the failover's delete, so both were written to. */
 static bool had_two_writers(const struct plan_ctx *ctx, const struct plan_stream *stream,
                             const struct plan_import *folder)
@@ -130,7 +139,7 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
     strbuf_init(&text, ctx->plan->alloc);
     struct json_out out = json_out(&text);
     struct tail_record *record = &tail->record;
-    /* Watchers keep folders for ever, so theirs count only while the record awaits them. A run that
+    /* A folder stays after it is read, so the watchers' count only while the record awaits them. A run that
      * has deleted the mirror is past its copy, and has left no record of it. */
     bool asks_watchers =
         tail->has_record && !record->is_imported &&

@@ -31,6 +31,7 @@
 #include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
 #include "plan_accounts.h"
+#include "plan_clear.h"
 #include "plan_move_copy.h"
 #include "plan_unfinished.h"
 #include "plan_unpaired.h"
@@ -680,6 +681,7 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
                       is_retained ? ",\"retention\":\"limits\"}" : "}");
     step->expect = region;
     plan_add_value(step, PLAN_SOURCE, plan_quote(plan, other));
+    plan_add_watcher_count(ctx, step, region);
     if (declared != NULL) {
         plan_add_value(step, RELOCATE_DECLARED, declared);
     }

@@ -12,6 +12,7 @@
 #include "farshore/core/json_decode.h"
 #include "farshore/core/plan.h"
 #include "farshore/core/plan_kube_facts.h"
+#include "plan_clear.h"
 #include "plan_phrase.h"
 #include "plan_waivers.h"
 
@@ -54,6 +55,9 @@ static uint64_t count_of(const struct plan *plan)
     uint64_t moving = 0;
     if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         return plan->kube != NULL ? plan->kube->object_count : 0;
+    }
+    if (verb_has(plan->verb, VERB_ONLY_CLEARS)) {
+        return (uint64_t)plan_count_cleared(plan);
     }
     if (verb_has(plan->verb, VERB_ONLY_FLAGS)) {
         for (uint32_t i = 0; i < plan->step_count; i++) {

@@ -276,6 +276,7 @@ void plan_live_facts_end(struct plan_live_facts *received)
 {
     api_permissions_end(&received->permissions);
     tail_imports_end(&received->watched);
+    free(received->deletable);
     free(received->kube);
     free(received->keys);
     free(received->usages);
@@ -332,7 +333,8 @@ void plan_take_live_facts(const struct plan_live_facts *received, struct plan_fa
     facts->room = received->room;
     facts->link_result = received->link_result;
     facts->watched = (struct plan_watched){received->watched.rows, received->watched.count,
-                                           received->watcher_notes};
+                                           received->watcher_notes, received->deletable,
+                                           received->deletable_count};
     facts->moves = received->moves;
     facts->membership = received->membership;
     facts->copies = received->copies;

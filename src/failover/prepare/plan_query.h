@@ -28,6 +28,8 @@ struct plan_live_facts {
     const char *link_result;
     struct tail_imports watched; /* the watchers' folders; replan */
     const char *watcher_notes;
+    struct plan_folder *deletable; /* replan */
+    size_t deletable_count;
     struct plan_copies copies;         /* replan */
     struct plan_copy *copy_rows;       /* storage for `copies` */
     struct plan_moves moves;           /* unfinished moves; replan */
@@ -81,7 +83,7 @@ void plan_fetch_capacity(struct api *api, const struct plan *plan,
 /* Fetch the stored test of the link, for a failover across domains. Part of plan_fetch(). */
 void plan_fetch_link(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
-/* List the watchers' folders, if the verb copies from them. Part of plan_fetch(). */
+/* List the watchers' folders, if the verb copies from them or deletes them. Part of plan_fetch(). */
 void plan_fetch_watched(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
 /* Fetch the unfinished moves, if the verb changes the regions' roles. Part of plan_fetch(). */

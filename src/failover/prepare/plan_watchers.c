@@ -14,6 +14,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/permission.h"
 #include "farshore/core/watcher_fetch.h"
+#include "farshore/core/wide.h"
 #include "plan_query.h"
 
 #define STATUS_WAIT_NS (2 * NS_PER_S)
@@ -92,14 +93,35 @@ static void add_note(struct watcher_query *query, const char *server, const char
     STRBUF_PUT(&query->notes, "the watcher of ", server, " cannot ", what, ": ", why, "\n");
 }
 
+/* Only a watcher that reports a folder's size can delete it. */
+static void add_deletable(struct plan_live_facts *received, const char *server,
+                          struct json_span listed, size_t import)
+{
+    struct plan_folder row = {.bytes = wide_signed(json_u64(listed, "bytes")), .import = import};
+    if (!json_has(listed, "bytes") || !watcher_folder_parse(listed, &row.name) ||
+        (row.server = ready_text(&received->texts, server)) == NULL) {
+        return;
+    }
+    struct plan_folder *rows =
+        reallocarray(received->deletable, received->deletable_count + 1, sizeof(*rows));
+    if (rows != NULL) {
+        rows[received->deletable_count++] = row;
+        received->deletable = rows;
+    }
+}
+
 static void take_page(struct watcher_query *query, const char *server, struct json_span page)
 {
     char problem[WATCHER_PROBLEM_BYTES], stream[WATCHER_NAME_BYTES], what[2 * WATCHER_NAME_BYTES];
     for (struct json_list list = json_list(page, "folders"); json_list_object(&list);) {
         struct err err = {0};
         bool has_problem = json_get_text(list.item, "problem", problem, sizeof(problem));
-        if (tail_imports_add_listed(&query->received->watched, server, list.item, &err) != ST_OK ||
-            has_problem) {
+        struct tail_imports *imports = &query->received->watched;
+        bool has_head = json_has(list.item, "head");
+        bool is_added =
+            has_head && tail_imports_add_listed(imports, server, list.item, &err) == ST_OK;
+        add_deletable(query->received, server, list.item, is_added ? imports->count : 0);
+        if (has_head != is_added || has_problem) {
             (void)json_get_text(list.item, "stream", stream, sizeof(stream));
             (void)snprintf(what, sizeof(what), "read all of a folder of %s", stream);
             add_note(query, server, what, has_problem ? problem : err.text);
@@ -126,7 +148,7 @@ static void take_listing(struct watcher_query *query, const char *server)
     take_page(query, server, page);
     for (uint64_t skip = 0; json_u64(page, "next") > skip;) {
         skip = json_u64(page, "next");
-        (void)snprintf(body, sizeof(body), "{\"skip\":%" PRIu64 "}", skip);
+        (void)snprintf(body, sizeof(body), "{\"all\":true,\"skip\":%" PRIu64 "}", skip);
         (void)api_read(query->api, &request, &reply, NULL);
         page = json_span_buf(&reply.body);
         take_page(query, server, page);
@@ -183,6 +205,7 @@ static void list_folders(struct watcher_query *query)
     }
     if (!has_all_pages(query)) {
         request.subject = WATCHER_FOLDERS_SUBJECT;
+        request.body = "{\"all\":true}";
         request.wait_ns = PAGE_WAIT_NS;
         request.is_seen = has_all_pages;
         (void)api_read(query->api, &request, &query->pages, NULL);
@@ -202,7 +225,8 @@ void plan_fetch_watched(struct api *api, const struct plan *plan, struct plan_li
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         is_wanted = is_wanted || plan->streams[i].is_relocated;
     }
-    if (!is_wanted || (plan->verb != VERB_RECONCILE && !verb_has(plan->verb, VERB_DEMOTES))) {
+    is_wanted = is_wanted && (plan->verb == VERB_RECONCILE || verb_has(plan->verb, VERB_DEMOTES));
+    if (!is_wanted && !(verb_has(plan->verb, VERB_ONLY_CLEARS) && plan->to != NULL)) {
         return;
     }
     strbuf_init(&query.notes, alloc_heap());

@@ -28,9 +28,9 @@ void survey_ask_watchers(struct survey *survey)
     }
 }
 
-static const char *keep_problem(struct ready_facts *facts, const char *problem)
+static const char *keep_if_any(struct ready_facts *facts, const char *text)
 {
-    return problem[0] != '\0' ? ready_text(facts, problem) : NULL;
+    return text[0] != '\0' ? ready_text(facts, text) : NULL;
 }
 
 void survey_take_watcher(struct survey_link *link, size_t region,
@@ -51,9 +51,13 @@ void survey_take_watcher(struct survey_link *link, size_t region,
             server->watcher = (struct ready_watcher){
                 .is_running = TRI_YES,
                 .region = ready_text(facts, report.region),
-                .store_problem = keep_problem(facts, report.store_problem),
-                .login_problem = keep_problem(facts, report.login_problem),
-                .server_problem = keep_problem(facts, report.server_problem),
+                .store_problem = keep_if_any(facts, report.store_problem),
+                .login_problem = keep_if_any(facts, report.login_problem),
+                .server_problem = keep_if_any(facts, report.server_problem),
+                .lock_account = keep_if_any(facts, report.lock_account),
+                .has_disk = report.disk.is_known,
+                .free_bytes =
+                    wide_add(wide_signed(report.disk.free_bytes), wide_signed(report.held_bytes)),
                 .self_fence_ns = report.self_fence_ns,
                 .released_early_bytes = wide_signed(report.released_early_bytes)};
         }

@@ -40,9 +40,11 @@ struct feed_request {
     bool needs_followers; /* is_leaders_only is left to the decoder, which keeps their consumers */
     bool is_to_all;       /* to every cluster; it has no window */
     bool is_connz, only_pending; /* of feed_connections.c; `kind` then means nothing */
-    bool is_leafz;               /* with is_connz: it is of feed_edges.c */
-    uint64_t clients_page; /* the page_id of feed_clients.c, or the round of feed_edges.c; else 0 */
-    int64_t busy_ns;       /* the link's busy_ns when it was sent */
+    bool is_leafz : 1;           /* with is_connz: it is of feed_edges.c */
+    bool is_to_watchers : 1;     /* of feed_watchers.c; `kind` then means nothing */
+    uint64_t
+        clients_page; /* the page_id of feed_clients.c, or a round of edges or watchers; else 0 */
+    int64_t busy_ns;  /* the link's busy_ns when it was sent */
 };
 
 /* Why no server answers on a connection that is up. A user outside the system account connects
@@ -112,6 +114,15 @@ struct feed_edges {
     bool may_have_link; /* a leaf node may be another region's server */
 };
 
+/* A region's polls of its watchers: feed_watchers.c. */
+struct feed_watchers {
+    uint64_t round; /* the last one that began */
+    int via;        /* its route */
+    bool is_open;
+    int64_t next_ns;
+    int64_t denied_until_ns; /* of requests over this region's connection */
+};
+
 /* What identifies a region that is one server without a cluster. "" is not known. */
 struct feed_single {
     char connected_id[FEED_NAME_BYTES]; /* of the server that its connection led to last */
@@ -145,6 +156,7 @@ struct feed_region {
     struct feed_listing listing;
     struct feed_clients clients;
     struct feed_edges edges;
+    struct feed_watchers watchers;
     int64_t configs_ns;                         /* of the last request for configs */
     int64_t contact_ns, back_ns;                /* last reply; end of the last silence; 0 never */
     int64_t streams, streams_next;              /* most on one server, -1 unknown; being counted */
@@ -175,7 +187,7 @@ struct nats_feed {
     unsigned note_count;
     struct feed_connections *connections; /* NULL before their first poll; partly shared */
 
-    bool lists_clients;
+    bool lists_clients, polls_watchers;
     int64_t hurry_until_ns, clients_denied_until_ns, edges_denied_until_ns; /* 0 never */
 
     pthread_mutex_t clients_mutex;        /* its own, because counting a page takes milliseconds */
@@ -287,6 +299,15 @@ bool feed_edges_note_denial(struct feed_region *connection, const char *subject)
 void feed_edges_take_reply(struct feed_region *region, uint64_t round_id, struct json_span data);
 /* How many edges all regions had in their last rounds. Thread: the loop's. */
 int64_t feed_edges_count(const struct nats_feed *feed);
+
+/* feed_watchers.c: loop thread, except feed_watchers_take_reply() */
+void feed_watchers_poll(struct feed_region *region, int64_t now_ns);
+void feed_watchers_take_reply(struct nats_feed *feed, const struct feed_request *request,
+                              const struct nats_reply *reply);
+void feed_watchers_note_result(struct nats_feed *feed, const struct nats_result *result);
+/* The window of a request is over. was_sent: its silence means something. */
+void feed_watchers_end_round(struct feed_region *region, uint64_t round, bool was_sent);
+bool feed_watchers_note_denial(struct feed_region *connection, const char *subject);
 
 /* feed_connections.c */
 

@@ -51,6 +51,10 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
     const struct nats_message *message = reply->message;
     struct feed_request request;
     memcpy(&request, reply->request->tag, sizeof(request));
+    if (request.is_to_watchers) {
+        feed_watchers_take_reply(feed, &request, reply);
+        return;
+    }
     if (request.is_connz) {
         feed_connections_take_reply(connection, &request, message);
         return;
@@ -104,6 +108,13 @@ bool feed_on_result(void *context, const struct nats_result *result)
 {
     const struct reply_summary *summary = result->data;
     struct feed_region *connection = result->request->link->context;
+    struct nats_feed *feed = context;
+    struct feed_request request;
+    memcpy(&request, result->request->tag, sizeof(request));
+    if (request.is_to_watchers) {
+        feed_watchers_note_result(feed, result);
+        return false;
+    }
     if (summary->is_empty) {
         feed_set_fault(connection, FAULT_ACCOUNT);
         feed_warn(
@@ -114,9 +125,6 @@ bool feed_on_result(void *context, const struct nats_result *result)
     }
     if (summary->counts) {
         feed_note_reply(context, result, summary->net_ns, summary->sizes.streams);
-        struct nats_feed *feed = context;
-        struct feed_request request;
-        memcpy(&request, result->request->tag, sizeof(request));
         feed_consumers_note_reply(&feed->regions[request.region], &request, &summary->sizes);
     }
     return summary->counts;

@@ -352,6 +352,7 @@ void feed_send_due(struct nats_feed *feed)
         feed_clients_poll(&feed->regions[i], now_ns);
         feed_edges_poll(&feed->regions[i], now_ns);
         poll_region(&feed->regions[i], now_ns);
+        feed_watchers_poll(&feed->regions[i], now_ns);
         identify_server(&feed->regions[i], now_ns);
         feed_consumers_continue(&feed->regions[i]);
     }
@@ -392,7 +393,10 @@ void feed_close_window(void *context, const struct nats_request *request)
     struct feed_request tag;
     memcpy(&tag, request->tag, sizeof(tag));
     struct feed_region *region = &feed->regions[tag.region];
-    if (tag.is_connz) {
+    if (tag.is_to_watchers) {
+        feed_watchers_end_round(region, tag.clients_page, request->state == NATS_REQUEST_SENT);
+    }
+    if (tag.is_connz || tag.is_to_watchers) {
         return;
     }
     if (request->state == NATS_REQUEST_SENT) { /* silence means nothing if it was not sent */

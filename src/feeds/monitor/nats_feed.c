@@ -251,7 +251,8 @@ static void on_error(void *context, struct nats_link *link, const struct nats_er
     }
     bool is_of_clients = feed_clients_note_denial(region, error->denied_subject);
     if (feed_connections_note_denial(region, error->denied_subject) || is_of_clients ||
-        feed_edges_note_denial(region, error->denied_subject)) {
+        feed_edges_note_denial(region, error->denied_subject) ||
+        feed_watchers_note_denial(region, error->denied_subject)) {
         return;
     }
     if (strstr(error->denied_subject, "$SYS.REQ.SERVER.PING") != NULL) {
@@ -347,6 +348,7 @@ enum fs_status nats_feed_open(struct nats_feed **out, const struct nats_feed_opt
     feed->interval_ns = options->interval_ns == 0 ? NS_PER_S : options->interval_ns;
     feed->consumers = options->consumers;
     feed->lists_clients = options->lists_clients;
+    feed->polls_watchers = options->polls_watchers;
     if (feed->interval_ns < LEAST_INTERVAL_NS) {
         feed->interval_ns = LEAST_INTERVAL_NS;
     }

@@ -1,10 +1,11 @@
 /*
- * digest.c - a short one-way digest of bytes that may be secret.
+ * digest.c - one-way digests of bytes that may be secret.
  *
  * See: tests/unit/config/steps/test_config_steps.c
  */
 #include "farshore/net/digest.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include <openssl/evp.h>
@@ -15,5 +16,16 @@ bool digest_short(const void *bytes, size_t count, uint32_t *out)
     bool is_done = EVP_Digest(bytes, count, all, NULL, EVP_sha256(), NULL) == 1;
     *out = (uint32_t)all[0] << 24 | (uint32_t)all[1] << 16 | (uint32_t)all[2] << 8 | all[3];
     explicit_bzero(all, sizeof(all));
+    return is_done;
+}
+
+bool digest_hex(const void *bytes, size_t count, char out[DIGEST_HEX_BYTES])
+{
+    unsigned char all[EVP_MAX_MD_SIZE];
+    bool is_done = EVP_Digest(bytes, count, all, NULL, EVP_sha256(), NULL) == 1;
+    out[0] = '\0';
+    for (size_t i = 0; is_done && i < DIGEST_HEX_BYTES / 2; i++) {
+        (void)snprintf(out + 2 * i, 3, "%02x", all[i]);
+    }
     return is_done;
 }

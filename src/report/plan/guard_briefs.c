@@ -47,6 +47,7 @@ static const struct brief warnings[] = {
     {"G33", "tail-lagging", "{n} may be lost for good (tail mirror lagged)"},
     {"G33", "tail-small", "{n} may be lost for good (tail mirror too small)"},
     {"G35", "small-gap", "readers that were ahead may skip new messages"},
+    {"G69", "unproved", "set-aside messages are deleted without proof of recovery"},
     {"G37", "unstarted-consumer", "a consumer may skip its waiting messages"},
     {"G48", "not-imported", "stranded messages stay missing until they are imported"},
     {"G54", "emptied", "created EMPTY; {n} left behind"},

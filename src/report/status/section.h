@@ -63,6 +63,7 @@ struct status_section {
     SECTION(verdicts,   0,  60,    70,    0) \
     SECTION(account,   55,  85,     0,   45) \
     SECTION(servers,   30,  80,    30,   90) \
+    SECTION(watchers, 210,  82,   200,  125) \
     SECTION(links,     40,  90,    40,   60) \
     SECTION(transfer, 190,  95,   190,    0) \
     SECTION(meta,      50, 100,    50,   50) \

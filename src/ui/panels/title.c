@@ -86,6 +86,11 @@ static enum severity title_trouble(const struct model *model, char *out, size_t 
             return SEV_WARN;
         }
     }
+    char watchers[WATCHER_WARNING_BYTES];
+    if (view_watcher_warning(model, watchers)) {
+        (void)snprintf(out, out_bytes, "%.80s", watchers);
+        return SEV_WARN;
+    }
     return dns_error_text(&dns, out, out_bytes);
 }
 

@@ -346,6 +346,10 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
         (void)add(out, wanted, RANK_LOSS, "%lld of %lld JetStream servers not responding",
                   (long long)silent, (long long)meta->size.number);
     }
+    if (wanted == SEV_WARN && facts->watchers[0] != '\0') {
+        segment_set_brief(add(out, wanted, RANK_LOSS, "%s", facts->watchers), RANK_OTHER,
+                          "watcher down");
+    }
 }
 
 static void add_all_ok(const struct top_facts *facts, struct headline *out)

@@ -11,6 +11,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_watchers.h"
 
 #include "ui/widgets/dns.h"
 #include "wall.h"
@@ -185,7 +186,7 @@ static void read_notice(const struct screen *screen, struct wall_facts *out)
     struct meta_view meta;
     struct dns_total_view dns;
     struct alarms_view alarms;
-    char lost[120];
+    char lost[120], watchers[WATCHER_WARNING_BYTES];
 
     view_alarms(screen->model, &alarms);
     out->unprotected = alarms.counts[ALARM_UNPROTECTED];
@@ -212,6 +213,9 @@ static void read_notice(const struct screen *screen, struct wall_facts *out)
         alarm_print(text, &alarms.first[alarms.worst], alarms.counts[alarms.worst] - 1);
         text_copy(out->notice, sizeof(out->notice), text);
         out->notice_severity = severity_of_alarm(alarms.worst);
+    } else if (out->has_data && view_watcher_warning(screen->model, watchers)) {
+        text_copy(out->notice, sizeof(out->notice), watchers);
+        out->notice_severity = SEV_WARN;
     } else if (lost[0] != '\0') {
         text_copy(out->notice, sizeof(out->notice), lost + strspn(lost, "! "));
         out->notice_severity = SEV_WARN;

@@ -17,6 +17,7 @@
 #include "farshore/core/view_outage.h"
 #include "farshore/core/view_run.h"
 #include "farshore/core/view_topology.h"
+#include "farshore/core/view_watchers.h"
 #include "farshore/core/witness.h"
 #include "farshore/ui/action.h"
 
@@ -49,7 +50,8 @@ struct top_facts {
     const char *retired;         /* a retired region; NULL none */
     struct moved_problem moved;
     struct alarms_view alarms;
-    const struct kube_overview *kube; /* NULL without Kubernetes */
+    char watchers[WATCHER_WARNING_BYTES]; /* the warning about them; "" none */
+    const struct kube_overview *kube;     /* NULL without Kubernetes */
     enum topology topology;
     bool has_domains; /* each with its own meta group, which the topology panel shows */
     bool can_fail_over;

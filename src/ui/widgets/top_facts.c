@@ -121,6 +121,7 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
     }
     read_regions(model, out);
     view_moved_problem(model, &out->moved);
+    (void)view_watcher_warning(model, out->watchers);
     worst = worst_region(model);
     if (worst != SIZE_MAX) {
         view_verdict(model, worst, &out->verdict);

@@ -178,8 +178,8 @@ def frozen_region(farshore):
             site.wait_for_watcher(name)
         check_fetch(site)
         for name in site.regions["east"]:
-            check(f"{name} has one folder, and was not killed once it was up to date", site.running[name].poll() is None
-                  and len(site.glob(name, "set-aside/streams/*/ORDERS/*")) == 1, log_of(site, name))
+            check(f"{name} has no folder after the failback, and was not killed once it was up to date", site.running[name].poll() is None
+                  and not site.glob(name, "set-aside/streams/*/ORDERS/*"), log_of(site, name))
 
 
 class Fuse(Relay):

@@ -10,6 +10,7 @@ fs_lab_test(keep_names_restored restored.py RUNS farshore PARTS EXTENDED tsan:ga
 fs_lab_test(keep_names_unrecovered unrecovered.py RUNS farshore PARTS)
 fs_lab_test(keep_names_reconcile_far reconcile_far.py RUNS farshore)
 fs_lab_test(keep_names_watcher watcher.py RUNS farshore PARTS)
+fs_lab_test(keep_names_disks disks.py RUNS farshore)
 fs_lab_test(keep_names_gate_tags gate_tags.py RUNS farshore)
 fs_lab_test(keep_names_gate_fetch gate_fetch.py RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_export gate_export.py RUNS farshore EXTENDED asan release@2.10)

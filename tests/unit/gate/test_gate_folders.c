@@ -8,10 +8,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/file.h"
 #include "farshore/core/watcher_fetch.h"
+#include "farshore/net/digest.h"
 #include "farshore/net/sealing.h"
 #include "gate/gate_folders.h"
 
@@ -51,7 +53,7 @@ enum fs_status __wrap_store_read_streams(const char *folder, const char *key, ta
     for (struct json_list rows = json_list(json_span_buf(&scene.meta_state), "");
          json_list_object(&rows);) {
         (void)json_get_text(rows.item, "stream.name", name, sizeof(name));
-        take(context, "SHOP", name, rows.item);
+        take(context, json_has(rows.item, "is_foreign") ? "OTHER" : "SHOP", name, rows.item);
     }
     return ST_OK;
 }
@@ -145,8 +147,8 @@ static int begin(void **state)
     assert_true(sealing_make_keys(&scene.keys));
     scene.fetch = (struct watcher_fetch){.account_key = "SHOP", .stream = "ORDERS", .stamp = "T-1"};
     memcpy(scene.fetch.key, scene.keys.public_key, sizeof(scene.fetch.key));
-    scene.folders = gate_folders_open(
-        &(struct gate_folders_options){.server = "n1", .store = scene.dir, .send = take_reply});
+    scene.folders = gate_folders_open(&(struct gate_folders_options){
+        .server = "n1", .store = scene.dir, .lock_account = "SHOP", .send = take_reply});
     exports = 0;
     return 0;
 }
@@ -272,6 +274,107 @@ static void transfers_beyond_the_limit_have_to_wait(void **state)
     }
 }
 
+#define ORDERS_FOLDER "set-aside/streams/SHOP/ORDERS/T-1"
+#define DELETION(server, folder)                                                                   \
+    "{\"server\":\"" server "\",\"folders\":[{\"account_key\":\"SHOP\"," folder "}]}"
+#define OF_T1 "\"stream\":\"ORDERS\",\"stamp\":\"T-1\""
+
+/* more: members of the journal's assignment, each with a comma. */
+static void confirm(const char *request, const char *more)
+{
+    char digest[DIGEST_HEX_BYTES];
+    assert_true(digest_hex(request, strlen(request), digest));
+    strbuf_reset(&scene.meta_state);
+    strbuf_printf(&scene.meta_state,
+                  "[{%s\"stream\":{\"name\":\"FARSHORE_JOURNAL\",\"metadata\":{\"farshore.clear\":"
+                  "\"%s\"}}}]",
+                  more, digest);
+}
+
+static void put_block(const char *folder)
+{
+    char path[FILE_PATH_BYTES];
+    make_folder(folder);
+    assert_int_equal(path_join(path, sizeof(path), scene.dir, folder, NULL), ST_OK);
+    assert_int_equal(dir_write(path, "1.blk", "block", 5, NULL), ST_OK);
+    assert_int_equal(
+        path_join(path, sizeof(path), scene.dir, "jetstream/SYS/_js_/_meta_/msgs", NULL), ST_OK);
+    assert_int_equal(dir_write(path, "1.blk", "log", 3, NULL), ST_OK);
+}
+
+/* The thread of the previous deletion may not have ended yet. */
+static bool is_deleted(const char *request)
+{
+    struct json_span reply;
+    while (json_is_text(reply = ask(gate_folders_delete, request), "retry", "busy")) {
+    }
+    return json_is_true(reply, "deleted");
+}
+
+static void only_the_request_that_the_locks_account_has_confirmed_deletes(void **state)
+{
+    static const char request[] = DELETION("n1", OF_T1);
+    (void)state;
+    put_block(ORDERS_FOLDER "/stream/msgs");
+    assert_false(is_deleted(request));
+    confirm(request, "\"is_foreign\":true,");
+    assert_false(is_deleted(request));
+    confirm(DELETION("n1", "\"stream\":\"JOBS\",\"stamp\":\"T-1\""), "");
+    assert_false(is_deleted(request));
+    confirm(DELETION("n2", OF_T1), "");
+    assert_false(is_deleted(DELETION("n2", OF_T1)));
+    assert_true(dir_has(scene.dir, ORDERS_FOLDER));
+    confirm(request, "");
+    assert_true(is_deleted(request) && is_deleted(request));
+    assert_false(dir_has(scene.dir, "set-aside/streams/SHOP") ||
+                 dir_has(scene.dir, "set-aside/deleting"));
+}
+
+static void a_deletion_cannot_leave_the_folders_of_streams(void **state)
+{
+    static const char request[] = DELETION("n1", "\"stream\":\"ORDERS\",\"stamp\":\"..\"");
+    (void)state;
+    put_block(ORDERS_FOLDER "/stream/msgs");
+    confirm(request, "");
+    assert_false(is_deleted(request));
+    assert_true(dir_has(scene.dir, ORDERS_FOLDER));
+}
+
+static void a_deletion_takes_the_hidden_folder_that_a_gate_has_linked(void **state)
+{
+    char target[FILE_PATH_BYTES], path[FILE_PATH_BYTES];
+    (void)state;
+    put_block("volume/.set-aside-1/msgs");
+    assert_int_equal(path_join(target, sizeof(target), scene.dir, "volume/.set-aside-1", NULL),
+                     ST_OK);
+    assert_int_equal(path_join(path, sizeof(path), scene.dir, ORDERS_FOLDER "/stream", NULL),
+                     ST_OK);
+    assert_int_equal(symlink(target, path), 0);
+    confirm(DELETION("n1", OF_T1), "");
+    assert_true(is_deleted(DELETION("n1", OF_T1)));
+    assert_true(dir_has(scene.dir, "volume") && !dir_has(scene.dir, "volume/.set-aside-1"));
+}
+
+static void unidentified_folders_are_counted_and_listed_only_on_request(void **state)
+{
+    struct watcher_disk disk;
+    (void)state;
+    put_block("set-aside/unidentified/SHOP/JOBS/T-2/stream/msgs");
+    put_block("set-aside/deleting/stream/msgs");
+    assert_null(strstr(ask(gate_folders_list, "").text, "JOBS"));
+    struct json_list list = json_list(ask(gate_folders_list, "{\"all\":true}"), "folders");
+    assert_true(json_list_object(&list) && json_list_object(&list));
+    assert_true(json_is_true(list.item, "unidentified") && !json_has(list.item, "head"));
+    uint64_t bytes = json_u64(list.item, "bytes");
+    gate_folders_tend(scene.folders);
+    do {
+        gate_folders_read_disk(scene.folders, &disk);
+    } while (!disk.is_known);
+    assert_true(disk.folders == 2 && disk.folder_bytes == bytes && disk.free_bytes > 0);
+    assert_string_equal(disk.streams, "ORDERS, JOBS");
+    assert_false(dir_has(scene.dir, "set-aside/deleting")); /* a killed watcher had left it */
+}
+
 static void a_servers_name_becomes_one_token(void **state)
 {
     char subject[WATCHER_SUBJECT_BYTES];
@@ -290,6 +393,10 @@ int main(void)
         TEST(only_a_key_on_a_mirror_of_the_stream_gets_messages),
         TEST(a_request_cannot_leave_its_folder),
         TEST(transfers_beyond_the_limit_have_to_wait),
+        TEST(only_the_request_that_the_locks_account_has_confirmed_deletes),
+        TEST(a_deletion_cannot_leave_the_folders_of_streams),
+        TEST(a_deletion_takes_the_hidden_folder_that_a_gate_has_linked),
+        TEST(unidentified_folders_are_counted_and_listed_only_on_request),
         cmocka_unit_test(a_servers_name_becomes_one_token),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

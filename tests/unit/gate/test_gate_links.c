@@ -384,6 +384,10 @@ static void a_namesake_of_the_origin_is_released(void **state)
         {OLD, "[" ORIGIN "," GONE "]", true, RELEASED},
         {OLD, "[" ORIGIN "," GONE "]", false, RELEASED},
         {OLD, "[" SUCCESSOR "]", true, RELEASED},
+        /* The same while the watcher had stalled. */
+        {OLD, "[" SUCCESSOR "]", false, RELEASED},
+        {OLD, "[" ORIGIN "," GONE "," BACK_HOME "]", false, RELEASED},
+        {NULL, "[" ORIGIN "," GONE "]", false, RELEASED},
         {NEW, "[" RECORD "," FAILED_OVER "," GONE "," ASSIGNED("ORDERS", LAST, "east", "") "]",
          true, RELEASED},
         {OLD, NULL, true, RELEASED},
@@ -394,7 +398,6 @@ static void a_namesake_of_the_origin_is_released(void **state)
 static void a_folder_of_unknown_identity_is_kept_but_not_offered(void **state)
 {
     static const struct removal rows[] = {
-        {OLD, "[" SUCCESSOR "]", false, ONLY_KEPT},
         {OLD, NULL, false, ONLY_KEPT},
         {NULL, "[" RECORD "," FAILED_OVER "]", true, ONLY_KEPT},
         /* Before 2.15: a replica of the successor, or the origin with the time of a restart. */
@@ -418,6 +421,21 @@ static void a_kept_folder_is_offered_once_a_tail_record_identifies_it(void **sta
     assert_int_equal(judge(scene, true), 0);
     assert_true(has_block(scene, KEPT "stream/msgs/2.blk"));
     assert_string_equal(text_of(scene, KEPT "replaced.json"), "{\"version\":1,\"after_seq\":41}");
+    assert_string_equal(text_of(scene, UNIDENTIFIED), "none");
+}
+
+static void a_meta_state_that_is_being_written_is_read_again(void **state)
+{
+    struct scene *scene = *state;
+    struct gate_judging judging = {
+        .store = scene->dir, .region = "east", .out = scene->log, .doubt_ns = clock_mono_ns()};
+    remove_stream(scene, &(struct removal){OLD, NULL, false, RELEASED});
+    judging.before_ns = clock_mono_ns();
+    assert_int_equal(gate_judge_removed(&judging, NULL), ST_OK);
+    assert_int_equal(judging.left, 1);
+    meta_state = "[" ORIGIN "," GONE "]";
+    assert_int_equal(gate_judge_removed(&judging, NULL), ST_OK);
+    assert_int_equal(judging.left, 0);
     assert_string_equal(text_of(scene, UNIDENTIFIED), "none");
 }
 
@@ -617,6 +635,7 @@ int main(void)
         TEST(a_folder_of_unknown_identity_is_kept_but_not_offered),
         TEST(a_kept_folder_is_offered_once_a_tail_record_identifies_it),
         TEST(a_second_origin_gets_the_position_of_its_own_tail),
+        TEST(a_meta_state_that_is_being_written_is_read_again),
         TEST(a_folder_that_the_server_had_only_begun_is_not_kept),
         TEST(a_log_line_has_the_time_unless_it_goes_to_the_journal),
         TEST(a_server_without_a_meta_state_has_nothing_released),

@@ -621,6 +621,152 @@ static void a_reconcile_after_the_failback_finds_unread_folders_and_refused_mess
     assert_int_equal(plan->streams[0].recovery.missing, 1);
 }
 
+/* ---- set-aside folders, and the disks ---- */
+
+static struct plan_import set_aside;
+static struct plan_folder deletable;
+static struct plan_facts listed;
+
+static void list_folder(struct plan_import folder)
+{
+    static const char *const keys[] = {"APP"};
+    set_aside = folder;
+    deletable = (struct plan_folder){"rg1-n1", {"APP", "JOBS", "T-1", false}, 1000, 1};
+    listed = plan_world_told;
+    listed.logins = (struct plan_logins){.is_asked = true, .keys = keys, .count = 1};
+    listed.watched = (struct plan_watched){&set_aside, 1, NULL, &deletable, 1};
+}
+
+static bool clears(enum plan_verb verb)
+{
+    make_from(&(struct plan_request){.verb = verb, .from = "rg1"}, &listed);
+    return strstr(plan_world_ids(plan), "clear.rg1-n1") != NULL;
+}
+
+/* Of the guard's first finding; "" if it has none. */
+static const char *result_of(const char *id)
+{
+    struct guard_report report;
+    const char *result = "";
+    guard_evaluate(world.model, &listed, plan, GUARD_ALL, alloc_heap(), &report);
+    for (uint32_t i = report.count; i-- > 0;) {
+        result = strcmp(report.rows[i].id, id) == 0 ? guard_result_name(&report.rows[i]) : result;
+    }
+    guard_report_end(&report);
+    return result;
+}
+
+/* The record has the folder with the id 1. */
+#define RECONCILED(more)                                                                           \
+    RECORDED("true,\\\"imported\\\":true,\\\"imported_seq\\\":10,\\\"replicas\\\":1,"              \
+             "\\\"read\\\":[{\\\"id\\\":1}]" more)
+
+static void a_failback_deletes_only_folders_that_are_read_first(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECORDED("true"));
+    list_folder(WATCHED("rg1-n1", .id = 1));
+    assert_true(clears(VERB_DEMOTE) && !clears(VERB_RECONCILE) && clears(VERB_FAILBACK));
+    assert_non_null(strstr(plan_world_ids(plan), "import.JOBS clear.rg1-n1 move.JOBS"));
+    set_aside.is_incomplete = true;
+    assert_false(clears(VERB_FAILBACK));
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(""));
+    list_folder(WATCHED("rg1-n1", .id = 1));
+    assert_true(clears(VERB_FAILBACK));
+    set_aside.last_seq = 11;
+    assert_false(clears(VERB_FAILBACK));
+    list_folder(WATCHED("rg1-n1", .id = 2));
+    assert_false(clears(VERB_FAILBACK));
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(",\\\"partial\\\":true"));
+    list_folder(WATCHED("rg1-n1", .id = 1));
+    assert_false(clears(VERB_FAILBACK));
+}
+
+static void a_login_that_may_not_delete_still_fails_back(void **state)
+{
+    const struct login_permissions login = {.publish = "{\"allow\":[\"$SYS.>\"]}"};
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(""));
+    list_folder(WATCHED("rg1-n1", .id = 1));
+    listed.logins.permissions = &login;
+    listed.logins.permission_count = 1;
+    assert_false(clears(VERB_FAILBACK));
+    assert_non_null(strstr(plan->import_notes, "may not delete"));
+}
+
+static void clear_needs_a_waiver_for_a_folder_without_a_proof(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(""));
+    list_folder(WATCHED("rg1-n1", .id = 1));
+    assert_true(clears(VERB_CLEAR));
+    assert_string_equal(result_of("G69"), "GO");
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECORDED("true"));
+    assert_true(clears(VERB_CLEAR));
+    assert_string_equal(result_of("G69"), "WARN");
+    make_from(&(struct plan_request){.verb = VERB_CLEAR, .from = "rg2"}, &listed);
+    assert_non_null(strstr(plan->lack, "nothing to clear"));
+}
+
+static void report_disk(unsigned server, int64_t free_bytes, int64_t folder_bytes)
+{
+    world_post(&world, &(struct event){.type = EVT_WATCHER,
+                                       .u.watcher = {.server = world_server_name(server),
+                                                     .region = world_region_name(server),
+                                                     .free_bytes = free_bytes,
+                                                     .folders = folder_bytes > 0,
+                                                     .folder_bytes = folder_bytes}});
+}
+
+static void put_size(const char *name, unsigned server)
+{
+    struct event event = world_stream("APP", name, server, 10);
+    event.u.stream.bytes = 1000;
+    world_post(&world, &event);
+}
+
+static const char *disks_for(enum plan_verb verb)
+{
+    (void)clears(verb);
+    return result_of("G68");
+}
+
+static void a_move_needs_the_real_free_space_once_the_folders_are_deleted(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(""));
+    put_size("JOBS", RG2);
+    put_size("COPY", RG2);
+    list_folder(WATCHED("rg1-n1", .id = 2));
+    assert_string_equal(disks_for(VERB_FAILBACK), "NOT CHECKED");
+    report_disk(0, 500, 1000);
+    report_disk(1, 500, 0);
+    assert_string_equal(disks_for(VERB_FAILBACK), "WARN");
+    report_disk(2, 500, 0);
+    assert_string_equal(disks_for(VERB_FAILBACK), "STOP");
+    assert_string_equal(disks_for(VERB_DEMOTE), "STOP");
+    set_aside.id = 1;
+    assert_string_equal(disks_for(VERB_FAILBACK), "GO");
+}
+
+static void a_switchover_needs_real_free_space_and_gives_up_its_copy_first(void **state)
+{
+    (void)state;
+    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
+    put_size("JOBS", RG1);
+    put_size("COPY", RG2);
+    list_folder((struct plan_import){0});
+    for (unsigned server = 0; server < 6; server++) {
+        report_disk(server, 500, 0);
+    }
+    listed.logins.is_asked = false;
+    make_from(&(struct plan_request){.verb = VERB_SWITCHOVER, .keeps_names = true}, &listed);
+    assert_string_equal(result_of("G68"), "STOP");
+    assert_non_null(strstr(plan->streams[0].uncopied, "lack the free space"));
+    assert_string_equal(plan_step_value(plan_world_step(plan, "move.JOBS"), RELOCATE_WATCHERS),
+                        "6");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 static void put_sourcer(const char *name, const char *raw)
@@ -977,6 +1123,11 @@ int main(void)
         TEST(a_replica_counts_once_whether_a_watcher_or_a_file_has_it),
         TEST(a_bucket_s_folder_with_a_write_after_the_failover_means_two_writers),
         TEST(the_watchers_folders_are_not_imported_a_second_time),
+        TEST(a_failback_deletes_only_folders_that_are_read_first),
+        TEST(a_login_that_may_not_delete_still_fails_back),
+        TEST(clear_needs_a_waiver_for_a_folder_without_a_proof),
+        TEST(a_move_needs_the_real_free_space_once_the_folders_are_deleted),
+        TEST(a_switchover_needs_real_free_space_and_gives_up_its_copy_first),
         TEST(a_switchover_swaps_the_placements_origin_first),
         TEST(an_interest_stream_moves_under_the_retention_limits),
         TEST(an_origin_without_a_placement_gets_none_and_the_mirror_keeps_its_tags),
