@@ -90,6 +90,8 @@ struct executor {
 bool executor_begin(struct executor *exec, const struct run_options *options,
                     struct run_report *report);
 void executor_end(struct executor *exec);
+/* Has the run lost its lock? Another process may then have changed what this one last saw. */
+bool executor_has_lost_lock(const struct executor *exec);
 /* Where the values that the step reads are stored. */
 struct step_value **executor_values_of(struct executor *exec, size_t index);
 

@@ -19,7 +19,6 @@
 #include "actions/client/api_impl.h"
 #include "actions/steps/step_snapshot.h"
 #include "executor.h"
-#include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -370,7 +369,7 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
     if (fence == SIZE_MAX || !exec->has_sent || (fence == stopped && !was_sent)) {
         return ROLLBACK_NONE;
     }
-    if (options->lock != NULL && lock_check(options->lock, NULL) == ST_REFUSED) {
+    if (executor_has_lost_lock(exec)) {
         (void)snprintf(note, ERR_TEXT_BYTES,
                        "; another process has taken over: `farshore status` shows whether %.100s "
                        "accepts writes",

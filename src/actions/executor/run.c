@@ -12,6 +12,7 @@
 #include "actions/steps/approval_impl.h"
 #include "actions/steps/step_each.h"
 #include "executor.h"
+#include "farshore/actions/lock.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "run_permissions.h"
@@ -24,6 +25,11 @@ struct step_value **executor_values_of(struct executor *exec, size_t index)
     const struct run_node *node = &exec->graph.nodes[index];
     return node->lane != RUN_NONE ? &exec->lanes[node->lane].values
                                   : &exec->kube.tasks[node->kube].values;
+}
+
+bool executor_has_lost_lock(const struct executor *exec)
+{
+    return exec->options->lock != NULL && lock_check(exec->options->lock, NULL) == ST_REFUSED;
 }
 
 /* Restore what an interrupted run had read and sent, from its journal. */

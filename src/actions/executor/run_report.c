@@ -246,14 +246,15 @@ static void put_refused(const struct executor *exec, struct strbuf *out)
     }
 }
 
-static void put_others(const struct executor *exec, const struct summary *summary,
-                       struct strbuf *out)
+/* What the stop means for the applications. */
+static void put_effects(const struct executor *exec, const struct summary *summary,
+                        struct strbuf *out)
 {
-    size_t rollbacks[ROLLBACK_FAILED + 1] = {0}, done = 0;
+    size_t rollbacks[ROLLBACK_FAILED + 1] = {0};
     for (size_t i = 0; i < exec->graph.lane_count; i++) {
         rollbacks[exec->lanes[i].rollback] += &exec->lanes[i] != summary->noted ? 1 : 0;
-        done += i != RUN_LANE && exec->lanes[i].stopped == RUN_NONE ? 1 : 0;
     }
+    strbuf_printf(out, "%.230s", summary->noted != NULL ? summary->noted->note : "");
     if (rollbacks[ROLLBACK_FAILED] > 0) {
         strbuf_printf(out, "; WRITES TO %zu MORE STREAM%s ARE FAILING", rollbacks[ROLLBACK_FAILED],
                       rollbacks[ROLLBACK_FAILED] == 1 ? "" : "S");
@@ -265,13 +266,29 @@ static void put_others(const struct executor *exec, const struct summary *summar
     if (exec->had_bridges) {
         strbuf_put(out, "; CONSUMERS AND GETS OF THE STREAMS BEING COPIED ARE DOWN UNTIL A RESUME");
     }
+}
+
+static void put_others(const struct executor *exec, const struct summary *summary,
+                       struct strbuf *out)
+{
+    size_t done = 0;
+    for (size_t i = 0; i < exec->graph.lane_count; i++) {
+        done += i != RUN_LANE && exec->lanes[i].stopped == RUN_NONE ? 1 : 0;
+    }
+    bool has_lost_lock = executor_has_lost_lock(exec);
+    if (has_lost_lock) {
+        strbuf_put(out, "; another process may have finished this run: `farshore status` shows "
+                        "what is left");
+    } else {
+        put_effects(exec, summary, out);
+    }
     put_other_failures(exec, summary, out);
     put_refused(exec, out);
     put_shortfalls(exec, out);
     if (done > 0 && exec->failed_lanes > 0 && exec->postponed.count == 0) {
         strbuf_printf(out, "; %zu other stream%s done", done, done == 1 ? " is" : "s are");
     }
-    if (exec->has_left_dns && exec->has_sent) {
+    if (exec->has_left_dns && exec->has_sent && !has_lost_lock) {
         strbuf_put(out, "; the DNS flip waits for --resume");
         strbuf_put(out,
                    summary->kube != NULL ? " (add --without-kubernetes to flip regardless)" : "");
@@ -310,7 +327,6 @@ bool run_report_unfinished(const struct executor *exec)
     strbuf_init(&cause, alloc_heap());
     strbuf_init(&rest, alloc_heap());
     put_cause(exec, &summary, &cause);
-    strbuf_printf(&rest, "%.230s", summary.noted != NULL ? summary.noted->note : "");
     put_others(exec, &summary, &rest);
     size_t room =
         rest.length < ERR_TEXT_BYTES - CAUSE_BYTES ? ERR_TEXT_BYTES - rest.length : CAUSE_BYTES;

@@ -12,6 +12,7 @@ import itertools
 import json
 import pathlib
 import re
+import signal
 import ssl
 import sys
 import threading
@@ -270,7 +271,7 @@ def denied(site):
 
 
 def killed(site):
-    """The run dies at each step of the bridge. Its own machine resumes the first time, and others go on after that."""
+    """The run dies or freezes at each step of the bridge. Its own machine resumes the first time, and others go on after that."""
     shop = Shop(site, "KILLED")
     yield
     machine, since = site.machine(), time.time()
@@ -287,11 +288,18 @@ def killed(site):
     hold.release()
     check("an interrupted run says that its clients are down", "ARE DOWN UNTIL A RESUME" in run.wait().text, run.text)
     site.expire_lock()
+    frozen, hold = shop.begin_and_hold()
+    frozen.process.send_signal(signal.SIGSTOP)
+    site.expire_lock()
     run = shop.begin(stop=site.killed_at("unbridge.KILLED"))
     check("the run is killed at the hand-over", run.code == KILLED, run.text)
     site.expire_lock()
     run = shop.begin()
     check("the last run is DONE", run.code == DONE, run.text)
+    frozen.process.send_signal(signal.SIGCONT)
+    hold.release()
+    text = frozen.wait().text
+    check("a run that wakes up after that does not call the clients down", "may have finished" in text and "ARE DOWN" not in text, text)
     shop.check_delivered(since)
     shop.apps.stop()
 
