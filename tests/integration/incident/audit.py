@@ -15,6 +15,18 @@ It sends nothing, so that audit_test.py can give it any ledger. Each event of a 
     locked      until              the process holds the lock from `at` until then
     ended       loop               a Consume loop or a KV watcher has ended
     refused     error              a plain create with the owner's config failed
+    rejected    request, code      the servers responded to a write or a declare with this `error`
+    stored      id, seq            the stream has the message
+
+Events about a message also have checksums: `payload`, and `headers`, which covers the subject. Keys that are overwritten and deleted,
+and objects that are replaced, have other events. Their ids end in #NUMBER, which counts the changes. An absent key has an empty id.
+
+    setting     key, id            a change begins; it has `payload` and `is_deleted`, as have `read` and `saw`
+    set         key, id, sent      the change was acknowledged
+    read        key, id            a direct get or a download returned this
+    saw         key, id            a KV watcher got this
+    unreadable  key, error         a direct get or a download failed, however often it was tried
+    value       key, id            the stream has this
 
 The entry of a tenant's stream (tenants.py) covers one life of that name, and has more keys:
 
@@ -26,6 +38,7 @@ The entry of a tenant's stream (tenants.py) covers one life of that name, and ha
     was_known     the observer had saved its name by then
     was_stranded  it was stranded earlier
 """
+import bisect
 import collections
 import dataclasses
 import itertools
@@ -39,10 +52,20 @@ OVERTAKEN_S = 30  # a delivery may wait for so long in a gateway that carries a 
 BALLAST = "ballast."  # starts the id of a message that only makes its stream large
 UNSAVED_S = 2  # a server writes a consumer's state in the background, so a killed one forgets the last acknowledgements
 FINISHED_JOBS = 4  # so many may stay in an idle work queue
+AFTERMATH_S = 30  # after an isolated region has rejoined, until its clients have noticed that their consumers are gone
+ELECTION_S = 15  # after a disturbance, a stream may reject writes for so long
+PAUSE_S = 30  # without a write or a delivery, apart from disturbances
+RTO_S = 300  # the same, whatever has happened
+LIMIT_ERRORS = {10002, 10026, 10027}  # the account has no room for a message, a consumer, or a stream
+HELD_BYTES = 1 << 20  # of a watcher's links to removed files: the servers replace small files all the time
+SURPLUS_BYTES = 2 << 20  # of an object store's mirror: the observer erases smaller amounts only once a minute
 
 Finding = collections.namedtuple("Finding", "check stream text")
 # Sets of regions: those in which a stream accepts writes, has a mirror, and has its name without being a mirror.
 Copies = collections.namedtuple("Copies", "origins mirrors named")
+# Of a server: the stream of each folder in set-aside/streams and set-aside/unidentified, the bytes of the removed files that only
+# the watcher's links keep, and the number of folders that `status` lists, which is None without a watcher.
+Disk = collections.namedtuple("Disk", "aside unidentified held listed")
 
 
 @dataclasses.dataclass
@@ -60,6 +83,11 @@ class Outage:
     bridged: set = dataclasses.field(default_factory=set)  # the streams whose consumers run on the promoted mirror until a hand-over
     named: set = dataclasses.field(default_factory=set)  # the words in the findings of the failover's guards
     short_gaps: set = dataclasses.field(default_factory=set)  # the streams whose gap in the sequences may not suffice
+    least_loss: dict = dataclasses.field(default_factory=dict)  # the mirror lacks at least so many
+    values: dict = dataclasses.field(default_factory=dict)  # by stream and key: the id of the change that the mirror had
+    planned_at: float = -math.inf
+    unseen_s: float = 0  # for so long before the outage, no observer or no mirror may have followed the origins
+    has_returned_early: bool = False  # the primary started again while the failover ran
 
 
 @dataclasses.dataclass
@@ -67,7 +95,6 @@ class Isolation(Outage):
     """The primary was cut off or frozen, and not dead. `replicated` and `loss` are from the time of the plan."""
     inside: tuple = ()  # the names of the applications there start like this
     is_fenced: bool = False  # self-fencing has promised that no loop ends, and that no lock has two holders
-    planned_at: float = -math.inf
     rejoined_at: float = math.inf  # by then, no server has an old stream
 
 
@@ -91,10 +118,26 @@ class Evidence:
     old_configs: dict = dataclasses.field(default_factory=dict)  # before the incident
     configs: dict = dataclasses.field(default_factory=dict)  # once the streams are at home again
     tail_messages: dict = dataclasses.field(default_factory=dict)  # by stream: how many its tail mirror has by then
+    disturbances: list = dataclasses.field(default_factory=list)  # from when to when the story or a run kept streams from working
+    ends: list = dataclasses.field(default_factory=list)  # when, and which server, ended without the story's doing
+    disks: dict = dataclasses.field(default_factory=dict)  # the Disk of each server, while both regions run
+    sizes: dict = dataclasses.field(default_factory=dict)  # by object store: its bytes, and those of its mirror
+    budget: dict = dataclasses.field(default_factory=dict)  # by limit of the account: what farshore's streams take, and their share
+    earlier: "Evidence | None" = None  # the last one of the first incident, during the second
+
+    @property
+    def since(self):
+        return self.earlier.read_at if self.earlier else -math.inf
 
 
 def sample(ids):
     return f"{len(ids)} ({', '.join(sorted(ids)[:5])}{', ...' if len(ids) > 5 else ''})"
+
+
+def went_to_old_origin(outage, write):
+    if isinstance(outage, Isolation):  # while the network flaps, applications outside write to the primary too
+        return write["at"] < outage.planned_at or (write["by"].startswith(outage.inside) and write["sent"] < outage.rejoined_at)
+    return bool(outage) and write["sent"] < outage.at
 
 
 class Books:
@@ -104,8 +147,10 @@ class Books:
         self.evidence, self.outage, self.name, self.consumers = evidence, evidence.outage, entry["name"], entry["consumers"]
         self.events = collections.defaultdict(list)
         self.entry, self.owner = entry, entry.get("owner", "")
+        self.inherited = collections.Counter(evidence.earlier.stored.get(self.name, ()) if evidence.earlier else ())
         for event in evidence.events:
-            if event["stream"] == self.name and (event["by"].startswith(self.owner) or not event["by"].startswith("tenant-")):
+            is_own = event["stream"] == self.name and (event["by"].startswith(self.owner) or not event["by"].startswith("tenant-"))
+            if is_own and (event["at"] > evidence.since or self.outlasts_incident(event)):
                 self.events[event["event"]].append(event)
         self.is_lock = entry.get("is_lock", False)
         stored = [] if self.is_lock else evidence.stored.get(self.name, [])
@@ -128,11 +173,21 @@ class Books:
         self.resent = {event["id"] for event in self.events["unanswered"]
                        if any(event["sent"] < end and answered.get(event["id"], math.inf) > start for start, end in promotions)}
 
+    def outlasts_incident(self, event):
+        """Whether an event of the first incident says what the second must preserve, or must not repeat."""
+        return (event["event"] in ("delivered", "acked", "setting", "set", "unanswered")
+                or (event["event"] == "written" and event["id"] in self.inherited))
+
     def is_unreplicated(self, name):
-        event = self.written[name]
-        if isolation := self.isolation:  # while the network flaps, applications outside write to the primary too
-            return name not in self.replicated and (event["at"] < isolation.planned_at or event["by"].startswith(isolation.inside))
-        return bool(self.outage) and name not in self.replicated and event["sent"] < self.outage.at
+        return name not in self.replicated and went_to_old_origin(self.outage, self.written[name])
+
+    def is_split(self, at):
+        """Whether both regions may have served the stream at that time, or a client may not yet have noticed the end of that."""
+        return bool(self.isolation) and self.isolation.at - UNSAVED_S < at < self.isolation.rejoined_at + AFTERMATH_S
+
+    def is_race(self, at):
+        """Without self-fencing, an isolated region serves its old streams until its watchers have proof of the failover."""
+        return self.is_split(at) and not self.isolation.is_fenced
 
     def lacked(self):
         """What was acknowledged when the failover of an isolated region was planned, and not in the mirror."""
@@ -140,7 +195,7 @@ class Books:
 
 
 def check_used(books):
-    if not books.events["locked" if books.is_lock else "written"]:
+    if not books.events["locked" if books.is_lock else "set" if "objects" in books.entry else "written"]:
         yield "the ledger has no write, so it proves nothing"
 
 
@@ -184,18 +239,53 @@ def check_bound(books):
         yield f"the mirror lacked {sample(books.lacked())}; the plan stated at most {stated}"
 
 
+def find_peak_rate(books, until):
+    """The most writes within one second, in the two minutes before that time."""
+    times = sorted(event["at"] for kind in ("written", "set", "unanswered") for event in books.events[kind]
+                   if until - 120 < event["at"] < until)
+    return max((bisect.bisect(times, at + 1) - index for index, at in enumerate(times)), default=0)
+
+
+def check_tight(books):
+    """The stated range must not exaggerate. The ledger has no count of the writes to a lock, of chunks, or of ballast."""
+    outage = books.outage
+    if not outage or books.name not in outage.least_loss or books.is_lock or books.filled or "objects" in books.entry:
+        return
+    lacked = sum(map(books.is_unreplicated, books.written))
+    lacked += sum(is_unreplicated_change(books, outage, event) for event in books.events["set"])
+    lacked += sum(outage.at - outage.unseen_s - IN_FLIGHT_S < event["sent"] < outage.planned_at for event in books.events["unanswered"])
+    lacked += len(books.evidence.readers)  # a killed application may not have recorded its last write
+    if outage.least_loss[books.name] > lacked:
+        yield f"the plan stated a loss of at least {outage.least_loss[books.name]}, and the mirror lacked at most {lacked}"
+    seconds = outage.unseen_s + outage.planned_at - outage.at + 3  # for the last sample's age, and the plan's margin
+    most = lacked + math.ceil(seconds * 2 * max(1, find_peak_rate(books, outage.planned_at)))  # a late sample raises a measured rate
+    if (outage.loss.get(books.name) or 0) > most:
+        yield f"the plan stated a loss of up to {outage.loss[books.name]}, and the applications can have written at most {most}"
+
+
 def check_twice(books):
-    if twice := {name for name, count in collections.Counter(books.stored).items() if count > 1 + (name in books.resent)}:
+    counts = collections.Counter(books.stored)
+    if twice := {name for name, count in counts.items() if count > max(1 + (name in books.resent), books.inherited[name])}:
         yield f"messages are stored twice: {sample(twice)}"
 
 
 def check_order(books):
-    """An isolated region also writes to the new stream before its reconcile."""
-    if books.isolation:
-        return
-    tail = [name for name in dict.fromkeys(books.stored) if name in books.written and books.is_unreplicated(name)]
+    """A message must follow each one that was acknowledged before it was sent. A reconcile appends the unreplicated ones."""
+    stored = [name for name in dict.fromkeys(books.stored) if name in books.written]
+    old = [name for name in stored if name in books.inherited]
+    if early := {one for one, other in zip(old, filter(set(old).__contains__, books.inherited), strict=True) if one != other}:
+        yield f"messages have changed their order since the first incident: {sample(early)}"
+    new = [name for name in stored if name not in books.inherited]
+    tail = [name for name in new if books.is_unreplicated(name)]
+    tail = list(filter(books.lacked().__contains__, tail)) if books.isolation else tail  # later, it also writes to the new stream
     if early := {one for one, other in itertools.pairwise(tail) if books.written[one]["seq"] > books.written[other]["seq"]}:
         yield f"unreplicated messages are stored before older ones: {sample(early)}"
+    unsure = {event["id"] for event in books.events["unanswered"]}  # an earlier attempt may have stored them
+    writes = [books.written[name] for name in new if name not in unsure and not books.is_unreplicated(name)]
+    writes = [event for event in writes if not books.is_split(event["at"]) or event["id"] in books.replicated]
+    last_sent = itertools.accumulate((event["sent"] for event in writes), max)
+    if late := {event["id"] for event, sent in zip(writes, last_sent, strict=True) if event["at"] < sent}:
+        yield f"messages are stored after ones that were sent later: {sample(late)}"
 
 
 def check_finished(books):
@@ -205,8 +295,14 @@ def check_finished(books):
 
 
 def check_skipped(books):
+    """Without a tail mirror or a folder, an interest stream loses unreplicated messages that only some of its consumers had got."""
     for consumer in books.consumers if books.evidence.is_drained else ():
-        if skipped := books.present - {event["id"] for event in books.events["delivered"] if event["consumer"] == consumer}:
+        skipped = books.present - {event["id"] for event in books.events["delivered"] if event["consumer"] == consumer}
+        skipped -= {event["id"] for event in books.events["delivered"] if event["at"] < books.evidence.since}
+        lost = set(filter(books.is_unreplicated, (skipped & set(books.written)) - set(books.stored)))
+        if lost and len(lost | books.missing) <= (books.outage.unrecoverable.get(books.name) or 0):
+            skipped -= lost
+        if skipped:
             yield f"{consumer} never got: {sample(skipped)}"
 
 
@@ -251,10 +347,12 @@ def is_stalled(books, delivery, ack):
 
 def check_redelivery(books):
     outage, name = books.outage, books.name
-    for consumer in () if books.isolation else books.consumers:  # both regions have consumed, which count_harm() reports
+    for consumer in books.consumers:
         replayed, copied, unstated = set(), set(), set()
         handed_over = find_handed_over(books, consumer)
         for delivery, ack in find_repeats(books, consumer):
+            if delivery["at"] < books.evidence.since or books.is_split(ack["at"]):  # count_harm() reports what both regions consumed
+                continue
             is_from_old_region = outage and ack["at"] < outage.at + IN_FLIGHT_S
             is_tail = is_from_old_region and delivery["id"] not in books.replicated  # its sequence may be used again
             is_second_copy = delivery["id"] in books.resent and (is_tail or delivery["seq"] != ack["seq"])
@@ -278,14 +376,9 @@ def check_redelivery(books):
             yield f"{consumer} got unreplicated messages again: {sample(copied)}; the reconcile stated {outage.copied.get(name, 0)}"
 
 
-def is_race(books):
-    """Without self-fencing, an isolated region serves its old streams until its watchers have proof of the failover."""
-    return books.isolation and not books.isolation.is_fenced
-
-
 def check_ended(books):
-    for event in () if is_race(books) else books.events["ended"]:
-        if event["at"] > books.entry.get("restarted_at", -math.inf):
+    for event in books.events["ended"]:
+        if event["at"] > books.entry.get("restarted_at", -math.inf) and not books.is_race(event["at"]):
             yield f"{event['loop']} in {event['by']} has ended"
 
 
@@ -309,7 +402,7 @@ def find_second_holders(books):
 
 
 def check_lock(books):
-    for event, rival in () if is_race(books) else itertools.islice(find_second_holders(books), 1):
+    for event, rival in itertools.islice((pair for pair in find_second_holders(books) if not books.is_race(pair[0]["at"])), 1):
         yield f"{event['by']} got the lock while {rival} held it"
 
 
@@ -330,18 +423,118 @@ def check_tail(books):
         yield "its tail mirror has copied no message"
 
 
+def list_watchers(books):
+    """The processes whose KV watchers or ordered consumers have had their time."""
+    is_due = books.evidence.is_drained and is_watched(books.entry)
+    return [name for name in books.evidence.readers if is_due and name.startswith(books.owner or "service-")]
+
+
 def check_watched(books):
-    """Each key is written once, so a watcher must see them all, although it may have been ahead of the promoted mirror."""
-    if not books.evidence.is_drained or not is_watched(books.entry) or is_race(books):
-        return
-    for reader in (name for name in books.evidence.readers if name.startswith(books.owner or "service-")):
+    """A watcher must see each key that is written once, although it may have been ahead of the promoted mirror."""
+    for reader in list_watchers(books):
         seen = [event for event in books.events["watched"] if event["by"] == reader]
         skipped = books.present - {event["id"] for event in seen}
+        raced = max((event["seq"] for event in seen if books.is_race(event["at"])), default=0)  # it continues after that sequence
+        skipped -= {event["id"] for event in books.events["stored"] if event.get("seq", math.inf) <= raced}
         if books.outage and books.name in books.outage.short_gaps:  # then it may skip the sequences that it had seen before
             ahead = max((event["seq"] for event in seen if event["at"] < books.outage.at + IN_FLIGHT_S), default=0)
             skipped -= {event["id"] for event in books.events["written"] if event["seq"] <= ahead and event["at"] > books.outage.at}
         if skipped:
             yield f"the reader in {reader} never saw: {sample(skipped)}"
+
+
+def check_content(books):
+    for kind, part in itertools.product(("stored", "delivered", "watched"), ("payload", "headers")):
+        if changed := {event["id"] for event in books.events[kind] if part in event
+                       and event[part] != books.written.get(event["id"], event).get(part)}:
+            yield f"messages were {kind} with other {'bytes' if part == 'payload' else 'headers or subjects'}: {sample(changed)}"
+    payloads = {event["id"]: event["payload"] for event in books.events["setting"]}
+    if changed := {event["id"] for kind in ("read", "saw") for event in books.events[kind]
+                   if event["payload"] != payloads.get(event["id"], event["payload"])}:
+        yield f"values were read with other bytes: {sample(changed)}"
+
+
+def number_of(change):
+    return int(change.rpartition("#")[2]) if "#" in change else -1
+
+
+def is_unreplicated_change(books, outage, event):
+    replicated = outage.values.get((books.name, event["key"]), "") if outage else ""
+    return went_to_old_origin(outage, event) and number_of(event["id"]) > number_of(replicated)
+
+
+def find_valid_values(books):
+    """By key: the ids that a reader may get, and "" if the key may be absent.
+
+    Those are the last acknowledged change that no outage excuses, all later ones, and any whose request may have arrived late.
+    """
+    outages = [outage for outage in (books.outage, books.evidence.earlier and books.evidence.earlier.outage)
+               if outage and (not outage.is_reconciled or outage.unrecoverable.get(books.name))]
+    latest = {event["key"]: number_of(event["id"]) for event in books.events["set"] if event["at"] < books.evidence.read_at
+              and not any(is_unreplicated_change(books, outage, event) for outage in outages)}
+    late = {event["id"] for event in books.events["unanswered"]}
+    valid = {event["key"]: set() if event["key"] in latest else {""} for event in books.events["setting"]}
+    for event in books.events["setting"]:
+        if number_of(event["id"]) >= latest.get(event["key"], 0) or event["id"] in late:
+            valid[event["key"]].add("" if event["is_deleted"] else event["id"])
+    return valid
+
+
+def check_latest(books):
+    valid = find_valid_values(books)
+    reads = [event for event in books.events["read"] if event["key"] in valid]
+    for reader in list_watchers(books):
+        last = {event["key"]: event for event in books.events["saw"] if event["by"] == reader}
+        may_skip = (books.outage and books.name in books.outage.short_gaps) or any(
+            books.is_race(event["at"]) for event in books.events["watched"] if event["by"] == reader)
+        reads += [] if may_skip else [last.get(key, {"key": key, "by": reader, "is_deleted": True}) for key in valid]
+    found = {(event["key"], event["by"], "" if event["is_deleted"] else event["id"]) for event in reads}
+    for key, reader, value in sorted(found):
+        if value not in valid[key]:
+            yield f"{reader} has {value or 'nothing'} for {key}, and should have one of {sorted(valid[key], key=number_of)[-3:]}"
+    for key, error in sorted({(event["key"], event["error"]) for event in books.events["unreadable"]}):
+        yield f"{key} cannot be read: {error}"
+
+
+def list_disturbances(books):
+    isolated = [(books.isolation.at, books.isolation.rejoined_at)] if books.isolation else []
+    return [*books.evidence.disturbances, *books.evidence.stalls, *isolated]
+
+
+def check_rejected(books):
+    def is_explained(event):
+        is_disturbed = any(start < event["at"] < end + ELECTION_S for start, end in list_disturbances(books))
+        return event["code"] not in LIMIT_ERRORS and (event["request"] != "write" or is_disturbed)
+    counts = collections.Counter((event["request"], event["code"], event["error"])
+                                 for event in books.events["rejected"] if not is_explained(event))
+    for (request, code, error), count in counts.items():
+        yield f"the servers rejected a {request} {count} times: {error} ({code})"
+
+
+def count_undisturbed(books, start, end):
+    """The seconds between these times in which nothing disturbed the streams."""
+    seconds = 0
+    for begin, until in sorted(list_disturbances(books)):
+        seconds, start = seconds + max(0, min(begin, end) - start), max(start, until)
+    return seconds + max(0, end - start)
+
+
+def check_pause(books):
+    """Of each service's writes, and of each consumer. An isolated region's applications wait for as long as the story likes."""
+    times = collections.defaultdict(list)
+    for event in sorted((event for kind in ("written", "set", "acked") for event in books.events[kind]), key=lambda event: event["at"]):
+        if event["at"] > books.evidence.since and event["by"].startswith(("service-", "tenant-")):
+            times[event.get("consumer") or event["by"]].append(event["at"])
+    for who in () if books.entry.get("was_stranded") else sorted(times):
+        for start, end in itertools.pairwise(times[who]):
+            if end - start > PAUSE_S and (count_undisturbed(books, start, end) > PAUSE_S or (end - start > RTO_S and not books.isolation)):
+                yield f"{who} did not work for {end - start:.0f} s from {time.strftime('%T', time.localtime(start))} on"
+
+
+def check_surplus(books):
+    own, mirror = books.evidence.sizes.get(books.name, (0, 0))
+    if mirror > own + SURPLUS_BYTES:
+        yield f"it has {own} bytes, and its mirror {mirror}"
 
 
 def check_foreign(books):
@@ -373,6 +566,18 @@ def check_stranded(books):
         yield "the failover has left it behind, and no guard named it"
 
 
+def check_returned(books):
+    """A stranded stream can be read again once its region is back."""
+    if books.outage.is_reconciled:
+        for check in (check_loss, check_twice, check_order, check_content):
+            yield from check(books)
+
+
+def check_answers(books):
+    if old := {event["key"] for event in books.events["read"] if not event["is_deleted"] and event["id"].startswith(books.owner)}:
+        yield f"it was deleted, and direct gets return its keys: {sample(old)}"
+
+
 def check_deleted(books):
     if any(entry["name"] == books.name and entry["state"] != "deleted" for entry in books.evidence.streams):
         return  # check_foreign() covers its successor
@@ -383,20 +588,68 @@ def check_deleted(books):
         yield "it was deleted, and a publish to it is acknowledged"
 
 
+# ---- the servers: each check gets the evidence, and yields a subject and a text ----
+
+
+def may_end(outage, at, server):
+    """A watcher may stop a server of east for its region's failover, or by self-fencing while the region is cut off."""
+    if not outage or not server.startswith("east-"):
+        return False
+    if isinstance(outage, Isolation):
+        return (outage.at if outage.is_fenced else outage.planned_at) < at < outage.rejoined_at + AFTERMATH_S
+    return outage.has_returned_early and outage.at < at < outage.failed_over_at + AFTERMATH_S
+
+
+def check_killed(evidence):
+    for at, server in evidence.ends:
+        if at > evidence.since and not may_end(evidence.outage, at, server):
+            yield server, f"it ended at {time.strftime('%T', time.localtime(at))}, although its region was neither cut off nor failed over"
+
+
+def check_held(evidence):
+    for server, disk in evidence.disks.items():
+        if disk.held > HELD_BYTES:
+            yield server, f"the watcher's links keep {disk.held} bytes that the server has removed"
+
+
+def check_aside(evidence):
+    """With watchers, a failback deletes the folders that it has recovered, and `status` lists the others."""
+    deleted = {entry["name"] for entry in evidence.streams if entry.get("state") == "deleted"}
+    for server, disk in evidence.disks.items():
+        folders = [*disk.aside, *disk.unidentified]
+        if folders and not (evidence.outage and server.startswith("east-")):
+            yield server, f"streams were set aside without a failover of its region: {sample(folders)}"
+        elif disk.listed is not None and (recovered := [name for name in disk.aside if name not in deleted]):
+            yield server, f"the failback has left the folders of recovered streams: {sample(recovered)}"
+        elif disk.listed not in (None, len(folders)):
+            yield server, f"`status` lists {disk.listed} of the folders that are set aside: {sample(folders)}"
+
+
+def check_budget(evidence):
+    for limit, (taken, share) in evidence.budget.items():
+        if taken > share:
+            yield limit, f"farshore's streams and the mirrors take {taken}, and their share is {share}"
+
+
 CHECKS = {"used": check_used, "replicated": check_replicated, "loss": check_loss, "bound": check_bound, "twice": check_twice,
           "skipped": check_skipped, "redelivery": check_redelivery, "ended": check_ended, "lock": check_lock, "config": check_config,
           "ballast": check_ballast, "missed": check_missed, "paused": check_paused, "watched": check_watched, "foreign": check_foreign,
           "placed": check_placed, "mirror": check_mirror, "order": check_order, "finished": check_finished, "leftover": check_leftover,
-          "copies": check_copies, "tail": check_tail}
-LAGGING = {"skipped", "watched", "finished", "tail"}  # these may fail while consumers and copies work off their backlog
-CHECKS_BY_STATE = {"live": CHECKS, "stranded": {"stranded": check_stranded}, "deleted": {"deleted": check_deleted}}
+          "copies": check_copies, "tail": check_tail, "tight": check_tight, "content": check_content, "latest": check_latest,
+          "rejected": check_rejected, "pause": check_pause, "surplus": check_surplus}
+CHECKS_BY_STATE = {"live": CHECKS, "stranded": {"stranded": check_stranded, "returned": check_returned},
+                   "deleted": {"deleted": check_deleted, "answers": check_answers}}
+SERVER_CHECKS = {"killed": check_killed, "held": check_held, "aside": check_aside, "budget": check_budget}
+# These may fail while consumers and copies work off their backlog, or until the observer and the watchers have had their time.
+LAGGING = {"skipped", "watched", "finished", "tail", "latest", "answers", "surplus", "held", "aside"}
 
 
 def audit(evidence):
     """The findings; none if the audit passes."""
     all_books = [Books(evidence, entry) for entry in evidence.streams]
-    return [Finding(name, books.name, text) for books in all_books
-            for name, check in CHECKS_BY_STATE[books.entry.get("state", "live")].items() for text in check(books)]
+    findings = [Finding(name, books.name, text) for books in all_books
+                for name, check in CHECKS_BY_STATE[books.entry.get("state", "live")].items() for text in check(books)]
+    return findings + [Finding(name, *found) for name, check in SERVER_CHECKS.items() for found in check(evidence)]
 
 
 def count_harm(evidence):
@@ -421,9 +674,11 @@ def summarize(evidence):
             continue
         repeats = sum(1 for consumer in books.consumers for _ in find_repeats(books, consumer))
         yield (f"{books.name} ({entry.get('moment', entry['declare'])}): {len(books.written) or len(books.events['locked'])} written, "
+               f"{len(books.events['set'])} overwritten, "
                f"{len(books.missing)} missing, {len(books.stored) - len(set(books.stored))} stored twice, {repeats} delivered again, "
                f"{len(books.events['declared'])} pod starts"
                + (f"; {sum(event['via'] != books.name for event in books.events['delivered'])} delivered over a bridge"
                   if books.filled and books.consumers else "")
-               + (f"; the mirror lacked {len(books.lacked())}, and the plan stated {books.outage.loss.get(books.name)}"
-                  if books.isolation and not books.is_lock else ""))
+               + (f"; the mirror lacked {len(books.lacked())}" if books.isolation and not books.is_lock else "")
+               + (f"; the plan stated a loss of {books.outage.least_loss[books.name]} to {books.outage.loss[books.name]}"
+                  if books.outage and books.name in books.outage.least_loss else ""))

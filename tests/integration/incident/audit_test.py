@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """The auditor passes the ledger of a good incident, and each of its checks fails on a doctored one."""
+import copy
 import unittest
 
-from audit import CHECKS_BY_STATE, Copies, Evidence, Isolation, Outage, audit, count_harm
-from workload import bucket, stream
+from audit import CHECKS_BY_STATE, SERVER_CHECKS, Copies, Disk, Evidence, Isolation, Outage, audit, count_harm
+from workload import bucket, object_store, stream
 
 CRASH, FAILED_OVER = 100, 120
 
@@ -45,7 +46,7 @@ class Doctored(unittest.TestCase):
         self.expect()
 
     def test_every_check_has_a_test_here(self):
-        self.assertEqual([name for checks in CHECKS_BY_STATE.values() for name in checks
+        self.assertEqual([name for checks in (*CHECKS_BY_STATE.values(), SERVER_CHECKS) for name in checks
                           if not any(test.startswith(f"test_{name}_") for test in dir(self))], [])
 
     def test_used_fails_without_writes(self):
@@ -111,6 +112,12 @@ class Doctored(unittest.TestCase):
         self.drop(stream="NEWS", consumer="b", id="m4")
         self.expect("skipped ORDERS", "skipped NEWS")
         self.evidence.is_drained = False
+        self.expect()
+
+    def test_skipped_messages_that_only_another_consumer_got_must_have_been_called_unrecoverable(self):
+        self.deliver(99, "NEWS", "a", 3)
+        self.expect("skipped NEWS")
+        self.outage.unrecoverable["NEWS"] = 1
         self.expect()
 
     def test_redelivery_below_the_stated_floor_fails(self):
@@ -266,7 +273,7 @@ class Doctored(unittest.TestCase):
 
     def isolate(self, **fields):
         """East was only cut off. The plan was made at 110, m5 was written from outside before that, and m6 from inside after it."""
-        self.outage = self.evidence.outage = Isolation(**vars(self.outage), inside=("east",), planned_at=110, **fields)
+        self.outage = self.evidence.outage = Isolation(**{**vars(self.outage), "planned_at": 110}, inside=("east",), **fields)
         self.outage.loss["ORDERS"] = 2
         for seq, at, by in ((5, 105, "west"), (6, 125, "east")):
             self.add(at, "written", "ORDERS", id=f"m{seq}", seq=seq, sent=at, by=by)
@@ -317,6 +324,7 @@ class Doctored(unittest.TestCase):
             self.add(at, "written", "KV_T", id=name, seq=seq, sent=at, by=owner + "7")
             self.add(at, "watched", "KV_T", id=name, seq=seq, by=owner + "7")
         evidence.streams.append(entry)
+        evidence.disturbances = [(0, 200)]  # which excuses the pauses between these writes
         evidence.stored["KV_T"], evidence.mirrored["KV_T"], evidence.readers = names, list(names), [owner + "7"]
         evidence.region, evidence.is_protected, evidence.copies["KV_T"] = "east", True, Copies({"east"}, {"west"}, {"east"})
         self.outage.replicated.setdefault("KV_T", names[:1])
@@ -421,6 +429,212 @@ class Doctored(unittest.TestCase):
         self.expect()
         self.drop(event="watched", at=140)
         self.expect("watched KV_T")
+
+    def test_order_of_all_other_messages_is_that_in_which_they_were_sent(self):
+        self.evidence.stored["ORDERS"] = ["m2", "m1", "m4"]
+        self.expect("order ORDERS")
+        self.add(10, "unanswered", "ORDERS", id="m2", sent=9)
+        self.expect()
+
+    def test_order_of_an_isolated_regions_messages_counts_until_the_plan(self):
+        self.isolate()
+        self.outage.loss["ORDERS"], self.evidence.is_drained = 3, False
+        self.evidence.stored["ORDERS"] += ["m6", "m3", "m5"]
+        self.expect()
+        self.evidence.stored["ORDERS"][-2:] = ["m5", "m3"]
+        self.expect("order ORDERS")
+
+    def test_content_of_stored_and_delivered_messages_must_be_what_was_written(self):
+        for event in self.evidence.events:
+            event.update(payload=1, headers=2)
+        self.add(200, "stored", "ORDERS", id="m1", payload=1, headers=2)
+        self.expect()
+        for kind, part in (("stored", "payload"), ("stored", "headers"), ("delivered", "payload"), ("watched", "headers")):
+            self.add(10, kind, "ORDERS", **{"id": "m1", "consumer": "a", "payload": 1, "headers": 2, part: 3}, by="odd")
+            self.expect("content ORDERS")
+            self.drop(by="odd")
+
+    def test_tight_fails_if_the_least_loss_is_more_than_the_mirror_lacked(self):
+        self.outage.planned_at, self.outage.least_loss = 105, {"ORDERS": 1}
+        self.expect()
+        self.outage.least_loss["ORDERS"] = self.outage.loss["ORDERS"] = 2
+        self.expect("tight ORDERS")
+
+    def test_tight_fails_if_the_greatest_loss_is_more_than_could_be_written_unseen(self):
+        self.outage.planned_at, self.outage.least_loss, self.outage.loss["ORDERS"] = 105, {"ORDERS": 0}, 60
+        self.expect("tight ORDERS")
+        self.outage.unseen_s = 35
+        self.expect()
+
+    def overwrite(self, entry=None):
+        """The key k got #0 and #1 before the crash, of which the mirror had #0. The key d was set and then deleted."""
+        entry = entry or {**bucket("PREFS", 1), "is_overwritten": True}
+        self.evidence.streams.append(entry)
+        self.outage.values = {(entry["name"], "k"): "k#0", (entry["name"], "d"): "d#1"}
+        if "bucket" in entry:
+            self.add(5, "written", "KV_PREFS", id="once", seq=1, sent=5)
+            self.evidence.stored["KV_PREFS"] = ["once"]
+        for at, name, is_deleted in ((10, "k#0", False), (99, "k#1", False), (11, "d#0", False), (12, "d#1", True)):
+            self.add(at, "setting", entry["name"], key=name[0], id=name, payload=7, is_deleted=is_deleted)
+            self.add(at, "set", entry["name"], key=name[0], id=name, sent=at)
+
+    def get(self, key, name, kind="read", stream="KV_PREFS", by="get-west-9", payload=7):
+        """Replaces the last such read."""
+        self.drop(event=kind, key=key)
+        self.add(201, kind, stream, key=key, id=name, payload=payload, is_deleted=name in ("", "d#1"), by=by)
+
+    def test_latest_value_may_be_the_replicated_one_only_until_the_reconcile(self):
+        self.overwrite()
+        self.get("k", "k#0")
+        self.expect()
+        self.outage.is_reconciled, self.outage.unrecoverable = True, {"ORDERS": 1, "NEWS": 1}
+        self.expect("latest KV_PREFS")
+        self.get("k", "k#1")
+        self.expect()
+
+    def test_latest_fails_for_a_missing_key_and_for_an_undone_delete(self):
+        self.overwrite()
+        for name in ("", "d#1"):
+            self.get("d", name)
+            self.expect()
+        self.get("d", "d#0")
+        self.expect("latest KV_PREFS")
+        self.get("k", "")
+        self.expect("latest KV_PREFS", "latest KV_PREFS")
+
+    def test_latest_value_must_have_reached_each_watcher(self):
+        self.overwrite()
+        self.evidence.readers = ["service-west-1"]
+        self.add(5, "watched", "KV_PREFS", id="once", seq=1, by="service-west-1")
+        self.expect("latest KV_PREFS")
+        self.get("k", "k#0", "saw", by="service-west-1")
+        self.expect()
+        self.get("d", "d#0", "saw", by="service-west-1")
+        self.expect("latest KV_PREFS")
+
+    def test_latest_object_must_be_readable_and_have_its_content(self):
+        self.overwrite(object_store("FILES", 3))
+        self.get("k", "k#1", stream="OBJ_FILES")
+        self.expect()
+        self.get("k", "k#1", stream="OBJ_FILES", payload=8)
+        self.add(201, "unreadable", "OBJ_FILES", key="d", error="nats: timeout")
+        self.expect("content OBJ_FILES", "latest OBJ_FILES")
+
+    def test_surplus_chunks_in_a_mirror_fail(self):
+        self.overwrite(object_store("FILES", 3))
+        self.evidence.sizes = {"OBJ_FILES": (500_000, 900_000)}
+        self.expect()
+        self.evidence.sizes = {"OBJ_FILES": (500_000, 5_000_000)}
+        self.expect("surplus OBJ_FILES")
+
+    def test_rejected_writes_need_a_disturbance_and_a_full_account_has_no_excuse(self):
+        self.add(50, "rejected", "ORDERS", request="declare", code=10008, error="JetStream system temporarily unavailable")
+        self.expect()
+        self.add(50, "rejected", "ORDERS", request="write", code=10077, error="no space left on device")
+        self.expect("rejected ORDERS")
+        self.evidence.disturbances = [(40, 45)]
+        self.expect()
+        self.add(42, "rejected", "NEWS", request="declare", code=10027, error="maximum number of streams reached")
+        self.expect("rejected NEWS")
+
+    def test_pause_of_a_service_must_be_within_a_disturbance_and_within_the_objective(self):
+        for event in self.evidence.events:
+            event["by"] = "service-west-1" if (event["event"], event["stream"]) == ("written", "ORDERS") else event["by"]
+        self.evidence.disturbances = [(99, 120)]
+        self.expect("pause ORDERS")
+        self.evidence.disturbances += [(30, 60), (50, 80)]
+        self.expect()
+        self.evidence.disturbances.append((130, 500))
+        self.add(500, "written", "ORDERS", id="m5", seq=5, sent=500, by="service-west-1")
+        self.expect("pause ORDERS")
+
+    def test_answers_of_a_deleted_bucket_fail_even_if_it_has_a_namesake(self):
+        self.add_tenant(state="deleted")
+        self.add_tenant(2, times=(150, 160))
+        self.get("tenant-1-7-10", "", stream="KV_T")
+        self.expect()
+        self.get("tenant-1-7-10", "tenant-1-7-10", stream="KV_T")
+        self.expect("answers KV_T")
+
+    def test_returned_streams_that_are_still_stranded_must_have_their_messages(self):
+        self.outage.replicated["KV_T"], self.outage.unrecoverable = [], {"ORDERS": 1, "NEWS": 1}
+        self.add_tenant(times=(98, 99), state="stranded", was_stranded=True)
+        self.outage.is_reconciled = True
+        self.expect()
+        self.lose_key("tenant-1-7-99")
+        self.expect("returned KV_T")
+
+    def test_ended_loops_second_holders_and_redelivery_fail_outside_of_an_isolation(self):
+        self.isolate(rejoined_at=135)
+        self.deliver(160, "ORDERS", "a", 4)
+        self.expect()
+        self.deliver(125, "ORDERS", "a", 1)
+        self.add(170, "ended", "NEWS", loop="the Consume of a")
+        self.add(170, "locked", "KV_LOCKS", until=173)
+        self.add(171, "locked", "KV_LOCKS", until=174, by="east")
+        self.expect("redelivery ORDERS", "ended NEWS", "lock KV_LOCKS")
+
+    def test_watched_excuses_only_the_sequences_that_a_reader_had_passed_during_an_isolation(self):
+        self.isolate(rejoined_at=135)
+        self.add_tenant(times=(10, 130, 140, 190))
+        for seq, name in enumerate(self.evidence.stored["KV_T"], 1):
+            self.add(200, "stored", "KV_T", id=name, seq=seq)
+        self.drop(event="watched", at=130)
+        self.expect()
+        self.drop(event="watched", at=190)
+        self.expect("watched KV_T")
+
+    def test_killed_servers_fail_unless_their_region_was_cut_off_or_failed_over_while_it_ran(self):
+        self.evidence.ends = [(115, "east-n1")]
+        self.expect("killed east-n1")
+        self.outage.has_returned_early = True
+        self.expect()
+        self.isolate(rejoined_at=135)
+        self.evidence.ends += [(50, "east-n2"), (105, "east-n3"), (115, "west-n1"), (190, "east-n1")]
+        self.expect("killed east-n2", "killed east-n3", "killed west-n1", "killed east-n1")
+        self.outage.is_fenced = True
+        self.expect("killed east-n2", "killed west-n1", "killed east-n1")
+
+    def test_held_files_fail(self):
+        self.evidence.disks = {"east-n1": Disk([], [], 4096, 0), "west-n1": Disk([], [], 3_200_000, 0)}
+        self.expect("held west-n1")
+
+    def test_aside_folders_need_a_failover(self):
+        self.evidence.disks = {"east-n1": Disk([], ["SCRATCH"], 0, 1), "west-n1": Disk([], ["SCRATCH"], 0, 1)}
+        self.expect("aside west-n1")
+        self.evidence.outage = None
+        self.drop(at=125)
+        self.drop(id="m3")
+        self.expect("aside east-n1", "aside west-n1")
+
+    def test_aside_folders_are_deleted_by_the_failback_or_listed_if_there_are_watchers(self):
+        self.add_tenant(state="deleted")
+        self.add_tenant(2, times=(150, 160))
+        self.evidence.disks = {"east-n1": Disk(["ORDERS"], [], 0, 1), "east-n2": Disk(["ORDERS"], [], 0, None),
+                               "east-n3": Disk(["KV_T"], [], 0, 0), "east-n4": Disk(["KV_T"], [], 0, 1)}
+        self.expect("aside east-n1", "aside east-n3")
+
+    def test_budget_beyond_the_share_fails(self):
+        self.evidence.budget = {"streams": (75, 75), "disk_storage": (7, 6)}
+        self.expect("budget disk_storage")
+
+    def test_a_second_incident_must_keep_what_the_first_has_left_and_gets_none_of_its_excuses(self):
+        self.evidence.stored["ORDERS"].append("m2")
+        self.add(140, "ended", "ORDERS", loop="the Consume of a")
+        self.evidence.earlier = copy.deepcopy(self.evidence)
+        self.evidence.outage, self.evidence.read_at = None, 300
+        for name in ("ORDERS", "NEWS"):
+            self.add(210, "written", name, id="m5", seq=5, sent=210)
+        for name, consumer in self.outage.floors:
+            self.deliver(210, name, consumer, 5)
+        self.add(210, "locked", "KV_LOCKS", until=213)
+        self.evidence.stored["ORDERS"].append("m5")
+        self.expect()
+        for ids, check in ((["m1", "m2", "m5"], "loss"), (["m2", "m1", "m4", "m5"], "order"), (["m1", "m1", "m2", "m4", "m5"], "twice")):
+            self.evidence.stored["ORDERS"] = ids
+            self.expect(check + " ORDERS")
+        self.deliver(250, "NEWS", "a", 2)
+        self.expect("twice ORDERS", "redelivery NEWS")
 
 
 if __name__ == "__main__":

@@ -2,13 +2,15 @@
 import collections
 import dataclasses
 import random
+import re
 import resource
 import signal
 import sys
 import time
 
 from checks import check
-from on_call import REFUSED
+from day import pick_day
+from on_call import DONE, REFUSED
 from starvation import pick_starvation
 from tenants import DURING_RUNS, pick_tenants
 
@@ -44,6 +46,20 @@ def frozen_run(responder, run):
     responder.machine = responder.site.machine()
 
 
+def frozen_in_copy(responder, run):
+    """As killed_in_copy. The run wakes up once another machine has finished the failover."""
+    def thaw():
+        if responder.runs[-1] is run or responder.runs[-1].code != DONE:
+            responder.site.later(1, thaw)
+            return
+        run.process.send_signal(signal.SIGCONT)
+        claims = re.findall(r"^STOPPED .*(?:ARE DOWN|ARE FAILING|waits for --resume)", run.wait().text, re.MULTILINE)
+        check("the thawed run claims nothing about the streams that another run has finished", not claims, run.text)
+    run.process.send_signal(signal.SIGSTOP)
+    responder.site.later(LOCK_S, thaw)
+    responder.machine = responder.site.machine()
+
+
 def standby_server(responder, _run):
     """The leader of the lock."""
     responder.site.bounce(responder.site.info("KV_FARSHORE_LOCK")["cluster"]["leader"], 6)
@@ -72,8 +88,9 @@ def observer_dies(responder, _run):
     responder.site.kill_observer()
 
 
-RUN_FAULTS = {fault.__name__: fault for fault in (killed_run, lost_machine, killed_in_copy, frozen_run, standby_server, meta_leader,
-                                                  arbiter, second_operator, region_returns, observer_dies)}
+RUN_FAULTS = {fault.__name__: fault for fault in (killed_run, lost_machine, killed_in_copy, frozen_run, frozen_in_copy, standby_server,
+                                                  meta_leader, arbiter, second_operator, region_returns, observer_dies)}
+IN_COPY = ("killed_in_copy", "frozen_in_copy")
 SEEDED = ("none", "killed_run", "lost_machine", "frozen_run", "standby_server", "second_operator")  # a seed picks none of the others
 
 Fault = collections.namedtuple("Fault", "moment kind step delay_s")  # see Schedule
@@ -147,15 +164,18 @@ class Schedule:
     starve: str = "no"  # yes lets the seed choose; or a list with commas, which starvation.py describes
     calm: bool = False  # the applications slow down while no run is under way, which saves CPU time
     pods: bool = True  # without the restarting pods, the incident is a control
-    tenants: str = "no"  # yes, the default for a crash, lets the seed choose; or a list with commas, which tenants.py describes
+    tenants: str = "no"  # yes, the default, lets the seed choose; or a list with commas, which tenants.py describes
     distance: str = "none"  # far puts the regions 80 ms apart and the operators 150 ms away; any lets the seed choose
-    large: bool = False  # adds a stream, a bucket and a work queue of 120 MB each; the fault killed_in_copy implies it
+    large: bool = False  # adds a stream, a bucket and a work queue of 120 MB each; the faults IN_COPY imply it
     fails_back: bool = True  # otherwise the incident ends when NEXT offers the failback, which saves minutes
-    outage: str = "crash"  # or one of OUTAGES, in which east stays alive and each server has a watcher; any lets the seed choose
+    day: str = "no"  # yes, the default, lets the seed choose; or a list with commas, which day.py describes
+    second: str = "no"  # yes adds a second outage after the first incident, and short ends that before its failback
+    gates: bool = True  # without them there are no watchers either, and only tail mirrors save the unreplicated messages
+    watchers: bool = True  # without them, the operator exports the gates' folders after a crash, and any other outage must fail
+    outage: str = "crash"  # or one of OUTAGES, in which east stays alive; any lets the seed choose
     # The other fields are for those outages.
     self_fence: bool = False
     encrypted: bool = False  # the stores, with AES if the seed is odd and else with ChaCha
-    watchers: bool = True  # without them, the incident is a control, which must fail
     blocked: str = "outbound"  # in a one_way outage, what east sends; or inbound
     wake: str = "servers_first"  # frozen processes wake in this order; or watchers_first, or mixed
     resets: bool = False  # the connections that were stalled are reset when the network heals, and otherwise deliver their data
@@ -184,7 +204,27 @@ def pick_outage(picked, outage):
         tail_mirrors=False, tail_s=2, dead_observer=False, fault="none")  # a tail mirror would hide what the watchers lose
 
 
-def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", tenants=None, starve="no", **given):
+def pick_protection(picked):
+    """Most seeds have gates and watchers, and some a second incident. Across domains the harness has neither gates nor watchers."""
+    dice = random.Random(f"protection {picked.seed}")
+    is_crash, second = picked.outage == "crash", dice.choice(("no",) * 7 + ("yes", "yes", "short"))
+    gates = picked.topology == "gateways" and not (is_crash and picked.tail_mirrors and dice.random() < 0.5)
+    return dataclasses.replace(picked, second=second, gates=gates, watchers=gates and not (is_crash and dice.random() < 0.1))
+
+
+def settle(picked, given):
+    """Applies the given fields, and what follows from them."""
+    if given.get("gates") is False:
+        picked = dataclasses.replace(picked, watchers=False, tail_mirrors=True)
+    elif picked.topology == "gateways" and (given.get("watchers") or given.get("tail_mirrors") is False):
+        picked = dataclasses.replace(picked, gates=True, watchers=picked.watchers or not picked.gates)
+    if given.get("fails_back") is False:
+        picked = dataclasses.replace(picked, second="no")
+    return dataclasses.replace(picked, **given)
+
+
+def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", tenants="yes", starve="no", day="yes",
+                  **given):
     dice, is_gateways = random.Random(f"schedule {seed}"), topology == "gateways"
     picked = Schedule(
         seed, topology, story, meta_leader=dice.choice(("east", "west", "arbiter")), tail_mirrors=dice.random() < 0.3,
@@ -197,9 +237,10 @@ def pick_schedule(seed, topology="gateways", story="outage", outage="crash", dis
         picked = pick_outage(picked, outage)
     dice = random.Random(f"distance and size {seed}")  # so that the rest of a seed's schedule stays the same
     any_distance, copied = dice.choice(("none", "far")), dice.choice(("BULK", "BULK", "KV_CACHE"))
-    if given.get("fault") == "killed_in_copy":
+    if given.get("fault") in IN_COPY:
         picked = dataclasses.replace(picked, large=True, verb="failover", step="erase." + copied)
-    tenants = tenants or ("yes" if outage == "crash" else "no")
+    picked = settle(pick_protection(picked), given)
     return dataclasses.replace(picked, distance=any_distance if distance == "any" else distance,
-                               tenants=pick_tenants(seed, story) if tenants == "yes" else tenants,
-                               starve=pick_starvation(seed, story) if starve == "yes" else starve, **given)
+                               tenants=pick_tenants(seed, story, outage != "crash") if tenants == "yes" else tenants,
+                               starve=pick_starvation(seed, story) if starve == "yes" else starve,
+                               day=pick_day(seed, tenants != "no", picked.large) if day == "yes" else day)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A whole incident under real nats.go applications whose pods keep restarting, handled by NEXT alone, and audited from a ledger.
+"""An ordinary day and a whole incident under nats.go applications whose pods keep restarting, handled by NEXT alone, and audited.
 
 Usage: incident.py FARSHORE STOP_AT [SEED [FIELD=VALUE]... | SEED mid_move]
 
@@ -9,14 +9,16 @@ A seed picks the faults, the applications' pauses, and how each stream is declar
 FIELD is one of faults.Schedule, such as topology=domains, story=switchover, fault=none or starve=yes.
 East crashes, unless outage=both_ways, one_way, flapping, frozen or any isolates it; self_fence=yes and encrypted=yes go with those.
 distance=far or any delays the links, large=yes adds streams that are bridged, and fault=killed_in_copy kills the run during their copy.
-In a crash or a switchover, tenants create and delete streams throughout. tenants=no turns them off, and tenants.py explains a list.
+Tenants create and delete streams throughout. tenants=no turns them off, and tenants.py explains a list; likewise day=no and day.py.
+Most seeds have gates and watchers; gates=no leaves only tail mirrors. second=yes or short adds a second outage, and second=no does not.
 FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
 
     stories.py         the course of an incident               responder.py   the operator
     workload.py, app/  the applications and their ledger       audit.py       the auditor, which audit_test.py tests
     sites.py           the topologies                          faults.py      the faults, and the seed's choice
-    isolation.py       the border, watchers and supervisor     starvation.py  processes that get too little CPU time
+    isolation.py       the border around east                  starvation.py  processes that get too little CPU time
     tenants.py         the streams that come and go            mid_move.py    a region dies during a planned move
+    day.py             the ordinary day                        supervisor.py  the gates and watchers
 """
 import dataclasses
 import os
@@ -28,7 +30,7 @@ import time
 sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("keep_names", "domains")]
 
 import parts  # noqa: E402
-from faults import OLD_LIMIT, OUTAGES, Schedule, pick_schedule  # noqa: E402
+from faults import IN_COPY, OLD_LIMIT, OUTAGES, Schedule, pick_schedule  # noqa: E402
 from isolation import WatchedSite  # noqa: E402
 from mid_move import Death, pick_death, play_mid_move  # noqa: E402
 from on_call import skip_old_servers  # noqa: E402
@@ -39,28 +41,32 @@ from workload import pick_large_streams, pick_streams  # noqa: E402
 
 
 def part(seed, **fields):
-    """By default without tenants and without a fault."""
+    """By default with watchers, but without tenants, a fault or a second incident."""
+    protection = {"gates": True, "watchers": True} if fields.get("topology") != "domains" and fields.get("gates", True) else {}
     return pick_schedule(seed, **{"calm": True, "tenants": "no", "fault": "none", "verb": "failover", "delay_s": 0, "dead_observer": False,
-                                  **fields})
+                                  "second": "no", **protection, **fields})
 
 
 PARTS = {
-    "quick": part(1, tail_s=2, tail_mirrors=False, meta_leader="west"),
-    "tenants": part(330, tenants="yes", tail_s=2, tail_mirrors=True, fault="lost_machine", step="fence.KV_PREFS_MIRROR",
-                    more_faults="homing:second_operator:0.3"),
-    "starved": part(537, starve="yes", tail_s=2),
-    "switchover": part(333, story="switchover", tenants="yes", tail_mirrors=True, more_faults="leaving:killed_run:mark.ORDERS,"
-                       "leaving:killed_run:renew-tail.ORDERS,leaving:killed_run:move-mirror.ORDERS,homing:standby_server:0.4"),
-    "domains": part(331, topology="domains", tenants="yes", tail_s=2, early_clients=True, fault="lost_machine",
+    "quick": part(1, day="objects", tail_s=2, tail_mirrors=False, meta_leader="west"),
+    "tenants": part(330, tenants="yes", day="buckets,queue,reserve", tail_s=2, tail_mirrors=True, fault="lost_machine",
+                    step="fence.KV_PREFS_MIRROR", more_faults="homing:second_operator:0.3"),
+    "starved": part(537, day="erase", starve="yes", tail_s=2),
+    "switchover": part(333, story="switchover", tenants="yes", day="objects", tail_mirrors=True,
+                       more_faults="leaving:killed_run:mark.ORDERS,leaving:killed_run:renew-tail.ORDERS,"
+                       "leaving:killed_run:move-mirror.ORDERS,homing:standby_server:0.4"),
+    "domains": part(331, topology="domains", tenants="yes", day="queue,objects", tail_s=2, early_clients=True, fault="lost_machine",
                     more_faults="homing:killed_run:unmirror.MAIL.back"),
-    "domains-switchover": part(332, topology="domains", story="switchover", tenants="yes", fault="frozen_run"),
-    "minority_dies": part(0, partial="minority_dies", dead_observer=True, fault="meta_leader", fails_back=False),
-    "majority_dies-far": part(1, partial="majority_dies", tail_s=0, distance="far", fault="observer_dies"),
-    "disks_fail": part(2, partial="disks_fail", tail_s=0, fault="arbiter", fails_back=False),
-    "region_returns": part(1, fault="region_returns", step="0.9", tail_s=2, tail_mirrors=True, fails_back=False),
-    "killed_in_copy": part(424, fault="killed_in_copy", step="erase.KV_CACHE", fails_back=False),
-    "flapping": part(3, outage="flapping"),
-    "one_way-self_fence": part(2, outage="one_way", blocked="outbound", self_fence=True, fails_back=False),
+    "domains-switchover": part(332, topology="domains", story="switchover", tenants="yes", day="blip", fault="frozen_run"),
+    "minority_dies": part(0, day="objects", gates=False, partial="minority_dies", dead_observer=True, fault="meta_leader",
+                          fails_back=False),
+    "majority_dies-far": part(1, day="objects", partial="majority_dies", tail_s=0, distance="far", fault="observer_dies", second="short"),
+    "disks_fail": part(2, day="restart", watchers=False, partial="disks_fail", tail_s=0, fault="arbiter", fails_back=False),
+    "region_returns": part(1, day="scale", fault="region_returns", step="0.9", tail_s=2, tail_mirrors=True, fails_back=False),
+    "killed_in_copy": part(424, day="objects", fault="killed_in_copy", step="erase.KV_CACHE", fails_back=False),
+    "flapping": part(3, day="blip", outage="flapping"),
+    "one_way-self_fence": part(2, tenants="bucket:early", day="stall", outage="one_way", blocked="outbound", self_fence=True,
+                               fails_back=False),
     "mid_move-source": Death("switchover", "east", run_dies=True),
     "mid_move-destination": Death("failback", "east", run_dies=False),
 }
@@ -71,20 +77,24 @@ def pick_site(schedule):
     if schedule.distance != "none" and (schedule.distance, schedule.topology, schedule.outage) != ("far", "gateways", "crash"):
         sys.exit("distance is none, far or any; it needs the topology gateways and the outage crash")
     faults = [fault.kind for fault in schedule.list_faults()]
-    if "killed_in_copy" in faults and (schedule.topology, schedule.story, schedule.large) != ("gateways", "outage", True):
-        sys.exit("the fault killed_in_copy needs large streams, the topology gateways and the story outage, which makes that copy")
+    if set(IN_COPY) & set(faults) and (schedule.topology, schedule.story, schedule.large) != ("gateways", "outage", True):
+        sys.exit("a fault in a copy needs large streams, the topology gateways and the story outage, which makes that copy")
+    if schedule.second not in ("no", "yes", "short") or (schedule.second != "no" and not schedule.fails_back):
+        sys.exit("second is no, yes or short; a second incident needs the failback of the first")
+    if schedule.watchers > schedule.gates or (schedule.gates and schedule.topology == "domains"):
+        sys.exit("watchers need gates, and gates need the topology gateways")
+    protection = {"has_tails": schedule.tail_mirrors, "has_gates": schedule.gates, "has_watchers": schedule.watchers}
     if schedule.outage == "crash":
         if schedule.self_fence or schedule.encrypted:
             sys.exit(f"self_fence and encrypted need one of the outages {', '.join(OUTAGES)}")
         if schedule.topology == "domains":
             return DomainSite, {}, Story
-        return DistantSite if schedule.distance == "far" else GatewaySite, {"has_tails": schedule.tail_mirrors}, Story
-    others = (schedule.topology, schedule.story, faults, schedule.partial, schedule.dead_observer, schedule.tenants, schedule.starve)
-    if schedule.outage not in OUTAGES or others != ("gateways", "outage", [], "none", False, "no", "no"):
-        sys.exit(f"outage is crash, any, or one of {', '.join(OUTAGES)}; only a crash goes with tenants, another topology, story or fault")
+        return DistantSite if schedule.distance == "far" else GatewaySite, protection, Story
+    others = (schedule.topology, schedule.story, faults, schedule.partial, schedule.dead_observer, schedule.gates, schedule.starve)
+    if schedule.outage not in OUTAGES or others != ("gateways", "outage", [], "none", False, True, "no"):
+        sys.exit(f"outage is crash, any, or one of {', '.join(OUTAGES)}; only a crash goes with gates=no, another topology, story or fault")
     cipher = ("chacha", "aes")[schedule.seed % 2] if schedule.encrypted else None
-    return WatchedSite, {"has_tails": schedule.tail_mirrors, "has_watchers": schedule.watchers, "self_fence": schedule.self_fence,
-                         "cipher": cipher, "resets": schedule.resets}, IsolationStory
+    return WatchedSite, {**protection, "self_fence": schedule.self_fence, "cipher": cipher, "resets": schedule.resets}, IsolationStory
 
 
 def play(farshore, stop_at, schedule):
@@ -99,8 +109,7 @@ def play(farshore, stop_at, schedule):
         streams += pick_large_streams(random.Random(f"large streams {schedule.seed}"), server_version())
     if schedule.dead_observer:
         streams[0]["config"]["max_msgs"] = OLD_LIMIT
-    options = {"has_pods": schedule.pods, "has_tenants": schedule.tenants != "no", "is_calm": schedule.calm,
-               "keep": os.environ.get("FARSHORE_TEST_KEEP")}
+    options = {"has_pods": schedule.pods, "is_calm": schedule.calm, "keep": os.environ.get("FARSHORE_TEST_KEEP")}
     kind, more, story_kind = pick_site(schedule)
     with kind(farshore, stop_at, streams, schedule.seed, **options, **more) as site:
         story = story_kind(site, schedule)

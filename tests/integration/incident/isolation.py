@@ -1,22 +1,19 @@
-"""A site whose primary can be cut off or frozen, with a watcher beside each server and a supervisor.
+"""A site whose primary can be cut off or frozen.
 
 A border of relays surrounds east. Its servers, watchers, gates and applications are inside; everything else is outside.
 """
 import contextlib
+import functools
 import glob
-import json
 import os
 import select
 import signal
 import socket
-import subprocess
 import threading
-import time
 
 from checks import retry
 from operator_mode import write_private
 from relay import Relay
-from servers import die_with_parent
 from sites import SuperClusterSite
 
 BOTH_WAYS = ("inbound", "outbound")  # as east sees them
@@ -75,79 +72,20 @@ class BorderRelay(Relay):
                 end.shutdown(socket.SHUT_RDWR)
 
 
-class Supervisor(threading.Thread):
-    """Starts each server that has ended again, through its gate, as systemd does. It never restarts a watcher."""
-
-    def __init__(self, site):
-        super().__init__(daemon=True)
-        self.site, self.is_done, self.gates = site, threading.Event(), {}
-        self.regions = {name: region for region in site.places for name in site.regions[region]}
-        self.ends = []  # (when, which server)
-        self.watchers = {name: self.spawn(name, "watch", "--pid-file", site.pid_file(name)) for name in self.regions if site.has_watchers}
-
-    def spawn(self, name, *words):
-        site, region = self.site, self.regions[name]
-        with open(os.path.join(site.dir, f"{name}.{'watcher' if words else 'gate'}.log"), "a", encoding="utf-8") as log:
-            process = subprocess.Popen(
-                [site.program, "--config", site.gate_configs[region], "gate", *words, "--store", os.path.join(site.dir, name),
-                 "--region", region, "--name", name, *site.key_options],
-                env=site.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=die_with_parent)
-        site.children.append(process)
-        return process
-
-    def run(self):
-        """The servers that it starts die with this thread."""
-        while not self.is_done.wait(0.1):
-            for name in self.regions:
-                self.tend(name)
-
-    def tend(self, name):
-        site, gate, server = self.site, self.gates.get(name), self.site.running.get(name)
-        if not gate and server and server.poll() is not None:
-            site.note(f"{name} has ended with {server.returncode}, and its gate starts")
-            self.ends.append((time.time(), name))
-            self.gates[name] = self.spawn(name)
-        elif gate and gate.poll() == 0:
-            site.note(f"{name} has passed its gate, and starts")
-            del self.gates[name]
-            site.launch(name)
-
-    def problems(self):
-        """A gate that has failed keeps its server down."""
-        return [f"the {kind} of {name} has exited with {process.returncode}"
-                for kind, processes, good in (("watcher", self.watchers, (None,)), ("gate", dict(self.gates), (None, 0)))
-                for name, process in processes.items() if process.poll() not in good]
-
-
 class WatchedSite(SuperClusterSite):
     """cipher encrypts the stores. With resets, a connection that has met the cut ends when the network heals."""
 
-    def __init__(self, *arguments, has_watchers, self_fence, cipher, resets, **options):
-        self.has_watchers, self.self_fence, self.resets, self.is_isolated = has_watchers, self_fence, resets, False
-        self.relays, self.gate_configs, self.frozen, key = {}, {}, {}, os.urandom(16).hex()
+    def __init__(self, *arguments, self_fence, cipher, resets, **options):
+        self.self_fence, self.resets, self.is_isolated = self_fence, resets, False
+        self.relays, self.frozen, self.key = {}, {}, cipher and os.urandom(16).hex()
         self.is_open = {direction: threading.Event() for direction in (*BOTH_WAYS, "outside")}
         for event in self.is_open.values():
             event.set()
-        super().__init__(*arguments, jetstream=f'cipher: {cipher}, key: "{key}"' if cipher else "", **options)
-        if cipher:
-            self.key_options = ("--key-file", write_private(os.path.join(self.dir, "store.key"), key))
-        self.supervisor = Supervisor(self)
-        self.supervisor.start()
-        for name in self.supervisor.watchers:
-            retry(f"the links of {name}", lambda name=name: self.pause(0) or glob.glob(f"{self.dir}/{name}/set-aside/links/*"))
+        super().__init__(*arguments, jetstream=f'cipher: {cipher}, key: "{self.key}"' if cipher else "", **options)
 
-    def __exit__(self, kind, value, trace):
-        self.supervisor.is_done.set()
-        self.supervisor.join()
-        super().__exit__(kind, value, trace)
-
-    def pause(self, seconds):
-        super().pause(seconds)
-        if problems := self.supervisor.problems():
-            raise SystemExit("; ".join(problems))
-
-    def pid_file(self, name):
-        return os.path.join(self.dir, name + ".pid")
+    @functools.cached_property
+    def key_options(self):
+        return ("--key-file", write_private(os.path.join(self.dir, "store.key"), self.key)) if self.key else ()
 
     def relayed(self, name, kind):
         """The port of the relay to a server. Gateways pass their URLs on, so all of them use the relays, even if both are outside."""
@@ -170,11 +108,10 @@ class WatchedSite(SuperClusterSite):
     def server_config(self, region, name):
         """No server may advertise a way around the border."""
         config = super().server_config(region, name).replace("cluster {", "cluster {no_advertise: true, ")
-        config = config.replace("gateway {\n", f'gateway {{\n  advertise: "127.0.0.1:{self.relayed(name, "gateway")}"\n')
-        return config + f'pid_file: "{self.pid_file(name)}"\n'
+        return config.replace("gateway {\n", f'gateway {{\n  advertise: "127.0.0.1:{self.relayed(name, "gateway")}"\n')
 
     def seen_from(self, region, settings):
-        """farshore's configuration, with relays to the servers on the other side of the border."""
+        """With relays to the servers on the other side of the border."""
         def urls(other):
             if (other == "east") == (region == "east"):
                 return self.urls(other)
@@ -182,14 +119,21 @@ class WatchedSite(SuperClusterSite):
         return {**settings, "regions": [{**row, "nats": {"urls": urls(row["name"])}} for row in settings["regions"]]}
 
     def adapt_settings(self, settings):
-        settings = {**settings, **(SELF_FENCING if self.self_fence else {})}
-        view_only = {**settings, "nats": {key: settings["nats"][key] for key in ("tls", "view")}}
-        for region in self.places:
-            self.gate_configs[region] = write_private(f"{self.dir}/gate-{region}.yaml", json.dumps(self.seen_from(region, view_only)))
-        return self.seen_from("west", settings)
+        return self.seen_from("west", super().adapt_settings({**settings, **(SELF_FENCING if self.self_fence else {})}))
 
     def declaring(self, _region):
         return ["west"] if self.is_isolated else self.places
+
+    def tenant_urls(self, _region):
+        return self.urls("west")
+
+    def list_configs(self, region):
+        return super().list_configs(region) if region in self.declaring(region) else ()
+
+    def blip(self, seconds):
+        self.cut(BOTH_WAYS)
+        self.pause(seconds)
+        self.heal()
 
     def cut(self, directions):
         self.note(f"east's network is cut: {' and '.join(directions)}")

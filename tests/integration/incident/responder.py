@@ -1,7 +1,8 @@
 """The operator of an incident, who pastes the command that NEXT names, and then the one that its plan prints.
 
-The responder waives only what WAIVERS lists, and tries again only after a refusal that one of the story's CAUSES explains, which it logs.
-It accepts a stopped run only after a fault or starvation.
+The responder waives only what WAIVERS explains, and tries again only after a refusal that one of the story's CAUSES explains, which it
+logs. It accepts a stopped run only after a fault or starvation. It does none of the observer's work, such as deleting or creating the
+mirror of a tenant's stream, and acknowledges no harm that the story did not allow.
 To teach the responder something that NEXT asks for in words, add a function to CHORES.
 """
 import collections
@@ -12,14 +13,24 @@ import sys
 import time
 
 import guards
-from leaf_deployment import PAIRS
-from on_call import DONE, REFUSED, TAIL, Hold, check_resume_hint, confirm_setup, status_problems
+from on_call import DONE, REFUSED, Hold, check_resume_hint, confirm_setup, status_problems
+from servers import server_version
 from testbed import has_start_race
+from workload import config_of
 
+
+def is_queue(config):
+    return config.get("retention", "limits") != "limits"
+
+
+# Each gets the responder and the config of the finding's stream, and says whether the story explains the finding.
 WAIVERS = {
-    "G13": "the streams were moved within the last hour",
-    "G23": "a queue delivers messages again; the auditor checks the number",
-    "G37": "a queue has only a snapshot while it moves; for a stream with one replica, the responder follows the remedy",
+    # An earlier run has moved the streams the other way, or is unfinished.
+    "G13": lambda responder, _config: responder.has_moved,
+    # A promoted queue delivers messages again; the auditor checks the number.
+    "G23": lambda responder, config: is_queue(config) and ("the outage" in responder.causes or not responder.site.is_one_namespace),
+    # Older servers allow a queue no temporary mirror, and can lose a stream with one replica, for which the responder follows the remedy.
+    "G37": lambda _responder, config: server_version() < (2, 15) and (is_queue(config) or config.get("num_replicas") == 1),
 }
 RUN_S = 300  # a run that hangs then fails the incident with its transcript
 UNKNOWN_CONFIGS = "G7 while a region is UNKNOWN"
@@ -67,26 +78,14 @@ def restart_outsider(responder, step, line):
     return line
 
 
-def delete_old_mirror(responder, step, line):
-    """As in "find out why X was deleted: only its mirror remains". The tenant confirms that it has deleted the stream.
+def leave_to_observer(responder, _step, line):
+    """`setup` would also create the mirrors that the observer owes the tenants."""
+    return None if line and shlex.split(line)[1] == "setup" and responder.site.tenants.list_unmirrored() else line
 
-    The old mirror of a stream that was created again keeps a move from running (G27), so it is deleted even if there is a command to paste.
-    """
-    site = responder.site
-    match = re.search(r"find out why (\w+) was deleted|check mirror (\w+?)(?:_MIRROR)?: its origin was recreated", step["text"])
-    if match and (match[2] or not line) and (name := match[1] or match[2]) in (entry["name"] for entry in site.tenants.in_state("deleted")):
-        for region in site.tenants.locate()[name].mirrors:
-            site.note(f"the mirror of {name} in {region} is deleted: {step['text']}; {step['cost']}")
-            site.request("$JS.API.STREAM.DELETE." + name + site.suffix, region=region)
-            if f"`nats stream edit {PAIRS}`" in (step["cost"] or ""):
-                config = site.info(PAIRS, region)["config"]
-                token = name.removeprefix("KV_").lower()
-                config["subjects"] = [subject for subject in config["subjects"] if token not in subject.lower().split(".")]
-                site.ask("STREAM.UPDATE." + PAIRS, config, region)
-            responder.progressed = time.monotonic()
-        if "tail mirror" in (step["cost"] or ""):
-            site.request("$JS.API.STREAM.DELETE." + TAIL + name)
-    return line
+
+def acknowledge_harm(responder, _step, line):
+    """Any other alarm of a return must end by itself, as with a reconcile."""
+    return None if line and shlex.split(line)[1] == "acknowledge" and not responder.expects_harm else line
 
 
 def move_stranded(responder, step, line):
@@ -99,17 +98,16 @@ def move_stranded(responder, step, line):
 
 
 # Each gets NEXT and its command, and returns the command to paste.
-CHORES = (import_exports, restart_server, restart_outsider, delete_old_mirror, move_stranded)
+CHORES = (import_exports, restart_server, restart_outsider, leave_to_observer, acknowledge_harm, move_stranded)
 
 
 class Responder:
-    """on_plan(plan) gets the JSON of each plan that is run, with the time "printed_at", and on_run(plan, run) also its command.
+    """on_plan(plan) gets the JSON of each plan that is run, with the time "printed_at", and on_run(plan, run) also its command."""
 
-    waivers adds to WAIVERS.
-    """
-
-    def __init__(self, site, on_plan, on_run, waivers=()):
-        self.site, self.on_plan, self.on_run, self.waivers = site, on_plan, on_run, {*WAIVERS, *waivers}
+    def __init__(self, site, on_plan, on_run):
+        self.site, self.on_plan, self.on_run = site, on_plan, on_run
+        self.waivers = set()  # the guards of which the story explains every finding, besides WAIVERS
+        self.has_moved = self.expects_harm = False  # a run has begun to move streams; a region may return with its old ones
         self.machine, self.progressed, self.refusals = site.machine(), time.monotonic(), collections.Counter()
         self.chores = list(CHORES)
         self.accepted = set()  # (guard, stream): findings that may be waived too
@@ -120,12 +118,23 @@ class Responder:
         self.traps = []  # they fire in this order
         self.struck = None  # the run that the fault hit, until its goal is reached
 
+    def is_explained(self, guard, stream):
+        configs = {entry["name"]: config_of(entry) for entry in self.site.streams + self.site.tenants.entries}
+        return (guard in self.waivers or (guard, stream) in self.accepted
+                or (guard in WAIVERS and WAIVERS[guard](self, configs.get(stream, {}))))
+
+    def list_waivable(self):
+        """The guards of which the story would explain some finding."""
+        streams = [entry["name"] for entry in self.site.streams + self.site.tenants.entries]
+        return {*self.waivers, *(guard for guard, _ in self.accepted),
+                *(guard for guard in WAIVERS if any(self.is_explained(guard, stream) for stream in streams))}
+
     def explain(self, reasons, command):
         """Ends the incident, unless each reason has a cause. A listed waiver may have become necessary since the plan."""
         causes = [*self.causes, *["the fault"] * bool(self.struck), *["starvation"] * self.site.starvation.has_struck_since(time.time())]
         causes += ["a tenant's new stream"] * bool(self.site.tenants.entries)
         causes += ["a mirror's reconnect"] * (" plan nudge" in command.title)
-        waivable = {*self.waivers, *(guard for guard, _ in self.accepted)}
+        waivable = self.list_waivable()
         for reason in sorted(reasons):
             cause = next((cause for cause in causes if reason in CAUSES[cause]), reason in waivable and "a new finding")
             if not cause:
@@ -143,10 +152,12 @@ class Responder:
         self.explain(reasons, command)
 
     def find_accepted(self, plan):
-        """The guards of which every finding is accepted."""
-        found = {(row["id"].partition(":")[0], (row.get("reason") or {}).get("subject"))
-                 for row in plan.get("guards", ()) if row["state"] != "GO"}
-        return {guard for guard, _ in found} - {guard for guard, _ in found - self.accepted}
+        """The guards of which the story explains every finding that needs a waiver. An id may name its stream, as G23:SHOP/JOBS does."""
+        found = set()
+        for row in (row for row in plan.get("guards", ()) if row["state"] in ("WARN", "STOP")):
+            guard, _, stream = row["id"].partition(":")
+            found.add((guard, (row.get("reason") or {}).get("subject") or stream.rpartition("/")[2]))
+        return self.list_waivable() - {guard for guard, stream in found if not self.is_explained(guard, stream)}
 
     def paste(self, line):
         """A command of NEXT or of the runbook. Returns whether it led to a run that was not refused."""
@@ -165,7 +176,7 @@ class Responder:
             plan["printed_at"] = os.path.getmtime(data.path)
         words = shlex.split(line)
         asked = {guard.partition(":")[0] for at, word in enumerate(words) if word == "--waive" for guard in words[at + 1].split(",")}
-        if unlisted := asked - self.find_accepted(plan) - self.waivers:
+        if unlisted := asked - (self.find_accepted(plan) if plan else self.list_waivable()):
             if not text:
                 sys.exit(f"NEXT asks for waivers that are not listed, {sorted(unlisted)}: {line}")
             self.explain(unlisted, text)  # a WARN that will pass is not waived
@@ -176,7 +187,8 @@ class Responder:
         if run.code == REFUSED:
             self.refuse(run)
             return False
-        self.site.note(f"run {words[words.index('run') + 1]} exits with {run.code}" if "run" in words else line)
+        waived = f", and has waived {', '.join(sorted(asked))}" * bool(asked)
+        self.site.note(f"run {words[words.index('run') + 1]} exits with {run.code}{waived}" if "run" in words else line)
         check_resume_hint(run)
         if run.code != DONE and self.site.starvation.has_struck_since(began):
             self.site.note("the run has stopped after starvation: " + " ".join(run.text.split())[-600:])
@@ -201,6 +213,7 @@ class Responder:
     def launch(self, line, plan, env=None):
         self.site.workload.switch("calm", False)
         self.runs.append(self.machine.paste(line, env))
+        self.has_moved |= plan.get("verb", "").startswith(("failover", "switchover", "failback"))
         self.on_run(plan, self.runs[-1])
         return self.runs[-1]
 

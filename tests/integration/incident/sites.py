@@ -4,40 +4,52 @@ A site knows its topology: where applications connect, how replication is cut, a
 """
 import base64
 import contextlib
+import glob
 import json
+import math
 import os
+import pathlib
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import sys
 import time
 
+from audit import Disk
 from checks import ApiError, retry
 from deployment import ACCOUNT, Deployment, is_regional
 from leaf_deployment import Domains, other_of
 from on_call import FAILED_OVER, OWN_STREAMS, TAIL, Incident, portable
-from operator_mode import write_private
+from operator_mode import ACCOUNT_LIMITS, JETSTREAM_LIMITS, write_private
 from relay import Distant, Relay
-from servers import KILL, wait_for_port
+from servers import KILL, TERM
+from supervisor import Supervisor
 from tenants import PATTERNS
-from workload import BALLAST_BYTES, Workload
+from workload import BALLAST_BYTES, Workload, config_of
+
+GIB = 1 << 30
+LIMITS = {"disk_storage": 24 * GIB, "mem_storage": GIB, "streams": 300, "consumer": 200}  # of the applications' account
 
 
 class Site(Incident):
     """keep is a folder that gets the logs and ledgers of a failed incident."""
 
-    has_watchers, key_options = False, ()  # the options give the gate an encrypted store's key
+    has_gates, has_watchers, key_options = False, False, ()  # the options give the gate an encrypted store's key
     is_one_namespace = False  # whether an application reaches the streams of both regions
 
-    def __init__(self, farshore, stop_at, streams, seed, has_pods=True, has_tenants=False, is_calm=False, keep=None, **options):
-        self.more_settings = {"copies": {"auto_mirror": PATTERNS}} if has_tenants else {}
+    def __init__(self, farshore, stop_at, streams, seed, has_pods=True, is_calm=False, keep=None, **options):
+        # For a stream with ballast, `setup` reserves up to half of what the servers have.
+        self.share, self.max_file = (75, "4GB") if any(entry.get("ballast") for entry in streams) else (25, "8GB")
+        self.more_settings = {"copies": {"auto_mirror": [*PATTERNS, f"{ACCOUNT}/DAY_*"], "auto_mirror_may_take_jobs": PATTERNS,
+                                         "auto_mirror_share": self.share}}
+        self.disturbances, self.ends = [], []  # as in audit.Evidence
         self.tenants = self.starvation = None  # the story sets them
         self.is_calm = is_calm  # between runs
         self.modes = ("service", "pod") if has_pods else ("service",)
         self.streams, self.seed, self.keep, self.workload, self.kills = streams, seed, keep, None, []
-        origins = {entry["name"]: entry.get("config") or {"subjects": [f"$KV.{entry['bucket']['bucket']}.>"]} for entry in streams}
-        super().__init__(farshore, stop_at, origins=origins, **options)
+        super().__init__(farshore, stop_at, origins={entry["name"]: config_of(entry) for entry in streams}, **options)
 
     def __exit__(self, kind, value, trace):
         self.workload.kill()
@@ -45,6 +57,14 @@ class Site(Incident):
             shutil.copytree(self.dir, self.keep, ignore=shutil.ignore_patterns("jetstream", "links", "bin", "hold-*", "*.frec"),
                             dirs_exist_ok=True)
         super().__exit__(kind, value, trace)
+
+    def super_cluster(self, *arguments):
+        account = self.accounts[ACCOUNT]
+        account.jwt = account.sign(limits={**ACCOUNT_LIMITS, **JETSTREAM_LIMITS, **LIMITS})
+        super().super_cluster(*arguments)
+
+    def server_config(self, region, name):
+        return re.sub(r"max_file: \dGB", "max_file: " + self.max_file, super().server_config(region, name))
 
     def add_pair(self, _name, _config, _consumers):
         """The applications own the streams, and `setup` creates the mirrors: all at the first call."""
@@ -66,7 +86,51 @@ class Site(Incident):
 
     def bounce(self, name, seconds):
         self.kills.append(time.time())
+        self.disturbances.append((time.time(), time.time() + seconds))
         super().bounce(name, seconds)
+
+    @contextlib.contextmanager
+    def disturbed(self):
+        """Meanwhile, the auditor excuses pauses and rejected writes."""
+        index, began = len(self.disturbances), time.time()
+        self.disturbances.append((began, math.inf))
+        yield
+        self.disturbances[index] = (began, time.time())
+
+    def power_off(self, name, number=KILL):
+        self.stop(name, number)
+
+    def boot(self, *names):
+        for name in names:
+            self.launch(name)
+        for name in names:
+            self.wait_until_listening(name)
+
+    def reboot(self, name):
+        self.note(f"the machine of {name} reboots")
+        self.kills.append(time.time())
+        self.power_off(name, TERM)
+        self.boot(name)
+
+    def list_watchers(self):
+        return []
+
+    def read_disks(self, _status):
+        """Evidence.disks. status() runs `farshore status`."""
+        return {}
+
+    def read_sizes(self, home):
+        """Evidence.sizes."""
+        return {entry["name"]: tuple(retry(f"the size of {name}", lambda at=(name, region): self.find_stream(*at))["state"]["bytes"]
+                                     for name, region in ((entry["name"], home), (entry["name"] + self.suffix, other_of(home))))
+                for entry in self.streams if "objects" in entry}
+
+    def read_budget(self):
+        """Evidence.budget, by what the streams reserve."""
+        made = {config["name"]: max(0, config["max_bytes"]) * config["num_replicas"] for region in ("east", "west")
+                for config in self.list_configs(region) if "mirror" in config or "FARSHORE" in config["name"]}
+        return {limit: (taken, LIMITS[limit] * self.share // 100)
+                for limit, taken in (("streams", len(made)), ("disk_storage", sum(made.values())))}
 
     def export(self, region):
         """What an operator does on each server. Returns the files."""
@@ -124,16 +188,88 @@ class Site(Incident):
 
 
 class SuperClusterSite(Site):
-    """A super-cluster with an arbiter, gates, and names kept. Each region has applications, which know only its servers."""
+    """A super-cluster with an arbiter, and names kept. Each region has applications, which know only its servers."""
 
     places, is_one_namespace = ("east", "west"), True
 
+    def __init__(self, *arguments, has_gates, has_watchers, **options):
+        self.has_gates, self.has_watchers, self.gate_configs, self.supervisor = has_gates, has_watchers, {}, None
+        super().__init__(*arguments, **options)
+        self.supervisor = Supervisor(self)
+        self.supervisor.start()
+        for name in self.supervisor.watchers:
+            retry(f"the links of {name}", lambda name=name: self.pause(0) or glob.glob(f"{self.dir}/{name}/set-aside/links/*"))
+
+    def __exit__(self, kind, value, trace):
+        self.supervisor.is_done.set()
+        self.supervisor.join()
+        super().__exit__(kind, value, trace)
+
+    def pause(self, seconds):
+        super().pause(seconds)
+        if problems := self.supervisor and self.supervisor.problems():
+            sys.exit("; ".join(problems))
+
+    def pid_file(self, name):
+        return os.path.join(self.dir, name + ".pid")
+
     def server_config(self, region, name):
-        config = super().server_config(region, name)
-        return config if region == "arbiter" else config.replace("server_tags: [", 'server_tags: ["farshore:gate", ')
+        config = super().server_config(region, name) + f'pid_file: "{self.pid_file(name)}"\n'
+        return config.replace("server_tags: [", 'server_tags: ["farshore:gate", ') if self.has_gates and region != "arbiter" else config
+
+    def seen_from(self, _region, settings):
+        """farshore's configuration on a machine in the region."""
+        return settings
 
     def adapt_settings(self, settings):
+        view_only = {**settings, "nats": {key: settings["nats"][key] for key in ("tls", "view")},
+                     "gate": {**settings.get("gate", {}), "lock_account": self.accounts[ACCOUNT].key}}
+        for region in self.places:
+            self.gate_configs[region] = write_private(f"{self.dir}/gate-{region}.yaml", json.dumps(self.seen_from(region, view_only)))
         return {**settings, **self.more_settings}
+
+    def power_off(self, name, number=KILL):
+        super().power_off(name, number)
+        self.supervisor.kill_watcher(name)
+
+    def boot(self, *names):
+        """Each server starts as soon as its gate has ended."""
+        if not self.has_gates:
+            super().boot(*names)
+            return
+        for name in names:
+            self.supervisor.boot(name)
+        for name in names:
+            retry(f"the gate of {name}", lambda name=name: self.pause(0) or name not in self.supervisor.gates, 180)
+            self.wait_until_listening(name)
+
+    def blip(self, seconds):
+        (arbiter,) = (self.running[name] for name in self.regions["arbiter"])
+        self.note("the arbiter is frozen")
+        arbiter.send_signal(signal.SIGSTOP)
+        self.pause(seconds)
+        arbiter.send_signal(signal.SIGCONT)
+
+    def list_watchers(self):
+        return list(self.supervisor.watchers.values())
+
+    def read_disks(self, status):
+        def list_folders(name, kind):
+            return [path.parent.name for path in pathlib.Path(self.dir, name, "set-aside", kind).glob("*/*/*")]
+
+        def count_held(name):
+            held = 0
+            for folder, _, files in os.walk(os.path.join(self.dir, name, "set-aside", "links")):
+                for file in files:
+                    with contextlib.suppress(FileNotFoundError):
+                        info = os.stat(os.path.join(folder, file))
+                        held += info.st_size * (info.st_nlink == 1)
+            return held
+
+        names = self.supervisor.regions
+        listed = {row["server"]: row["folders"] for row in status().get("watchers", ())} if self.has_watchers else {}
+        return {name: Disk(list_folders(name, "streams"), list_folders(name, "unidentified"), count_held(name),
+                           (listed.get(name) or 0) if self.has_watchers else None) for name in names}
 
     def tenant_urls(self, region):
         return self.urls(region) + self.urls(other_of(region))
@@ -204,7 +340,7 @@ class GatewayRelay(Relay):
 
 
 class GatewaySite(SuperClusterSite):
-    """East crashes, and returns through its gates. There are no watchers."""
+    """East crashes with its watchers, and returns through its gates, if it has those."""
 
     def __init__(self, *arguments, **options):
         self.relays, self.muted = {}, set()
@@ -223,40 +359,27 @@ class GatewaySite(SuperClusterSite):
             config = config.replace("gateway {\n", f'gateway {{\n  advertise: "127.0.0.1:{self.relays[name].port}"\n')
         return config
 
-    @property
-    def gate_config(self):
-        return self.config
-
     def cut_replication(self):
         self.muted.add("east")
 
     def crash(self):
         self.workload.kill("service-east", "pod-east")
         for name in set(self.regions["east"]) & set(self.running):
-            self.stop(name, KILL)
+            self.power_off(name)
 
     def return_primary(self):
-        """Each server starts as soon as its gate has ended."""
+        """Without gates, the operator removes the meta state first, as `plan return` prescribes for streams with one replica."""
         self.muted.clear()
-        host = self.machine()
-        gates = {name: host.paste(f"farshore --config {self.gate_config} gate --store {self.dir}/{name} --region east --name {name}")
-                 for name in self.regions["east"] if name not in self.running}
-        for name, gate in gates.items():
-            if gate.wait().code != 0:
-                sys.exit(f"the gate of {name} exits with {gate.code}: {gate.text}")
-            self.launch(name)
-            wait_for_port(self.ports[name]["client"])
-        if gates:
-            self.note("east has started through its gates")
+        if names := [name for name in self.regions["east"] if name not in self.running]:
+            if not self.has_gates:
+                self.forget_meta_state("east")
+            self.boot(*names)
+            self.note("east has started")
             self.start_applications("east")
 
 
 class DistantSite(Distant, GatewaySite):
     """The regions are 80 ms apart, and the operators 150 ms away, from the start of the applications on."""
-
-    @property
-    def gate_config(self):
-        return self.near_config
 
     def start_applications(self, *places):
         self.set_distance()
@@ -275,9 +398,8 @@ class DomainSite(Site, Domains):
         steps = {"steps": [{"name": "front", "undo": "point the clients back", "command": command}]}
         write_private(self.config, json.dumps({**self.settings, "failover": {**self.settings["failover"], **steps}, "switchover": steps,
                                                "failback": steps, **self.more_settings}))
-        if self.more_settings:
-            self.kill_observer()
-            Deployment.start_observer(self)
+        self.kill_observer()
+        Deployment.start_observer(self)
         self.machine().farshore("check")  # it stores the proof that the link carries only replication
 
     def start_applications(self):
@@ -289,6 +411,12 @@ class DomainSite(Site, Domains):
 
     def declaring(self, region):
         return [region]
+
+    def blip(self, seconds):
+        self.note("the link between the domains stalls")
+        self.stall_link()
+        self.pause(seconds)
+        self.heal_link()
 
     def cut_replication(self):
         self.stall_link()

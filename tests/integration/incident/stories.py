@@ -1,4 +1,5 @@
 """The course of an incident: what happens to the site, which goals the responder follows, and when the auditor looks."""
+import dataclasses
 import functools
 import json
 import random
@@ -7,13 +8,15 @@ import sys
 import time
 
 from audit import LAGGING, Books, Evidence, Isolation, Outage, audit, summarize
-from faults import PARTIAL_FAULTS, RUN_FAULTS, change_configs_unobserved
+from day import Day
+from faults import IN_COPY, PARTIAL_FAULTS, RUN_FAULTS, change_configs_unobserved
 from isolation import BOTH_WAYS, INSIDE
 from on_call import FAILED_OVER, HOME, SWITCHED
 from responder import Responder, Trap
 from servers import server_version
 from starvation import Starvation
 from tenants import Tenants
+from workload import list_ids
 
 PATIENCE_S = 75  # a client that lost its pull request or its watcher's consumer notices after some missed heartbeats
 
@@ -23,9 +26,11 @@ class Story:
 
     def __init__(self, site, schedule):
         self.site, self.schedule, self.workload, self.outage, self.handovers = site, schedule, site.workload, None, []
-        self.tenants = site.tenants = Tenants(site, schedule.tenants, schedule.seed, server_version())
+        self.day, self.earlier = Day(site, schedule.day, schedule.seed), None  # the last evidence of the first incident, in the second
+        self.tenants = site.tenants = Tenants(site, self.day.add_tenants(schedule.tenants), schedule.seed, server_version())
         self.awaited = None  # the verb of the next run, the moment that it begins, and the region in which tenants then create streams
-        self.responder = Responder(site, self.note_plan, self.note_run, ["G25"] * (schedule.dead_observer or schedule.partial != "none"))
+        self.responder = Responder(site, self.note_plan, self.note_run)
+        self.responder.waivers.update(["G25"] * (schedule.dead_observer or schedule.partial != "none"))
         self.starvation = site.starvation = Starvation(site, schedule.starve, schedule.seed,
                                                        lambda: [run.process for run in self.responder.runs])
         self.faults, self.old_configs = schedule.list_faults(), {}
@@ -44,14 +49,16 @@ class Story:
 
     def strike(self, fault, run, hold):
         delay_s = 0 if fault.kind == "second_operator" else fault.delay_s
-        goes_on = delay_s or fault.kind == "killed_in_copy"
+        goes_on = delay_s or fault.kind in IN_COPY
         if goes_on:
             hold.release()
-        if fault.kind == "killed_in_copy":
+        if fault.kind in IN_COPY:
             self.site.wait_for_copy(fault.step.partition(".")[2], run)
         if delay_s:
             self.site.pause(delay_s)
         self.site.note(f"the fault {fault.kind} fires")
+        if fault.kind == "region_returns" and self.outage:
+            self.outage.has_returned_early = self.responder.expects_harm = True
         RUN_FAULTS[fault.kind](self.responder, run)
         if not goes_on:
             hold.release()
@@ -76,9 +83,13 @@ class Story:
         if not outage:
             return
         for tail in plan.get("tails", ()):
-            outage.copied[tail["stream"]] = max(outage.copied.get(tail["stream"], 0), tail["missing"] or 0)
+            stated = tail["messages" if tail.get("from_watchers") else "missing"]  # a plan cannot read a watcher's messages
+            outage.copied[tail["successor"]] = max(outage.copied.get(tail["successor"], 0), stated or 0)
         if not plan["verb"].startswith("failover"):
             return
+        if not outage.loss:
+            outage.planned_at = plan["printed_at"]
+            outage.least_loss = {row["stream"]: row["loss"]["low"] or 0 for row in plan["streams"]}
         for row in plan["streams"]:
             outage.loss.setdefault(row["stream"], row["loss"]["high"])
             outage.unrecoverable.setdefault(row["stream"], row.get("unrecoverable"))
@@ -108,39 +119,50 @@ class Story:
             self.site.pause(0.5)
         return idle
 
-    def gather(self, place, is_drained):
+    def gather(self, place, is_drained, day):
+        """Returns the events that it has added to the ledger, and the evidence."""
         site, workload, tenants = self.site, self.workload, self.tenants
         live, is_protected = tenants.in_state("live"), not self.outage or (self.outage.is_reconciled and self.schedule.fails_back)
+        is_back = not self.outage or self.outage.is_reconciled  # both regions run
         probes = [event for region in site.declaring(place) for event in workload.run(region, "verify", streams=workload.streams + live)]
         if gone := [entry for entry in tenants.in_state("deleted") if entry["name"] not in (other["name"] for other in live)]:
             probes += workload.run(place, "probe", streams=gone)
         read_at = time.time()
-        stored, mirrored = workload.read(place, streams=workload.streams + live), {}
+        probes += workload.read(place, streams=workload.streams + live) + workload.read("east", "", tenants.in_state("stranded") * is_back)
+        for region in site.declaring(place):  # the observer silences a deleted bucket's mirror only while both regions run
+            probes += workload.get(region, workload.streams + live + tenants.in_state("deleted") * is_back)
+        evidence = Evidence(workload.streams + tenants.entries + (day.streams if day else []), workload.events() + probes, list_ids(probes),
+                            read_at, is_drained, self.outage, site.kills, self.handovers, list(workload.running), place, is_protected,
+                            stalls=self.starvation.stalls, old_configs=self.old_configs, disturbances=site.disturbances, ends=site.ends,
+                            budget=day.budget if day else {}, earlier=self.earlier)
         if live and is_drained and is_protected:
             tenants.wait_until_mirrored(place)
             kept = [entry for entry in live if entry["is_followed"]]
-            found = workload.read("west", site.suffix, kept)
-            mirrored = {entry["name"]: found[entry["name"]] for entry in kept}
-        configs, tail_messages = site.read_copies() if is_drained and is_protected else ({}, {})
-        return probes, Evidence(workload.streams + tenants.entries, workload.events() + probes, stored, read_at, is_drained, self.outage,
-                                site.kills, self.handovers, list(workload.running), place, is_protected, tenants.locate(), mirrored,
-                                self.starvation.stalls, self.old_configs, configs, tail_messages)
+            found = list_ids(workload.read("west", site.suffix, kept))
+            evidence.mirrored = {entry["name"]: found[entry["name"]] for entry in kept}
+        if is_drained and is_protected:
+            evidence.configs, evidence.tail_messages = site.read_copies()
+        if is_protected:
+            evidence.disks, evidence.sizes = site.read_disks(self.responder.machine.status), site.read_sizes(place)
+        evidence.copies = tenants.locate()
+        return probes, evidence
 
-    def check(self, stage, place, is_last=False, deferred=()):
+    def check(self, stage, place, is_last=False, deferred=(), day=None):
         """The applications must work, and the audit must pass. The deferred checks are left to a later audit."""
         problems = self.wait_until_working()
         if is_last:
             self.workload.end_writes()
             self.site.pause(1)
-        (probes, evidence), until = self.gather(place, is_last), time.time() + PATIENCE_S
-        while (findings := audit(evidence)) and (failed := {finding.check for finding in findings}) <= LAGGING and time.time() < until:
+        (probes, evidence), until, pause_s = self.gather(place, is_last, day), time.time() + PATIENCE_S, 1
+        while (failed := {finding.check for finding in audit(evidence)} - set(deferred)) and failed <= LAGGING and time.time() < until:
             self.site.pause(1)
             if failed <= {"skipped", "watched"}:  # which need only the ledger
                 evidence.events = self.workload.events() + probes
             else:
-                self.site.pause(2)
-                probes, evidence = self.gather(place, is_last)
-        problems += [f"{finding.check}: {finding.stream}: {finding.text}" for finding in findings if finding.check not in deferred]
+                self.site.note(f"the audit waits for {', '.join(sorted(failed))}")
+                self.site.pause(pause_s := min(2 * pause_s, 15))
+                probes, evidence = self.gather(place, is_last, day)
+        problems += [f"{finding.check}: {finding.stream}: {finding.text}" for finding in audit(evidence) if finding.check not in deferred]
         self.site.note("\n".join([f"the audit {stage}:", *summarize(evidence)]).replace("\n", "\n" + " " * 16))
         if problems:
             sys.exit("\n".join([f"AUDIT FAILED {stage}:", *problems]))
@@ -152,22 +174,43 @@ class Story:
         self.site.wait_for_ack_floors(entries)
 
     def begin(self):
+        """The applications start, and have an ordinary day."""
         site = self.site
         site.start_applications()
+        self.day.open()
         self.tenants.reach("early", "east")
-        if self.schedule.topology == "gateways":
-            site.move_meta_leader(self.schedule.meta_leader)
         if idle := self.wait_until_working():
             sys.exit(f"the applications do not work before the incident: {idle}")
         if self.tenants.entries:
             site.note(f"the tenants have mirrors after another {self.tenants.wait_until_mirrored('east'):.0f} s")
+        self.day.play()
+        self.check("after the day", "east", deferred=("placed",), day=self.day)  # a namesake may still wait for its mirror
+        self.day.wait_until_noticed()
+        self.settle()
+
+    def begin_again(self, evidence):
+        """The same deployment has a plain outage, under new processes of the applications."""
+        self.site.note("the second incident begins")
+        self.check_all_fired()
+        self.schedule = dataclasses.replace(self.schedule, story="outage", tail_s=2, dead_observer=False, partial="none",
+                                            fails_back=self.schedule.second == "yes")
+        self.earlier, self.outage, self.responder.expects_harm = evidence, None, False
+        self.responder.waivers.clear()
+        self.workload.kill()
+        self.site.start_applications()
+        self.tenants.begin_again()
+        if idle := self.wait_until_working():
+            sys.exit(f"the applications do not work before the second incident: {idle}")
+        self.settle()
+
+    def settle(self):
+        """Until the deployment is ready for an outage."""
+        site = self.site
+        self.responder.follow(HOME, after=["the return"] * bool({"restart", "blip", "stall"} & set(self.day.events)))
+        self.tenants.wait_until_mirrored("east")
+        if self.schedule.topology == "gateways":
+            site.move_meta_leader(self.schedule.meta_leader)
         self.wait_until_observed()
-        self.tenants.reach("settled", "east")
-        self.tenants.wait_until_noticed()
-        if any(entry["moment"] == "settled" for entry in self.tenants.entries):  # a namesake needs a mirror of its own
-            self.responder.follow(HOME)
-            self.tenants.wait_until_mirrored("east")
-            self.wait_until_observed()
         if self.tenants.entries and self.schedule.topology == "domains":
             site.machine().farshore("check")  # the scheduled one, which verifies the link for the new subjects
         if self.schedule.large:
@@ -197,24 +240,25 @@ class Story:
         is_repaired = schedule.partial == "minority_dies"  # which needs the observer, whereas a config cannot change after the others
         if is_repaired:
             self.fail_in_part()
+        began = time.time()
         if schedule.dead_observer:
             change_configs_unobserved(site)
         self.reach_late()
-        if schedule.partial != "none" and not is_repaired:
-            self.fail_in_part()
-        if schedule.tail_s:
-            site.cut_replication()
-            site.pause(schedule.tail_s)
-        site.crash()
-        self.outage = Outage(time.time())
-        site.note("east has crashed")
-        self.outage.replicated = self.workload.read("west", site.suffix)
-        self.note_tenants()
-        self.tenants.reach("outage", "west")
-        self.starvation.reach("outage")
-        may_return = any(fault.kind == "region_returns" for fault in self.faults)
-        self.await_run("failover", "leaving", "west")
-        self.responder.follow(FAILED_OVER, *[HOME] * may_return, after=["the outage"])
+        with site.disturbed():
+            if schedule.partial != "none" and not is_repaired:
+                self.fail_in_part()
+            if schedule.tail_s:
+                site.cut_replication()
+                site.pause(schedule.tail_s)
+            site.crash()
+            self.outage = Outage(time.time(), unseen_s=time.time() - began)
+            site.note("east has crashed")
+            self.note_mirrors()
+            self.tenants.reach("outage", "west")
+            self.starvation.reach("outage")
+            may_return = any(fault.kind == "region_returns" for fault in self.faults)
+            self.await_run("failover", "leaving", "west")
+            self.responder.follow(FAILED_OVER, *[HOME] * may_return, after=["the outage"])
         self.outage.failed_over_at = time.time()
         self.tenants.strand(self.outage.loss)
         if site.observer.poll() is not None:
@@ -227,15 +271,22 @@ class Story:
             sys.exit("no plan has bridged BULK, so the incident proves nothing about a bridge")
         self.tenants.reach("away", "west")
 
-    def note_tenants(self):
-        """Records what the crash has left of them. The operator accepts that a new stream has no mirror, or that no check has seen it."""
-        self.outage.replicated.update(self.tenants.note_crash())
+    def note_mirrors(self):
+        """Records what the outage has left. The operator accepts that a new stream has no mirror, or that no check has seen it."""
+        events = self.workload.read("west", self.site.suffix, self.site.streams + self.tenants.note_crash())
+        self.outage.replicated = list_ids(events)
+        self.outage.values = {(event["stream"], event["key"]): event["id"] for event in events if event["event"] == "value"}
         for entry in (entry for entry in self.tenants.entries if entry["moment"] == "late"):
             entry["was_known"] = f'"{entry["name"]}"' in json.dumps(self.site.stored_lines("streams"))
             self.responder.accepted.update((guard, entry["name"]) for guard in ("G4", "G60"))
 
-    def fail_back(self):
+    def return_primary(self):
+        self.responder.expects_harm |= not self.site.has_gates
         self.site.return_primary()
+
+    def fail_back(self):
+        with self.site.disturbed():
+            self.return_primary()
         self.tenants.reach("returned", "west")
         self.responder.accepted.update(("G7", entry["name"]) for entry in self.tenants.in_state("deleted"))  # its old origin is deleted
         self.starvation.reach("returned")
@@ -249,7 +300,8 @@ class Story:
         self.tenants.begin_move()
         region = "front" if self.schedule.topology == "domains" else goal.mirrors
         self.await_run(verb, "homing" if goal == HOME else "leaving", region)
-        self.responder.follow(goal, **options)
+        with self.site.disturbed():
+            self.responder.follow(goal, **options)
         if self.schedule.topology == "domains":
             self.handovers.append((began, time.time()))
 
@@ -263,18 +315,30 @@ class Story:
         self.starvation.reach("returned")
         self.move("switchover", HOME, after=["new mirrors"], first=line + "east")
 
-    def play(self):
-        self.begin()
+    def play_incident(self):
+        """Returns the last evidence."""
         if self.schedule.story == "outage":
             self.fail_over()
             self.fail_back()
         else:
             self.switch_over_and_back()
-        self.check("at the end", "east" if self.schedule.fails_back or self.schedule.story != "outage" else "west", is_last=True)
+        is_home = self.schedule.fails_back or self.schedule.story != "outage"
+        evidence = self.check("at the end", "east" if is_home else "west", is_last=True)
         self.site.wait_until_mirrored()
+        return evidence
+
+    def check_all_fired(self):
         self.check_faults_fired()
         if (unreached := {row[0] for row in (*self.tenants.script, *self.starvation.script)}) and self.schedule.fails_back:
             sys.exit(f"the story never reached these moments of its tenants or its starvation: {sorted(unreached)}")
+
+    def play(self):
+        self.begin()
+        evidence = self.play_incident()
+        if self.schedule.second != "no":
+            self.begin_again(evidence)
+            self.play_incident()
+        self.check_all_fired()
 
 
 class IsolationStory(Story):
@@ -299,8 +363,7 @@ class IsolationStory(Story):
 
     def note_plan(self, plan):
         if plan["verb"].startswith("failover") and not self.outage.loss:
-            self.outage.planned_at = plan["printed_at"]
-            self.outage.replicated = self.workload.read("west", self.site.suffix)  # in a one-way outage they may have grown until now
+            self.note_mirrors()  # in a one-way outage they may have grown until now
         super().note_plan(plan)
 
     def flap(self):
@@ -313,7 +376,9 @@ class IsolationStory(Story):
 
     def fail_over(self):
         site, schedule = self.site, self.schedule
+        self.reach_late()
         self.outage = Isolation(time.time(), inside=INSIDE, is_fenced=schedule.self_fence and schedule.outage != "frozen")
+        self.responder.expects_harm = not self.outage.is_fenced
         blocked = [schedule.blocked] if schedule.outage == "one_way" else BOTH_WAYS
         site.cut(blocked)
         if schedule.outage == "flapping":
@@ -326,21 +391,10 @@ class IsolationStory(Story):
         evidence = self.check("after the failover", "west", deferred=("bound", "lock"))  # so that the loss is known too
         if "outbound" in blocked and not any(Books(evidence, entry).lacked() for entry in site.streams):
             sys.exit("the mirrors lacked nothing, so the incident proves nothing")
+        self.tenants.reach("away", "west")
 
-    def check_supervisor(self):
-        """A watcher may stop only a server of east after its failover was planned, or any server by self-fencing."""
-        problems = self.site.supervisor.problems()
-        if not self.schedule.self_fence:
-            problems += [f"{name} has ended without a failover of its region" for at, name in self.site.supervisor.ends
-                         if at < self.outage.planned_at or name not in self.site.regions["east"]]
-        if problems:
-            sys.exit("\n".join(["SUPERVISOR:", *problems]))
-
-    def play(self):
+    def return_primary(self):
         site, schedule = self.site, self.schedule
-        self.begin()
-        self.reach_late()
-        self.fail_over()
         if schedule.outage == "flapping":
             self.flap()
         site.heal()
@@ -348,8 +402,3 @@ class IsolationStory(Story):
             site.thaw(schedule.wake, self.dice)
         site.wait_until_rejoined()
         self.outage.rejoined_at = time.time()
-        self.responder.follow(HOME, after=["the return"], last=None if schedule.fails_back else "failback")
-        self.outage.is_reconciled = True
-        self.check("at the end", "east" if schedule.fails_back else "west", is_last=True)
-        self.check_supervisor()
-        site.wait_until_mirrored()

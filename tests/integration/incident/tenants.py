@@ -12,11 +12,11 @@ from audit import Copies, find_misplaced
 from checks import retry
 from deployment import ACCOUNT
 from on_call import FAILED_OVER, TAIL
-from workload import bucket, stream
+from workload import allow_overwrites, bucket, stream
 
 MOMENTS = (
     "early",       # at the start; the story waits until the observer has mirrored the stream
-    "settled",     # after that; the story waits until the observer can have seen a deletion
+    "settled",     # after that, as the ordinary day begins
     "late",        # a second before the outage or the switchover, which is too late for a mirror
     "outage",      # the primary is dead, and the failover has not begun
     "leaving",     # while the failover or the first switchover runs
@@ -27,16 +27,17 @@ MOMENTS = (
 DURING_RUNS = ("leaving", "homing")
 PREFIX = "TENANT"
 PATTERNS = [f"{ACCOUNT}/{PREFIX}*", f"{ACCOUNT}/KV_{PREFIX}*"]  # for copies.auto_mirror
-NOTICE_S = 15  # the observer lists the streams and saves them at least once in this time
 
 
-def pick_tenants(seed, story):
+def pick_tenants(seed, story, is_isolated):
     """They have dice of their own, so that the rest of a seed's schedule stays the same."""
     dice = random.Random(f"tenants {seed}")
     in_outage = ("outage", "leaving", "away") if story == "outage" else ("leaving", "away")
     lives = ["early", "late", *dice.sample(in_outage, 2), dice.choice(("returned", "homing", "homing")),
              "early-settled" + dice.choice(("", "", "-settled", "-away")),
              dice.choice(("early", "early", in_outage[0])) + dice.choice(("-away", "-returned", "-away-away", "-away-returned"))]
+    if is_isolated:  # east goes on serving what it has, so no stream is left there, and no name is used again while it does
+        lives = ["early", "away", lives[4], "early-settled" + dice.choice(("", "-settled")), "early" + dice.choice(("-away", "-returned"))]
     return ",".join(["bucket:early", *(f"{dice.choice(('stream', 'stream', 'queue', 'bucket'))}:{life}" for life in lives)])
 
 
@@ -62,7 +63,7 @@ class Tenants:
             replicas = replicas if version >= (2, 15) else 3  # before 2.15, a failback leaves a new stream with one replica where it is
             retention = "workqueue" if kind == "queue" and version >= (2, 15) else "limits"  # see pick_streams()
             entry = bucket(name, replicas) if kind == "bucket" else stream(name, replicas, retention, f"tenant{number}_worker")
-            entry.update(declare="create", is_followed=retention == "limits")
+            (entry,) = allow_overwrites([{**entry, "declare": "create", "is_followed": retention == "limits"}], version)
             self.script += [(moment, self.delete if at == 1 else self.create, entry) for at, moment in enumerate(moments)]
 
     def in_state(self, *states):
@@ -78,7 +79,7 @@ class Tenants:
         for _, action, entry in due:
             action(entry, moment, region)
         if moment not in DURING_RUNS:
-            used = {entry["name"] for entry in self.in_state("deleted")}  # an old mirror may have the name until NEXT is followed
+            used = {entry["name"] for entry in self.in_state("deleted")}  # an old mirror may have the name for a while
             self.wait_for([entry for entry in self.entries[created:] if entry["name"] not in used],
                           "written" if moment == "late" else "created")
 
@@ -98,7 +99,7 @@ class Tenants:
         self.wait_for([entry], "written")
         self.workload.kill(entry["owner"])
         self.workload.run(region, "delete", streams=[entry])
-        entry.update(state="deleted", deleted_at=time.time())
+        entry["state"] = "deleted"
         self.site.note(f"{entry['name']} is deleted ({moment})")
 
     def wait_for(self, entries, kind):
@@ -106,18 +107,12 @@ class Tenants:
             retry(f"the event {kind} of {entry['name']}", lambda entry=entry: self.site.pause(0) or any(
                 event["event"] == kind and event["by"].startswith(entry["owner"]) for event in self.workload.events()))
 
-    def wait_until_noticed(self):
-        """A failover rightly brings back a stream whose deletion no observer has seen."""
-        deleted_at = max((entry["deleted_at"] for entry in self.in_state("deleted")), default=0)
-        self.site.pause(max(0, deleted_at + NOTICE_S - time.time()))
-
     def note_crash(self):
-        """Returns the ids that their mirrors have."""
+        """Returns those that have mirrors."""
         copies, live = self.locate(), self.in_state("live")
         for entry in live:
             entry["was_mirrored"] = bool(copies[entry["name"]].mirrors)
-        mirrored = [entry for entry in live if entry["was_mirrored"]]
-        return self.workload.read("west", self.site.suffix, mirrored) if mirrored else {}
+        return [entry for entry in live if entry["was_mirrored"]]
 
     def strand(self, failed_over):
         """A stream that no mirror could replace is offline until its region returns, so its tenant stops."""
@@ -126,6 +121,15 @@ class Tenants:
                 self.site.note(f"{entry['name']} was left in east")
                 self.workload.kill(entry["owner"])
                 entry.update(state="stranded", was_stranded=True)
+
+    def begin_again(self):
+        """A second incident finds them settled, and starts their processes anew."""
+        for entry in self.entries:
+            entry["moment"] = "early"
+            for key in ("was_stranded", "was_mirrored", "was_known", "restarted_at"):
+                entry.pop(key, None)
+        for entry in self.in_state("live"):
+            self.start(entry, "east")
 
     def resume(self):
         for entry in self.in_state("stranded"):
@@ -160,6 +164,10 @@ class Tenants:
                 elif (origin := config.get("mirror", {}).get("name")) in found and name == origin + self.site.suffix:
                     found[origin].mirrors.add(region)
         return found
+
+    def list_unmirrored(self):
+        copies = self.locate()
+        return [entry["name"] for entry in self.in_state("live") if not copies[entry["name"]].mirrors - copies[entry["name"]].origins]
 
     def own_names(self):
         """Of the streams that may exist for them between runs."""

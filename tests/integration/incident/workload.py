@@ -26,6 +26,25 @@ def bucket(name, replicas, history=1, is_lock=False):
             "bucket": {"bucket": name, "num_replicas": replicas, "history": history}}
 
 
+def object_store(name, replicas):
+    return {"name": "OBJ_" + name, "consumers": [], "offline": [], "declare": "both", "is_overwritten": True,
+            "objects": {"bucket": name, "num_replicas": replicas}}
+
+
+def config_of(entry):
+    """Of a bucket or an object store, only the subjects and the replicas."""
+    if "config" in entry:
+        return entry["config"]
+    own = entry.get("bucket") or entry["objects"]
+    subjects = [f"$KV.{own['bucket']}.>"] if "bucket" in entry else [f"$O.{own['bucket']}.{kind}.>" for kind in "CM"]
+    return {"subjects": subjects, "num_replicas": own["num_replicas"]}
+
+
+def allow_overwrites(entries, version):
+    """An older server's mirror can stall when it misses a revision (docs/SERVERS.md)."""
+    return [{**entry, "is_overwritten": version >= (2, 12)} if "bucket" in entry and not entry["is_lock"] else entry for entry in entries]
+
+
 def is_watched(entry):
     """Whether each of its services has a KV watcher or an ordered consumer."""
     return not entry.get("is_lock") and ("bucket" in entry or entry.get("is_followed", False))
@@ -52,7 +71,9 @@ def pick_streams(dice, version):
         streams = [entry for entry in streams if not entry.get("is_lock")]
     for entry, declare in zip(dice.sample(streams, len(streams)), itertools.cycle(DECLARE)):
         entry["declare"] = declare
-    return streams
+    if version >= (2, 12):  # a replaced object leaves gaps too
+        streams.append({**object_store("FILES", 3), "declare": dice.choice(DECLARE)})
+    return allow_overwrites(streams, version)
 
 
 def pick_large_streams(dice, version):
@@ -60,7 +81,16 @@ def pick_large_streams(dice, version):
     streams = [{**stream("BULK", 3, "limits", "puller", "pusher"), "push": ["pusher"]}, bucket("CACHE", 3)]
     if version >= (2, 15):
         streams.append(stream("TASKS", 1, "workqueue", "doer", subjects=["tasks.*", "tasks.ballast.*"]))
-    return [{**entry, "ballast": BALLAST, "declare": dice.choice(DECLARE)} for entry in streams]
+    return allow_overwrites([{**entry, "ballast": BALLAST, "declare": dice.choice(DECLARE)} for entry in streams], version)
+
+
+def list_ids(events):
+    """By stream, the ids in what Workload.read() has returned."""
+    stored = collections.defaultdict(list)
+    for event in events:
+        if event["event"] == "stored":
+            stored[event["stream"]].append(event["id"])
+    return stored
 
 
 def read_lines(path, offset=0):
@@ -80,6 +110,7 @@ class Workload:
         self.streams_path = os.path.join(self.folder, "streams.json")
         self.running, self.numbers = {}, itertools.count(1)
         self.ledgers, self.known_events = {}, []  # how far each file has been read, and what it had
+        self.options = {}  # of spawn(), by name
         self.tenants = []  # their entries, which tenants.py adds
         os.mkdir(self.folder)
 
@@ -87,7 +118,7 @@ class Workload:
         """streams and urls replace the deployed streams and the place's servers."""
         number = next(self.numbers)
         name = f"{mode}-{place}-{number}"
-        path = os.path.join(self.folder, name)
+        path, self.options[name] = os.path.join(self.folder, name), {"streams": streams, "urls": urls}
         if streams is not None:
             with open(path + ".json", "w", encoding="utf-8") as file:
                 json.dump(streams, file)
@@ -135,15 +166,15 @@ class Workload:
             process.wait()
 
     def restart_ended(self):
-        """Replaces each service in which a loop has ended. Returns their names."""
+        """Replaces each service and tenant in which a loop has ended. Returns their names."""
         def has_ended(name):
             with open(os.path.join(self.folder, name + ".jsonl"), encoding="utf-8") as ledger:
                 return '"event":"ended"' in ledger.read()
-        for name in (names := list(filter(has_ended, self.names("service")))):
+        for name in (names := list(filter(has_ended, self.names(("service", "tenant"))))):
             process = self.running.pop(name)
             process.kill()
             process.wait()
-            self.spawn(name.split("-")[1], "service")
+            self.spawn(name.split("-")[1], name.split("-")[0], **self.options[name])
         return names
 
     def end_writes(self):
@@ -159,25 +190,35 @@ class Workload:
         return list(self.known_events)
 
     def read(self, place, suffix="", streams=None):
-        """The ids that each stream stores, in order. With a suffix, those of the streams' mirrors."""
-        stored = collections.defaultdict(list)
-        for event in self.run(place, "read", suffix, streams=streams):
-            stored[event["stream"]].append(event["id"])
-        return stored
+        """The events `stored` and `value` of each stream, in order. With a suffix, those of the streams' mirrors."""
+        return self.run(place, "read", suffix, streams=streams) if streams != [] else []
+
+    def get(self, place, entries):
+        """The events of direct gets and downloads. For a deleted bucket they also cover one of the keys that are written once."""
+        wanted, events = {}, self.events()
+        for entry in (entry for entry in entries if "config" not in entry and not entry.get("is_lock")):
+            own = [event for event in events if event["stream"] == entry["name"] and event["by"].startswith(entry.get("owner", ""))]
+            keys = {event["key"] for event in own if event["event"] == "setting"}
+            if is_deleted := entry.get("state") == "deleted":
+                keys.update(itertools.islice((event["id"] for event in own if event["event"] == "written"), 1))
+            row = wanted.setdefault(entry["name"], {**entry, "keys": [], "is_gone": True})
+            row.update(keys=row["keys"] + sorted(keys), is_gone=row["is_gone"] and is_deleted)
+        return self.run(place, "get", streams=list(wanted.values()))
 
     def idle(self, since, place=""):
         """What has not worked since that time: each service's writes, watchers and gets, each consumer, the lock, and the pods.
 
-        With a place, only its processes count.
+        With a place, only its processes and the tenants count.
         """
         seen = set()
         for event in self.events():
-            if event.get("sent", event["at"]) > since and f"-{place}" in event["by"]:
+            if event.get("sent", event["at"]) > since and (f"-{place}" in event["by"] or event["by"].startswith("tenant-")):
                 seen.update((event["event"], event["stream"], who) for who in (event["by"], event.get("consumer"), None))
         wanted = []
         for entry in self.streams + [entry for entry in self.tenants if entry["state"] == "live"]:
             name = entry["name"]
-            kinds = () if entry.get("is_lock") else ("written", "watched") if is_watched(entry) else ("written",)
+            kinds = () if entry.get("is_lock") or "objects" in entry else ("written", "watched") if is_watched(entry) else ("written",)
+            kinds += ("set",) if entry.get("is_overwritten") else ()
             kinds += ("got",) if "bucket" in entry and entry.get("ballast") else ()
             wanted += [(kind, name, service) for kind in kinds for service in self.names(entry.get("owner", f"service-{place}"))]
             wanted += [("acked", name, consumer) for consumer in entry["consumers"] if consumer not in entry["offline"]]

@@ -11,7 +11,8 @@
 //	deploy                   creates or updates everything, and exits
 //	verify                   reports paused and leftover consumers, repeats each plain create, and reports those that are refused
 //	read SUFFIX              reports the id of each message in each stream, or with a suffix in its mirror
-//	fill STREAM COUNT BYTES  publishes, and exits
+//	get                      reports what direct gets return for the Keys of each bucket, and downloads those of an object store
+//	fill STREAM COUNT BYTES  publishes, or replaces one object, and exits
 //
 // SIGUSR1 ends a service's writes, and starts its offline consumers. The folder of -switches may have these files:
 //
@@ -20,10 +21,10 @@
 //
 // A large stream or bucket has ballast: messages on the subjects PREFIX.ballast.N, which no consumer or watcher gets.
 // Its consumers leave some deliveries unacknowledged, and each service keeps getting the keys of a large bucket.
+// values.go has the keys that are overwritten and deleted, the objects, and the checksums of payloads and headers.
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -53,11 +54,13 @@ const (
 	takeover       = 5 * time.Second // how long a rival must see no renewal
 )
 
-// One entry of the -streams file. It has either Config or Bucket.
+// One entry of the -streams file. It has either Config, Bucket or Objects.
 type stream struct {
 	Name      string
 	Config    *jetstream.StreamConfig
 	Bucket    *jetstream.KeyValueConfig
+	Objects   *jetstream.ObjectStoreConfig
+	Keys      []string // for the mode get
 	Consumers []string
 	Offline   []string // those of Consumers that get no message until the writes have ended
 	Push      []string // those of Consumers that push to a queue group
@@ -66,12 +69,19 @@ type stream struct {
 	IsLock    bool     `json:"is_lock"`
 	// An ordered consumer reads the stream. A bucket always has a watcher.
 	IsFollowed bool `json:"is_followed"`
+	// Each service overwrites keys or objects of its own.
+	IsOverwritten bool `json:"is_overwritten"`
+	// No stream has this name any more, so a get without a response is not repeated.
+	IsGone bool `json:"is_gone"`
 }
 
 // prefix starts each of its subjects, and has the final dot.
 func (s stream) prefix() string {
 	if s.Bucket != nil {
 		return "$KV." + s.Bucket.Bucket + "."
+	}
+	if s.Objects != nil {
+		return "$O." + s.Objects.Bucket + ".M."
 	}
 	return strings.TrimRight(s.Config.Subjects[0], "*>")
 }
@@ -80,12 +90,15 @@ func (s stream) replicas() int {
 	if s.Bucket != nil {
 		return s.Bucket.Replicas
 	}
+	if s.Objects != nil {
+		return s.Objects.Replicas
+	}
 	return s.Config.Replicas
 }
 
-// filter leaves out the ballast. It is empty if there is none.
+// filter leaves out the ballast and the chunks of objects. It is empty if there are none.
 func (s stream) filter() string {
-	if s.Ballast == 0 {
+	if s.Ballast == 0 && s.Objects == nil {
 		return ""
 	}
 	return s.prefix() + "*"
@@ -191,6 +204,7 @@ type client struct {
 	stream
 	js      jetstream.JetStream
 	kv      jetstream.KeyValue
+	store   jetstream.ObjectStore
 	durable map[string]jetstream.Consumer
 	push    map[string]jetstream.PushConsumer
 }
@@ -212,7 +226,12 @@ func forEach(js jetstream.JetStream, work func(*client)) {
 
 func (c *client) declare(ctx context.Context) (err error) {
 	mayUpdate := c.Declare == "update" || c.Declare == "both" && pick(0, 1) == 1
+	defer func() { c.noteRejection(err, "declare") }()
 	switch {
+	case c.Objects != nil && mayUpdate:
+		c.store, err = c.js.CreateOrUpdateObjectStore(ctx, *c.Objects)
+	case c.Objects != nil:
+		c.store, err = c.js.CreateObjectStore(ctx, *c.Objects)
 	case c.Bucket != nil && mayUpdate:
 		c.kv, err = c.js.CreateOrUpdateKeyValue(ctx, *c.Bucket)
 	case c.Bucket != nil:
@@ -238,8 +257,28 @@ func (c *client) declare(ctx context.Context) (err error) {
 	return err
 }
 
+// noteRejection records an error with which the servers have responded to a request, and returns whether it is one.
+func (c *client) noteRejection(err error, request string) bool {
+	var rejection *jetstream.APIError
+	if !errors.As(err, &rejection) {
+		return false
+	}
+	record("rejected", c.Name, fields{"request": request, "code": rejection.ErrorCode, "error": rejection.Description})
+	return true
+}
+
+// noteFailure records a write that was rejected, or that may have been stored.
+func (c *client) noteFailure(err error, id string, sent float64) {
+	if !c.noteRejection(err, "write") && !errors.Is(err, jetstream.ErrNoStreamResponse) && !errors.Is(err, nats.ErrReconnectBufExceeded) {
+		record("unanswered", c.Name, fields{"id": id, "sent": sent})
+	}
+}
+
 // attach gets the handles of what exists.
 func (c *client) attach(ctx context.Context) (err error) {
+	if c.Objects != nil {
+		c.store, err = c.js.ObjectStore(ctx, c.Objects.Bucket)
+	}
 	if c.Bucket != nil {
 		c.kv, err = c.js.KeyValue(ctx, c.Bucket.Bucket)
 	}
@@ -269,45 +308,47 @@ func (c *client) probe(ctx context.Context) error {
 
 // write sends one message, or puts one new key, until it is acknowledged.
 func (c *client) write(ctx context.Context, id string, padding int) error {
+	message := &nats.Msg{Subject: c.prefix() + id, Data: payloadOf(id, padding)}
+	if c.Bucket == nil {
+		pattern := cmp.Or(c.filter(), c.Config.Subjects[pick(0, len(c.Config.Subjects)-1)])
+		message.Subject, message.Header = pattern[:len(pattern)-1]+"new", headersOf(id)
+	}
 	return retry(ctx, func(ctx context.Context) (err error) {
 		var seq uint64
 		var ack *jetstream.PubAck
-		var refusal *jetstream.APIError
-		if c.replicas() == 1 && isOn("paused") {
-			return errors.New("the writes are paused")
+		if c.isPaused() {
+			return errPaused
 		}
 		sent := seconds(time.Now())
 		if c.Bucket != nil {
-			seq, err = c.kv.PutString(ctx, id, id)
-		} else {
-			pattern := cmp.Or(c.filter(), c.Config.Subjects[pick(0, len(c.Config.Subjects)-1)])
-			body := append([]byte(id), bytes.Repeat([]byte(" "), padding)...)
-			ack, err = c.js.Publish(ctx, pattern[:len(pattern)-1]+"new", body, jetstream.WithMsgID(id), jetstream.WithRetryAttempts(0))
-			if err == nil {
-				seq = ack.Sequence
-			}
+			seq, err = c.kv.Put(ctx, id, message.Data)
+		} else if ack, err = c.js.PublishMsg(ctx, message, jetstream.WithMsgID(id), jetstream.WithRetryAttempts(0)); err == nil {
+			seq = ack.Sequence
 		}
 		if err == nil && seq == 0 { // nats-server 2.10 has not stored it (docs/SERVERS.md), and would answer a resend alike
 			record("unanswered", c.Name, fields{"id": id, "sent": sent})
 		} else if err == nil {
-			record("written", c.Name, fields{"id": id, "seq": seq, "sent": sent})
-		} else if !errors.Is(err, jetstream.ErrNoStreamResponse) && !errors.As(err, &refusal) &&
-			!errors.Is(err, nats.ErrReconnectBufExceeded) {
-			record("unanswered", c.Name, fields{"id": id, "sent": sent})
+			line := describe(message.Subject, message.Header, message.Data, seq)
+			line["sent"] = sent
+			record("written", c.Name, line)
+		} else {
+			c.noteFailure(err, id, sent)
 		}
 		return err
 	})
 }
 
-func idOf(body []byte) string { return string(bytes.TrimRight(body, " ")) }
+var errPaused = errors.New("the writes are paused")
+
+func (c *client) isPaused() bool { return c.replicas() == 1 && isOn("paused") }
 
 // consume calls Consume once, as most applications do. A loop that ends stays ended.
 func (c *client) consume(durable string) {
 	handle := func(message jetstream.Msg) {
 		meta, err := message.Metadata()
 		check(err)
-		line := fields{"consumer": durable, "id": idOf(message.Data()), "seq": meta.Sequence.Stream, "via": meta.Stream,
-			"attempt": meta.NumDelivered}
+		line := describe(message.Subject(), message.Headers(), message.Data(), meta.Sequence.Stream)
+		line["consumer"], line["via"], line["attempt"] = durable, meta.Stream, meta.NumDelivered
 		if c.Ballast > 0 && meta.NumDelivered == 1 && pick(1, 25) == 1 { // as if its worker had died
 			record("dropped", c.Name, line)
 			return
@@ -341,8 +382,10 @@ func (c *client) watch() {
 		return err
 	}))
 	for entry := range watcher.Updates() {
-		if entry != nil {
-			record("watched", c.Name, fields{"id": entry.Key(), "seq": entry.Revision()})
+		if entry != nil && strings.HasPrefix(entry.Key(), latestPrefix) {
+			record("saw", c.Name, describeValue(entry.Key(), idOf(entry.Value()), entry.Value(), entry.Operation() != jetstream.KeyValuePut))
+		} else if entry != nil {
+			record("watched", c.Name, fields{"id": entry.Key(), "seq": entry.Revision(), "payload": checksum(entry.Value())})
 		}
 	}
 	record("ended", c.Name, fields{"loop": "the watcher"})
@@ -358,7 +401,7 @@ func (c *client) follow() {
 		loop, err = consumer.Consume(func(message jetstream.Msg) {
 			meta, err := message.Metadata()
 			check(err)
-			record("watched", c.Name, fields{"id": idOf(message.Data()), "seq": meta.Sequence.Stream})
+			record("watched", c.Name, describe(message.Subject(), message.Headers(), message.Data(), meta.Sequence.Stream))
 		}, jetstream.PullExpiry(5*time.Second))
 		return err
 	}))
@@ -435,6 +478,12 @@ func runService(js jetstream.JetStream, prepare func(*client, context.Context) e
 			c.compete(writing)
 			return
 		}
+		if c.IsOverwritten {
+			go c.overwrite(writing)
+		}
+		if c.Objects != nil {
+			return
+		}
 		var written atomic.Int64
 		if c.Bucket != nil {
 			go c.watch()
@@ -482,7 +531,7 @@ func runPod() {
 				return
 			}
 			record("declared", c.Name, fields{})
-			if !c.IsLock {
+			if !c.IsLock && c.Objects == nil {
 				_ = c.write(life, fmt.Sprint(*name, "-", n), 0) // it fails only when the pod ends
 			}
 		})
@@ -558,8 +607,9 @@ func (c *client) read(ctx context.Context, stream string) {
 			var reply struct {
 				Error   *jetstream.APIError
 				Message struct {
-					Seq  uint64
-					Data []byte
+					Subject    string
+					Seq        uint64
+					Hdrs, Data []byte
 				}
 			}
 			message, err := js.Conn().RequestWithContext(ctx, "$JS.API.STREAM.MSG.GET."+stream,
@@ -570,7 +620,7 @@ func (c *client) read(ctx context.Context, stream string) {
 			check(json.Unmarshal(message.Data, &reply))
 			if reply.Error == nil {
 				seq = reply.Message.Seq
-				record("stored", c.Name, fields{"id": idOf(reply.Message.Data), "seq": seq})
+				c.recordStored(reply.Message.Subject, reply.Message.Hdrs, reply.Message.Data, seq)
 			} else if reply.Error.ErrorCode == jetstream.JSErrCodeMessageNotFound {
 				seq = last
 			} else {
@@ -578,6 +628,19 @@ func (c *client) read(ctx context.Context, stream string) {
 			}
 			return nil
 		}))
+	}
+}
+
+func (c *client) fill(ctx context.Context, count, padding int) {
+	if c.Objects != nil {
+		check(retry(ctx, c.attach))
+	}
+	for n := range count {
+		if c.Objects != nil {
+			check(c.set(ctx, latestPrefix+*name, n, padding, false))
+		} else {
+			check(c.write(ctx, fmt.Sprint(*name, "-", n), padding))
+		}
 	}
 }
 
@@ -613,10 +676,12 @@ func main() {
 		forEach(connect(mode), func(c *client) { c.verify(ctx) })
 	case "read":
 		forEach(connect(mode), func(c *client) { c.read(ctx, c.Name+flag.Arg(1)) })
+	case "get":
+		forEach(connect(mode), func(c *client) { c.getKeys(ctx) })
 	case "fill":
 		forEach(connect(mode), func(c *client) {
-			for n := 0; c.Name == flag.Arg(1) && n < number(flag.Arg(2)); n++ {
-				check(c.write(ctx, fmt.Sprint(*name, "-", n), number(flag.Arg(3))))
+			if c.Name == flag.Arg(1) {
+				c.fill(ctx, number(flag.Arg(2)), number(flag.Arg(3)))
 			}
 		})
 	default:
