@@ -37,6 +37,11 @@ struct need_search {
     void *context;
 };
 
+struct plan_logins;
+
+/* True if an operator.sys login is known not to publish to the subject. The server would log each try. */
+bool plan_is_denied_to_system(const struct plan_logins *logins, const char *subject);
+
 /* Check the subjects of every run, then of each step. Skips logins that are not connected. */
 void plan_search_needs(const struct need_search *search, const struct plan_step *steps,
                        size_t count);

@@ -60,6 +60,8 @@ extern const struct step_subjects step_subjects_of_run;
 extern const struct step_subjects step_subjects_of_regions;
 /* The read requests used for planning. Any step may also send them. */
 extern const struct step_subjects step_subjects_of_planning;
+/* The reads from the watchers. Any step may send them too, and a run does without them. */
+extern const struct step_subjects step_subjects_of_watchers;
 
 /* Iterate over all the lists above, from index 0. Returns NULL after the last. */
 const struct step_subjects *step_subjects_at(size_t index);

@@ -230,7 +230,7 @@ DECLARE(retain, LIST(UPDATES));
 DECLARE(move, LIST(STREAM(SOMETIMES, "LEADER.STEPDOWN.{stream}"), UPDATES,
                    LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "DELETE.{stream}.*"),
                    CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*"), APP(SOMETIMES, "$JS.API.INFO"),
-                   JSZ(SOMETIMES), SYS(SOMETIMES, WATCHER_STATUS_SUBJECT), CANCELS(SOMETIMES)));
+                   JSZ(SOMETIMES), CANCELS(SOMETIMES)));
 DECLARE(renew_tail,
         LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
         .any = TAIL);
@@ -295,7 +295,7 @@ const struct step_subjects step_subjects_of_planning = {
     .failover = MIRROR};
 
 /* Without them, the watchers' folders are exported by hand. */
-static const struct step_subjects subjects_of_watchers = {
+const struct step_subjects step_subjects_of_watchers = {
     LIST(SYS(SOMETIMES, WATCHER_STATUS_SUBJECT), SYS(SOMETIMES, WATCHER_FOLDERS_SUBJECT),
          SYS(SOMETIMES, WATCHER_FOLDERS_SUBJECT ".*"), SYS(SOMETIMES, WATCHER_FETCH_SUBJECT ".*")),
     .is_never_urgent = true};
@@ -313,7 +313,7 @@ const struct step_subjects *step_subjects_at(size_t index)
 {
     static const struct step_subjects *const first[] = {
         &step_subjects_of_planning, &step_subjects_of_regions, &step_subjects_of_run,
-        &subjects_of_watchers};
+        &step_subjects_of_watchers};
     if (index < ARRAY_COUNT(first)) {
         return first[index];
     }

@@ -64,5 +64,6 @@ bool step_subjects_include(enum plan_kind kind, const char *subject)
     const struct step_subjects *declared = step_subjects_of(kind);
     bool is_of_servers = strncmp(subject, "$JS.", 4) == 0 || strncmp(subject, "$SYS.", 5) == 0;
     return (!is_of_servers && (declared->probes || declared->republishes)) ||
-           is_listed(declared, subject) || is_listed(&step_subjects_of_planning, subject);
+           is_listed(declared, subject) || is_listed(&step_subjects_of_planning, subject) ||
+           is_listed(&step_subjects_of_watchers, subject);
 }

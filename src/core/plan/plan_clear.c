@@ -336,7 +336,7 @@ void plan_add_watcher_count(struct plan_ctx *ctx, struct plan_step *step, const 
         count += watcher.state == WATCHER_UP || watcher.state == WATCHER_STALLED ? 1 : 0;
         has_disk = has_disk || (watcher.free_bytes >= 0 && text_equal(watcher.region, region));
     }
-    if (has_disk) {
+    if (has_disk && !plan_is_denied_to_system(&ctx->facts->logins, WATCHER_STATUS_SUBJECT)) {
         plan_add_number(ctx->plan, step, RELOCATE_WATCHERS, count);
     }
 }

@@ -9,6 +9,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/move.h"
+#include "farshore/core/plan_facts.h"
 #include "farshore/core/step_kind.h"
 
 #define LOGIN_KINDS (SUBJECT_BY_SYS + 1)
@@ -156,4 +157,16 @@ void plan_describe_denied(const struct step_need *need, struct strbuf *out)
                               ", which ", need->step != NULL ? "the step " : "every run",
                               need->step != NULL ? need->step->id : "",
                               need->is_required ? " needs" : " may need", NULL});
+}
+
+bool plan_is_denied_to_system(const struct plan_logins *logins, const char *subject)
+{
+    for (size_t i = 0; i < logins->permission_count; i++) {
+        const struct login_permissions *login = &logins->permissions[i];
+        if (login->account_key == NULL && login->publish != NULL &&
+            !permission_allows(json_span_text(login->publish), subject)) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -12,7 +12,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/permission.h"
+#include "farshore/core/plan_permissions.h"
 #include "farshore/core/watcher_fetch.h"
 #include "farshore/core/wide.h"
 #include "plan_query.h"
@@ -176,19 +176,6 @@ static void take_listings(struct watcher_query *query)
     } while (last[0] != '\0');
 }
 
-/* A denied request would be an error in the server's log, each second while a form is open. */
-static bool is_denied(const struct plan_logins *logins)
-{
-    for (size_t i = 0; i < logins->permission_count; i++) {
-        const struct login_permissions *login = &logins->permissions[i];
-        if (login->account_key == NULL && login->publish != NULL &&
-            !permission_allows(json_span_text(login->publish), WATCHER_FOLDERS_SUBJECT)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void list_folders(struct watcher_query *query)
 {
     struct api_request request = {.region = query->plan->to,
@@ -199,7 +186,7 @@ static void list_folders(struct watcher_query *query)
                                   .expects_silence = true,
                                   .is_seen = has_all_statuses,
                                   .context = query};
-    bool is_allowed = !is_denied(&query->received->logins);
+    bool is_allowed = !plan_is_denied_to_system(&query->received->logins, WATCHER_FOLDERS_SUBJECT);
     if (is_allowed) {
         (void)api_read(query->api, &request, &query->statuses, NULL);
     }

@@ -684,7 +684,7 @@ static void a_failback_deletes_only_folders_that_are_read_first(void **state)
 
 static void a_login_that_may_not_delete_still_fails_back(void **state)
 {
-    const struct login_permissions login = {.publish = "{\"allow\":[\"$SYS.>\"]}"};
+    const struct login_permissions login = {.publish = "{\"deny\":[\"farshore.gate.>\"]}"};
     (void)state;
     put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(""));
     list_folder(WATCHED("rg1-n1", .id = 1));
@@ -692,6 +692,7 @@ static void a_login_that_may_not_delete_still_fails_back(void **state)
     listed.logins.permission_count = 1;
     assert_false(clears(VERB_FAILBACK));
     assert_non_null(strstr(plan->import_notes, "may not delete"));
+    assert_string_not_equal(result_of("G38"), "WARN");
 }
 
 static void clear_needs_a_waiver_for_a_folder_without_a_proof(void **state)
