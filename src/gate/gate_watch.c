@@ -412,6 +412,9 @@ enum fs_status gate_watch(const struct gate_options *options,
     text_copy(watcher.report.region, WATCHER_NAME_BYTES, options->region);
     text_copy(watcher.report.server, WATCHER_NAME_BYTES,
               options->name != NULL ? options->name : "");
+    const char *lock_account = options->config->gate.lock_account;
+    text_copy(watcher.report.lock_account, WATCHER_NAME_BYTES,
+              lock_account != NULL ? lock_account : "");
     enum fs_status status = gate_store_locate(&watcher.store, options->store, err);
     watcher.linker = status == ST_OK ? gate_linker_start(options) : NULL;
     watcher.query =

@@ -83,6 +83,9 @@ def check_watchers(site):
     try:
         found = retry("two working watchers", lambda: judged("watchers"), 60)
         check("a watcher without the tag is reported", found["result"] == "WARN" and "but not the tag" in json.dumps(found), found)
+        with site.client("SYS", "east") as client:
+            report = client.request("farshore.gate.status", {})
+        check("a watcher reports the lock's account", report["lock_account"] == site.accounts["SHOP"].key, report)
         check("with watchers, no tail mirror is asked for", (found := judged("tails"))["result"] == "GO", found)
         check("and setup calls it optional", "is optional" in (text := site.farshore("setup").stdout), text)
     finally:

@@ -105,7 +105,7 @@ def check_misconfigured(site):
     fence = {"self_fence": "2s"}
     no_system = {"tls": {"ca": site.ca}, "view": {"creds_file": site.accounts["SHOP"].creds}}
     fencing = with_config(site, gate=fence)
-    for options, problem in ((with_config(site, gate=fence, nats=no_system), "not in the system account"),
+    for options, problem in ((with_config(site, gate=fence, nats=no_system), "no server responds to the view login"),
                              ((*fencing, "--region", "west"), "correct --region"),
                              ((*fencing, "--pid-file", os.path.join(site.dir, "missing")), "no nats-server process")):
         watcher = watch(site, EAST, *options)
@@ -130,9 +130,17 @@ def check_without_arbiter(site):
     watcher = watch(site, EAST, *pair)
     wait_until_sound(site)
     check("a watcher without an arbiter reports no lease", report_of(site)["self_fence_ns"] == 0 and "no arbiter" in log_of(site, EAST))
+
+    def answer(config, *words):
+        return json.loads(site.farshore(*words, "--json", config=config[1]).stdout)
+
+    (found,) = (row for row in answer(pair, "check")["checks"] if row["id"] == "watchers")
+    check("check says STOP for the key", found["result"] == "STOP" and "needs an arbiter" in json.dumps(found), found)
+    leases = [answer(config, "plan", "failover")["self_fence_ms"] for config in (pair, with_config(site, gate={"self_fence": "2s"}))]
+    check("plans count on the lease only with an arbiter", leases == [None, 2000], leases)
     with frozen(*others(site)):
         time.sleep(5)
-    check("and does not fence", site.running[EAST].poll() is None, log_of(site, EAST))
+    check("the watcher does not fence", site.running[EAST].poll() is None, log_of(site, EAST))
     watcher.terminate()
     watcher.wait()
     site.wait_for_meta_leader()
@@ -218,6 +226,7 @@ def failback(farshore):
         site.publish("jobs.mail", ["first"], "east")
         lose_and_recover("one")
         kept = folders()
+        copies = [shutil.copytree(folder, os.path.join(site.dir, f"copy-{n}"), copy_function=os.link) for n, folder in enumerate(kept)]
         apps = site.start_apps("a")
         apps.wait_until_working()
         is_moved = threading.Event()
@@ -239,7 +248,9 @@ def failback(farshore):
         apps.stop()
         site.ask("STREAM.PURGE.JOBS")
         retry("the release of the removed replicas", lambda: not glob.glob(os.path.join(site.dir, "*/set-aside/links/removed/*")))
-        check("the failback sets no folder aside", folders() == kept, folders())
+        check("the failback deletes the recovered folders, and sets none aside", not folders(), folders())
+        for copy, folder in zip(copies, kept):  # as a watcher of 0.4.0 leaves them
+            os.renames(copy, folder)
         lose_and_recover("two")
         check("each server has one folder of each failover", len(folders()) == 2 * len(kept) == 4, folders())
 

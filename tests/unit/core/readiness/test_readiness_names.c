@@ -339,10 +339,17 @@ static void a_tag_without_a_watcher_protects_from_no_network_outage(void **state
     assert_true(judge("tails")->is_unchecked);
 }
 
+static void configure_arbiter(void)
+{
+    *ready_add_region(&facts) =
+        (struct ready_region){.name = "rg3", .role = ROLE_ARBITER, .servers = 1, .listed = 1};
+}
+
 static void each_problem_of_a_watcher_is_named(void **state)
 {
     struct ready_watcher *watcher = &facts.servers[4].watcher;
     (void)state;
+    configure_arbiter();
     install_gates(6);
     run_watchers(TRI_YES);
     expect_text("watchers", READY_GO, "without self-fencing, a network outage can give a lock two");
@@ -360,6 +367,42 @@ static void each_problem_of_a_watcher_is_named(void **state)
     expect_text("watchers", READY_WARN, "runs for region rg1, but the server is in rg2");
     expect_text("watchers", READY_WARN, "in its watcher, but off in this configuration");
     expect_text("watchers", READY_WARN, "has a watcher, but not the tag");
+}
+
+static void self_fencing_without_an_arbiter_is_a_stop(void **state)
+{
+    (void)state;
+    install_gates(6);
+    run_watchers(TRI_YES);
+    expect("watchers", READY_GO);
+    facts.self_fence_ns = 10 * NS_PER_S;
+    expect_text("watchers", READY_STOP, "no watcher will fence its server");
+    expect_text("watchers", READY_STOP, "; without self-fencing");
+    facts.self_fence_ns = 0;
+    facts.servers[4].watcher.self_fence_ns = 10 * NS_PER_S; /* as 0.4.0 reports it */
+    expect_text("watchers", READY_STOP, "in force all the same on rg2-n2");
+    configure_arbiter();
+    facts.self_fence_ns = 10 * NS_PER_S;
+    for (unsigned i = 0; i < 6; i++) {
+        facts.servers[i].watcher.self_fence_ns = facts.self_fence_ns;
+    }
+    expect_text("watchers", READY_GO, "self-fencing after 10");
+}
+
+static void a_watcher_must_know_the_lock_account_once_it_matters(void **state)
+{
+    (void)state;
+    install_gates(6);
+    run_watchers(TRI_YES);
+    expect("watchers", READY_GO);
+    facts.servers[0].watcher.lock_account = "OLD";
+    expect_text("watchers", READY_WARN, "has gate.lock_account OLD, but the lock is in APP");
+    add_stream("FARSHORE_JOURNAL", "rg2", NULL, NULL)->account = "GUEST";
+    expect_text("watchers", READY_WARN, "the account GUEST has a stream FARSHORE_JOURNAL too");
+    for (unsigned i = 0; i < 6; i++) {
+        facts.servers[i].watcher.lock_account = "APP";
+    }
+    expect("watchers", READY_GO);
 }
 
 static void a_tail_mirror_must_cover_lag_warn_unless_watchers_do(void **state)
@@ -426,6 +469,8 @@ int main(void)
         WITH(one_replica_without_gates_is_a_warning_where_the_name_is_kept),
         WITH(a_tag_without_a_watcher_protects_from_no_network_outage),
         WITH(each_problem_of_a_watcher_is_named),
+        WITH(self_fencing_without_an_arbiter_is_a_stop),
+        WITH(a_watcher_must_know_the_lock_account_once_it_matters),
         WITH(a_tail_mirror_must_cover_lag_warn_unless_watchers_do),
         WITH(a_consumer_with_one_replica_is_named),
         WITH(with_gates_only_a_stream_in_memory_needs_a_tail_mirror),
