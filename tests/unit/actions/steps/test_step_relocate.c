@@ -35,6 +35,7 @@ static struct world {
     const char *const *infos; /* one for each 2 s; the last one stays */
     const char *account;      /* its JetStream usage */
     const char *consumers;    /* the reply to CONSUMER.LIST */
+    const char *watcher;      /* the report of west's watcher */
     int server_limit, reserved;
     struct move_space *space;
     struct move_claim *other; /* the claim of another move, which ends after a minute */
@@ -87,7 +88,9 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     api_reply_end(reply);
     strbuf_init(&reply->body, alloc_heap());
     reply->outcome = OUTCOME_OK;
-    if (request->is_gathered && world.is_detached) {
+    if (strcmp(request->subject, "farshore.gate.status") == 0) {
+        strbuf_put(&reply->body, world.watcher);
+    } else if (request->is_gathered && world.is_detached) {
         for (int i = 0; i < 2; i++) {
             strbuf_put(
                 &reply->body,
@@ -95,12 +98,13 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
                 "\"stream_detail\":[{\"name\":\"A\",\"config\":{\"num_replicas\":1}}]}]}}\n");
         }
     } else if (request->is_gathered) {
-        strbuf_printf(&reply->body,
-                      "{\"server\":{\"cluster\":\"%s\"},\"data\":{\"config\":{\"max_storage\":"
-                      "9000000}}}\n{\"server\":{\"cluster\":\"west\"},\"data\":{\"storage\":"
-                      "500000,\"reserved_storage\":%llu,\"config\":{\"max_storage\":%d}}}\n",
-                      world.is_east_down ? "arbiter" : "east", (unsigned long long)world.reserved,
-                      world.server_limit);
+        strbuf_printf(
+            &reply->body,
+            "{\"server\":{\"cluster\":\"%s\"},\"data\":{\"config\":{\"max_storage\":"
+            "9000000}}}\n{\"server\":{\"name\":\"w\",\"cluster\":\"west\"},\"data\":{\"storage\":"
+            "500000,\"reserved_storage\":%llu,\"config\":{\"max_storage\":%d}}}\n",
+            world.is_east_down ? "arbiter" : "east", (unsigned long long)world.reserved,
+            world.server_limit);
     } else if (strcmp(request->subject, "$JS.API.CONSUMER.NAMES.A") == 0) {
         strbuf_put(&reply->body, "{\"consumers\":[\"FARSHORE_MOVE_7\",\"worker\"]}");
     } else if (strcmp(request->subject, "$JS.API.CONSUMER.LIST.A") == 0) {
@@ -162,6 +166,9 @@ static enum fs_status run(const char *const *infos)
     if (world.old_servers != NULL) {
         step.values[step.value_count++] =
             (struct plan_value){RELOCATE_OLD_SERVERS, world.old_servers};
+    }
+    if (world.watcher != NULL) {
+        step.values[step.value_count++] = (struct plan_value){RELOCATE_WATCHERS, "1"};
     }
     if (world.declared != NULL) {
         step.values[step.value_count++] = (struct plan_value){RELOCATE_DECLARED, world.declared};
@@ -462,6 +469,18 @@ static void reserved_space_is_not_free(void **state)
     assert_string_equal(world.sent, "");
 }
 
+static void a_move_needs_the_disk_space_that_a_watcher_reports(void **state)
+{
+    (void)state;
+    world.watcher = "{\"server\":\"w\",\"free_bytes\":1000000}\n";
+    assert_int_equal(RUN(AT_HOME), ST_REFUSED);
+    assert_string_equal(world.sent, "");
+    world.watcher = "{\"server\":\"w\",\"free_bytes\":1100000}\n";
+    assert_int_equal(RUN(AT_HOME, ARRIVED), ST_OK);
+    world.watcher = "{\"server\":\"w\"}\n"; /* of 0.4.0 */
+    assert_int_equal(RUN(AT_HOME, ARRIVED), ST_OK);
+}
+
 static void a_reservation_below_zero_takes_no_space(void **state)
 {
     (void)state;
@@ -585,6 +604,7 @@ int main(void)
         cmocka_unit_test_setup(other_consumers_are_kept_and_named, begin),
         cmocka_unit_test_setup(a_move_is_not_cancelled_while_both_regions_are_up, begin),
         cmocka_unit_test_setup(reserved_space_is_not_free, begin),
+        cmocka_unit_test_setup(a_move_needs_the_disk_space_that_a_watcher_reports, begin),
         cmocka_unit_test_setup(a_reservation_below_zero_takes_no_space, begin),
         cmocka_unit_test(a_move_waits_for_the_space_that_another_one_has_claimed),
         cmocka_unit_test_setup(
