@@ -5,6 +5,7 @@ Usage: printed_logins.py FARSHORE
 setup_command.py covers a server configuration through a failover and a failback, with and without the streams' names.
 """
 import base64
+import glob
 import json
 import os
 import re
@@ -15,7 +16,7 @@ import sys
 import time
 
 import parts
-from checks import check, expect, finish, retry
+from checks import ApiError, check, expect, finish, retry
 from guards import AFTER_LOSS, AFTER_RESTART
 from operator_mode import write_private
 from testbed import Testbed
@@ -39,7 +40,7 @@ class Site(Testbed):
         super().__init__({}, accounts=None, has_tls=False, farshore=FARSHORE, domains=domains, hub="east")
         self.settings, self.printed, self.link = settings, {}, ""
         self.prepare()
-        self.super_cluster(dict.fromkeys(domains, 1) if domains else None, more="" if domains else 'server_tags: ["farshore:gate"]\n')
+        self.super_cluster(dict.fromkeys(domains, 1) if domains else None)
         self.use({"view": self.login("sys"), "operator": {"sys": self.login("sys"), "app": self.login("app")}})
 
     def prepare(self):
@@ -48,6 +49,10 @@ class Site(Testbed):
                 {"name": name, "role": role, "domain": DOMAINS[name], "nats": {"urls": ["nats://127.0.0.1:1"]}}
                 for name, role in (("east", "primary"), ("west", "standby"))]}))
             self.link = "      {user: link, password: link\n" + self.farshore("setup", "link", "config").stdout + "}\n"
+
+    def server_config(self, region, name):
+        has_gate = not self.domains and region != "arbiter"
+        return super().server_config(region, name) + ('server_tags: ["farshore:gate"]\n' if has_gate else "")
 
     def describe_remote(self):
         return {"urls": [url.replace("//", "//link:link@") for url in self.urls("east", "gateway")], "account": "APP"}
@@ -183,7 +188,12 @@ def check_monitoring(site):
     servers = sorted(reply["server"]["name"] for reply in replies)
     expect("each server answers CONNZ once, with the applications' connections",
            servers == (["east-n1"] if site.domains else sorted(site.ports)) and '"shop"' in json.dumps(replies), replies)
-    retry("a healthy status", lambda: site.json("status")["exit_code"] == 0)
+
+    def is_healthy():
+        if (done := site.farshore("status")).returncode != 0:
+            raise ApiError(done.stdout)
+        return True
+    retry("a healthy status", is_healthy, 60)
 
     def is_ready():
         found = site.checks()
@@ -302,7 +312,10 @@ def operator_mode():
             client.must("farshore.gate.folders.east-n1")
         site.finish("reconcile", retry_on=AFTER_RESTART)
         expect("the message is fetched from the watcher", site.last("ORDERS", "orders.late") == "late")
+        folders = os.path.join(site.dir, "east-n1", "set-aside/streams/*/ORDERS/*")
+        check("the folder is still set aside", glob.glob(folders))
         site.finish("failback", waive=["G13"], retry_on=AFTER_RESTART)
+        expect("the failback has the watcher delete it", not glob.glob(folders))
         check_reply_subjects(site)
 
 
