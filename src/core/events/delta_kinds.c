@@ -202,12 +202,12 @@ static enum fs_status take_keys(struct delta_kinds *kinds, struct delta_record *
 }
 
 /* One bit a field. */
-static uint32_t held_fields(const struct delta_record *record)
+static uint64_t held_fields(const struct delta_record *record)
 {
     const struct event_info *info = event_info(record->event.type);
-    uint32_t held = 0;
+    uint64_t held = 0;
     for (size_t i = 0; i < info->field_count; i++) {
-        held |= delta_record_holds(record, &info->fields[i]) ? UINT32_C(1) << i : 0;
+        held |= delta_record_holds(record, &info->fields[i]) ? UINT64_C(1) << i : 0;
     }
     return held;
 }
@@ -264,7 +264,7 @@ enum fs_status delta_record_store(struct delta_kinds *kinds, struct delta_record
             memcpy((char *)&record->event + field->offset, (const char *)event + field->offset,
                    delta_value_bytes(field));
         }
-        uint32_t bit = UINT32_C(1) << i;
+        uint64_t bit = UINT64_C(1) << i;
         record->unkept = kept == ST_OK ? record->unkept & ~bit : record->unkept | bit;
     }
     return status;

@@ -12,12 +12,12 @@
 #include "farshore/core/event_delta.h"
 #include "farshore/core/event_table.h"
 
-#define DELTA_FIELDS 32 /* maximum per event */
+#define DELTA_FIELDS 64 /* maximum per event */
 
 struct delta_record {
     bool is_shared;
     uint32_t number;           /* of the kind, from 1 in order of appearance; 0: in no run */
-    uint32_t unkept;           /* one bit per field whose value is not cached */
+    uint64_t unkept;           /* one bit per field whose value is not cached */
     struct delta_record *next; /* the kind that followed the last time; NULL not known */
     /* Reading: the record that holds this kind's shared fields, once it was looked for. */
     struct delta_record *shared;

@@ -15,7 +15,7 @@ struct parts {
     struct event *event;
     const struct event_info *info;
     struct event_texts *texts;
-    uint32_t seen; /* one bit a field */
+    uint64_t seen; /* one bit a field */
     bool has_seq, has_mono, has_at;
     int64_t after_ms;
     int64_t moves[DELTA_FIELDS];
@@ -144,7 +144,7 @@ static enum fs_status take_members(struct json_reader *in, struct parts *parts, 
         if (status != ST_OK) {
             return status;
         }
-        parts->seen |= UINT32_C(1) << (field - parts->info->fields);
+        parts->seen |= UINT64_C(1) << (field - parts->info->fields);
     }
     return !in->has_failed && json_next(in) == JSON_END
                ? ST_OK

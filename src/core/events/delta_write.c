@@ -16,7 +16,7 @@
 
 struct draft {
     struct delta_pair pair;
-    uint32_t members; /* one bit a field that must be written */
+    uint64_t members; /* one bit a field that must be written */
     bool has_seq, has_mono, has_at;
     int64_t after_ms;            /* since the event before; 0 with has_mono */
     int64_t moves[DELTA_FIELDS]; /* in steps, of the fields that have them */
@@ -70,7 +70,7 @@ static void draft_event(const struct event_delta *delta, const struct event *eve
                           steps_between(record, event, info, i, &draft->moves[count]) ||
                           (!is_key && !field->is_clock && record != NULL &&
                            delta_record_agrees(record, event, info, i));
-        draft->members |= is_implied ? 0 : UINT32_C(1) << i;
+        draft->members |= is_implied ? 0 : UINT64_C(1) << i;
         count += field->step != 0 ? 1 : 0;
     }
     while (count > 0 && draft->moves[count - 1] == 0) {

@@ -109,7 +109,7 @@ static void only_numbers_move_and_no_field_is_named_as_a_lines_own(void **state)
     static const char *const own[] = {"of", "by", "after_ms"};
     for (unsigned t = 0; t < EVENT_TYPES; t++) {
         const struct event_info *info = event_info((enum event_type)t);
-        assert_true(info->field_count <= 32);
+        assert_true(info->field_count <= 64);
         for (size_t i = 0; i < info->field_count; i++) {
             const struct event_field *field = &info->fields[i];
             bool is_number = field->kind == FIELD_I64 || field->kind == FIELD_U64;
