@@ -132,8 +132,17 @@ groups:
           description: 'A lock may have had two holders. Restart the applications that hold locks there.'
           runbook: docs/RETURN.md#the-harm-of-a-return
 
+      - alert: FarshoreJobsTaken
+        expr: farshore_stream_alarm{kind="JOBS TAKEN"} == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The mirror of work queue {{ $labels.stream }} in account {{ $labels.account }} has taken jobs.'
+          description: 'No worker gets those jobs. Run "farshore status" for the commands that return them.'
+          runbook: docs/OPERATIONS.md#jobs-that-a-mirror-took
+
       - alert: FarshoreStreamAlarm
-        expr: farshore_stream_alarm{kind!="TWO WRITERS"} == 1
+        expr: farshore_stream_alarm{kind!~"TWO WRITERS|JOBS TAKEN"} == 1
         for: 10m
         labels:
           severity: warning

@@ -1,5 +1,5 @@
 /*
- * command_acknowledge.c - `farshore acknowledge`: end the alarms about the harm of a return.
+ * command_acknowledge.c - `farshore acknowledge`: end the alarms about harm that is over.
  *
  * Why:   no server can report that two holders of a lock, or erased writes, have been dealt with.
  * How:   the time is stored in the state bucket. Harm that is seen later is an alarm again.
@@ -99,15 +99,15 @@ static int run_acknowledge(const struct options *options)
 
 const struct command cmd_acknowledge = {
     .name = "acknowledge",
-    .summary = "end the alarms about a return's harm",
-    .details = "Lists the alarms SPLIT BRAIN, WRITES ERASED, WRITES UNKNOWN and CONSUMER STOPPED, "
-               "and ends\n"
-               "them on every machine (docs/RETURN.md). Later harm is an alarm again. It needs the "
-               "observe\n"
-               "login. Exit codes:\n"
-               "  0  the acknowledgement is stored\n"
-               "  2  unknown: the state bucket did not respond\n"
-               "  3  nothing was stored\n",
+    .summary = "end the alarms about harm that is over",
+    .details =
+        "Lists the alarms SPLIT BRAIN, WRITES ERASED, WRITES UNKNOWN and CONSUMER STOPPED, "
+        "and ends\n"
+        "them on every machine (docs/RETURN.md). It also ends JOBS TAKEN once the queue has its\n"
+        "consumers. Later harm is an alarm again. It needs the observe login. Exit codes:\n"
+        "  0  the acknowledgement is stored\n"
+        "  2  unknown: the state bucket did not respond\n"
+        "  3  nothing was stored\n",
     .needs_config_file = true,
     .run = run_acknowledge,
 };

@@ -29,6 +29,8 @@
     COMMAND(cmd_config) \
     COMMAND(cmd_setup) \
     COMMAND(cmd_check) \
+    COMMAND(cmd_orphans) \
+    COMMAND(cmd_requeue) \
     COMMAND(cmd_observe) \
     COMMAND(cmd_wall) \
     COMMAND(cmd_notify) \

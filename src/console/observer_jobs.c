@@ -11,6 +11,8 @@
 #include <string.h>
 
 #include "config/config.h"
+#include "config/state_folder.h"
+#include "farshore/actions/orphan_snapshots.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/file.h"
@@ -20,13 +22,15 @@
 #include "farshore/base/thread.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_alarms.h"
+#include "farshore/core/view_orphans.h"
 #include "farshore/core/view_run.h"
 #include "farshore/feeds/state_store.h"
 #include "session/session_state.h"
 
 #define TICK_S 1.
-#define LINK_NS (20 * NS_PER_S) /* the next new stream waits for this */
-#define NOTE_BYTES 120          /* with its source, this fits a line of the model's log */
+#define LINK_NS (20 * NS_PER_S)        /* the next new stream waits for this */
+#define EXPIRY_NS (10 * NS_PER_MINUTE) /* between two looks at the snapshots' ages */
+#define NOTE_BYTES 120                 /* with its source, this fits a line of the model's log */
 
 struct observer_job {
     const char *name;
@@ -132,6 +136,79 @@ static void finish_objects(struct observer_jobs *self)
     observer_objects_finish(&self->objects, clock_mono_ns());
 }
 
+/* ---- mirrors of deleted streams, and their snapshots ---- */
+
+static void note_orphans(void *context, enum severity severity, const char *text)
+{
+    note(context, severity, "orphans", text);
+}
+
+static bool are_orphans_due(struct observer_jobs *self, bool is_calm, bool may_start)
+{
+    (void)is_calm;
+    return may_start &&
+           observer_orphans_is_due(
+               &self->orphans,
+               view_orphan_work(session_model(self->session), self->config->copies.keep_deleted_ns),
+               clock_mono_ns());
+}
+
+static void run_orphans(struct observer_jobs *self)
+{
+    observer_orphans_run(&self->orphans, self->config->path, &self->is_stopping);
+}
+
+static void finish_orphans(struct observer_jobs *self)
+{
+    observer_orphans_finish(&self->orphans, clock_mono_ns());
+}
+
+static bool are_regions_ok(const struct model *model)
+{
+    for (size_t i = 0; i < view_regions(model); i++) {
+        struct region_view region;
+        view_region(model, i, &region);
+        if (region.is_configured && region.verdict != VERDICT_OK) {
+            return false;
+        }
+    }
+    return view_regions(model) > 0;
+}
+
+/* An observer that stands by still has the snapshots of the time when it was active. */
+static bool is_expiry_due(struct observer_jobs *self, bool is_calm, bool may_start)
+{
+    (void)is_calm;
+    (void)may_start;
+    return self->running == NULL && clock_mono_ns() >= self->snapshots.due_mono_ns &&
+           are_regions_ok(session_model(self->session));
+}
+
+static void run_expiry(struct observer_jobs *self)
+{
+    char folder[FILE_PATH_BYTES];
+    self->snapshots.count = 0;
+    err_reset(&self->snapshots.err);
+    if (state_folder(ORPHAN_SNAPSHOTS_FOLDER, folder, sizeof(folder))) {
+        (void)orphan_snapshots_expire(folder,
+                                      clock_wall_ns() - self->config->copies.keep_deleted_ns,
+                                      &self->snapshots.count, &self->snapshots.err);
+    }
+}
+
+static void finish_expiry(struct observer_jobs *self)
+{
+    char text[NOTE_BYTES];
+    int64_t keep_ns = self->config->copies.keep_deleted_ns;
+    self->snapshots.due_mono_ns = clock_mono_ns() + (keep_ns < EXPIRY_NS ? keep_ns : EXPIRY_NS);
+    if (self->snapshots.count > 0) {
+        (void)snprintf(text, sizeof(text), "snapshots deleted after copies.keep_deleted: %zu",
+                       self->snapshots.count);
+        note_orphans(self->session, SEV_INFO, text);
+    }
+    note_orphans(self->session, SEV_WARN, self->snapshots.err.text);
+}
+
 /* ---- the link between domains, which a failover trusts only for the subjects that `check` has tested ---- */
 
 static bool is_link_due(struct observer_jobs *self, bool is_calm, bool may_start)
@@ -202,6 +279,7 @@ static void finish_repair(struct observer_jobs *self)
 
 /* The most urgent first. */
 static const struct observer_job jobs[] = {
+    {.name = "orphans", .is_due = are_orphans_due, .run = run_orphans, .finish = finish_orphans},
     {.name = "object stores",
      .is_due = are_objects_due,
      .run = run_objects,
@@ -209,6 +287,7 @@ static const struct observer_job jobs[] = {
     {.name = "auto_mirror", .is_due = is_mirror_due, .run = run_mirror, .finish = finish_mirror},
     {.name = "auto_mirror", .is_due = is_link_due, .run = run_link, .finish = finish_link},
     {.name = "repair", .is_due = is_repair_due, .run = run_repair, .finish = finish_repair},
+    {.name = "orphans", .is_due = is_expiry_due, .run = run_expiry, .finish = finish_expiry},
 };
 
 static bool is_calm(const struct observer_jobs *self)
@@ -216,12 +295,8 @@ static bool is_calm(const struct observer_jobs *self)
     const struct model *model = session_model(self->session);
     const struct state_store *store = session_store(self->session);
     struct run_view runs[RUN_PLACES];
-    for (size_t i = 0; i < view_regions(model); i++) {
-        struct region_view region;
-        view_region(model, i, &region);
-        if (region.is_configured && region.verdict != VERDICT_OK) {
-            return false;
-        }
+    if (!are_regions_ok(model)) {
+        return false;
     }
     view_runs(model, runs);
     const struct run_view *run = &runs[RUN_ELSEWHERE];
@@ -280,6 +355,7 @@ void observer_jobs_open(struct observer_jobs *self, struct ev_loop *loop, struct
     self->config = config;
     observer_mirror_begin(&self->mirror, &copies->auto_mirror, note_mirror, session);
     observer_objects_begin(&self->objects, note_objects, session);
+    self->orphans = (struct observer_orphans){.note = note_orphans, .context = session};
     postpone_repair(self);
     ev_timer_init(&self->timer, on_timer, TICK_S, TICK_S);
     self->timer.data = self;
@@ -295,6 +371,9 @@ void observer_jobs_close(struct observer_jobs *self)
     if (self->running != NULL) {
         atomic_store(&self->is_stopping, true);
         pthread_join(self->thread, NULL);
+        if (self->running->run == run_orphans) {
+            strbuf_destroy(&self->orphans.output);
+        }
         self->running = NULL;
     }
     observer_objects_end(&self->objects);

@@ -13,6 +13,7 @@
 #include "failover/run/repair_job.h"
 #include "observer_mirror.h"
 #include "observer_objects.h"
+#include "observer_orphans.h"
 #include "session/session.h"
 
 /* Zero-initialise. */
@@ -26,6 +27,12 @@ struct observer_jobs {
     atomic_bool is_stopping, has_ended;
     struct observer_mirror mirror;
     struct observer_objects objects;
+    struct observer_orphans orphans;
+    struct {
+        int64_t due_mono_ns;
+        size_t count; /* of those that the last job has deleted */
+        struct err err;
+    } snapshots;
     bool is_link_due; /* new mirrors have subjects for which the link is not verified */
     struct repair_job repair;
     int64_t repair_due_mono_ns;
@@ -37,7 +44,7 @@ void observer_jobs_open(struct observer_jobs *self, struct ev_loop *loop, struct
                         const struct config *config);
 
 /*
- * Kills a repair in progress, and waits for the mirrors that are being created. Call it before
+ * Kills a repair or `farshore orphans` in progress, and waits for the mirrors that are being created. Call it before
  * session_close(); also fine if it was never opened.
  */
 void observer_jobs_close(struct observer_jobs *self);

@@ -13,13 +13,14 @@
 #define NOTICE_STATE_BYTES 24
 #define NOTICE_TEXT_BYTES 768
 
-/* The first four are in the order of config_webhook_events. */
+/* All but the last are in the order of config_webhook_events. */
 enum notice_kind {
     NOTICE_VERDICT,
     NOTICE_BLIND, /* the observer reaches no region */
     NOTICE_RUN,
     NOTICE_RETURN, /* an alarm: the harm of a return without a gate */
     NOTICE_DNS,    /* DNS sends clients to a region that accepts no writes */
+    NOTICE_QUEUE,  /* an alarm: a mirror takes the jobs of a work queue */
     NOTICE_TEST,
 };
 

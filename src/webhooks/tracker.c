@@ -58,6 +58,8 @@ void tracker_inherit(struct tracker *tracker, const struct event *event)
             at_ns > tracker->predecessor_at_ns ? at_ns : tracker->predecessor_at_ns;
     } else if (event->type == EVT_PAST_RETURN) {
         tracker->has_inherited_return = true;
+    } else if (event->type == EVT_PAST_STREAM && event->u.past_stream.taken_at_ns != 0) {
+        tracker->has_inherited_jobs = true;
     } else if (event->type == EVT_PAST && event->u.past.verdict < VERDICT_BLIND) {
         struct region_topic *row = find_region(tracker, event->u.past.region);
         int64_t at_ns = written_at(event, event->u.past.age_ns);
@@ -209,13 +211,14 @@ static void update_contact(struct tracker *tracker, const struct tracker_input *
     }
 }
 
-/* ---- the harm of a return ---- */
+/* ---- the harm of a return, and jobs that a mirror took ---- */
 
 /* Each kind is one incident, because each has its own remedy. */
 static void update_harm(struct tracker *tracker, const struct tracker_input *input,
                         enum alarm_kind kind)
 {
     static const char *const subjects[ALARM_KINDS] = {[ALARM_TWO_WRITERS] = "two-writers",
+                                                      [ALARM_JOBS_TAKEN] = "jobs-taken",
                                                       [ALARM_STOPPED] = "consumer-stopped",
                                                       [ALARM_ERASED] = "writes-erased",
                                                       [ALARM_UNSURE] = "writes-unknown"};
@@ -226,8 +229,11 @@ static void update_harm(struct tracker *tracker, const struct tracker_input *inp
     const char *name = name_of(&names_alarm_kind, kind);
     uint32_t count = input->alarms != NULL ? input->alarms->counts[kind] : 0;
     bool was_raised = topic->is_tracked && topic->severity != NOTICE_INFO;
-    bool is_inherited = !topic->is_tracked && tracker->has_inherited_return;
-    struct notice notice = {.kind = NOTICE_RETURN, .at_ns = input->at_ns};
+    bool is_of_queue = kind == ALARM_JOBS_TAKEN;
+    bool is_inherited = !topic->is_tracked &&
+                        (is_of_queue ? tracker->has_inherited_jobs : tracker->has_inherited_return);
+    struct notice notice = {.kind = is_of_queue ? NOTICE_QUEUE : NOTICE_RETURN,
+                            .at_ns = input->at_ns};
     text_copy(notice.subject, sizeof(notice.subject), subjects[kind]);
     if (count > 0 && !was_raised) {
         char text[ALARM_TEXT_BYTES];

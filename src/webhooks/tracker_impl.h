@@ -48,6 +48,7 @@ struct tracker {
 
     struct topic harms[ALARM_KINDS];
     bool has_inherited_return; /* so the previous observer may have opened such incidents */
+    bool has_inherited_jobs;   /* the same for ALARM_JOBS_TAKEN */
 
     struct topic dns;
     bool is_dns_wrong;

@@ -61,7 +61,7 @@ class Output(Nowhere):
             "": (["--no-record"], b"rg1"), "wall": (["--no-record"], b"rg1"), "observe": (["--no-record"], b"\n"),
             "setup": (["unit"], b""), "status": (["--for", "200ms"], b""), "check": (["--for", "200ms"], b""),
             "plan": (["fence", "--for", "200ms"], b""), "run": (["fence", "--confirm", "x", "--reason", "x", "--for", "200ms"], b""),
-            "approve": ([], b""), "acknowledge": ([], b""),
+            "approve": ([], b""), "acknowledge": ([], b""), "orphans": ([], b""), "requeue": (["APP/JOBS"], b""),
             "gate": (["export", "--store", str(folder / "none")], b""), "notify": (["test"], b""),
             "keep": ([RUN], b""), "lab": (["status", "--dir", str(folder / "lab")], b""),
             "drill": (["region-loss", "--server", str(folder / "none")], b""), "replay": ([RECORDING], b"rg1"),

@@ -41,8 +41,8 @@ class Words(unittest.TestCase):
         """Each option and sentence of every help is in the man page."""
         commands = re.findall(r"^  farshore ([a-z]+)", run("help").stdout, flags=re.M)
         self.assertEqual(commands, ["status", "plan", "run", "approve", "acknowledge", "lab", "drill", "config", "setup", "check",
-                                    "observe", "wall", "notify", "gate", "keep", "replay", "export", "verify", "keymap", "theme",
-                                    "completion", "help"])
+                                    "orphans", "requeue", "observe", "wall", "notify", "gate", "keep", "replay", "export", "verify",
+                                    "keymap", "theme", "completion", "help"])
         for command in commands:
             self.assertEqual(run(command, "--help").stdout, run("help", command).stdout)
         done = subprocess.run([os.path.join(SOURCE, "scripts", "man.py"), PROGRAM, "--check"], capture_output=True, text=True,

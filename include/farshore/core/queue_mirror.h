@@ -29,4 +29,17 @@ struct queue_hazard queue_mirror_hazard(struct json_span config, struct json_spa
 /* Does each subject of the work queue have a durable consumer that receives all its jobs? */
 bool queue_has_workers(struct json_span config, struct json_span consumers);
 
+#define QUEUE_SUBJECT_BYTES 512
+
+/* Does the consumer with this config get every job on the subject now? NULL: on any one subject. */
+bool queue_consumer_covers(struct json_span config, const char *subject);
+
+/*
+ * Find a subject of the work queue whose jobs a mirror takes now. is_covered() gets NULL where the config
+ * does not show which subjects the queue stores.
+ */
+bool queue_find_uncovered(struct json_span config,
+                          bool (*is_covered)(void *context, const char *subject), void *context,
+                          char out[QUEUE_SUBJECT_BYTES]);
+
 #endif

@@ -1,7 +1,7 @@
 /*
  * view_alarms.h - alarms about single streams, which no region's verdict and no mirror's state shows.
  *
- * The first two are critical. Texts are borrowed from the model until its next event.
+ * The first three are critical. Texts are borrowed from the model until its next event.
  * Source  docs/CONCEPTS.md "Stream alarms"
  */
 #ifndef FARSHORE_CORE_VIEW_ALARMS_H
@@ -20,12 +20,14 @@
 enum alarm_kind {
     ALARM_TWO_WRITERS, /* both domains accept writes, or the stale copy of a bucket did */
     ALARM_NO_WRITES,   /* an origin accepts no writes, although its region responds */
+    ALARM_JOBS_TAKEN,  /* a mirror takes, or may have taken, jobs of its work queue */
     ALARM_UNFINISHED,  /* a run began to move the stream, and no run is active */
     ALARM_MISPLACED,   /* the stream has no leader, because it moves to or from a silent region */
     ALARM_STOPPED,     /* a consumer has not been pulled since the old region returned */
     ALARM_WAITING,     /* clients wait on a consumer of a fenced stream */
     ALARM_ERASED,      /* the stale copy of any other stream accepted writes */
     ALARM_UNSURE,      /* a stale copy may have accepted writes */
+    ALARM_WRONG_READS, /* the mirror of a deleted stream answers direct gets */
     ALARM_MOVED,       /* the stream changed region, and no run of farshore moved it */
     ALARM_UNPROTECTED, /* an origin and all its mirrors are in one region */
     ALARM_KINDS,
@@ -59,6 +61,11 @@ struct alarm_view {
         has_grown; /* ALARM_UNSURE: the stale copy stored messages, which may be the server's own */
     /* With a cause, `stream` in `from` is the loser, or was the mirror; `region` has the other one. */
     enum writers_cause cause;
+    const char
+        *mirror; /* ALARM_JOBS_TAKEN, and ALARM_WRONG_READS, whose `region` has it; else NULL */
+    const char *subject; /* ALARM_JOBS_TAKEN: that no consumer covers; NULL once all are covered */
+    uint64_t from_seq;   /* ALARM_JOBS_TAKEN: no earlier job was taken */
+    bool is_auto;        /* ALARM_WRONG_READS: the observer has created the mirror */
 };
 
 /* Is it about the harm of a return without a gate? */
@@ -68,7 +75,7 @@ enum severity severity_of_alarm(enum alarm_kind kind);
 /* Does `farshore acknowledge` end it? Two domains that still accept writes must be fenced instead. */
 bool alarm_can_be_acknowledged(const struct alarm_view *alarm);
 
-/* What the operator should do about the harm of a return; "" for other kinds. */
+/* What the operator should do; "" for the kinds that only NEXT has advice for. */
 const char *alarm_remedy(const struct alarm_view *alarm);
 
 /* Does a stream accept writes in two JetStream domains? This costs less than view_alarms(). */

@@ -15,7 +15,7 @@ struct model;
 enum unmirrored_need {
     UNMIRRORED_MIRROR,
     UNMIRRORED_TAIL,     /* it has its mirror, but a failover would delete it without a gate */
-    UNMIRRORED_REPLACED, /* its mirror is that of a deleted stream of the same name */
+    UNMIRRORED_REPLACED, /* its mirror is that of a deleted namesake, and not the observer's */
 };
 
 /* Texts are borrowed from the model until its next event. */

@@ -4,7 +4,7 @@ imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
 # A Secret with farshore.yaml and the files that it names. It is mounted at /etc/farshore.
-# With copies.auto_mirror or copies.repair_interval, it also needs the files of nats.operator.app.
+# With copies.auto_mirror, copies.repair_interval or a mirrored object store, it also needs the files of nats.operator.app.
 existingSecret: farshore
 # A Secret with nats CLI contexts (NAME.json), if the configuration names any.
 contextsSecret: ""
@@ -14,7 +14,8 @@ env: []
 # More may run, without persistence: one writes, and the others stand by.
 replicas: 1
 
-# Keeps the recordings when the pod is replaced. `helm uninstall` leaves the claim.
+# Keeps the recordings and snapshots when the pod is replaced. `helm uninstall` leaves the claim.
+# Without it, copies.auto_mirror cannot replace the mirror of a stream that was created again.
 persistence:
   enabled: false
   size: 10Gi

@@ -141,8 +141,8 @@ static bool is_next(const struct nats_event *part, uint64_t number)
            length == part->length;
 }
 
-static enum fs_status take_parts(struct bulk *bulk, struct snapshot_file *file, uint64_t *parts,
-                                 struct err *err)
+enum fs_status snapshot_receive(struct bulk *bulk, struct snapshot_file *file, uint64_t *parts,
+                                struct err *err)
 {
     struct snapshot_content *content = snapshot_content_new();
     enum fs_status status = content == NULL ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
@@ -255,7 +255,7 @@ static enum fs_status receive_snapshot(struct step_ctx *ctx, struct bulk *bulk,
     if (status == ST_OK) {
         status = snapshot_file_make(&file, path, (int64_t)(FREE_SPACE_FACTOR * held.bytes), err);
     }
-    status = status == ST_OK ? take_parts(bulk, file, &parts, err) : status;
+    status = status == ST_OK ? snapshot_receive(bulk, file, &parts, err) : status;
     status = status == ST_OK ? snapshot_compare(ctx, state.text, err) : status;
     status = status == ST_OK ? record_snapshot(ctx, file, name, state.text, parts, err) : status;
     snapshot_file_close(file);

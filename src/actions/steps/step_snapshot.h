@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <stdint.h>
 
+#include "actions/client/bulk.h"
 #include "actions/streams/snapshot_file.h"
 #include "step.h"
 
@@ -39,6 +40,10 @@ int64_t restore_dropped_ns(int64_t bytes);
 /* After a confirmed restore of the step's stream on servers before 2.12: wait for a limited time
  * until its followers have the messages, and its consumers have their replicas. */
 void restore_await_replicas(struct step_ctx *ctx);
+
+/* After the reply to a snapshot request: write the chunks to the file, and check that none is missing. */
+enum fs_status snapshot_receive(struct bulk *bulk, struct snapshot_file *file, uint64_t *parts,
+                                struct err *err);
 
 /* Read the whole file, and verify its hash. */
 enum fs_status snapshot_verify(const struct snapshot_note *note, struct err *err);

@@ -97,6 +97,10 @@ void step_text_leaderless(const struct step_region *region, struct step_view *ou
 void step_text_empty_broken(const struct step_region *region, struct step_view *out);
 void step_text_tailless(const struct step_region *region, struct step_view *out);
 
+/* advice_text_orphans.c */
+void step_text_wrong_reads(const struct step_region *region, struct step_view *out);
+void step_text_jobs_taken(const struct step_region *region, struct step_view *out);
+
 /* advice_text_domains.c */
 void step_text_fence_returned(const struct step_region *region, struct step_view *out);
 void step_text_two_writers(const struct step_region *region, struct step_view *out);

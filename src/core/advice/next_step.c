@@ -409,6 +409,16 @@ static bool fits_no_writes(const struct step_region *region)
     return has_alarm(region, ALARM_NO_WRITES);
 }
 
+static bool fits_jobs_taken(const struct step_region *region)
+{
+    return has_alarm(region, ALARM_JOBS_TAKEN) && step_region_is_up(region);
+}
+
+static bool fits_wrong_reads(const struct step_region *region)
+{
+    return has_alarm(region, ALARM_WRONG_READS);
+}
+
 static bool fits_keeper(const struct step_region *region)
 {
     /* Advise a restart only if all servers are up. Otherwise it could cost a stream its quorum. */
@@ -613,6 +623,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_CRIT, fits_no_writes, step_text_no_writes},
     {STEP_WATCH, SEV_CRIT, fits_diverted, step_text_diverted},
     {STEP_FLIP, SEV_CRIT, fits_flip_of_no_writes, step_text_flip},
+    {STEP_WATCH, SEV_CRIT, fits_jobs_taken, step_text_jobs_taken},
     {STEP_FLIP, SEV_WARN, fits_unpinned, step_text_unpinned},
     {STEP_WATCH, SEV_WARN, fits_blocked_foreign, step_text_flip_blocked},
     {STEP_FLIP, SEV_WARN, fits_foreign, step_text_foreign},
@@ -629,6 +640,7 @@ static const struct rule rules[] = {
     {STEP_FAILBACK, SEV_WARN, fits_waiting, step_text_waiting},
     {STEP_WATCH, SEV_WARN, fits_missing_server, step_text_trouble},
     {STEP_WATCH, SEV_WARN, fits_stranded, step_text_stranded},
+    {STEP_WATCH, SEV_WARN, fits_wrong_reads, step_text_wrong_reads},
     {STEP_WATCH, SEV_WARN, fits_orphaned, step_text_orphaned},
     {STEP_NUDGE, SEV_WARN, fits_asleep, step_text_asleep},
     {STEP_WATCH, SEV_WARN, fits_sick, step_text_sick},
@@ -706,7 +718,8 @@ static bool is_for_run(const struct rule *rule)
            rule->fits == fits_diverted || rule->fits == fits_paused ||
            rule->fits == fits_leaderless || rule->fits == fits_empty_broken ||
            rule->fits == fits_orphaned || rule->fits == fits_misplaced ||
-           rule->fits == fits_tailless || rule->fits == fits_stranded || rule->fits == fits_bare;
+           rule->fits == fits_tailless || rule->fits == fits_stranded || rule->fits == fits_bare ||
+           rule->fits == fits_jobs_taken;
 }
 
 /* The default verb for a step of this kind. The rule's text function may override it. */
@@ -737,6 +750,8 @@ static const char *concern_of(const struct rule *rule)
         {fits_cancel, "a stream is being moved"},
         {fits_disabled, "JetStream is disabled on a server"},
         {fits_no_writes, "a stream accepts no writes"},
+        {fits_jobs_taken, "a mirror has taken jobs of a work queue"},
+        {fits_wrong_reads, "clients read a deleted stream"},
         {fits_diverted, "a DNS health check fails"},
         {fits_unpinned, "a DNS health check fails"},
         {fits_flip, "DNS points to the wrong region"},

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/health/origin_break.h"
+#include "core/health/taken_jobs.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
@@ -185,6 +186,10 @@ static void emit_streams(const struct model *model, const struct event_sink *out
                               .away_at_ns = row->end.away_at_ns,
                               .is_end_unsure = row->end.is_unsure}};
         origin_report_break(model, row, &event.u.past_stream);
+        if (taken_jobs_holder(model, row) != NULL) {
+            event.u.past_stream.taken_at_ns = row->taken.at_ns;
+            event.u.past_stream.taken_after_seq = row->taken.after_seq;
+        }
         if (row->is_move_raised) {
             event.u.past_stream.moved_from = row->moved_from;
             event.u.past_stream.moved_at_ns = row->moved_at_ns;

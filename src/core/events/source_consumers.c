@@ -14,6 +14,7 @@
 #include "core/health/applications.h"
 #include "core/health/harm.h"
 #include "core/health/judge.h"
+#include "core/health/taken_jobs.h"
 #include "farshore/base/text.h"
 #include "farshore/core/pair_notes.h"
 #include "farshore/core/wide.h"
@@ -116,6 +117,7 @@ static void apply_consumer(struct model *model, const struct event *any)
         return;
     }
     if (row->created_ns != event->created_ns) {
+        taken_jobs_note_consumer(model, row, event->created_ns);
         row->sample_count = 0;
     }
     row->mono_ns = at_ns;

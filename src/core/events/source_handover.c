@@ -13,6 +13,7 @@
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
+#include "core/health/taken_jobs.h"
 #include "core/model/wiring.h"
 #include "farshore/base/number.h"
 #include "farshore/core/json_decode.h"
@@ -200,6 +201,7 @@ static void apply_past_stream(struct model *model, const struct event *any)
         model_set_text(model, &row->moved_from, event->moved_from);
         row->moved_at_ns = event->moved_at_ns;
     }
+    taken_jobs_inherit(model, row, event->taken_at_ns, event->taken_after_seq);
     if (event->raw != NULL && config_ns > row->config_mono_ns) {
         config_keep(model, row, event->raw, config_ns);
         take_config(model, row, event->before != NULL ? event->before : event->raw);
@@ -293,6 +295,8 @@ static const struct event_field past_stream_fields[] = {
     U64("thrown_held_seq", past_stream.thrown_held_seq),
     I64("thrown_at_ns", past_stream.thrown_at_ns, UNIT_UTC_NS),
     I64("mirrored_at_ns", past_stream.mirrored_at_ns, UNIT_UTC_NS),
+    I64("taken_at_ns", past_stream.taken_at_ns, UNIT_UTC_NS),
+    U64("taken_after_seq", past_stream.taken_after_seq),
 };
 
 static const struct event_info events[] = {

@@ -14,6 +14,7 @@
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
+#include "core/health/orphans.h"
 #include "core/health/run_effects.h"
 #include "core/health/sourcing_rows.h"
 #include "core/health/stream_alarms.h"
@@ -501,7 +502,7 @@ static void apply_mirror(struct model *model, const struct event *any)
     note_contact(model, row);
     moved_note_mirror(model, row);
     model_set_text(model, &row->external, event->external);
-    if (event->error != NULL && !text_equal(row->error, event->error)) {
+    if (event->error != NULL && !row->is_hidden && !text_equal(row->error, event->error)) {
         CHANGE_OF(model, TOPIC_MIRROR, SEV_WARN, "mirror ", event->stream, ": ", event->error);
     }
     model_set_text(model, &row->error, event->error);
@@ -556,6 +557,7 @@ static void apply_stream_config(struct model *model, const struct event *any)
             config_keep(model, &model->streams[stream], event->raw, model->mono_ns);
             monitor_read_config(event->raw, &model->mirrors[mirror].limits);
             identity_note_home(model, stream, model->mirrors[mirror].origin, event->raw);
+            orphans_note_mirror(model, mirror);
             judge_mirror(model, mirror); /* its origin may be another one now */
         }
         return;
@@ -903,6 +905,15 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("past_harm_writes", past_harm.writes, STATE_I64),
     COLUMN_ADDED("past_harm_written_ns", past_harm.written_ns, STATE_I64),
     COLUMN_ADDED("group_hash", group_hash, STATE_U64),
+    COLUMN_ADDED("deleted_at_ns", traits.deleted_at_ns, STATE_I64),
+    COLUMN_ADDED("is_work_queue", traits.is_work_queue, STATE_BOOL),
+    COLUMN_ADDED("is_auto", traits.is_auto, STATE_BOOL),
+    COLUMN_ADDED("answers_gets", traits.answers_gets, STATE_BOOL),
+    COLUMN_ADDED("has_wrong_reads", has_wrong_reads, STATE_BOOL),
+    COLUMN_ADDED("taken_uncovered", taken.uncovered, STATE_TEXT),
+    COLUMN_ADDED("taken_at_ns", taken.at_ns, STATE_I64),
+    COLUMN_ADDED("taken_after_seq", taken.after_seq, STATE_U64),
+    COLUMN_ADDED("taken_is_suspect", taken.is_suspect, STATE_BOOL),
 };
 #undef ROW
 

@@ -9,6 +9,7 @@
 
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
+#include "farshore/core/permission.h"
 #include "farshore/core/stream_ref.h"
 
 /* Does the consumer with this config receive every job on that subject, and outlive its client? */
@@ -100,4 +101,38 @@ struct queue_hazard queue_mirror_hazard(struct json_span config, struct json_spa
                                      false};
     }
     return (struct queue_hazard){0};
+}
+
+static bool filter_covers(struct json_span filter, const char *subject)
+{
+    char text[QUEUE_SUBJECT_BYTES];
+    return json_get_text(filter, "", text, sizeof(text)) && permission_covers(text, subject);
+}
+
+bool queue_consumer_covers(struct json_span config, const char *subject)
+{
+    struct json_span filter = json_get(config, "filter_subject");
+    bool is_filtered = json_type(filter, "") == JSON_STRING && !json_is_text(filter, "", "");
+    bool is_listed = subject == NULL || (is_filtered && filter_covers(filter, subject));
+    for (struct json_list list = json_list(config, "filter_subjects");
+         !is_listed && json_list_string(&list);) {
+        is_filtered = true;
+        is_listed = filter_covers(list.item, subject);
+    }
+    return (is_listed || !is_filtered) && json_is_text(config, "ack_policy", "explicit");
+}
+
+bool queue_find_uncovered(struct json_span config,
+                          bool (*is_covered)(void *context, const char *subject), void *context,
+                          char out[QUEUE_SUBJECT_BYTES])
+{
+    bool stores_others = json_type(config, "subject_transform") == JSON_OBJECT;
+    for (struct json_list list = json_list(config, "subjects"); json_list_string(&list);) {
+        bool is_whole = json_get_text(list.item, "", out, QUEUE_SUBJECT_BYTES);
+        if (!is_covered(context, is_whole && !stores_others ? out : NULL)) {
+            return true;
+        }
+    }
+    text_copy(out, QUEUE_SUBJECT_BYTES, ">");
+    return json_type(config, "sources") == JSON_ARRAY && !is_covered(context, NULL);
 }

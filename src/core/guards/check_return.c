@@ -7,6 +7,7 @@
  * See:   include/farshore/core/tail_mirror.h; tests/unit/core/readiness/test_readiness_names.c
  */
 #include "check_watchers.h"
+#include "core/health/orphans.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
@@ -430,6 +431,11 @@ static void check_tail_mirrors(struct ready_ctx *ctx)
     ready_note_age(ctx, ctx->facts_age_ns);
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
         const struct ready_stream *stream = &ctx->facts->streams[i];
+        if (stream->tail.is_held &&
+            orphans_is_kept(ctx->model, stream->region, ready_account_name(ctx, stream->account),
+                            stream->name)) {
+            continue;
+        }
         if (stream->tail.is_held && is_abandoned(ctx, stream)) {
             counts.abandoned++;
             judge_abandoned(ctx, stream);

@@ -7,6 +7,7 @@
  *        messages. ASLEEP is WARN, because it reconnects by itself or after a nudge.
  * See:   CONCEPTS.md "Verdicts"; docs/SETUP.md "Checks"
  */
+#include "core/health/orphans.h"
 #include "readiness_impl.h"
 
 #include "core/model/model_impl.h"
@@ -115,6 +116,11 @@ void ready_contact_begin(struct ready_ctx *ctx)
     }
     for (uint32_t i = 0; i < facts->stream_count; i++) {
         const struct ready_stream *row = &facts->streams[i];
+        if (row->origin != NULL && ctx->contact.states != NULL &&
+            orphans_is_kept(ctx->model, row->region, ready_account_name(ctx, row->account),
+                            row->name)) {
+            ctx->contact.states[i].is_orphan = true;
+        }
         if (ready_is_mirror(ctx, row) && !ready_contact_of(ctx, row).is_seen) {
             count_in(ctx, MIRROR_UNKNOWN, ready_account_name(ctx, row->account), row->name);
         }

@@ -123,6 +123,7 @@ struct mirror_choice fate_choose_mirror(const struct model *model, const struct 
         const struct mirror_row *row = &model->mirrors[m];
         const struct stream_row *mirror = &model->streams[row->stream];
         if (row->is_gone || mirror->region != to ||
+            (row->is_hidden && !options->promotes_orphans) ||
             (options->skips_move_copies && stream_is_move_copy(mirror))) {
             continue;
         }

@@ -19,6 +19,7 @@
 #include "farshore/core/json_decode.h"
 #include "farshore/core/wide.h"
 #include "judge.h"
+#include "orphans.h"
 
 #define ASKED_AFTER_NS (200 * NS_PER_MS) /* in addition to the round trip */
 #define ASKED_MOST_NS (2 * NS_PER_S)
@@ -277,6 +278,9 @@ enum origin_break origin_break_of(const struct model *model, const struct mirror
 {
     const struct stream_row *origin = &model->streams[row->origin];
     const struct stream_row *mirror = &model->streams[row->stream];
+    if (orphans_is_noted(mirror) && is_younger(origin, mirror) && origin->gone_mono_ns == NEVER) {
+        return ORIGIN_RECREATED;
+    }
     /* This detects a recreation that no farshore process observed. */
     if (is_younger(origin, mirror) && origin->origin_break != ORIGIN_THROWN_BACK &&
         has_other_past(origin, mirror)) {

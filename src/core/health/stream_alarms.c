@@ -21,9 +21,11 @@
 #include "harm.h"
 #include "judge.h"
 #include "moved.h"
+#include "orphans.h"
 #include "refused_writes.h"
 #include "stream_quorum.h"
 #include "stream_states.h"
+#include "taken_jobs.h"
 
 #define RUN_DELAY_NS (5 * NS_PER_S)        /* time for another process's run to become known */
 #define MOVE_SHOWN_NS (60 * NS_PER_MINUTE) /* longer only while the stream is unprotected */
@@ -37,6 +39,7 @@ static const char *const alarm_names[] = {
     [ALARM_UNPROTECTED] = "UNPROTECTED",  [ALARM_TWO_WRITERS] = "TWO WRITERS",
     [ALARM_STOPPED] = "CONSUMER STOPPED", [ALARM_ERASED] = "WRITES ERASED",
     [ALARM_UNSURE] = "WRITES UNKNOWN",    [ALARM_NO_WRITES] = "NO WRITES",
+    [ALARM_JOBS_TAKEN] = "JOBS TAKEN",    [ALARM_WRONG_READS] = "WRONG READS",
 };
 const struct name_table names_alarm_kind = {alarm_names, ALARM_KINDS};
 
@@ -165,6 +168,17 @@ bool alarms_is_run_active(const struct model *model)
     }
     return model->holder_count > 0 && model->holders[0].run != NULL &&
            model_age(model, model->holders[0].beat_mono_ns) < RUN_OVERDUE_NS;
+}
+
+bool alarms_has_move(const struct model *model, const struct stream_row *row)
+{
+    for (uint32_t i = 0; i < model->move_count; i++) {
+        if (text_equal(model->moves[i].stream, row->stream) ||
+            text_equal(model->moves[i].mirror, row->stream)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool alarms_defer_quorum_loss(struct model *model, const char *account, const char *stream)
@@ -301,10 +315,12 @@ static void evaluate_consumers(struct model *model)
 
 void alarms_evaluate(struct model *model)
 {
+    orphans_evaluate(model);
     stream_states_evaluate(model);
     evaluate_streams(model);
     evaluate_consumers(model);
     refused_writes_evaluate(model);
+    taken_jobs_evaluate(model);
 }
 
 /* ---- views ---- */
@@ -404,6 +420,12 @@ static bool is_raised_by(const struct model *model, enum alarm_kind kind,
     if (kind == ALARM_NO_WRITES) {
         return row->refuses_writes;
     }
+    if (kind == ALARM_JOBS_TAKEN) {
+        return taken_jobs_holder(model, row) != NULL;
+    }
+    if (kind == ALARM_WRONG_READS) {
+        return row->has_wrong_reads && row->mirror != ROW_NONE;
+    }
     if (kind == ALARM_MOVED) {
         return row->is_move_raised && row->moved_from != NULL;
     }
@@ -425,6 +447,14 @@ static bool read_of_stream(const struct model *model, enum alarm_kind kind,
         out->from = model->regions[misplaced_by(model, row)].name;
     } else if (kind == ALARM_NO_WRITES) {
         out->why = refused_writes_cause(model, row, &out->server);
+    } else if (kind == ALARM_JOBS_TAKEN) {
+        out->mirror = taken_jobs_holder(model, row)->stream;
+        out->subject = row->taken.uncovered;
+        out->from_seq = row->taken.after_seq + 1;
+    } else if (kind == ALARM_WRONG_READS) {
+        out->mirror = row->stream;
+        out->stream = model->streams[model->mirrors[row->mirror].origin].stream;
+        out->is_auto = row->traits.is_auto;
     } else if (alarm_is_of_return(kind) && kind != ALARM_UNSURE && !has_stale_writes(row)) {
         out->from = row->past_harm.region;
         out->writes = row->past_harm.writes;
@@ -514,12 +544,15 @@ bool view_has_two_writers(const struct model *model)
 
 bool alarm_is_of_return(enum alarm_kind kind)
 {
-    return alarm_remedy(&(struct alarm_view){.kind = kind})[0] != '\0';
+    return kind == ALARM_TWO_WRITERS || kind == ALARM_STOPPED || kind == ALARM_ERASED ||
+           kind == ALARM_UNSURE;
 }
 
 bool alarm_can_be_acknowledged(const struct alarm_view *alarm)
 {
-    return alarm_is_of_return(alarm->kind) && alarm->cause == WRITERS_NO_CAUSE;
+    return alarm->kind == ALARM_JOBS_TAKEN
+               ? alarm->subject == NULL
+               : alarm_is_of_return(alarm->kind) && alarm->cause == WRITERS_NO_CAUSE;
 }
 
 uint32_t alarms_count_harm(const struct model *model)
@@ -534,7 +567,9 @@ uint32_t alarms_count_harm(const struct model *model)
 
 enum severity severity_of_alarm(enum alarm_kind kind)
 {
-    return kind == ALARM_TWO_WRITERS || kind == ALARM_NO_WRITES ? SEV_CRIT : SEV_WARN;
+    return kind == ALARM_TWO_WRITERS || kind == ALARM_NO_WRITES || kind == ALARM_JOBS_TAKEN
+               ? SEV_CRIT
+               : SEV_WARN;
 }
 
 const char *alarm_remedy(const struct alarm_view *alarm)
@@ -550,6 +585,11 @@ const char *alarm_remedy(const struct alarm_view *alarm)
         [ALARM_UNSURE] =
             "compare the stream with what its clients wrote during the return, and run "
             "`farshore acknowledge`",
+        [ALARM_JOBS_TAKEN] =
+            "give each subject of the queue a durable consumer, then run `farshore "
+            "requeue` and `farshore acknowledge`",
+        [ALARM_WRONG_READS] =
+            "save the mirror with `nats stream backup`, and run `nats stream rm MIRROR`",
     };
     if (alarm->cause != WRITERS_NO_CAUSE) {
         return "fence the loser with `farshore run fence --from LOSER --streams STREAM`; `demote` "
@@ -583,6 +623,30 @@ static void print_two_writers(char out[ALARM_TEXT_BYTES], const struct alarm_vie
     LINE_ADD(out, ALARM_TEXT_BYTES, alarm->stream, " accepts writes in both regions: the loser is ",
              alarm->cause == WRITERS_UNKNOWN ? "unknown, but " : "", alarm->from,
              reasons[alarm->cause]);
+}
+
+static void print_of_mirror(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm)
+{
+    if (alarm->kind == ALARM_WRONG_READS) {
+        LINE_ADD(out, ALARM_TEXT_BYTES, "direct gets of ", alarm->stream,
+                 " return a deleted stream's messages, from the mirror ", alarm->mirror);
+    } else if (alarm->subject != NULL) {
+        LINE_ADD(out, ALARM_TEXT_BYTES, "work queue ", alarm->stream, " has no consumer for ",
+                 alarm->subject, ", so the mirror ", alarm->mirror, " takes those jobs");
+    } else {
+        LINE_ADD(out, ALARM_TEXT_BYTES, "work queue ", alarm->stream,
+                 " lacked a consumer, so only the mirror ", alarm->mirror, " may have some jobs");
+    }
+}
+
+static void print_more(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uint32_t more)
+{
+    if (more > 0) {
+        LINE_ADD(out, ALARM_TEXT_BYTES, " (and ");
+        line_count(out, ALARM_TEXT_BYTES, more);
+        const char *streams = more == 1 ? " more stream)" : " more streams)";
+        LINE_ADD(out, ALARM_TEXT_BYTES, alarm->server != NULL ? streams : " more)");
+    }
 }
 
 void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uint32_t more)
@@ -631,15 +695,14 @@ void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uin
                  alarm->has_grown ? ": it grew, but the server writes there too"
                                   : ": it was seen too briefly");
         break;
+    case ALARM_JOBS_TAKEN:
+    case ALARM_WRONG_READS:
+        print_of_mirror(out, alarm);
+        break;
     case ALARM_KINDS:
         break;
     }
-    if (more > 0) {
-        LINE_ADD(out, ALARM_TEXT_BYTES, " (and ");
-        line_count(out, ALARM_TEXT_BYTES, more);
-        const char *streams = more == 1 ? " more stream)" : " more streams)";
-        LINE_ADD(out, ALARM_TEXT_BYTES, alarm->server != NULL ? streams : " more)");
-    }
+    print_more(out, alarm, more);
 }
 
 void alarms_print_brief(char out[ALARM_TEXT_BYTES], const struct alarms_view *alarms,

@@ -37,6 +37,9 @@ void alarms_log_each(struct model *model, struct alarm_log *log, enum alarm_kind
                      uint32_t index);
 void alarms_log_rest(struct model *model, const struct alarm_log *log);
 
+/* Is an unfinished move of this origin on record? */
+bool alarms_has_move(const struct model *model, const struct stream_row *row);
+
 /* Is a run active, or has one just ended? Its steps explain much that would otherwise be an alarm. */
 bool alarms_is_run_active(const struct model *model);
 

@@ -17,7 +17,7 @@ static uint32_t region_of(const struct model *model, uint32_t stream)
 void roles_count_mirror(struct model *model, uint32_t mirror)
 {
     struct mirror_row *row = &model->mirrors[mirror];
-    uint32_t from = row->is_gone ? ROW_NONE : region_of(model, row->origin);
+    uint32_t from = row->is_gone || row->is_hidden ? ROW_NONE : region_of(model, row->origin);
     uint32_t to = row->is_gone ? ROW_NONE : region_of(model, row->stream);
     if (row->is_counted) {
         model->mirrored[row->counted_from][row->counted_to]--;
@@ -48,8 +48,8 @@ bool roles_has_mirrors(const struct model *model, uint32_t from, uint32_t to)
     }
     for (uint32_t i = 0; i < model->mirror_count; i++) {
         const struct mirror_row *row = &model->mirrors[i];
-        if (!row->is_gone && row->stream != ROW_NONE && region_of(model, row->stream) == to &&
-            region_of(model, row->origin) == from) {
+        if (!row->is_gone && !row->is_hidden && row->stream != ROW_NONE &&
+            region_of(model, row->stream) == to && region_of(model, row->origin) == from) {
             return true;
         }
     }

@@ -248,6 +248,7 @@ bool stream_is_notable(const struct stream_row *row)
            (row->successor != NULL || row->former_region != NULL || row->replaced_from != NULL ||
             row->moved_from != NULL || row->harm.region != NULL || row->past_harm.region != NULL ||
             row->is_held_tail || row->is_unprotected || row->refuses_writes ||
+            row->has_wrong_reads || row->taken.uncovered != NULL || row->taken.at_ns != 0 ||
             row->pair.alarm != WRITERS_NO_CAUSE || row->bare_mono_ns != NEVER ||
             own_is_lock(row->stream));
 }

@@ -7,7 +7,9 @@
 
 #include <string.h>
 
+#include "farshore/core/auto_mark.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/orphan.h"
 #include "farshore/core/wide.h"
 
 #define PATTERN_BYTES 1024
@@ -34,6 +36,7 @@ void stream_traits_read(const char *raw, struct stream_traits *out)
         {"sealed", JSON_AS_BOOL(struct config, traits.is_sealed)},
         {"allow_rollup_hdrs", JSON_AS_BOOL(struct config, traits.has_rollups)},
         {"allow_msg_ttl", JSON_AS_BOOL(struct config, traits.has_ttls)},
+        {"mirror_direct", JSON_AS_BOOL(struct config, traits.answers_gets)},
         {"retention", JSON_AS_TEXT(struct config, retention)},
         {"subjects", JSON_AS_SPAN(struct config, subjects)},
         {"sources", JSON_AS_SPAN(struct config, sources)},
@@ -51,6 +54,10 @@ void stream_traits_read(const char *raw, struct stream_traits *out)
     out->max_per_subject = wide_count(out->max_per_subject);
     out->max_msg_bytes = wide_count(out->max_msg_bytes);
     out->drops_consumed = strcmp(config.retention, "limits") != 0;
+    out->is_work_queue = strcmp(config.retention, "workqueue") == 0;
+    /* Most configs lack the mark, and need no second pass. */
+    out->is_auto = strstr(raw, AUTO_MARK_KEY) != NULL && auto_mark_is_set(json_span_text(raw));
+    out->deleted_at_ns = out->is_auto ? orphan_read_time(json_span_text(raw)) : 0;
     out->is_aggregate = has_element(config.sources) && !has_element(config.subjects);
     out->has_start = json_u64(config.mirror, "opt_start_seq") > 1 ||
                      json_type(config.mirror, "opt_start_time") == JSON_STRING;

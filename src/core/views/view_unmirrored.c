@@ -96,7 +96,8 @@ static bool find_need(const struct model *model, const struct stream_row *row, u
     out->mirror_region = model->regions[other].name;
     out->need =
         origin_break_of(model, mirror) == ORIGIN_RECREATED ? UNMIRRORED_REPLACED : UNMIRRORED_TAIL;
-    return out->need == UNMIRRORED_REPLACED || lacks_tail(model, row);
+    return out->need == UNMIRRORED_REPLACED ? !model->streams[mirror->stream].traits.is_auto
+                                            : lacks_tail(model, row);
 }
 
 bool view_unmirrored(const struct model *model, const char *const *patterns, size_t pattern_count,

@@ -1,13 +1,15 @@
 /*
- * status_alarms.c - alarms about single streams, and the harm of a return, in `status`.
+ * status_alarms.c - alarms about single streams, the harm of a return, and kept mirrors, in `status`.
  */
 #include <stdio.h>
 
+#include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_harm.h"
+#include "farshore/core/view_orphans.h"
 #include "section.h"
 
 static void json_returns(const struct status_input *in, struct json_out *out)
@@ -95,6 +97,42 @@ static void metrics_returns(const struct status_input *in, struct strbuf *out)
     }
 }
 
+static void json_kept(const struct status_input *in, struct json_out *out)
+{
+    struct kept_mirror_view kept;
+    json_open(out, "kept_mirrors", '[');
+    for (size_t at = 0; view_kept_mirror(in->model, &at, &kept);) {
+        json_open(out, NULL, '{');
+        json_text(out, "account", kept.account);
+        json_text(out, "account_key", view_account_key(in->model, kept.account));
+        json_text(out, "stream", kept.stream);
+        json_text(out, "origin", kept.origin);
+        json_text(out, "region", kept.region);
+        json_int(out, "messages", kept.msgs);
+        json_time(out, "deleted_at", kept.deleted_at_ns);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
+static void text_kept(const struct status_input *in, struct strbuf *out)
+{
+    struct kept_mirror_view kept, newest = {0};
+    char name[VIEW_QUALIFIED_BYTES], time[DURATION_TEXT_BYTES];
+    size_t count = 0;
+    for (size_t at = 0; view_kept_mirror(in->model, &at, &kept); count++) {
+        newest = kept.deleted_at_ns >= newest.deleted_at_ns ? kept : newest;
+    }
+    if (count > 0) {
+        time_print_iso(time, newest.deleted_at_ns);
+        strbuf_printf(out, "\nkept mirrors of deleted streams: %zu; the latest is %s, since %s\n",
+                      count,
+                      view_qualified(view_has_several_accounts(in->model) ? newest.account : NULL,
+                                     newest.stream, name),
+                      time);
+    }
+}
+
 static void json_alarms(const struct status_input *in, struct json_out *out)
 {
     struct alarm_view alarm;
@@ -108,6 +146,11 @@ static void json_alarms(const struct status_input *in, struct json_out *out)
         json_text(out, "region", alarm.region);
         json_text(out, "consumer", alarm.consumer);
         json_text(out, "from", alarm.from);
+        json_text_if_any(out, "mirror", alarm.mirror);
+        if (alarm.kind == ALARM_JOBS_TAKEN) {
+            json_text(out, "subject", alarm.subject);
+            json_uint(out, "from_seq", alarm.from_seq);
+        }
         if (alarm.cause != WRITERS_NO_CAUSE) {
             json_text(out, "cause", name_of(&names_writers_cause, alarm.cause));
             json_text(out, "loser", alarm.cause != WRITERS_UNKNOWN ? alarm.from : NULL);
@@ -116,6 +159,7 @@ static void json_alarms(const struct status_input *in, struct json_out *out)
     }
     json_close(out, ']');
     json_returns(in, out);
+    json_kept(in, out);
 }
 
 static void text_alarms(const struct status_input *in, struct strbuf *out)
@@ -128,6 +172,7 @@ static void text_alarms(const struct status_input *in, struct strbuf *out)
     const char *remedies[ALARM_KINDS] = {0};
     bool has_accounts = view_has_several_accounts(in->model);
     size_t at = 0;
+    text_kept(in, out);
     text_returns(in, out);
     if (!view_alarm(in->model, &at, &alarm)) {
         return;
@@ -147,7 +192,7 @@ static void text_alarms(const struct status_input *in, struct strbuf *out)
     } while (view_alarm(in->model, &at, &alarm));
     rows_end(&rows, NULL, out);
     for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
-        if (remedies[kind] != NULL && alarm_is_of_return(kind)) {
+        if (remedies[kind] != NULL && remedies[kind][0] != '\0') {
             strbuf_printf(out, "%s: %s.\n", alarm_label(kind), remedies[kind]);
         }
     }

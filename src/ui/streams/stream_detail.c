@@ -283,7 +283,7 @@ static void put_state(struct detail *detail, const struct row_view *view)
     detail_wrapped(detail, "steps in the run", role, progress);
 }
 
-/* What a region's return has done to the stream or its consumers, which its state may not show. */
+/* What a region's return or a mirror has done to the stream or its consumers, which its state may not show. */
 static void put_harm(struct detail *detail, const struct model *model, const struct mirror_row *row)
 {
     char text[ALARM_TEXT_BYTES];
@@ -291,7 +291,7 @@ static void put_harm(struct detail *detail, const struct model *model, const str
     enum alarm_kind shown = ALARM_KINDS;
 
     for (size_t at = 0; view_alarm(model, &at, &alarm);) {
-        if (alarm.kind != shown && alarm_is_of_return(alarm.kind) &&
+        if (alarm.kind != shown && alarm_remedy(&alarm)[0] != '\0' &&
             text_equal(alarm.stream, row->stream) && text_equal(alarm.account, row->account)) {
             shown = alarm.kind;
             alarm_print(text, &alarm, 0);

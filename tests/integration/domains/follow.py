@@ -41,6 +41,12 @@ def both_regions():
         add(site, "LOCAL", "west")
         retry("setup", lambda: site.farshore("setup", "--mirrors", "--yes").returncode == 0)
         check_protected(site, "LOCAL", "west")
+        site.ask("STREAM.DELETE.T_EAST", region="east")
+        retry("the end of the deleted stream's mirror, which has its name", lambda: "T_EAST" not in names_in(site, "west"))
+        reserved = {subject.partition(".")[0] for subject in site.info(PAIRS, "west")["config"]["subjects"]}
+        check("only its subject is released", "t_east" not in reserved and "orders" in reserved, reserved)
+        add(site, "T_EAST", "west")
+        check_protected(site, "T_EAST", "west")
 
 
 def after_a_failover():

@@ -62,6 +62,7 @@ CASES: list[tuple[str, dict[str, str | None]]] = [
     ("MetaQuorumAtRisk", {'farshore_meta_survives_loss{region="rg1"}': "0"}),
     ("StreamsWithoutQuorum", {"farshore_streams_without_quorum": "2"}),
     ("TwoWriters", {'farshore_stream_alarm{kind="TWO WRITERS",account="APP",stream="KV_LOCKS"}': "1"}),
+    ("JobsTaken", {'farshore_stream_alarm{kind="JOBS TAKEN",account="APP",stream="JOBS"}': "1"}),
     ("StreamAlarm", {'farshore_stream_alarm{kind="MOVED",account="APP",stream="ORDERS"}': "1"}),
     ("RpoExceeded", {"farshore_loss_rpo_seconds": "301"}),
     ("MirrorLagging", {f"farshore_mirror_lag_seconds{MIRROR}": "181"}),

@@ -34,6 +34,9 @@ spec:
           args: [observe, --config, /etc/farshore/farshore.yaml, --listen, "0.0.0.0:9464"]
           env:
             - {name: XDG_CONFIG_HOME, value: /config}
+            {{- if not $claim }}
+            - {name: FARSHORE_STATE_IS_TEMPORARY, value: "1"}
+            {{- end }}
             {{- range .Values.env }}
             - {{ toJson . }}
             {{- end }}

@@ -1,6 +1,7 @@
 fs_test(ack_subject)
 fs_test(consumer_start WRAP stored_message_query stream_reader_open stream_reader_next stream_reader_close)
 fs_test(empty_snapshot WRAP api_change bulk_open_writer bulk_most bulk_send bulk_take bulk_close)
+fs_test(orphan_snapshots)
 fs_test(snapshot_content)
 fs_test(snapshot_file)
 fs_test(stream_reader WRAP api_send api_read bulk_open_large_reader bulk_peers bulk_pull bulk_take bulk_close)

@@ -1,0 +1,377 @@
+/*
+ * requeue.c - publish the jobs that only a work queue's mirror has to the queue again.
+ *
+ * How:   a job counts as taken if the queue no longer has it, and the consumer for its subject is younger
+ *        than the job. The mirror also stores each copy, whose id names the job's sequence, so a second
+ *        run leaves that job out.
+ * Rules: nothing is published while a subject is uncovered, because the mirror would take the copies too.
+ * See:   core/health/taken_jobs.h; tests/integration/setup/orphans.py
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/client/api_impl.h"
+#include "actions/client/bulk.h"
+#include "actions/reconcile/copy_message.h"
+#include "actions/reconcile/subject_route.h"
+#include "actions/streams/stored_message.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/permission.h"
+#include "farshore/core/queue_mirror.h"
+#include "upkeep_impl.h"
+
+struct job {
+    uint64_t seq;
+    int64_t at_ns;
+    bool is_requeued;
+};
+
+struct requeue {
+    const struct upkeep *upkeep;
+    const struct requeue_options *options;
+    struct api *api;
+    struct stream_list lists[2];
+    const char *region, *mirror_region, *mirror;
+    struct json_span queue_info, mirror_info;
+    struct strbuf consumers;
+    char id_stream[STREAM_NAME_BYTES + 16]; /* the stream's part of a copy's id */
+    struct job *jobs;                       /* by sequence */
+    size_t count, capacity, sent;
+    uint64_t waiting_seq; /* the queue's next job, as last read */
+};
+
+/* ---- the queue, its mirror and its consumers ---- */
+
+static void find_mirror(struct requeue *self, const struct stream_list *list, const char *region)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        struct json_span info = json_span_text(list->rows[i].info);
+        bool is_external = json_type(info, "config.mirror.external") == JSON_OBJECT;
+        if (json_is_text(info, "config.mirror.name", self->options->queue) &&
+            is_external == (region != self->region) &&
+            (self->mirror == NULL ||
+             json_u64(info, "state.last_seq") > json_u64(self->mirror_info, "state.last_seq"))) {
+            self->mirror = list->rows[i].name;
+            self->mirror_info = info;
+            self->mirror_region = region;
+        }
+    }
+}
+
+static enum fs_status find_streams(struct requeue *self, struct err *err)
+{
+    const char *const *regions = self->upkeep->regions;
+    for (size_t i = 0; i < 2 && regions[i] != NULL; i++) {
+        enum fs_status status = upkeep_list(self->api, regions[i], &self->lists[i], err);
+        if (status != ST_OK) {
+            return status;
+        }
+        struct json_span info = upkeep_list_find(&self->lists[i], self->options->queue);
+        if (json_is_text(info, "config.retention", "workqueue") &&
+            json_type(info, "config.mirror") != JSON_OBJECT) {
+            self->queue_info = info;
+            self->region = regions[i];
+        }
+    }
+    for (size_t i = 0; i < 2 && self->region != NULL; i++) {
+        find_mirror(self, &self->lists[i], regions[i]);
+    }
+    return self->mirror != NULL
+               ? ST_OK
+               : err_set(err, ST_REFUSED, "%s named %.255s responds in account %.100s",
+                         self->region == NULL ? "no work queue" : "no mirror of the work queue",
+                         self->options->queue, self->options->account);
+}
+
+/* Missing if no consumer covers the subject. */
+static struct json_span find_consumer(const struct requeue *self, const char *subject)
+{
+    for (struct json_list list = json_list(json_span_buf(&self->consumers), "");
+         json_list_object(&list);) {
+        if (queue_consumer_covers(json_get(list.item, "config"), subject)) {
+            return list.item;
+        }
+    }
+    return (struct json_span){0};
+}
+
+static bool is_covered(void *context, const char *subject)
+{
+    return find_consumer(context, subject).length > 0;
+}
+
+static enum fs_status read_consumers(struct requeue *self, struct err *err)
+{
+    char subject[QUEUE_SUBJECT_BYTES];
+    enum fs_status status = api_list_consumers(self->api, self->region, self->options->queue,
+                                               &self->consumers, NULL, err);
+    if (status == ST_OK &&
+        queue_find_uncovered(json_get(self->queue_info, "config"), is_covered, self, subject)) {
+        return err_set(err, ST_REFUSED,
+                       "no consumer of %.150s covers %.150s, so the mirror would take the jobs "
+                       "again. Create that consumer first",
+                       self->options->queue, subject);
+    }
+    return status;
+}
+
+/* ---- the jobs ---- */
+
+static int compare_jobs(const void *a, const void *b)
+{
+    uint64_t left = ((const struct job *)a)->seq, right = ((const struct job *)b)->seq;
+    return (left > right) - (left < right);
+}
+
+static struct job *find_job(const struct requeue *self, uint64_t seq)
+{
+    const struct job key = {.seq = seq};
+    return self->count > 0 ? bsearch(&key, self->jobs, self->count, sizeof(key), compare_jobs)
+                           : NULL;
+}
+
+static void note_copy(const struct requeue *self, const struct stream_message *message)
+{
+    char expected[COPY_ID_BYTES];
+    const char *id = stream_message_header(message, COPY_ID);
+    const char *number = id != NULL ? strrchr(id, ':') : NULL;
+    uint64_t seq = 0;
+    if (number != NULL && number_parse_u64(number + 1, strlen(number + 1), &seq)) {
+        struct job *job = find_job(self, seq);
+        copy_make_id(self->id_stream, seq, expected);
+        if (job != NULL && strcmp(id, expected) == 0) {
+            job->is_requeued = true;
+        }
+    }
+}
+
+/* An old mirror also has the jobs of a deleted queue of this name. */
+static bool had_no_worker(const struct requeue *self, const struct stream_message *message)
+{
+    int64_t queue_ns = 0, consumer_ns = 0;
+    (void)json_get_time(self->queue_info, "created", &queue_ns);
+    (void)json_get_time(find_consumer(self, message->subject), "created", &consumer_ns);
+    return message->at_ns >= queue_ns &&
+           (self->options->subject != NULL
+                ? permission_covers(self->options->subject, message->subject)
+                : message->at_ns < consumer_ns);
+}
+
+static enum fs_status add_unless_waiting(struct requeue *self, const struct stream_message *message,
+                                         struct err *err)
+{
+    if (self->waiting_seq < message->seq) {
+        struct api_reply reply = {0};
+        struct stored_message next;
+        enum fs_status status = stored_message_query(self->api, self->region, self->options->queue,
+                                                     message->seq, &reply, &next, err);
+        api_reply_end(&reply);
+        if (status != ST_OK && status != ST_END) {
+            return status;
+        }
+        self->waiting_seq = status == ST_OK ? next.seq : UINT64_MAX;
+    }
+    if (self->waiting_seq == message->seq) {
+        return ST_OK;
+    }
+    if (self->count == self->capacity) {
+        struct job *jobs = reallocarray(self->jobs, 2 * self->capacity + 64, sizeof(*jobs));
+        if (jobs == NULL) {
+            return err_set(err, ST_NO_MEMORY, "out of memory");
+        }
+        self->jobs = jobs;
+        self->capacity = 2 * self->capacity + 64;
+    }
+    self->jobs[self->count++] = (struct job){.seq = message->seq, .at_ns = message->at_ns};
+    return ST_OK;
+}
+
+static enum fs_status open_reader(const struct requeue *self, uint64_t first, uint64_t last,
+                                  bool is_bare, struct stream_reader **out, struct err *err)
+{
+    const struct stream_range range = {
+        .region = self->mirror_region,
+        .stream = self->mirror,
+        .first = first,
+        .last = last,
+        .is_bare = is_bare,
+        .is_queue = !json_is_text(self->mirror_info, "config.retention", "limits")};
+    return first <= last ? stream_reader_open(out, self->api, &range, err) : ST_END;
+}
+
+static enum fs_status find_jobs(struct requeue *self, struct err *err)
+{
+    struct stream_reader *reader = NULL;
+    struct stream_message message;
+    enum fs_status status = find_streams(self, err);
+    status = status == ST_OK ? read_consumers(self, err) : status;
+    if (status == ST_OK) {
+        status = open_reader(self, self->options->from_seq,
+                             json_u64(self->mirror_info, "state.last_seq"), true, &reader, err);
+    }
+    while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {
+        note_copy(self, &message);
+        status = had_no_worker(self, &message) ? add_unless_waiting(self, &message, err) : ST_OK;
+    }
+    stream_reader_close(reader);
+    size_t count = 0;
+    for (size_t i = 0; i < self->count; i++) {
+        self->jobs[count] = self->jobs[i];
+        count += self->jobs[i].is_requeued ? 0 : 1;
+    }
+    self->count = count;
+    return status == ST_END ? ST_OK : status;
+}
+
+/* ---- publishing ---- */
+
+static enum fs_status await_ack(const struct requeue *self, struct bulk *bulk, uint64_t seq,
+                                struct err *err)
+{
+    struct nats_event *ack = NULL;
+    struct api_reply reply = {0};
+    enum fs_status status = bulk_take(bulk, API_WAIT_NS, &ack, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    api_parse_reply(&reply, ack->bytes, ack->length);
+    if (ack->status != 0 || reply.outcome != OUTCOME_OK ||
+        !json_is_text(json_span(ack->bytes, ack->length), "stream", self->options->queue)) {
+        status = err_set(err, ST_REFUSED, "the queue did not store job %" PRIu64 ": %.300s", seq,
+                         ack->status != 0 ? "no stream accepts its subject" : reply.text);
+    }
+    api_reply_end(&reply);
+    free(ack);
+    return status;
+}
+
+/* One job at a time keeps their order. */
+static enum fs_status publish(struct requeue *self, struct bulk *bulk,
+                              const struct stream_message *job, struct err *err)
+{
+    struct json_span config = json_get(self->queue_info, "config");
+    struct strbuf subject, headers;
+    strbuf_init(&subject, alloc_heap());
+    strbuf_init(&headers, alloc_heap());
+    enum fs_status status = ST_OK;
+    copy_put_headers(job, self->id_stream, 0, true, &headers);
+    copy_put_header(&headers, "Nats-Expected-Stream", self->options->queue);
+    if (subject_route(config, job->subject, &subject) == ROUTE_NONE) {
+        status = err_set(err, ST_REFUSED, "the queue no longer accepts %.300s, of job %" PRIu64,
+                         job->subject, job->seq);
+    } else if (subject.has_failed || headers.has_failed) {
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    const struct nats_outgoing message = {.subject = subject.text,
+                                          .body = job->length > 0 ? job->body : NULL,
+                                          .body_bytes = job->length,
+                                          .packed = headers.text,
+                                          .packed_bytes = headers.length};
+    status = status == ST_OK ? bulk_publish(bulk, &message, 0, err) : status;
+    status = status == ST_OK ? await_ack(self, bulk, job->seq, err) : status;
+    self->sent += status == ST_OK ? 1 : 0;
+    strbuf_destroy(&headers);
+    strbuf_destroy(&subject);
+    return status;
+}
+
+static enum fs_status publish_all(struct requeue *self, const struct api_right *right,
+                                  struct err *err)
+{
+    char body[96];
+    struct stream_reader *reader = NULL;
+    struct stream_message message;
+    struct bulk *bulk = NULL;
+    uint64_t number = 0, first = self->jobs[0].seq, last = self->jobs[self->count - 1].seq;
+    (void)snprintf(body, sizeof(body), "{\"jobs\":%zu,\"first\":%" PRIu64 ",\"last\":%" PRIu64 "}",
+                   self->count, first, last);
+    const struct journal_request intent = {.step = right->step,
+                                           .region = self->region,
+                                           .subject = self->options->queue,
+                                           .body = body,
+                                           .epoch = lock_epoch(right->lock)};
+    enum fs_status status = journal_intent(right->journal, &intent, &number, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    status = bulk_open_writer(self->api, self->region, 1, &bulk, err);
+    status = status == ST_OK ? open_reader(self, first, last, false, &reader, err) : status;
+    while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {
+        if (find_job(self, message.seq) != NULL &&
+            (status = api_check_right(right, err)) == ST_OK) {
+            status = publish(self, bulk, &message, err);
+        }
+    }
+    stream_reader_close(reader);
+    bulk_close(bulk);
+    if (status == ST_END) {
+        status = self->sent == self->count
+                     ? ST_OK
+                     : err_set(err, ST_REFUSED, "the mirror's limits have dropped the other jobs");
+    }
+    const struct journal_answer answer = {.outcome = status == ST_OK ? OUTCOME_OK : OUTCOME_UNKNOWN,
+                                          .text = err->text};
+    (void)journal_answer(right->journal, number, &answer, NULL);
+    return status;
+}
+
+static void report(const struct requeue *self)
+{
+    char first[DURATION_TEXT_BYTES], last[DURATION_TEXT_BYTES];
+    struct strbuf *out = self->upkeep->out;
+    if (self->count == 0) {
+        strbuf_printf(out, "The mirror %s has no job that is missing from %s.\n", self->mirror,
+                      self->options->queue);
+        return;
+    }
+    const struct job *oldest = &self->jobs[0], *newest = &self->jobs[self->count - 1];
+    time_print_iso(first, oldest->at_ns);
+    time_print_iso(last, newest->at_ns);
+    strbuf_printf(out,
+                  "Jobs that only the mirror %s has: %zu, from sequence %" PRIu64
+                  " (%s) to %" PRIu64 " (%s).\n",
+                  self->mirror, self->count, oldest->seq, first, newest->seq, last);
+    if (self->upkeep->permit == NULL) {
+        strbuf_put(out, "A worker may have finished the oldest of them; --from-seq leaves those "
+                        "out.\nAdd --yes to publish them to the queue again.\n");
+    } else {
+        strbuf_printf(out, "Published to %s again: %zu.\n", self->options->queue, self->sent);
+    }
+}
+
+enum upkeep_result upkeep_requeue(const struct upkeep *upkeep,
+                                  const struct requeue_options *options, struct err *err)
+{
+    struct requeue self = {
+        .upkeep = upkeep, .options = options, .api = api_in_account(upkeep->api, options->account)};
+    const struct plan_step step = {.kind = DO_SETUP,
+                                   .id = "requeue",
+                                   .title = "publish the jobs that only the mirror has",
+                                   .account = options->account,
+                                   .stream = options->queue,
+                                   .region = upkeep->lock_region};
+    struct upkeep_hold hold = {0};
+    (void)snprintf(self.id_stream, sizeof(self.id_stream), "%.255s:requeued", options->queue);
+    strbuf_init(&self.consumers, alloc_heap());
+    /* The lock comes first, so that two operators do not find the same jobs. */
+    enum fs_status status = upkeep->permit != NULL ? upkeep_hold(upkeep, &step, &hold, err) : ST_OK;
+    status = status == ST_OK ? find_jobs(&self, err) : status;
+    if (status == ST_OK) {
+        status =
+            self.count > 0 && upkeep->permit != NULL ? publish_all(&self, &hold.right, err) : ST_OK;
+        report(&self);
+    }
+    upkeep_release(&hold, status == ST_OK, err->text);
+    upkeep_list_end(&self.lists[0]);
+    upkeep_list_end(&self.lists[1]);
+    strbuf_destroy(&self.consumers);
+    free(self.jobs);
+    if (status != ST_OK) {
+        return status == ST_REFUSED ? UPKEEP_FAILED : UPKEEP_UNKNOWN;
+    }
+    return self.sent < self.count ? UPKEEP_PENDING : UPKEEP_DONE;
+}

@@ -1,0 +1,104 @@
+/*
+ * observer_orphans.c - see observer_orphans.h.
+ *
+ * How:   new work starts a child at once. The same work is tried again with a back-off, also after a
+ *        success, because the model shows a mirror's new config only after some seconds.
+ * See:   tests/unit/console/test_observer_orphans.c
+ */
+#include "observer_orphans.h"
+
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/file.h"
+#include "farshore/base/hash.h"
+#include "farshore/base/subprocess.h"
+#include "farshore/base/system.h"
+#include "farshore/base/text.h"
+
+#define TIMEOUT_NS (120 * NS_PER_MINUTE) /* for a large snapshot; a stalled one ends by itself */
+#define OUTPUT_BYTES ((size_t)1 << 20)
+#define LINE_BYTES 1024
+#define PAUSE_NS NS_PER_S /* a run that waits for the lock gets it in this time */
+#define FIRST_BACKOFF_NS (4 * NS_PER_S)
+#define LAST_BACKOFF_NS (5 * NS_PER_MINUTE)
+
+bool observer_orphans_is_due(struct observer_orphans *self, uint64_t work, int64_t now_ns)
+{
+    if (work == 0) {
+        self->tried = self->warned = 0;
+        return false;
+    }
+    if (now_ns < (work == self->tried ? self->retry_ns : self->earliest_ns)) {
+        return false;
+    }
+    self->backoff_ns = work != self->tried                      ? FIRST_BACKOFF_NS
+                       : self->backoff_ns < LAST_BACKOFF_NS / 2 ? 2 * self->backoff_ns
+                                                                : LAST_BACKOFF_NS;
+    self->tried = work;
+    return true;
+}
+
+void observer_orphans_run(struct observer_orphans *self, const char *config_path,
+                          const atomic_bool *is_stopping)
+{
+    char program[FILE_PATH_BYTES];
+    struct subprocess_result result;
+    struct err err = {0};
+    (void)system_program_to_run(program);
+    const char *const argv[] = {program, "orphans", "--config", config_path, "--yes", NULL};
+    const struct subprocess child = {.name = "farshore orphans",
+                                     .argv = argv,
+                                     .timeout_ns = TIMEOUT_NS,
+                                     .max_output_bytes = OUTPUT_BYTES,
+                                     .is_job = true,
+                                     .is_stopping = is_stopping};
+    (void)subprocess_run(&child, &result, &err);
+    strbuf_init(&self->output, alloc_heap());
+    strbuf_put_bytes(&self->output, result.output.text, result.output.length);
+    strbuf_put(&self->output, result.exit_status < 0 ? err.text : "");
+    subprocess_result_end(&result);
+}
+
+static bool starts_with(const char *line, const char *word)
+{
+    return strncmp(line, word, strlen(word)) == 0;
+}
+
+static bool is_warning(const char *line)
+{
+    return !starts_with(line, "done ") && !starts_with(line, "due ");
+}
+
+/* The next line, cleaned; false after the last. */
+static bool next_line(const char **at, char out[LINE_BYTES])
+{
+    *at += strspn(*at, "\n");
+    size_t length = strcspn(*at, "\n");
+    (void)text_clean(out, LINE_BYTES, *at, length);
+    *at += length;
+    return length > 0;
+}
+
+void observer_orphans_finish(struct observer_orphans *self, int64_t now_ns)
+{
+    char line[LINE_BYTES];
+    uint64_t warnings = HASH_SEED;
+    bool has_more = false;
+    for (const char *at = self->output.text; next_line(&at, line);) {
+        /* What follows the colon may have numbers that change, such as the free space. */
+        warnings = is_warning(line) ? hash_bytes(warnings, line, strcspn(line, ":")) : warnings;
+        has_more = has_more || starts_with(line, "due ");
+    }
+    for (const char *at = self->output.text; next_line(&at, line);) {
+        if (is_warning(line) ? warnings != self->warned : starts_with(line, "done ")) {
+            const char *text = line + strcspn(line, " ");
+            self->note(self->context, is_warning(line) ? SEV_WARN : SEV_INFO,
+                       text[0] != '\0' && text[1] == ' ' ? text + strspn(text, " ") : line);
+        }
+    }
+    strbuf_destroy(&self->output);
+    self->warned = warnings;
+    self->earliest_ns = now_ns + PAUSE_NS;
+    self->retry_ns = has_more ? self->earliest_ns : now_ns + self->backoff_ns;
+}

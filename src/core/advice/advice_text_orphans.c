@@ -1,0 +1,53 @@
+/*
+ * advice_text_orphans.c - advice about mirrors that change what applications get.
+ *
+ * Rules: as in advice_text.c.
+ */
+#include "advice_text.h"
+#include "core/util/shell_word.h"
+
+static const char *word_or(const char *word, const char *placeholder)
+{
+    return shell_word_is_plain(word) ? word : placeholder;
+}
+
+void step_text_wrong_reads(const struct step_region *region, struct step_view *out)
+{
+    const struct alarms_view *alarms = &region->now->alarms;
+    const struct alarm_view *alarm = &alarms->first[ALARM_WRONG_READS];
+    bool is_short = strlen(alarm->mirror) <= 40;
+    const char *mirror = is_short ? word_or(alarm->mirror, "MIRROR") : "MIRROR";
+    step_say(out, "end the wrong reads of ");
+    step_say_names(out, alarm->stream, alarms->counts[ALARM_WRONG_READS]);
+    step_say(out, ": the mirror of the deleted stream still answers direct gets");
+    if (alarm->is_auto) {
+        step_cost(out, "the observer does this, or logs why it cannot; otherwise ");
+    }
+    LINE_ADD(out->cost, ADVICE_BYTES, "run `nats stream backup ", mirror,
+             " FOLDER`, then `nats stream rm ", mirror, "`");
+    if (!alarm->is_auto) {
+        step_cost(out, "; delete any tail mirror too");
+    }
+}
+
+void step_text_jobs_taken(const struct step_region *region, struct step_view *out)
+{
+    const struct alarms_view *alarms = &region->now->alarms;
+    const struct alarm_view *alarm = &alarms->first[ALARM_JOBS_TAKEN];
+    char number[NUMBER_TEXT_BYTES];
+    step_say(out, alarm->subject != NULL ? "create a consumer on " : "requeue the jobs of ");
+    step_say_names(out, alarm->stream, alarms->counts[ALARM_JOBS_TAKEN]);
+    if (alarm->subject != NULL) {
+        LINE_ADD(out->text, ADVICE_BYTES, ": its mirror takes the jobs on ", alarm->subject);
+    } else {
+        step_say(out, ": its mirror may have taken some while a consumer was missing");
+    }
+    LINE_ADD(out->cost, ADVICE_BYTES, alarm->subject != NULL ? "then " : "",
+             "run `farshore requeue ", word_or(alarm->account, "ACCOUNT"), "/",
+             strlen(alarm->stream) <= 48 ? word_or(alarm->stream, "QUEUE") : "QUEUE");
+    if (alarm->from_seq > 1) {
+        number_print_u64(number, alarm->from_seq);
+        LINE_ADD(out->cost, ADVICE_BYTES, " --from-seq ", number);
+    }
+    step_cost(out, "`, which lists the jobs that only the mirror has, and `farshore acknowledge`");
+}

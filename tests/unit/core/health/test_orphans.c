@@ -1,0 +1,275 @@
+/*
+ * test_orphans.c - mirrors of deleted and recreated streams, and jobs that a mirror takes.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/core/fate.h"
+#include "farshore/core/orphan.h"
+#include "farshore/core/plan.h"
+#include "farshore/core/view_orphans.h"
+#include "support/core/names_world.h"
+
+#define DAY_NS (24 * 60 * NS_PER_MINUTE)
+#define AT(day) "\"2026-03-" day "T00:00:00Z\""
+
+/* ---- the proof ---- */
+
+#define INFO(created, config, state)                                                               \
+    "{\"created\":" AT(created) ",\"ts\":" AT("20") ",\"cluster\":{\"leader\":\"n1\"},"            \
+                                                    "\"config\":{" config "},\"state\":" state "}"
+#define STATE(count, first, last, first_day, last_day)                                             \
+    "{\"messages\":" #count ",\"first_seq\":" #first ",\"last_seq\":" #last                        \
+    ",\"first_ts\":" AT(first_day) ",\"last_ts\":" AT(last_day) "}"
+#define NOTES(version, more) "\"metadata\":{\"_nats.ver\":\"" version "\"" more "}"
+#define MARK ",\"farshore.auto\":\"true\""
+#define KEPT(day) MARK ",\"farshore.deleted\":" AT(day)
+#define OLD STATE(5, 1, 5, "01", "03")
+#define MIRROR_WITH(members, notes)                                                                \
+    INFO("02", "\"name\":\"M\",\"mirror\":{\"name\":\"A\"}," members notes, OLD)
+#define DIRECT "\"mirror_direct\":true,"
+#define OURS MIRROR_WITH(DIRECT, NOTES("2.15.3", MARK))
+#define TAIL(members, more)                                                                        \
+    INFO("02", "\"name\":\"FARSHORE_TAIL_A\"," members NOTES("2.15.3", more), OLD)
+#define HELD "\"subjects\":[\"_HELD.FARSHORE_TAIL_A.5\"],"
+#define ORIGIN_OF(created, version, state)                                                         \
+    INFO(created, "\"subjects\":[\"a\"]," NOTES(version, ""), state)
+#define NEW ORIGIN_OF("10", "2.15.3", STATE(9, 1, 9, "11", "12"))
+
+static void only_a_proof_changes_a_copy_of_the_observer(void **state)
+{
+    static const struct {
+        const char *copy, *origin;
+        enum orphan_action expected, of_mirror;
+        bool has_older_message;
+    } rows[] = {
+        {OURS, NULL, .expected = ORPHAN_KEEP},
+        {MIRROR_WITH(DIRECT, NOTES("2.15.3", "")), NULL, .expected = ORPHAN_NONE},
+        {MIRROR_WITH(DIRECT, NOTES("2.15.3", "")), NEW, .expected = ORPHAN_NONE},
+        {MIRROR_WITH(DIRECT, NOTES("2.11.17", MARK)), NULL, .expected = ORPHAN_ARCHIVE},
+        {MIRROR_WITH("", NOTES("2.11.17", MARK)), NULL, .expected = ORPHAN_KEEP},
+        {INFO("02", "\"mirror\":{\"external\":{}}," NOTES("2.15.3", MARK), OLD), NULL,
+         .expected = ORPHAN_ARCHIVE},
+        {MIRROR_WITH("", NOTES("2.15.3", KEPT("14"))), NULL, .expected = ORPHAN_WAIT},
+        {MIRROR_WITH("", NOTES("2.15.3", KEPT("13"))), NULL, .expected = ORPHAN_EXPIRE},
+        {MIRROR_WITH(DIRECT, NOTES("2.15.3", KEPT("13"))), NULL, .expected = ORPHAN_KEEP},
+        {MIRROR_WITH("", NOTES("2.15.3", KEPT("13"))), NEW, .expected = ORPHAN_ARCHIVE},
+        /* The note is older than the mirror, or than its newest message. */
+        {MIRROR_WITH("", NOTES("2.15.3", KEPT("01"))), ORIGIN_OF("01", "2.15.3", OLD),
+         .expected = ORPHAN_NONE},
+        {INFO("02", "\"mirror\":{}," NOTES("2.15.3", KEPT("04")), STATE(5, 1, 5, "01", "09")), NULL,
+         .expected = ORPHAN_KEEP},
+        /* A failover has promoted it. */
+        {INFO("02", "\"name\":\"M\"," NOTES("2.15.3", MARK), OLD), NULL, .expected = ORPHAN_NONE},
+        {OURS, ORIGIN_OF("01", "2.15.3", OLD), .expected = ORPHAN_NONE},
+        {OURS, NEW, .expected = ORPHAN_ARCHIVE},
+        /* It was restored or failed over with its messages, or has lost some. */
+        {OURS, ORIGIN_OF("10", "2.15.3", STATE(9, 1, 9, "01", "12")), .expected = ORPHAN_NONE},
+        {OURS, ORIGIN_OF("01", "2.15.3", STATE(2, 1, 2, "01", "01")), .expected = ORPHAN_NONE},
+        /* Before 2.15 a restart may look like this, so the messages decide. */
+        {OURS, ORIGIN_OF("10", "2.12.15", STATE(2, 8, 9, "11", "12")), .expected = ORPHAN_NONE},
+        {OURS, ORIGIN_OF("10", "2.12.15", STATE(9, 1, 9, "11", "12")), .expected = ORPHAN_ARCHIVE,
+         .has_older_message = true},
+        {OURS, ORIGIN_OF("10", "2.12.15", STATE(0, 0, 0, "01", "01")), .expected = ORPHAN_ARCHIVE},
+        {OURS, INFO("10", "\"subjects\":[\"_FENCED.A.>\"]", STATE(1, 1, 1, "11", "11")),
+         .expected = ORPHAN_NONE},
+        {OURS,
+         "{\"created\":" AT("10") ",\"ts\":" AT(
+             "20") ",\"cluster\":{},\"config\":{},\"state\":" STATE(0, 0, 0, "01", "01") "}",
+         .expected = ORPHAN_NONE},
+        {TAIL("", MARK), NULL, .expected = ORPHAN_KEEP},
+        {TAIL("", MARK), NEW, .expected = ORPHAN_NONE},
+        {TAIL("", MARK), NEW, .expected = ORPHAN_ARCHIVE, .of_mirror = ORPHAN_ARCHIVE},
+        {TAIL("", KEPT("14")), NEW, .expected = ORPHAN_ARCHIVE},
+        {TAIL(HELD, MARK), NULL, .expected = ORPHAN_NONE},
+        {TAIL(HELD, MARK), NULL, .expected = ORPHAN_KEEP, .of_mirror = ORPHAN_KEEP},
+        {TAIL(HELD, KEPT("14")), NEW, .expected = ORPHAN_NONE},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        const struct orphan_evidence evidence = {.copy = json_span_text(rows[i].copy),
+                                                 .origin = json_span_text(rows[i].origin),
+                                                 .shared_ns = rows[i].has_older_message ? 1 : 0,
+                                                 .of_mirror = rows[i].of_mirror,
+                                                 .keep_ns = 7 * DAY_NS};
+        if (orphan_judge(&evidence) != rows[i].expected) {
+            fail_msg("row %zu gives %d", i, orphan_judge(&evidence));
+        }
+    }
+}
+
+/* ---- the model ---- */
+
+static void keep_mirror(void)
+{
+    static char more[160];
+    char time[DURATION_TEXT_BYTES];
+    time_print_iso(time, world.at_ns);
+    (void)snprintf(
+        more, sizeof(more),
+        ",\"mirror\":{},\"metadata\":{\"farshore.auto\":\"true\",\"farshore.deleted\":\"%s\"}",
+        time);
+    streams[MIRROR].more = more;
+}
+
+static bool has_fate(void)
+{
+    const struct fate_options options = {.from = "rg1", .to = "rg2", .keeps_names = true};
+    struct stream_fate fate;
+    return fate_next(world.model, &options, &(size_t){0}, &fate);
+}
+
+static bool is_planned(void)
+{
+    const struct plan_request request = {.verb = VERB_FAILOVER, .from = "rg1", .to = "rg2"};
+    struct plan *plan = plan_make(world.model, &(struct plan_facts){0}, &request, alloc_heap());
+    bool has_stream = plan->stream_count > 0;
+    plan_destroy(plan);
+    return has_stream;
+}
+
+static void a_mirror_that_answers_for_a_deleted_stream_is_an_alarm(void **state)
+{
+    (void)state;
+    streams[MIRROR].more = ",\"mirror\":{},\"mirror_direct\":true";
+    pass(3);
+    assert_int_equal(alarms().all, 0);
+    streams[ORIGIN].name = NULL;
+    pass(5);
+    assert_int_equal(alarms().worst, ALARM_WRONG_READS);
+    assert_non_null(strstr(step().text, "end the wrong reads of ORDERS"));
+    assert_non_null(strstr(step().cost, "`nats stream rm ORDERS_MIRROR`"));
+    assert_int_equal(view_orphan_work(world.model, DAY_NS), 0);
+    start_later();
+    pass(5);
+    assert_int_equal(alarms().counts[ALARM_WRONG_READS], 1);
+}
+
+static void an_outage_is_no_deletion(void **state)
+{
+    (void)state;
+    streams[MIRROR].more =
+        ",\"mirror\":{},\"mirror_direct\":true,\"metadata\":{\"farshore.auto\":\"true\"}";
+    pass(2);
+    kill_rg1();
+    assert_int_equal(alarms().counts[ALARM_WRONG_READS], 0);
+    assert_int_equal(view_orphan_work(world.model, DAY_NS), 0);
+    start_later();
+    pass(20);
+    assert_int_equal(alarms().counts[ALARM_WRONG_READS], 0);
+    assert_true(has_fate());
+    assert_true(is_planned());
+}
+
+static void a_kept_mirror_is_no_problem_until_its_stream_is_created_again(void **state)
+{
+    struct kept_mirror_view kept;
+    (void)state;
+    streams[MIRROR].more = ",\"mirror\":{},\"metadata\":{\"farshore.auto\":\"true\"}";
+    streams[ORIGIN].name = NULL;
+    pass(5);
+    assert_int_not_equal(view_orphan_work(world.model, DAY_NS), 0);
+    keep_mirror();
+    pass(30);
+    assert_int_equal(step().kind, STEP_NOTHING);
+    assert_int_equal(view_mirrors(world.model), 0);
+    assert_true(view_kept_mirror(world.model, &(size_t){0}, &kept));
+    assert_string_equal(kept.origin, "ORDERS");
+    assert_int_equal(view_orphan_work(world.model, DAY_NS), 0);
+    assert_int_not_equal(view_orphan_work(world.model, 20 * NS_PER_S), 0);
+    streams[ORIGIN].name = "ORDERS";
+    streams[ORIGIN].created_ns = world.at_ns;
+    start_later();
+    pass(5);
+    assert_int_equal(world_mirror_view(&world, "APP", "ORDERS_MIRROR").origin_break,
+                     ORIGIN_RECREATED);
+    assert_int_not_equal(view_orphan_work(world.model, DAY_NS), 0);
+}
+
+static void a_process_that_starts_in_an_outage_does_not_promote_a_kept_mirror(void **state)
+{
+    (void)state;
+    streams[ORIGIN].name = NULL;
+    keep_mirror();
+    kill_rg1();
+    start_later();
+    pass(5);
+    assert_false(has_fate());
+    assert_false(is_planned());
+}
+
+/* ---- jobs ---- */
+
+static void begin_queue(const char *consumer)
+{
+    streams[ORIGIN].more = ",\"retention\":\"workqueue\"";
+    streams[ORIGIN].consumer_raw = consumer;
+    pass(5);
+}
+
+static void a_wider_filter_covers_a_subject_and_a_narrower_one_does_not(void **state)
+{
+    (void)state;
+    begin_queue("{\"ack_policy\":\"explicit\",\"filter_subjects\":[\"a\",\"*.>\"]}");
+    assert_int_equal(alarms().all, 0);
+    begin_queue("{\"ack_policy\":\"explicit\",\"filter_subject\":\"orders.a\"}");
+    assert_int_equal(alarms().worst, ALARM_JOBS_TAKEN);
+    assert_string_equal(alarms().first[ALARM_JOBS_TAKEN].subject, "orders.>");
+    streams[MIRROR].name = NULL;
+    pass(5);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+}
+
+static void acknowledge(void)
+{
+    struct event event = {.type = EVT_ACKNOWLEDGED, .u.acknowledged.until_ns = world.at_ns};
+    world_post(&world, &event);
+    pass(2);
+}
+
+static void taken_jobs_are_critical_until_they_are_acknowledged(void **state)
+{
+    (void)state;
+    begin_queue("{\"ack_policy\":\"explicit\"}");
+    streams[ORIGIN].consumer = NULL;
+    streams[ORIGIN].seq = streams[MIRROR].seq = 127;
+    pass(6);
+    acknowledge();
+    assert_int_equal(step().severity, SEV_CRIT);
+    assert_non_null(strstr(step().text, "create a consumer on ORDERS"));
+    streams[ORIGIN].consumer = "new";
+    pass(30);
+    assert_non_null(strstr(step().text, "requeue the jobs of ORDERS"));
+    assert_non_null(strstr(step().cost, "`farshore requeue APP/ORDERS --from-seq 108`"));
+    acknowledge();
+    assert_int_equal(alarms().all, 0);
+}
+
+static void a_run_may_delete_a_queues_consumers(void **state)
+{
+    (void)state;
+    begin_queue("{\"ack_policy\":\"explicit\"}");
+    post_run("switchover", ACT_RUNNING, (const char *const[]){"move.APP/ORDERS", NULL});
+    streams[ORIGIN].consumer = NULL;
+    pass(6);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_proof_changes_a_copy_of_the_observer),
+        TEST(a_mirror_that_answers_for_a_deleted_stream_is_an_alarm),
+        TEST(an_outage_is_no_deletion),
+        TEST(a_kept_mirror_is_no_problem_until_its_stream_is_created_again),
+        TEST(a_process_that_starts_in_an_outage_does_not_promote_a_kept_mirror),
+        TEST(a_wider_filter_covers_a_subject_and_a_narrower_one_does_not),
+        TEST(taken_jobs_are_critical_until_they_are_acknowledged),
+        TEST(a_run_may_delete_a_queues_consumers),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
