@@ -22,6 +22,10 @@ class Lab(Deployment):
         super().__init__(farshore, servers=3, origins={"PLAIN": {"subjects": ["plain.>"], "num_replicas": 1}})
         self.refusals = []  # generated requests that the servers did not accept
 
+    def adapt_settings(self, settings):
+        """The observer leaves the replaced objects of archives alone, so the failover has to prune them."""
+        return {**settings, "copies": {"archives": [f"{ACCOUNT}/OBJ_*"]}}
+
     def each(self, region, action, cases):
         """Maps each case's name to action(connection, case). Several cases run at a time."""
         idle = queue.SimpleQueue()
