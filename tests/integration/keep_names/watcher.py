@@ -19,7 +19,8 @@ import time
 import parts
 from checks import check, retry
 from deployment import ORIGINS, Deployment
-from gate import EAST, ORDERS, SAMPLE_S, TAIL, check_tail, export, fail_over, freeze_east, frozen, gate, gate_command, others, strand, unreplicated
+from gate import (EAST, ORDERS, SAMPLE_S, TAIL, check_tail, export, fail_over, freeze_east, frozen, gate, gate_command, others, strand,
+                  unreplicated)
 from guards import AFTER_RESTART
 from operator_mode import write_private
 from servers import TERM, die_with_parent, free_ports
@@ -249,7 +250,7 @@ def failback(farshore):
         site.ask("STREAM.PURGE.JOBS")
         retry("the release of the removed replicas", lambda: not glob.glob(os.path.join(site.dir, "*/set-aside/links/removed/*")))
         check("the failback deletes the recovered folders, and sets none aside", not folders(), folders())
-        for copy, folder in zip(copies, kept):  # as a watcher of 0.4.0 leaves them
+        for copy, folder in zip(copies, kept, strict=True):  # as a watcher of 0.4.0 leaves them
             os.renames(copy, folder)
         lose_and_recover("two")
         check("each server has one folder of each failover", len(folders()) == 2 * len(kept) == 4, folders())
