@@ -13,9 +13,11 @@
 
 #include "commands.h"
 #include "config/config_schema.h"
+#include "config/state_folder.h"
 #include "connect/operator.h"
 #include "failover/prepare/plan_request.h"
 #include "failover/run/repair_job.h"
+#include "farshore/actions/orphan_snapshots.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
@@ -390,6 +392,18 @@ static bool find_copies(const struct setup_ctx *ctx, struct setup_state *state)
     return true;
 }
 
+/* The snapshots of deleted streams count against the budget. */
+static void count_snapshots(struct setup_state *state)
+{
+    char folder[FILE_PATH_BYTES];
+    if (state->is_unattended && state_folder(ORPHAN_SNAPSHOTS_FOLDER, folder, sizeof(folder))) {
+        for (size_t i = 0; i < state->facts.account_count; i++) {
+            struct setup_account *account = &state->facts.accounts[i];
+            account->snapshot_bytes = orphan_snapshots_bytes(folder, account->key);
+        }
+    }
+}
+
 static enum fs_status find_missing(struct setup_ctx *ctx, struct setup_state *state)
 {
     if (state == NULL) {
@@ -428,6 +442,7 @@ static enum fs_status find_missing(struct setup_ctx *ctx, struct setup_state *st
     if (status == ST_OK) {
         setup_spread_find(state, ctx->api);
     }
+    count_snapshots(state);
     return status == ST_OK ? setup_fit(state, &ctx->err) : status;
 }
 
