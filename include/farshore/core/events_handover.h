@@ -159,6 +159,7 @@ struct evt_observer {
     enum recorder_health recording;
     const char *trouble; /* a recording error, or why there is no heartbeat; NULL none */
     const char *warnings[OBSERVER_WARNINGS]; /* NULL none */
+    bool has_seen_watcher;
 };
 
 #endif

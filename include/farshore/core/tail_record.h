@@ -58,7 +58,7 @@ struct tail_record {
     uint64_t lost_at_least;    /* so many of them were known to exist at the failover */
     int64_t origin_created_ns; /* UTC; 0 if unknown */
     bool has_gates;            /* the failover counted on gates to set the origin's files aside */
-    bool is_partial;           /* the promoted mirror lacked messages up to after_seq too */
+    bool has_earlier;          /* the promoted mirror is known to have had all up to after_seq */
 
     /* Set by reconcile. */
     bool is_reconciled;    /* a run has copied all that it was given */

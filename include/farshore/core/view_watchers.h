@@ -33,8 +33,11 @@ struct watcher_view {
     const char *folder_streams; /* of the first few folders: "ORDERS, JOBS"; may be NULL */
 };
 
-/* By the index of view_server(). False if the server has no watcher and no gate; out is filled anyway. */
+/* By the index of view_server(). False if no watcher is expected there; out is filled anyway. */
 bool view_watcher(const struct model *model, size_t server, struct watcher_view *out);
+
+/* True if any watcher has ever responded to this model's polls. */
+bool view_has_seen_watcher(const struct model *model);
 
 /* "the watcher of rg1-n1 does not respond", for all that are silent or stalled. False, and "", if none is. */
 bool view_watcher_warning(const struct model *model, char out[WATCHER_WARNING_BYTES]);

@@ -51,6 +51,7 @@ static void apply_observer(struct model *model, const struct event *any)
     for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
         take_warning(model, &row->warnings[kind], event->warnings[kind]);
     }
+    row->has_seen_watcher = event->has_seen_watcher;
     row->started_ns = event->started_ns;
     row->recording = event->recording;
     row->mono_ns =
@@ -69,6 +70,7 @@ static const struct event_field observer_fields[] = {
     TEXT("no_room", observer.warnings[WARNING_NO_ROOM]),
     TEXT("work_queue", observer.warnings[WARNING_WORK_QUEUE]),
     TEXT("over_budget", observer.warnings[WARNING_OVER_BUDGET]),
+    BOOL("has_seen_watcher", observer.has_seen_watcher),
 };
 
 static const struct event_info events[] = {

@@ -301,6 +301,7 @@ static const struct state_field model_columns[] = {
     COLUMN_ADDED("observer_no_room", observer.warnings[WARNING_NO_ROOM], STATE_TEXT),
     COLUMN_ADDED("observer_work_queue", observer.warnings[WARNING_WORK_QUEUE], STATE_TEXT),
     COLUMN_ADDED("observer_over_budget", observer.warnings[WARNING_OVER_BUDGET], STATE_TEXT),
+    COLUMN_ADDED("observer_has_seen_watcher", observer.has_seen_watcher, STATE_BOOL),
 };
 #undef ROW
 

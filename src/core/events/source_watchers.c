@@ -1,8 +1,7 @@
 /*
  * source_watchers.c - the watchers' reports, and the polls that a watcher has missed.
  *
- * Rules: a poll counts against a watcher only while its server responds. A server is expected to have a
- *        watcher if it has a gate, or if one has responded for it.
+ * Rules: a poll counts against a watcher only while its server responds.
  * See:   core/views/view_watchers.c; tests/unit/core/query/test_watchers.c
  */
 #include "farshore/base/text.h"
@@ -65,7 +64,8 @@ static void count_poll(struct model *model, const struct server_row *server,
     }
     if (row->has_replied || poll->is_denied || server->state != SERVER_UP) {
         row->misses = 0;
-    } else if (row->misses < WATCHER_MISSES && ++row->misses == WATCHER_MISSES) {
+    } else if (row->misses < WATCHER_MISSES && ++row->misses == WATCHER_MISSES &&
+               watcher_is_expected(model, server)) {
         CHANGE_OF(model, TOPIC_SERVER, SEV_WARN, "the watcher of ", server->name,
                   " does not respond");
     }

@@ -161,7 +161,7 @@ bool tail_record_has_folder(const struct tail_record *record, const char *server
     for (size_t i = 0; i < record->read_count && id != 0; i++) {
         is_read = is_read || record->read[i].id == hash_id(id);
     }
-    return is_read && !record->is_partial &&
+    return is_read && record->has_earlier &&
            last_seq <= larger(record->imported_seq, record->after_seq);
 }
 
@@ -174,7 +174,7 @@ bool tail_record_parse(struct json_span object, struct tail_record *out)
         {"lost_at_least", JSON_AS_U64(struct tail_record, lost_at_least)},
         {"origin_created", JSON_AS_TIME(struct tail_record, origin_created_ns)},
         {"gates", JSON_AS_BOOL(struct tail_record, has_gates)},
-        {"partial", JSON_AS_BOOL(struct tail_record, is_partial)},
+        {"has_earlier", JSON_AS_BOOL(struct tail_record, has_earlier)},
         {"reconciled", JSON_AS_BOOL(struct tail_record, is_reconciled)},
         {"imported", JSON_AS_BOOL(struct tail_record, is_imported)},
         {"imported_seq", JSON_AS_U64(struct tail_record, imported_seq)},
@@ -230,8 +230,8 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
         json_time(&json, "origin_created", record->origin_created_ns);
     }
     json_bool(&json, "gates", record->has_gates);
-    if (record->is_partial) {
-        json_bool(&json, "partial", true);
+    if (record->has_earlier) {
+        json_bool(&json, "has_earlier", true);
     }
     if (record->is_reconciled) {
         json_bool(&json, "reconciled", true);

@@ -154,6 +154,7 @@ struct transition_row {
 struct observer_row {
     char *host, *version, *also, *trouble; /* host NULL: no observer is known */
     char *warnings[OBSERVER_WARNINGS];     /* NULL none */
+    bool has_seen_watcher;
     int64_t started_ns;
     int64_t mono_ns; /* when it wrote; NEVER */
     uint32_t bucket; /* the stream that it writes to, or ROW_NONE */

@@ -111,6 +111,9 @@ struct watcher_row {
 
 /* The watcher of a server; NULL if it has none. */
 struct watcher_row *watcher_of(const struct model *model, const struct server_row *server);
+bool watcher_has_any_replied(const struct model *model);
+/* Its watcher has responded, or it has a gate in a deployment with watchers. Gates work without. */
+bool watcher_is_expected(const struct model *model, const struct server_row *server);
 
 struct link_row {
     uint32_t from, to; /* regions */

@@ -31,3 +31,23 @@ struct watcher_row *watcher_of(const struct model *model, const struct server_ro
     }
     return found;
 }
+
+bool watcher_has_any_replied(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->watcher_count; i++) {
+        if (model->watchers[i].reply_mono_ns != NEVER) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool watcher_is_expected(const struct model *model, const struct server_row *server)
+{
+    const struct watcher_row *row = watcher_of(model, server);
+    if (row != NULL && row->reply_mono_ns != NEVER) {
+        return true;
+    }
+    return server->has_gate == TRI_YES &&
+           (model->observer.has_seen_watcher || watcher_has_any_replied(model));
+}

@@ -9,7 +9,6 @@
 #include "plan_clear.h"
 
 #include "core/health/moved.h"
-#include "core/model/stream_traits.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
@@ -51,12 +50,9 @@ static struct finding examine_record(const struct plan_ctx *ctx, const struct pl
         !plan_folder_is_of_record(ctx, stream, &record, folder)) {
         return (struct finding){0};
     }
-    /* The records of earlier releases lack is_partial. */
-    uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
-    const char *own = origin != ROW_NONE ? ctx->model->streams[origin].raw_config : NULL;
-    if (record.is_partial || mirror_scope_of(config, own).skips) {
-        return (struct finding){.unproved =
-                                    "the promoted mirror lacked some of its older messages"};
+    if (!record.has_earlier) {
+        return (struct finding){
+            .unproved = "the promoted mirror may have lacked some of its older messages"};
     }
     return is_imported(stream, &record) ||
                    tail_record_has_folder(&record, folder->server, folder->id, folder->last_seq)

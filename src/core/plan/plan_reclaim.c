@@ -744,7 +744,7 @@ const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream
         .lost_at_least = plan_recorded(stream, "lost_at_least"),
         .origin_created_ns = wide_signed(plan_recorded(stream, "origin_created_ns")),
         .has_gates = stream->naming.tail == PLAN_TAIL_GATE,
-        .is_partial = stream->naming.has_skipped || stream->is_partial};
+        .has_earlier = !stream->naming.has_skipped && !stream->is_partial};
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     tail_record_put(&record, &text);

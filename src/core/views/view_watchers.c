@@ -30,6 +30,11 @@ static enum watcher_state state_of(const struct model *model, const struct serve
     return row->is_stalled ? WATCHER_STALLED : WATCHER_UP;
 }
 
+bool view_has_seen_watcher(const struct model *model)
+{
+    return watcher_has_any_replied(model);
+}
+
 bool view_watcher(const struct model *model, size_t server, struct watcher_view *out)
 {
     const struct server_row *own = &model->servers[model->server_order[server]];
@@ -38,8 +43,10 @@ bool view_watcher(const struct model *model, size_t server, struct watcher_view 
                                  .region = model->regions[own->region].name,
                                  .state = state_of(model, own, row),
                                  .free_bytes = -1};
-    if (row == NULL) {
-        return own->has_gate == TRI_YES;
+    bool is_expected = watcher_is_expected(model, own);
+    if (row == NULL || !is_expected) {
+        out->state = WATCHER_UNKNOWN;
+        return is_expected;
     }
     bool responds = out->state == WATCHER_UP || out->state == WATCHER_STALLED;
     out->problem = responds ? row->problem : NULL;
@@ -48,11 +55,6 @@ bool view_watcher(const struct model *model, size_t server, struct watcher_view 
         out->folders = row->folders;
         out->folder_bytes = row->folder_bytes;
         out->folder_streams = row->folder_streams;
-    }
-    /* A gate that was removed needs no watcher any more. */
-    if (own->has_gate != TRI_YES && row->reply_mono_ns == NEVER) {
-        out->state = WATCHER_UNKNOWN;
-        return false;
     }
     return true;
 }

@@ -18,6 +18,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_watchers.h"
 #include "state_impl.h"
 
 #define UNHEALTHY_NS NS_PER_S              /* between heartbeats while a region is unhealthy */
@@ -62,7 +63,8 @@ static struct event heartbeat_of(const struct state_store *store)
                                          .also = has_other ? store->also : NULL,
                                          .started_ns = store->started_ns,
                                          .recording = recorder.health,
-                                         .trouble = recorder.reason}};
+                                         .trouble = recorder.reason,
+                                         .has_seen_watcher = view_has_seen_watcher(store->model)}};
     for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
         event.u.observer.warnings[kind] = text_unless_empty(store->warnings[kind]);
     }

@@ -657,6 +657,7 @@ static const char *result_of(const char *id)
 }
 
 /* The record has the folder with the id 1. */
+#define HAS_EARLIER ",\\\"has_earlier\\\":true"
 #define RECONCILED(more)                                                                           \
     RECORDED("true,\\\"imported\\\":true,\\\"imported_seq\\\":10,\\\"replicas\\\":1,"              \
              "\\\"read\\\":[{\\\"id\\\":1}]" more)
@@ -664,20 +665,20 @@ static const char *result_of(const char *id)
 static void a_failback_deletes_only_folders_that_are_read_first(void **state)
 {
     (void)state;
-    put_pair(RG2, JOBS(IN_RG2), RG2, RECORDED("true"));
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECORDED("true" HAS_EARLIER));
     list_folder(WATCHED("rg1-n1", .id = 1));
     assert_true(clears(VERB_DEMOTE) && !clears(VERB_RECONCILE) && clears(VERB_FAILBACK));
     assert_non_null(strstr(plan_world_ids(plan), "import.JOBS clear.rg1-n1 move.JOBS"));
     set_aside.is_incomplete = true;
     assert_false(clears(VERB_FAILBACK));
-    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(""));
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(HAS_EARLIER));
     list_folder(WATCHED("rg1-n1", .id = 1));
     assert_true(clears(VERB_FAILBACK));
     set_aside.last_seq = 11;
     assert_false(clears(VERB_FAILBACK));
     list_folder(WATCHED("rg1-n1", .id = 2));
     assert_false(clears(VERB_FAILBACK));
-    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(",\\\"partial\\\":true"));
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED("")); /* as in a record of 0.4.0 */
     list_folder(WATCHED("rg1-n1", .id = 1));
     assert_false(clears(VERB_FAILBACK));
 }
@@ -686,7 +687,7 @@ static void a_login_that_may_not_delete_still_fails_back(void **state)
 {
     const struct login_permissions login = {.publish = "{\"deny\":[\"farshore.gate.>\"]}"};
     (void)state;
-    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(""));
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(HAS_EARLIER));
     list_folder(WATCHED("rg1-n1", .id = 1));
     listed.logins.permissions = &login;
     listed.logins.permission_count = 1;
@@ -698,7 +699,7 @@ static void a_login_that_may_not_delete_still_fails_back(void **state)
 static void clear_needs_a_waiver_for_a_folder_without_a_proof(void **state)
 {
     (void)state;
-    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(""));
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(HAS_EARLIER));
     list_folder(WATCHED("rg1-n1", .id = 1));
     assert_true(clears(VERB_CLEAR));
     assert_string_equal(result_of("G69"), "GO");
@@ -735,7 +736,7 @@ static const char *disks_for(enum plan_verb verb)
 static void a_move_needs_the_real_free_space_once_the_folders_are_deleted(void **state)
 {
     (void)state;
-    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(""));
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECONCILED(HAS_EARLIER));
     put_size("JOBS", RG2);
     put_size("COPY", RG2);
     list_folder(WATCHED("rg1-n1", .id = 2));

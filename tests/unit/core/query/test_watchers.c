@@ -51,6 +51,27 @@ static struct watcher_view first(void)
     return watcher;
 }
 
+static void observer_has_seen_a_watcher(void)
+{
+    world_post(&world, &(struct event){.type = EVT_OBSERVER,
+                                       .u.observer = {.host = "ops", .has_seen_watcher = true}});
+}
+
+static void gates_without_any_watcher_are_no_warning(void **state)
+{
+    struct watcher_view watcher;
+    (void)state;
+    world.has_gate[0] = TRI_YES;
+    world_second(&world);
+    end_polls(3, false);
+    assert_string_equal(warning(), "");
+    assert_false(view_watcher(world.model, 0, &watcher));
+    assert_false(world_has_change(&world, "the watcher of rg1-n1 does not respond"));
+    world_post(&world, &(struct event){.type = EVT_WATCHER,
+                                       .u.watcher = {.server = "rg1-n2", .region = "rg1"}});
+    assert_string_equal(warning(), "the watcher of rg1-n1 does not respond");
+}
+
 static void a_gate_whose_watcher_misses_two_polls_is_a_warning(void **state)
 {
     (void)state;
@@ -58,6 +79,7 @@ static void a_gate_whose_watcher_misses_two_polls_is_a_warning(void **state)
     assert_string_equal(warning(), "");
     world.has_gate[0] = TRI_YES;
     world_second(&world);
+    observer_has_seen_a_watcher();
     assert_true(view_awaits_watchers(world.model, false));
     end_polls(1, false);
     assert_true(!view_awaits_watchers(world.model, false) &&
@@ -85,6 +107,7 @@ static void a_denied_poll_or_a_dead_server_says_nothing_about_the_watcher(void *
     (void)state;
     world.has_gate[0] = TRI_YES;
     world_second(&world);
+    observer_has_seen_a_watcher();
     end_polls(3, true);
     assert_true(first().state == WATCHER_UNKNOWN && !view_awaits_watchers(world.model, true));
     world.is_alive[0] = false;
@@ -114,6 +137,7 @@ static void check_warns_where_a_dead_watchers_links_could_fill_the_disk(void **s
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(gates_without_any_watcher_are_no_warning),
         TEST(a_gate_whose_watcher_misses_two_polls_is_a_warning),
         TEST(a_watcher_without_a_gate_counts_once_it_has_responded),
         TEST(a_denied_poll_or_a_dead_server_says_nothing_about_the_watcher),
