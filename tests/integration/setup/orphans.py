@@ -18,8 +18,8 @@ SIZES = {"east": 1, "west": 1, "arbiter": 1}
 PATTERNS = ["APP/KV_T_*"]
 
 
-def add_bucket(client, name, **values):
-    client.add("KV_" + name, "east", subjects=[f"$KV.{name}.>"], allow_direct=True, allow_rollup_hdrs=True, max_msgs_per_subject=1)
+def add_bucket(client, name, region="east", **values):
+    client.add("KV_" + name, region, subjects=[f"$KV.{name}.>"], allow_direct=True, allow_rollup_hdrs=True, max_msgs_per_subject=1)
     for key, value in values.items():
         client.must(f"$KV.{name}.{key}", value)
 
@@ -79,7 +79,7 @@ def reclaim(site, client, bucket):
 
 
 def deleted(site):
-    east, west = begin_with_buckets(site, "T_GONE", "T_OOPS")
+    east, west = begin_with_buckets(site, "T_GONE", "T_OOPS", "T_AWAY", "T_AGAIN")
     add_bucket(east, "OWN", card="old")
     set_up(site, "--tail-mirrors")
     west.wait_for_sequence("KV_OWN_MIRROR", 1)
@@ -103,7 +103,11 @@ def deleted(site):
     site.move_meta_leader("west")
     site.kill("east")
     site.finish("failover", retry_on=guards.AFTER_LOSS)
-    expect("a failover leaves the kept mirror alone", "KV_T_GONE" not in names(west) and "mirror" in west.info("KV_T_GONE_MIRROR")["config"])
+    expect("a failover leaves the kept mirror alone",
+           "KV_T_GONE" not in names(west) and "mirror" in west.info("KV_T_GONE_MIRROR")["config"])
+    west.wait_for_sequence("KV_T_AGAIN_MIRROR", 2)  # an empty mirror would just follow the new bucket
+    delete(west, "KV_T_AWAY", "KV_T_AGAIN")
+    add_bucket(west, "T_AGAIN", "west", token="new")
     observer.terminate()
     observer.wait()
     keep_for(site, "1s")
@@ -111,8 +115,10 @@ def deleted(site):
     time.sleep(5)
     expect("nothing expires during an outage", "KV_T_GONE_MIRROR" in names(west))
     site.start("east")
-    retry("the end of the kept copies", lambda: not names(west) & {"KV_T_GONE_MIRROR", TAIL + "KV_T_GONE"}, 120)
-    expect("the other mirrors stay", {"KV_T_OOPS_MIRROR", "ORDERS_MIRROR"} <= names(west), log_of(observer))
+    retry("the end of the kept copies", lambda: not any(name in stream for stream in names(west) for name in ("T_GONE", "T_AWAY")))
+    retry("the new bucket's mirror", lambda: west.info("KV_T_AGAIN_MIRROR")["cluster"]["name"] == "east")
+    expect("a bucket that was created again during the outage has no old key", get(west, "T_AGAIN", "card") is None, log_of(observer))
+    expect("the other mirrors stay", {TAIL + "ORDERS", "ORDERS_MIRROR"} <= names(west), log_of(observer))
 
 
 def recreated(site):
@@ -144,7 +150,8 @@ def recreated(site):
 
 
 def add_worker(client):
-    client.must("$JS.API.CONSUMER.CREATE.JOBS.worker", {"stream_name": "JOBS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
+    client.must("$JS.API.CONSUMER.CREATE.JOBS.worker",
+                {"stream_name": "JOBS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
 
 
 def work(client, count):
