@@ -14,7 +14,8 @@
 /*
  * Wait until the scaled-up mirror is in contact with its origin; step its leader down if it is not.
  *
- * Returns  ST_OK; ST_TIMEOUT after 30 s without progress; as api_change().
+ * Returns  ST_OK, also if the origin was deleted meanwhile; ST_TIMEOUT after 30 s without progress;
+ *          as api_change().
  */
 enum fs_status mirror_link_restore(struct api *api, const struct api_right *right,
                                    const char *region, const char *mirror, struct err *err);

@@ -11,6 +11,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/stream_ref.h"
 
 #define SUBJECT_BYTES 320
 #define PAUSE_NS (50 * NS_PER_MS)
@@ -24,6 +25,8 @@ struct link {
     bool is_current;    /* every replica is current */
     uint64_t lag;       /* the sum of the replicas' lags */
     int64_t contact_ns; /* lower bound of its last contact; monotonic, 0 never */
+    int64_t created_ns;
+    char origin[STREAM_NAME_BYTES]; /* "" if it is in another account or domain */
 };
 
 static struct link read_link(struct api *api, const char *region, const char *mirror)
@@ -45,9 +48,29 @@ static struct link read_link(struct api *api, const char *region, const char *mi
         if (json_get_i64(info, "mirror.active", &active_ns) && active_ns >= 0) {
             link.contact_ns = asked_ns - active_ns;
         }
+        if (json_get_time(info, "created", &link.created_ns) &&
+            !json_has(info, "config.mirror.external")) {
+            (void)json_get_text(info, "config.mirror.name", link.origin, sizeof(link.origin));
+        }
     }
     api_reply_end(&reply);
     return link;
+}
+
+/* Has the origin's owner deleted it since the mirror was created, and perhaps created it again? */
+static bool is_origin_gone(struct api *api, const char *region, const struct link *link)
+{
+    char subject[SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    int64_t created_ns = 0;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%.255s", link->origin);
+    const struct api_request request = {.region = region, .subject = subject};
+    bool is_gone = link->origin[0] != '\0' && api_read(api, &request, &reply, NULL) == ST_OK &&
+                   (reply.code == API_NO_STREAM ||
+                    (json_get_time(json_span_buf(&reply.body), "created", &created_ns) &&
+                     created_ns > link->created_ns));
+    api_reply_end(&reply);
+    return is_gone;
 }
 
 static enum fs_status step_down(struct api *api, const struct api_right *right, const char *region,
@@ -83,6 +106,9 @@ enum fs_status mirror_link_restore(struct api *api, const struct api_right *righ
         } else if (link.is_current &&
                    now_ns - (link.contact_ns > elected_ns ? link.contact_ns : elected_ns) >
                        patience_ns) {
+            if (patience_ns == SILENT_NS && is_origin_gone(api, region, &link)) {
+                return ST_OK;
+            }
             enum fs_status status = step_down(api, right, region, mirror, err);
             if (status != ST_OK) {
                 return status;
