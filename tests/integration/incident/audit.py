@@ -414,6 +414,8 @@ def check_config(books):
 def check_copies(books):
     for name, config in books.evidence.configs.get(books.name, {}).items():
         old = books.evidence.old_configs[books.name].get(name, config)
+        if books.outage and books.outage.unrecoverable.get(books.name):  # the mirror then records what may be missing
+            old, config = ({**each, "metadata": {**each["metadata"], "farshore.unrecovered": None}} for each in (old, config))
         if changed := {key: (old.get(key), config.get(key)) for key in sorted({*old, *config}) if old.get(key) != config.get(key)}:
             yield f"the config of {name} has changed (before, after): {changed}"
 

@@ -257,6 +257,13 @@ class Doctored(unittest.TestCase):
         self.evidence.configs["ORDERS"]["ORDERS_MIRROR"]["metadata"]["farshore.home"] = "{}"
         self.expect("copies ORDERS")
 
+    def test_copies_may_record_a_loss_only_if_the_plan_called_it_unrecoverable(self):
+        self.evidence.old_configs = {"ORDERS": {"ORDERS_MIRROR": {"metadata": {}}}}
+        self.evidence.configs = {"ORDERS": {"ORDERS_MIRROR": {"metadata": {"farshore.unrecovered": "{}"}}}}
+        self.expect("copies ORDERS")
+        self.outage.unrecoverable["ORDERS"] = 1
+        self.expect()
+
     def test_tail_mirrors_must_copy(self):
         self.evidence.tail_messages = {"ORDERS": 0, "NEWS": 1}
         self.expect("tail ORDERS")
