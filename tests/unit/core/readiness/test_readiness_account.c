@@ -177,7 +177,7 @@ static void a_view_outside_the_system_account_says_so(void **state)
     row->account = "APP";
     row->why = "no server listens: not a user of the system account";
     expect_text("logins", READY_STOP, "account APP, but is not usable: no server listens");
-    expect_text("logins", READY_STOP, "nats.view a user of the system account");
+    expect_text("logins", READY_STOP, "nats.view the view user of `farshore setup users`");
     assert_string_equal(judge("logins")->items[2].name, "rg2/view");
     ready_world_end();
 }
