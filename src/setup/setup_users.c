@@ -358,7 +358,8 @@ static void put_conf(const struct advice_ctx *ctx)
             continue;
         }
         put_conf_key(out, account->name);
-        strbuf_put(out, account == &new_home ? "    jetstream: enabled\n" : "");
+        strbuf_put(out,
+                   strcmp(account->name, SHARE_HOME_NAME) == 0 ? "    jetstream: enabled\n" : "");
         put_users(ctx, account);
         if (account == ctx->home) {
             share_put_conf(&ctx->names, SHARE_HOME, out);

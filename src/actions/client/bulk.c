@@ -228,7 +228,8 @@ enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event *
     if (status == ST_REFUSED) {
         char why[ERR_TEXT_BYTES];
         (void)snprintf(why, sizeof(why),
-                       "permission denied: operator.app in %s may not publish to %s",
+                       "permission denied: operator.app in %s may not publish to %.200s; `farshore "
+                       "setup users` prints the permissions",
                        bulk->link->region, nats_queue_denied_subject(bulk->queue));
         api_note_denial(bulk->api, why);
         return err_set(err, status, "%s", why);

@@ -15,6 +15,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/name_fit.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/view_watchers.h"
 
 #define NAME_CHARS_MOST 80 /* of ADVICE_BYTES; a screen shortens a name further if it must */
 
@@ -444,7 +445,7 @@ void step_text_stalled(const struct step_region *region, struct step_view *out)
     } else {
         step_say(out, "check mirror ");
         text_name(out, region->stalled_name);
-        step_say(out, ": stalled; is its disk full?");
+        step_say(out, ": stalled; see its server's log");
     }
     step_cost(out, "a failover now would ");
     cost_loss(out, &loss);
@@ -490,6 +491,14 @@ void step_text_dead_observer(const struct step_region *region, struct step_view 
     step_say(out, region->now->dead_observer);
     step_say(out, ": it has stopped saving the state");
     step_cost(out, "without it, a failover takes longer and redelivers more messages");
+}
+
+void step_text_dead_watcher(const struct step_region *region, struct step_view *out)
+{
+    char warning[WATCHER_WARNING_BYTES];
+    (void)view_watcher_warning(region->now->model, warning);
+    LINE_ADD(out->text, ADVICE_BYTES, "restart `farshore gate watch`: ", warning);
+    step_cost(out, "until then, its links keep what the server deletes, and can fill the disk");
 }
 
 void step_text_clearing(const struct step_region *region, struct step_view *out)

@@ -22,7 +22,7 @@ void step_text_bare(const struct step_region *region, struct step_view *out)
         out->text, ADVICE_BYTES, " in ", now->coverage.standby, ": a failover from ", region->name,
         now->coverage.bare > 1 ? " would lose all their messages" : " would lose all its messages");
     if (observer.warnings[WARNING_NO_ROOM] != NULL) {
-        step_cost(out, "the observer lacks room, as `farshore status` shows: raise the limit or "
+        step_cost(out, "the observer's budget is used up: raise the account's limit or "
                        "copies.auto_mirror_share, or ");
     } else if (observer.warnings[WARNING_WORK_QUEUE] != NULL) {
         step_cost(out, "a mirror can take a work queue's jobs: to accept that, set "

@@ -42,7 +42,8 @@ void step_text_jobs_taken(const struct step_region *region, struct step_view *ou
     } else {
         step_say(out, ": its mirror may have taken some while a consumer was missing");
     }
-    LINE_ADD(out->cost, ADVICE_BYTES, alarm->subject != NULL ? "then " : "",
+    LINE_ADD(out->cost, ADVICE_BYTES,
+             alarm->subject != NULL ? "then " : "once it has its consumers, ",
              "run `farshore requeue ", word_or(alarm->account, "ACCOUNT"), "/",
              strlen(alarm->stream) <= 48 ? word_or(alarm->stream, "QUEUE") : "QUEUE");
     if (alarm->from_seq > 1) {

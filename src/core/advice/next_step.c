@@ -17,6 +17,7 @@
 #include "core/health/judge.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_watchers.h"
 
 struct rule {
     enum step_kind kind;
@@ -561,6 +562,12 @@ static bool fits_dead_observer(const struct step_region *region)
     return region->now->dead_observer != NULL;
 }
 
+static bool fits_dead_watcher(const struct step_region *region)
+{
+    char warning[WATCHER_WARNING_BYTES];
+    return region->now->model != NULL && view_watcher_warning(region->now->model, warning);
+}
+
 static bool fits_paused(const struct step_region *region)
 {
     return region->paused > 0;
@@ -670,6 +677,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_paused, step_text_paused},
     {STEP_WATCH, SEV_WARN, fits_tailless, step_text_tailless},
     {STEP_MOVE_LEADER, SEV_INFO, fits_move, step_text_move},
+    {STEP_WATCH, SEV_WARN, fits_dead_watcher, step_text_dead_watcher},
     {STEP_NOTHING, SEV_OK, fits_healthy, step_text_healthy},
 };
 
@@ -681,7 +689,8 @@ static bool is_about_region(const struct rule *rule)
            rule->fits != fits_spreading && rule->fits != fits_foreign &&
            rule->fits != fits_blocked_foreign && rule->fits != fits_open &&
            rule->fits != fits_obstacle && rule->fits != fits_orphaned &&
-           rule->fits != fits_dead_observer && rule->fits != fits_silent_peers;
+           rule->fits != fits_dead_observer && rule->fits != fits_dead_watcher &&
+           rule->fits != fits_silent_peers;
 }
 
 /* True if the advice would start a run, or describes a state that runs cause temporarily. During a
@@ -719,7 +728,7 @@ static bool is_for_run(const struct rule *rule)
            rule->fits == fits_leaderless || rule->fits == fits_empty_broken ||
            rule->fits == fits_orphaned || rule->fits == fits_misplaced ||
            rule->fits == fits_tailless || rule->fits == fits_stranded || rule->fits == fits_bare ||
-           rule->fits == fits_jobs_taken;
+           rule->fits == fits_jobs_taken || rule->fits == fits_wrong_reads;
 }
 
 /* The default verb for a step of this kind. The rule's text function may override it. */
@@ -772,6 +781,7 @@ static const char *concern_of(const struct rule *rule)
         {fits_bare, "a stream has no mirror"},
         {fits_silent_peers, "a server does not follow the meta leader"},
         {fits_dead_observer, "the observer has stopped"},
+        {fits_dead_watcher, "a watcher does not work"},
         {fits_paused, "automation is still paused"},
         {fits_tailless, "a stream has no tail mirror"},
     };

@@ -163,7 +163,7 @@ static void evaluate_queue(struct model *model, uint32_t index, struct alarm_log
         note_floor(model, queue, floor_of_deleted(model, queue));
     }
     queue->taken.is_suspect = is_uncovered;
-    if (!is_uncovered || !was_suspect) {
+    if (!is_uncovered || (!was_suspect && !was_raised)) {
         model_free_text(model, &queue->taken.uncovered);
         return;
     }

@@ -35,7 +35,24 @@ static void put_evidence(const struct guard_finding *finding, uint32_t more, str
     }
 }
 
-/* Append "ORDERS, JOBS" or "201 streams" to an empty text. A stream's findings are adjacent. */
+static bool has_same_stream(const struct guard_reason *a, const struct guard_reason *b)
+{
+    return text_equal(a->subject, b->subject) && text_equal(a->account, b->account);
+}
+
+static bool is_named_before(const struct guard_report *report, uint32_t first, uint32_t row)
+{
+    uint32_t at = first;
+    while (at < row && !has_same_stream(&report->rows[at].reason, &report->rows[row].reason)) {
+        at = guard_group_next(report, at);
+    }
+    return at < row;
+}
+
+/*
+ * Append "ORDERS, JOBS" or "201 streams" to an empty text. A stream's findings are adjacent, except
+ * those about folders, which go by server.
+ */
 static void put_streams(struct summary *summary, uint32_t first)
 {
     const struct guard_report *report = summary->report;
@@ -44,8 +61,9 @@ static void put_streams(struct summary *summary, uint32_t first)
     uint32_t count = 0;
     for (uint32_t at = first; at < report->count; at = guard_group_next(report, at)) {
         const struct guard_reason *reason = &report->rows[at].reason;
-        if (last != NULL && text_equal(last->subject, reason->subject) &&
-            text_equal(last->account, reason->account)) {
+        if ((last != NULL && has_same_stream(last, reason)) ||
+            (verb_has(summary->plan->verb, VERB_ONLY_CLEARS) &&
+             is_named_before(report, first, at))) {
             continue;
         }
         last = reason;

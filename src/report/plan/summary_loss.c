@@ -5,6 +5,7 @@
  * See:   tests/unit/report/plan/test_plan_summary.c
  */
 #include "farshore/base/duration.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/wide.h"
 #include "plan_out.h"
 #include "summary_impl.h"
@@ -143,6 +144,31 @@ static bool put_unrecovered(const struct plan *plan, struct strbuf *out)
     return has_loss || waiting.awaits_import;
 }
 
+/* Replicas have the same messages, so the folders' counts cannot be added up. */
+static bool put_unproved_folders(const struct plan *plan, struct strbuf *out)
+{
+    int64_t folders = 0, most = 0;
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        const char *body = plan->steps[i].kind == DO_CLEAR ? plan->steps[i].body : NULL;
+        for (struct json_list list = json_list(json_span_text(body), "folders");
+             json_list_object(&list);) {
+            if (json_has(list.item, PLAN_FOLDER_UNPROVED)) {
+                folders++;
+                most = wide_later(most, wide_signed(json_u64(list.item, "messages")));
+            }
+        }
+    }
+    if (folders > 0) {
+        strbuf_put(out, "PERMANENTLY, any messages that are only in ");
+        phase_put_count(folders, "folder", out);
+    }
+    if (most > 0) {
+        strbuf_put(out, "; the largest has ");
+        phase_put_count(most, "unreplicated message", out);
+    }
+    return folders > 0;
+}
+
 /* The stream that loses most. One whose loss is unknown counts with its lower bound. */
 struct largest {
     const char *account, *stream;
@@ -251,7 +277,7 @@ void summary_add_loss(struct summary *summary)
         has_loss = deleted.unrecoverable != 0;
         strbuf_put(out, "the unreplicated messages");
         put_duration(plan, out);
-    } else if (put_unrecovered(plan, out)) {
+    } else if (put_unproved_folders(plan, out) || put_unrecovered(plan, out)) {
         has_loss = true;
     } else if (count_dropped(plan) > 0) {
         has_loss = true;

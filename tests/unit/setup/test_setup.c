@@ -665,6 +665,12 @@ static void only_a_new_lock_gets_an_account_of_its_own(void **state)
     expect_text("#     app:\n#       - {user: farshore-operator-rds,");
     expect_text("deny: [\n#     \"$KV.FARSHORE_LOCK.>\"\n#     \"$KV.FARSHORE_STATE.>\"\n");
     expect_text("#     \"$JS.API.STREAM.*.FARSHORE_LOCK_east\"\n");
+
+    /* The second output may replace the first. */
+    strbuf_reset(&out);
+    setup_account_of(&setup.facts, "FARSHORE")->has_login = true;
+    setup_advise_users(&setup.facts, &out);
+    expect_text("  \"FARSHORE\": {\n    jetstream: enabled\n");
 }
 
 static void the_unit_runs_an_installed_program(void **state)

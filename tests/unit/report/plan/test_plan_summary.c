@@ -98,6 +98,27 @@ static void a_stream_with_two_kinds_of_steps_is_counted_once(void **state)
     assert_non_null(strstr(row_of(&plan, NULL, "This will"), "move 1 stream to rg1;"));
 }
 
+static void folders_without_a_proof_are_a_permanent_loss(void **state)
+{
+    struct plan_step steps[] = {
+        {.kind = DO_CLEAR, .id = "clear.n1", .body = "{\"folders\":[{\"messages\":9}]}"},
+        {.kind = DO_CLEAR,
+         .id = "clear.n2",
+         .body = "{\"folders\":[{\"messages\":7,\"unproved\":\"x\"},{\"unproved\":\"x\"}]}"}};
+    struct plan plan = {.strategy = &strategy_names_not_kept,
+                        .verb = VERB_CLEAR,
+                        .from = "rg1",
+                        .to = "rg2",
+                        .steps = steps,
+                        .step_count = 1};
+    (void)state;
+    assert_string_equal(row_of(&plan, NULL, "You lose"), "no messages");
+    plan.step_count = 2;
+    assert_string_equal(row_of(&plan, NULL, "You lose"),
+                        "PERMANENTLY, any messages that are only in 2 folders; the largest has 7 "
+                        "unreplicated messages");
+}
+
 static void the_stream_that_loses_most_is_named(void **state)
 {
     struct stream_fate fates[] = {
@@ -355,6 +376,7 @@ int main(void)
         cmocka_unit_test(each_verb_says_what_it_does),
         cmocka_unit_test(with_kept_names_it_says_what_really_moves),
         cmocka_unit_test(a_stream_with_two_kinds_of_steps_is_counted_once),
+        cmocka_unit_test(folders_without_a_proof_are_a_permanent_loss),
         cmocka_unit_test(the_stream_that_loses_most_is_named),
         cmocka_unit_test(every_step_of_every_verb_has_a_phase),
         cmocka_unit_test(an_unknown_loss_is_never_a_number),
