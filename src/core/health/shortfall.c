@@ -36,6 +36,12 @@ static bool makes_gaps(const struct stream_traits *traits)
            traits->has_ttls || traits->drops_consumed;
 }
 
+/* A mirror copies the unused sequences that a failover leaves in its origin. */
+static bool has_same_gaps(const struct holes_side *origin, const struct holes_side *mirror)
+{
+    return origin->first_seq == mirror->first_seq && holes_inner(origin) == holes_inner(mirror);
+}
+
 static bool is_expired(const struct model *model, int64_t stored_ns, int64_t max_age_ns)
 {
     return wide_add(stored_ns, max_age_ns) <= wide_add(model->at_ns, CLOCKS_APART_NS);
@@ -70,9 +76,9 @@ struct shortfall shortfall_of(const struct model *model, const struct mirror_row
     const struct stream_row *mirror = &model->streams[row->stream];
     const struct stream_row *origin = &model->streams[row->origin];
     const struct holes_side side = {origin->first_seq, origin->last_seq, origin->msgs};
+    const struct holes_side copy = {mirror->first_seq, mirror->last_seq, mirror->msgs};
     struct holes holes;
-    holes_between(&side, &(struct holes_side){mirror->first_seq, mirror->last_seq, mirror->msgs},
-                  &holes);
+    holes_between(&side, &copy, &holes);
     struct shortfall out = {.limit = stream_traits_smaller(&mirror->traits, &origin->traits)};
     bool has_cause = out.limit != NULL || row->is_partial;
     bool is_dropped = !row->is_partial && is_head_dropped(model, origin, mirror, holes.head);
@@ -87,7 +93,7 @@ struct shortfall shortfall_of(const struct model *model, const struct mirror_row
         int64_t lag = above(origin->last_seq, mirror->last_seq);
         out.low = wide_later(out.low, wide_minus(origin->msgs, wide_add(lag, mirror->msgs)));
     }
-    if (out.low > 0 || has_cause || !makes_gaps(&origin->traits)) {
+    if (out.low > 0 || has_cause || !(makes_gaps(&origin->traits) || has_same_gaps(&side, &copy))) {
         out.high = holes.high - (holes.head - head);
     }
     out.high = wide_later(out.high, head);

@@ -10,6 +10,8 @@
 
 #include <cmocka.h>
 
+#include "core/health/shortfall.h"
+#include "core/model/model_impl.h"
 #include "support/core/mirror_world.h"
 
 #define MIRROR "AGENTESE_MIRROR"
@@ -382,6 +384,28 @@ static void holes_show_beside_a_lag(void **state)
     assert_int_equal(mirror().holes.trust, TRUST_OK);
 }
 
+static int64_t most_missing(int64_t origin_gaps, int64_t mirror_gaps)
+{
+    struct event origin = world_stream("APP", ORIGIN, 0, 1030);
+    struct event copy = world_stream("APP", MIRROR, 3, 1030);
+    origin.u.stream.msgs -= origin_gaps;
+    copy.u.stream.msgs -= mirror_gaps;
+    world_post(&world, &origin);
+    world_post(&world, &copy);
+    return shortfall_of(world.model, &world.model->mirrors[0]).high;
+}
+
+static void the_gap_of_an_earlier_failover_is_no_loss(void **state)
+{
+    (void)state;
+    uint64_t seq = 1000;
+    seconds_of(&seq, 10, 3);
+    config_of(ORIGIN, NULL, "{\"retention\":\"limits\"}");
+    assert_int_equal(most_missing(400, 400), 0);
+    assert_true(most_missing(400, 401) > 0);
+    assert_true(most_missing(400, 399) > 0);
+}
+
 /* ---- limits ---- */
 
 static void a_streams_own_limits_go_before_the_objective(void **state)
@@ -470,6 +494,7 @@ int main(void)
         TEST(a_work_queue_that_empties_itself_was_not_purged),
         TEST(all_of_a_recreated_origin_may_be_missing),
         TEST(holes_show_beside_a_lag),
+        TEST(the_gap_of_an_earlier_failover_is_no_loss),
         TEST(a_streams_own_limits_go_before_the_objective),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
