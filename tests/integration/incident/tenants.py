@@ -124,8 +124,10 @@ class Tenants:
 
     def begin_again(self):
         """A second incident finds them settled, and starts their processes anew."""
+        copies = self.locate()
         for entry in self.entries:
             entry["moment"] = "early"
+            entry["has_stayed"] = entry["may_stay"] and copies[entry["name"]].origins == {"west"}
             for key in ("was_stranded", "was_mirrored", "was_known", "restarted_at"):
                 entry.pop(key, None)
         for entry in self.in_state("live"):
@@ -147,9 +149,9 @@ class Tenants:
         self.start(entry, "east")
 
     def begin_move(self):
-        """Only the run during which a stream was created may leave it behind."""
+        """Only the run during which a stream was created may leave it behind. By the next outage it is west's own."""
         for entry in self.entries:
-            entry["may_stay"] = False
+            entry["may_stay"] = entry.get("has_stayed", False)
 
     def locate(self):
         """The Copies of each name, from what the running servers report."""
