@@ -123,6 +123,11 @@ static bool is_mirror(const struct model *model, const struct stream_row *row)
     return row->mirror != ROW_NONE && !model->mirrors[row->mirror].is_gone;
 }
 
+static bool has_no_writer(const struct model *model, const struct stream_row *row)
+{
+    return stream_is_deleted(row) || stream_is_orphan(model, row);
+}
+
 size_t view_subjects(const struct model *model, const struct subject_filter *filter,
                      struct subject_view *out, size_t most)
 {
@@ -132,7 +137,7 @@ size_t view_subjects(const struct model *model, const struct subject_filter *fil
         for (uint32_t i = 0; i < model->stream_count; i++) {
             const struct stream_row *row = &model->streams[i];
             if (!row->wants_probe || is_mirror(model, row) != (pass == 1) ||
-                row->subject_lack == SUBJECT_UNSEEN || stream_is_deleted(row)) {
+                row->subject_lack == SUBJECT_UNSEEN || has_no_writer(model, row)) {
                 continue;
             }
             const struct subject_view view = {
@@ -161,7 +166,8 @@ uint64_t view_subjects_revision(const struct model *model)
     uint64_t deleted = 0;
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        deleted = row->wants_probe && stream_is_deleted(row) ? hash_u64(deleted + 1, i) : deleted;
+        deleted =
+            row->wants_probe && has_no_writer(model, row) ? hash_u64(deleted + 1, i) : deleted;
     }
     /* A new account key may belong to a subject. */
     return model->subjects_revision + model->accounts.count + deleted;

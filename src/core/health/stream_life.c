@@ -117,6 +117,12 @@ bool stream_is_deleted(const struct stream_row *row)
     return row->gone_mono_ns != NEVER && row->successor == NULL;
 }
 
+bool stream_is_orphan(const struct model *model, const struct stream_row *row)
+{
+    const struct mirror_row *mirror = row->mirror != ROW_NONE ? &model->mirrors[row->mirror] : NULL;
+    return mirror != NULL && !mirror->is_gone && stream_is_deleted(&model->streams[mirror->origin]);
+}
+
 bool stream_is_replaced(const struct model *model, const struct stream_row *origin)
 {
     return origin->successor != NULL &&

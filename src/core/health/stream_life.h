@@ -41,4 +41,7 @@ bool stream_is_move_copy(const struct stream_row *row);
 /* True if its servers no longer list it, and no run has promoted a stream in its place. */
 bool stream_is_deleted(const struct stream_row *row);
 
+/* True for a mirror of a deleted stream. It still has that stream's probe if it was once promoted. */
+bool stream_is_orphan(const struct model *model, const struct stream_row *row);
+
 #endif

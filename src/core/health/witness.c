@@ -17,6 +17,7 @@
 #include "farshore/core/view_account.h"
 #include "farshore/core/wide.h"
 #include "judge.h"
+#include "stream_life.h"
 #include "stream_quorum.h"
 #include "subject_drift.h"
 #include "witness_impl.h"
@@ -247,7 +248,7 @@ static bool is_of_deleted_stream(const struct model *model, const struct write_r
     for (uint32_t i = 0; write->result == WRITE_NO_RESPONDERS && i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->region == write->owner_region && text_equal(row->subject, write->subject)) {
-            if (row->gone_mono_ns == NEVER) {
+            if (row->gone_mono_ns == NEVER && !stream_is_orphan(model, row)) {
                 return false;
             }
             is_deleted = true;

@@ -213,8 +213,15 @@ static void the_probe_of_a_deleted_stream_does_not_degrade_its_region(void **sta
     world_post(&world, &mirror);
     struct stream_row *row = &world.model->streams[model_find_stream(world.model, "APP", "TENANT")];
     model_set_text(world.model, &row->subject, "tenant.farshore-probe");
-    write_is(row->subject, WRITE_TAKEN, "TENANT");
+    /* A failover has promoted the mirror for a while, and has left it in the stream's region. */
+    struct event copy = world_stream("APP", "TENANT_MIRROR", 0, 100);
+    world_post(&world, &copy);
+    struct stream_row *former =
+        &world.model->streams[model_find_stream(world.model, "APP", "TENANT_MIRROR")];
+    model_set_text(world.model, &former->subject, "tenant.farshore-probe");
+    write_is("tenant.farshore-probe", WRITE_TAKEN, "TENANT");
     for (unsigned i = 0; i < 5; i++) {
+        world_post(&world, &copy);
         world_post(&world, &stream);
         write_is("tenant.farshore-probe", WRITE_NO_RESPONDERS, NULL);
         world_second(&world);
@@ -222,6 +229,8 @@ static void the_probe_of_a_deleted_stream_does_not_degrade_its_region(void **sta
     assert_int_equal(verdict_of("rg1"), VERDICT_DEGRADED);
     row->gone_mono_ns = world.model->mono_ns;
     for (unsigned i = 0; i < 40; i++) {
+        world_post(&world, &copy);
+        world_post(&world, &mirror);
         write_is("tenant.farshore-probe", WRITE_NO_RESPONDERS, NULL);
         world_second(&world);
     }
