@@ -36,6 +36,7 @@
 
 #define BEGIN_NS (30 * NS_PER_S) /* wait for the clone's first message */
 #define SKIP_NS (10 * NS_PER_S)
+#define SILENT_NS (3 * NS_PER_S)   /* longer than an idle origin's heartbeat */
 #define STALLED_NS (10 * NS_PER_S) /* without a copied message, after BEGIN_NS */
 #define LIMIT_NS (15 * NS_PER_S)   /* other streams' trials briefly hold reservations */
 #define POLL_NS (20 * NS_PER_MS)
@@ -52,7 +53,8 @@ struct step_clone {
     int64_t replica_ns;
     int64_t max_bytes;   /* overrides the planned limit unless 0 */
     bool is_created;     /* by this process, and so not by a failed restore */
-    bool is_unconnected; /* the wait for its link to the origin timed out */
+    bool has_waited;     /* for its link to the origin */
+    bool is_unconnected; /* that wait timed out */
 };
 
 static struct step_clone *state_of(const struct step_ctx *ctx)
@@ -302,6 +304,16 @@ static enum step_check query_sides(struct step_ctx *ctx, bool has_both)
     return ctx->info_checked;
 }
 
+/* A scale-up can disconnect a mirror for good, and its run may have ended before it restored the link. */
+static bool needs_link(const struct step_ctx *ctx, struct json_span info)
+{
+    int64_t active_ns = 0;
+    return !state_of(ctx)->is_created && !state_of(ctx)->has_waited &&
+           json_u64(info, "config.num_replicas") > 1 &&
+           json_get_i64(info, "mirror.active", &active_ns) &&
+           (active_ns < 0 || active_ns > SILENT_NS);
+}
+
 static enum step_check check_cloned(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
@@ -323,6 +335,9 @@ static enum step_check check_cloned(struct step_ctx *ctx)
         checked = STEP_CHECK_NO;
     } else if (checked == STEP_CHECK_YES && is_awaited) {
         checked = check_catch_up(ctx, info, &clone);
+    } else if (checked == STEP_CHECK_YES && needs_link(ctx, info)) {
+        text_copy(ctx->text, sizeof(ctx->text), "the mirror has no contact with its origin");
+        checked = STEP_CHECK_NO;
     } else if (checked == STEP_CHECK_YES &&
                (state_of(ctx)->is_unconnected || json_has(info, "mirror.error"))) {
         (void)snprintf(
@@ -355,6 +370,7 @@ static enum fs_status restore_link(struct step_ctx *ctx, struct err *err)
 {
     enum fs_status status =
         mirror_link_restore(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream, err);
+    state_of(ctx)->has_waited = true;
     if (status == ST_TIMEOUT && plan_step_value(ctx->step, PLAN_CATCH_UP) == NULL) {
         state_of(ctx)->is_unconnected = true;
         err_reset(err);

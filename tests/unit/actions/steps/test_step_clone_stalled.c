@@ -1,5 +1,5 @@
 /*
- * test_step_clone_stalled.c - a resumed run deletes a copy that lacks messages and copies none.
+ * test_step_clone_stalled.c - what a resumed run does with a copy or a mirror that has stalled.
  *
  * The linker gives us the servers and the clock (CMakeLists.txt).
  */
@@ -15,6 +15,8 @@ static struct servers {
     int64_t now_ns;
     int age_s, copied;
     int per_read; /* messages that the copy gains */
+    int followers;
+    long long silent_s; /* since its last contact with its origin */
     bool is_deleted;
 } servers;
 
@@ -50,11 +52,12 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     strbuf_init(&reply->body, alloc_heap());
     reply->outcome = OUTCOME_OK;
     strbuf_printf(&reply->body,
-                  "{\"config\":{\"num_replicas\":1,\"mirror\":{\"name\":\"A\"}},"
+                  "{\"config\":{\"num_replicas\":%d,\"mirror\":{\"name\":\"A\"}},"
+                  "\"mirror\":{\"active\":%lld},"
                   "\"created\":\"2026-11-23T03:00:00Z\",\"ts\":\"2026-11-23T03:00:%02dZ\","
                   "\"state\":{\"messages\":%d,\"bytes\":1,\"first_seq\":1,\"last_seq\":%d},"
                   "\"message\":{\"seq\":1000,\"time\":\"2026-11-23T03:00:00Z\"}}",
-                  servers.age_s, last, last);
+                  1 + servers.followers, servers.silent_s * NS_PER_S, servers.age_s, last, last);
     return ST_OK;
 }
 
@@ -94,10 +97,32 @@ static void only_an_old_copy_that_stands_still_is_deleted(void **state)
     assert_false(is_deleted((struct servers){.age_s = 59, .copied = 1000}));
 }
 
+static enum step_check check_background_mirror(struct servers found)
+{
+    const struct plan_step step = {.kind = DO_CLONE, .stream = "COPY", .expect = "A", .body = "{}"};
+    struct step_ctx ctx = {.step = &step, .body = step.body};
+    struct err err = {0};
+    servers = found;
+    assert_int_equal(step_begin(&ctx, &err), ST_OK);
+    enum step_check checked = step_ops_clone.check(&ctx);
+    step_end(&ctx);
+    return checked;
+}
+
+static void a_scaled_mirror_without_contact_is_not_done(void **state)
+{
+    (void)state;
+    assert_int_equal(check_background_mirror((struct servers){.followers = 2}), STEP_CHECK_YES);
+    assert_int_equal(check_background_mirror((struct servers){.followers = 2, .silent_s = 20}),
+                     STEP_CHECK_NO);
+    assert_int_equal(check_background_mirror((struct servers){.silent_s = 20}), STEP_CHECK_YES);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_old_copy_that_stands_still_is_deleted),
+        cmocka_unit_test(a_scaled_mirror_without_contact_is_not_done),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
