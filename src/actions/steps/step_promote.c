@@ -27,6 +27,7 @@
 #include "step.h"
 
 #define RESTORED_NS (20 * NS_PER_S)
+#define REPLAYS_LAST_LEVEL 5 /* the API level of nats-server 2.15 */
 #define RETRY_NS (200 * NS_PER_MS)
 #define PROPOSED_NS (3 * NS_PER_S) /* for the meta group to commit an update */
 #define FENCE_NS (20 * NS_PER_S)   /* for a reservation between two updates of applications */
@@ -509,6 +510,35 @@ static enum fs_status settle_overlap(struct step_ctx *ctx, struct api_reply *rep
     return status;
 }
 
+/*
+ * Before 2.15, a server that restarts replays the stream's creation as a mirror. That stops the stream,
+ * which then runs for a moment without its consumers, and an interest stream with one replica drops
+ * what it acknowledges. An equal create replaces that entry of the meta log, and changes nothing else.
+ * The retention does not tell, because a reclaimed stream gets it later.
+ */
+static void declare_again(struct step_ctx *ctx, struct json_span info)
+{
+    char level[NUMBER_TEXT_BYTES], subject[STEP_SUBJECT_BYTES];
+    struct json_span config = json_get(info, "config");
+    if (json_u64(config, "num_replicas") > 1 ||
+        !json_get_text(json_member(json_get(config, "metadata"), "_nats.level"), "", level,
+                       sizeof(level)) ||
+        json_u64(json_span_text(level), "") >= REPLAYS_LAST_LEVEL) {
+        return;
+    }
+    struct api_reply reply = {0};
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.CREATE.%s", ctx->step->stream);
+    if (plan_read_config(config.text, config.length, &body, NULL) == ST_OK) {
+        const struct api_request request = {
+            .region = ctx->step->region, .subject = subject, .body = body.text};
+        (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+}
+
 /* The stream's own leader confirms a restore, so a busy meta leader may still report "no such
  * stream" for a while. Retry then. */
 static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -531,6 +561,9 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
     reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK &&
                           reply->body.length > 0 &&
                           evaluate_promotion(ctx, json_span_buf(&reply->body)) == STEP_CHECK_YES;
+    if (reply->is_confirmed && ctx->step->kind == DO_PROMOTE) {
+        declare_again(ctx, json_span_buf(&reply->body));
+    }
     return status;
 }
 

@@ -74,8 +74,8 @@ DECLARE(prove, LIST(PROVES(REQUIRED)), .failover = MIRROR, .recipe = RECIPE_REST
 DECLARE(cancel_move, LIST(UPDATES, CANCELS(REQUIRED)));
 DECLARE(fence, LIST(SETS_SUBJECTS, CANCELS(SOMETIMES)), .failover = ORIGIN, .reclaim = MIRROR);
 DECLARE(unfence, LIST(SETS_SUBJECTS));
-DECLARE(promote, LIST(UPDATES, STREAM(SOMETIMES, "NAMES")), .failover = MIRROR, .reclaim = ORIGIN,
-        .recipe = RECIPE_IN_PLACE);
+DECLARE(promote, LIST(UPDATES, STREAM(SOMETIMES, "NAMES"), STREAM(SOMETIMES, "CREATE.{stream}")),
+        .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_IN_PLACE);
 DECLARE(snapshot,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "SNAPSHOT.{stream}"),
              APP(REQUIRED, "$JS.SNAPSHOT.ACK.{stream}.>"), FETCHES("{stream}")),
