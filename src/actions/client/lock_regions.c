@@ -408,16 +408,35 @@ void lock_expect_stream(struct lock *whole)
     pthread_mutex_unlock(&whole->mutex);
 }
 
-enum fs_status lock_adopt_stream(struct lock *whole, const char *stream, struct err *err)
+/* ST_AGAIN while the stream has another run's value. */
+static enum fs_status try_adoption(struct lock *whole, const char *stream, struct err *err)
 {
     pthread_mutex_lock(&whole->mutex);
     enum fs_status status = whole->lost[0] != '\0' ? err_set(err, ST_REFUSED, "%s", whole->lost)
                                                    : lock_regions_put(whole, true, err);
-    if (find_member(whole->regions, stream) != NULL) {
+    const struct member *member = find_member(whole->regions, stream);
+    if (member != NULL) {
         whole->regions->must_list = whole->regions->is_growing = false;
+        status = status == ST_TIMEOUT && member->hold == HOLD_AWAITED ? ST_AGAIN : status;
     }
     pthread_mutex_unlock(&whole->mutex);
     return status;
+}
+
+/* Servers that have just returned give a new stream the old folder of its name, with the value of
+ * whoever held the lock when they died. No step can run until that has expired. */
+enum fs_status lock_adopt_stream(struct lock *whole, const char *stream, struct err *err)
+{
+    struct err why = {0};
+    int64_t until_ns = clock_mono_ns() + TAKE_NS;
+    enum fs_status status = try_adoption(whole, stream, &why);
+    while (status == ST_AGAIN && clock_mono_ns() < until_ns) {
+        clock_sleep_ns(LOCK_POLL_NS);
+        err_reset(&why);
+        status = try_adoption(whole, stream, &why);
+    }
+    return status == ST_OK ? ST_OK
+                           : err_set(err, status == ST_AGAIN ? ST_TIMEOUT : status, "%s", why.text);
 }
 
 const char *lock_dropped_region(struct lock *lock)

@@ -8,6 +8,8 @@ fs_test(api_route WRAP nats_conn_open nats_conn_stop clock_mono_ns)
 fs_test(lock WRAP api_read api_send api_route_to permit_check_valid nanosleep clock_mono_ns
         clock_suspended_ns)
 fs_test(lock_read WRAP api_read api_route_to)
+fs_test(lock_regions WRAP lock_list lock_region_of lock_watch lock_acquire lock_put lock_remember
+        api_route_to api_send nanosleep clock_mono_ns)
 fs_test(own_streams WRAP api_read api_send api_route_to api_accounts api_in_account nanosleep
         clock_mono_ns)
 fs_test(permit)
