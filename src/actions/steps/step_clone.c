@@ -333,11 +333,11 @@ static enum step_check check_cloned(struct step_ctx *ctx)
         text_copy(ctx->text, sizeof(ctx->text),
                   "a failed restore has left the mirror without a replica and its consumers");
         checked = STEP_CHECK_NO;
-    } else if (checked == STEP_CHECK_YES && is_awaited) {
-        checked = check_catch_up(ctx, info, &clone);
     } else if (checked == STEP_CHECK_YES && needs_link(ctx, info)) {
         text_copy(ctx->text, sizeof(ctx->text), "the mirror has no contact with its origin");
         checked = STEP_CHECK_NO;
+    } else if (checked == STEP_CHECK_YES && is_awaited) {
+        checked = check_catch_up(ctx, info, &clone);
     } else if (checked == STEP_CHECK_YES &&
                (state_of(ctx)->is_unconnected || json_has(info, "mirror.error"))) {
         (void)snprintf(

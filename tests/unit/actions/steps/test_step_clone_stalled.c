@@ -97,9 +97,12 @@ static void only_an_old_copy_that_stands_still_is_deleted(void **state)
     assert_false(is_deleted((struct servers){.age_s = 59, .copied = 1000}));
 }
 
-static enum step_check check_background_mirror(struct servers found)
+static enum step_check check_mirror(struct servers found, bool is_awaited)
 {
-    const struct plan_step step = {.kind = DO_CLONE, .stream = "COPY", .expect = "A", .body = "{}"};
+    struct plan_step step = {.kind = DO_CLONE, .stream = "COPY", .expect = "A", .body = "{}"};
+    if (is_awaited) {
+        step.values[step.value_count++] = (struct plan_value){PLAN_CATCH_UP, "true"};
+    }
     struct step_ctx ctx = {.step = &step, .body = step.body};
     struct err err = {0};
     servers = found;
@@ -112,10 +115,11 @@ static enum step_check check_background_mirror(struct servers found)
 static void a_scaled_mirror_without_contact_is_not_done(void **state)
 {
     (void)state;
-    assert_int_equal(check_background_mirror((struct servers){.followers = 2}), STEP_CHECK_YES);
-    assert_int_equal(check_background_mirror((struct servers){.followers = 2, .silent_s = 20}),
-                     STEP_CHECK_NO);
-    assert_int_equal(check_background_mirror((struct servers){.silent_s = 20}), STEP_CHECK_YES);
+    const struct servers silent = {.followers = 2, .silent_s = 20, .copied = 1000};
+    assert_int_equal(check_mirror((struct servers){.followers = 2}, false), STEP_CHECK_YES);
+    assert_int_equal(check_mirror((struct servers){.silent_s = 20}, false), STEP_CHECK_YES);
+    assert_int_equal(check_mirror(silent, false), STEP_CHECK_NO);
+    assert_int_equal(check_mirror(silent, true), STEP_CHECK_NO); /* although it has every message */
 }
 
 int main(void)
