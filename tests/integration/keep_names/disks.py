@@ -38,7 +38,8 @@ def check_hung_watcher(site, watcher):
     check("status has the watcher and its disk", found["state"] == "UP" and found["free_bytes"] > 0 and found["folders"] == 0, found)
     with frozen(watcher):
         done = site.farshore("status")
-        check("a hung watcher is a warning", done.returncode == 1 and "SILENT" in done.stdout and "next: restart `farshore gate watch`" in done.stdout, done)
+        check("a hung watcher is a warning",
+              done.returncode == 1 and "SILENT" in done.stdout and "next: restart `farshore gate watch`" in done.stdout, done)
         site.ask("STREAM.DELETE.BRIEF")
         site.add_stream("SHOP", "west", "BRIEF", subjects=["brief"])
     retry("the release of a stream that was recreated meanwhile", lambda: not site.set_aside("**/BRIEF"))
