@@ -674,10 +674,10 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_silent_peers, step_text_silent_peers},
     {STEP_WAIT, SEV_UNKNOWN, fits_unjudged, step_text_unjudged},
     {STEP_WATCH, SEV_WARN, fits_dead_observer, step_text_dead_observer},
+    {STEP_WATCH, SEV_WARN, fits_dead_watcher, step_text_dead_watcher},
     {STEP_WATCH, SEV_WARN, fits_paused, step_text_paused},
     {STEP_WATCH, SEV_WARN, fits_tailless, step_text_tailless},
     {STEP_MOVE_LEADER, SEV_INFO, fits_move, step_text_move},
-    {STEP_WATCH, SEV_WARN, fits_dead_watcher, step_text_dead_watcher},
     {STEP_NOTHING, SEV_OK, fits_healthy, step_text_healthy},
 };
 

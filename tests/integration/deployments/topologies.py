@@ -152,8 +152,7 @@ def stretch_cluster(scenario):
     status = check_healthy(scenario, "stretch_cluster")
     expect("each server is in its region", all(one["name"].startswith(one["region"]) for one in status["servers"]), status["servers"])
     expect("the meta group survives any region", all(status["meta"]["survives_loss_of"].values()), status["meta"])
-    unready = {name for name, one in scenario.checks().items() if one["result"] != "GO"}
-    expect("check only warns of the view user in the system account", unready == {"privileges"}, scenario.farshore("check").stdout)
+    expect("check passes", scenario.json("check")["exit_code"] == 0, scenario.farshore("check").stdout)
     client.add("SOLO", subjects=["solo"], placement={"tags": ["region:west"]})
     status = scenario.json("status", "--for", "5s")
     survival = {one["stream"]: one["survives_loss_of"] for one in status["topology"]["stream_quorums"]}

@@ -63,6 +63,7 @@ CASES: list[tuple[str, dict[str, str | None]]] = [
     ("StreamsWithoutQuorum", {"farshore_streams_without_quorum": "2"}),
     ("TwoWriters", {'farshore_stream_alarm{kind="TWO WRITERS",account="APP",stream="KV_LOCKS"}': "1"}),
     ("JobsTaken", {'farshore_stream_alarm{kind="JOBS TAKEN",account="APP",stream="JOBS"}': "1"}),
+    ("WatcherDown", {'farshore_watcher_up{server="rg1-n1",region="rg1"}': "0"}),
     ("StreamAlarm", {'farshore_stream_alarm{kind="MOVED",account="APP",stream="ORDERS"}': "1"}),
     ("RpoExceeded", {"farshore_loss_rpo_seconds": "301"}),
     ("MirrorLagging", {f"farshore_mirror_lag_seconds{MIRROR}": "181"}),
