@@ -88,6 +88,23 @@ def acknowledge_harm(responder, _step, line):
     return None if line and shlex.split(line)[1] == "acknowledge" and not responder.expects_harm else line
 
 
+def delete_mirror_of_run(responder, step, line):
+    """Across domains a run makes a new mirror in place of the old origin, and the observer deletes only its own."""
+    site, match = responder.site, re.search(r"find out why (\w+) was deleted", step["text"])
+    if site.is_one_namespace or line or not match or match[1] not in (entry["name"] for entry in site.tenants.in_state("deleted")):
+        return line
+    name = match[1]
+    for region in site.tenants.locate()[name].mirrors:
+        if "farshore.auto" not in site.info(name, region)["config"].get("metadata", {}):
+            site.note(f"the mirror of {name} in {region} is not the observer's, and is deleted")
+            site.request("$JS.API.STREAM.DELETE." + name, region=region)
+            config, token = site.info("FARSHORE_PAIRS", region)["config"], name.removeprefix("KV_").lower()
+            config["subjects"] = [subject for subject in config["subjects"] if token not in subject.lower().split(".")]
+            site.ask("STREAM.UPDATE.FARSHORE_PAIRS", config, region)
+            responder.progressed = time.monotonic()
+    return line
+
+
 def move_stranded(responder, step, line):
     """As in "move X out of west". G63 then asks to restart the clients of that stream, which follow() does."""
     if line or not (match := re.match(r"run `(farshore plan switchover .*--streams (\w+)[^`]*)`", step["cost"] or "")):
@@ -98,7 +115,7 @@ def move_stranded(responder, step, line):
 
 
 # Each gets NEXT and its command, and returns the command to paste.
-CHORES = (import_exports, restart_server, restart_outsider, leave_to_observer, acknowledge_harm, move_stranded)
+CHORES = (import_exports, restart_server, restart_outsider, leave_to_observer, acknowledge_harm, delete_mirror_of_run, move_stranded)
 
 
 class Responder:
