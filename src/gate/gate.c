@@ -43,7 +43,7 @@ struct gate {
 static bool awaits_snapshot(const struct gate *gate)
 {
     const struct gate_replies *replies = &gate->replies;
-    bool is_recent = gate->store.lacks_mirror; /* only those mirrors tell when the run ended */
+    bool is_recent = gate->store.lacks_mirror; /* only those mirrors show when the run ended */
     for (size_t i = 0; i < replies->mirror_count; i++) {
         is_recent =
             is_recent || replies->mirrors[i].created_ns > replies->leader_time_ns - SNAPSHOT_NS;

@@ -51,7 +51,7 @@ static enum fs_status check_grant(struct gate_store *store,
     struct grant grant = {.account = store->record_account};
     if (grant.account == NULL) {
         return err_set(err, ST_AGAIN,
-                       "it cannot tell which account holds the lock; set gate.lock_account in its "
+                       "the account of the lock is unknown to it; set gate.lock_account in its "
                        "configuration, and give it the key of an encrypted store");
     }
     if (store->meta[0] != '\0' && digest_hex(request, strlen(request), grant.digest)) {

@@ -254,7 +254,8 @@ static void put_gate_section(const struct config *config, struct strbuf *out, st
                    "# gate.lock_account is missing: the lock's account could not be queried.\n");
         (void)err_set(warning, ST_NOT_FOUND,
                       "gate.lock_account is left out, so a stream " REPLACED_STREAM
-                      " in a second account would put the gates in doubt. Repeat the command once "
+                      " in a second account would keep the gates from verifying a failover's "
+                      "record. Repeat the command once "
                       "the first nats.operator.app login works: %.250s",
                       why.text);
     }

@@ -424,7 +424,7 @@ static enum fs_status try_adoption(struct lock *whole, const char *stream, struc
 }
 
 /* Servers that have just returned give a new stream the old folder of its name, with the value of
- * whoever held the lock when they died. No step can run until that has expired. */
+ * the run that held the lock when they died. No step can run until that has expired. */
 enum fs_status lock_adopt_stream(struct lock *whole, const char *stream, struct err *err)
 {
     struct err why = {0};

@@ -172,7 +172,7 @@ static bool is_before_2_10(struct step_ctx *ctx)
 }
 
 /* Scale the mirror from one replica to the planned number. A new follower that finds a false cycle
- * tells nobody and never joins, so on old servers the promoted stream's config is resent first. */
+ * reports no error and never joins, so on old servers the promoted stream's config is resent first. */
 static enum fs_status add_replicas(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     char subject[STEP_SUBJECT_BYTES];

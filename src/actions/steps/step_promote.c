@@ -514,7 +514,7 @@ static enum fs_status settle_overlap(struct step_ctx *ctx, struct api_reply *rep
  * Before 2.15, a server that restarts replays the stream's creation as a mirror. That stops the stream,
  * which then runs for a moment without its consumers, and an interest stream with one replica drops
  * what it acknowledges. An equal create replaces that entry of the meta log, and changes nothing else.
- * The retention does not tell, because a reclaimed stream gets it later.
+ * It is sent for any retention, because a reclaimed stream gets its own only later.
  */
 static void declare_again(struct step_ctx *ctx, struct json_span info)
 {
