@@ -7,6 +7,8 @@ target_compile_options(fs_flags INTERFACE
     -Wstrict-prototypes -Wmissing-prototypes -Wold-style-definition -Wpointer-arith
     -Wwrite-strings -Wcast-qual -Wvla -Wswitch-enum -Wnull-dereference -Wdouble-promotion
     -fno-common -fstack-protector-strong -fPIE)
+# A failed assertion names its file from the root of the source, so that no program has a path of its builder.
+target_compile_options(fs_flags INTERFACE -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
     target_compile_options(fs_flags INTERFACE -Wlogical-op -Wduplicated-cond -Wduplicated-branches
                                               -fstack-clash-protection)
@@ -24,7 +26,7 @@ if(FS_SANITIZE)
     target_compile_options(fs_flags INTERFACE -fsanitize=${FS_SANITIZE} -fno-omit-frame-pointer
                                               -fno-sanitize-recover=all -g1)
     target_link_options(fs_flags INTERFACE -fsanitize=${FS_SANITIZE})
-else()
+elseif(NOT FS_STATIC) # musl does not implement it
     string(APPEND CMAKE_C_FLAGS_RELEASE " -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2")
 endif()
 if(FS_FUZZ)

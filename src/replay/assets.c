@@ -43,19 +43,6 @@ static const struct builtin *find_builtin(enum asset_kind kind, const char *name
     return nth_builtin(kind, n);
 }
 
-/* The source tree, for a program that runs from its build folder; else "". */
-static const char *source_folder(void)
-{
-#if defined(FARSHORE_BUILD_DIR) && defined(FARSHORE_SOURCE_DIR)
-    char self[FILE_PATH_BYTES];
-    if (system_program_path(self) &&
-        strncmp(self, FARSHORE_BUILD_DIR "/", sizeof(FARSHORE_BUILD_DIR)) == 0) {
-        return FARSHORE_SOURCE_DIR;
-    }
-#endif
-    return "";
-}
-
 /* Relative to the executable if that folder exists, else the configured install path. */
 static int installed_folder(const char *name, char *out, size_t out_bytes)
 {
@@ -76,7 +63,6 @@ static bool asset_folder(enum asset_kind kind, size_t n, char *out, size_t out_b
 {
     const char *xdg = getenv("XDG_CONFIG_HOME");
     const char *home = getenv("HOME");
-    const char *source = source_folder();
     int length = -1;
     size_t at = 0;
     if (xdg != NULL && xdg[0] == '/') {
@@ -87,9 +73,6 @@ static bool asset_folder(enum asset_kind kind, size_t n, char *out, size_t out_b
         if (n == at++) {
             length = snprintf(out, out_bytes, "%s/.config/farshore/%s", home, folder_names[kind]);
         }
-    }
-    if (source[0] != '\0' && n == at++) {
-        length = snprintf(out, out_bytes, "%s/%s", source, folder_names[kind]);
     }
     if (n == at) {
         length = installed_folder(folder_names[kind], out, out_bytes);

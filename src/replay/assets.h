@@ -1,8 +1,8 @@
 /*
  * assets.h - themes and keymaps by name or path.
  *
- * A name is looked for in $XDG_CONFIG_HOME/farshore/<kind>, the installed share folder, and the
- * source tree when the program runs from its build; the shipped ones are also built in.
+ * A name is looked for in $XDG_CONFIG_HOME/farshore/<kind>, and then in the installed share
+ * folder. The shipped ones are also built in.
  */
 #ifndef FARSHORE_REPLAY_ASSETS_H
 #define FARSHORE_REPLAY_ASSETS_H

@@ -438,6 +438,15 @@ static bool is_unanswered(natsStatus status, int64_t took_ns)
            (status == NATS_TIMEOUT && has_failed_in("_sendConnect"));
 }
 
+#ifdef FS_STATIC
+/* musl's resolver differs from glibc's and Go's, so a name can work for other programs only. */
+#define RESOLVER_HINT                                                                              \
+    ". If other programs resolve it, write the full name: the static farshore adds no search "     \
+    "domain to a name with a dot, and takes the first reply of any name server"
+#else
+#define RESOLVER_HINT ""
+#endif
+
 /*
  * nats.c reports a failed lookup like a refused connection, so the names are looked up again, up to
  * the first that resolves or that the resolver gives no answer for. This blocks, as the dial did.
@@ -461,7 +470,8 @@ static bool explain_unresolved(const struct nats_conn *conn, struct err *err)
             return false;
         }
     }
-    err_set(err, ST_REFUSED, "cannot resolve the host name %s: %s", host, gai_strerror(problem));
+    err_set(err, ST_REFUSED, "cannot resolve the host name %s: %s" RESOLVER_HINT, host,
+            gai_strerror(problem));
     return problem != 0;
 }
 

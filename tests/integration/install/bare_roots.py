@@ -78,6 +78,7 @@ def static_files() -> None:
         for arch, program in itertools.product(("amd64", "arm64"), ("farshore", "farshore-lab")):
             (file,) = [file for file in files if re.fullmatch(rf"{program}-[\d.]+-linux-{arch}", file.name)]
             assert (file.parent / f"image/{arch}.tar").is_file(), f"the image's context lacks {arch}"
+            assert any(other.name.endswith(f"-{arch}.cdx.json") for other in files), f"there is no SBOM for {arch}"
             if arch == NATIVE:
                 shutil.copy(file, root.path / "usr/local/bin" / program)
         assert "LICENSES.txt" in [file.name for file in files], files

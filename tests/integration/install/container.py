@@ -3,11 +3,13 @@
 Usage: container.py
 With FARSHORE_TEST_SCREENS=FOLDER, the screens are saved there with their colours.
 """
+import json
 import os
 import pathlib
 import re
 import shlex
 import signal
+import subprocess
 import tempfile
 import urllib.request
 
@@ -35,6 +37,17 @@ def contents(folder):
         check("every user can write to /tmp", (image.root / "tmp").stat().st_mode & 0o7777 == 0o1777)
         check("it has a CA bundle", (image.root / "etc/ssl/certs/ca-certificates.crt").read_text().count("BEGIN CERTIFICATE") > 50)
         check("it has the licences", "OpenSSL" in (image.root / "usr/share/doc/farshore/LICENSES.txt").read_text())
+        sbom = json.loads((image.root / "usr/share/doc/farshore/sbom.cdx.json").read_text())
+        (version,) = [component["version"] for component in sbom["components"] if component["name"] == "openssl"]
+        listed = subprocess.check_output(["dpkg-query", "--admindir", admin_folder(image, folder), "--show", "openssl"], text=True)
+        check("its package database has the linked OpenSSL", listed.split() == ["openssl", version], listed)
+
+
+def admin_folder(image, folder):
+    """dpkg reads one file, where scanners also read the files of status.d."""
+    admin = pathlib.Path(tempfile.mkdtemp(dir=folder))
+    (admin / "status").write_text("\n".join(path.read_text() for path in (image.root / "var/lib/dpkg/status.d").iterdir()))
+    return admin
 
 
 def get(path):

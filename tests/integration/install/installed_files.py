@@ -57,12 +57,19 @@ def check_relocated(prefix: pathlib.Path) -> None:
     assert f"{before}ExecStart=/" in printed and printed.endswith(f"/farshore{after}"), printed
 
 
+def check_no_builder_path(prefix: pathlib.Path, *folders: pathlib.Path) -> None:
+    for program in (prefix / "bin").iterdir():
+        found = [str(folder) for folder in folders if f"{folder}/".encode() in program.read_bytes()]
+        assert not found, f"{program.name} contains {found}"
+
+
 def main() -> None:
     cmake, build = sys.argv[1:]
     with tempfile.TemporaryDirectory(prefix="farshore-install-") as prefix:
-        subprocess.run([cmake, "--install", build, "--prefix", prefix], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([cmake, "--install", build, "--prefix", prefix, "--strip"], check=True, stdout=subprocess.DEVNULL)
         check_installation(pathlib.Path(prefix))
         check_relocated(pathlib.Path(prefix))
+        check_no_builder_path(pathlib.Path(prefix), pathlib.Path(__file__).resolve().parents[3], pathlib.Path(build))
 
 
 if __name__ == "__main__":

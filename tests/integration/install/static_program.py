@@ -151,6 +151,9 @@ def dns():
         files = {"/etc/resolv.conf": "nameserver 127.0.0.1\noptions timeout:1\n", BUNDLES["Debian"]: services.ca}
         with server:
             services.expect("names are resolved through DNS", "^up$", files)
+            searching = {**files, "/etc/resolv.conf": files["/etc/resolv.conf"] + "search test\n"}
+            result = services.connect(searching, domain=".corp")
+            check("a name with a dot gets no search domain, and the error says so", "write the full name" in result, result)
             for name in ("nats", "hooks"):
                 server.change(f"{name}.corp.test.", "A" if name == "nats" else "CNAME", [])
             services.expect("a deleted name is not", "resolv", files)

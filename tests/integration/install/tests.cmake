@@ -1,5 +1,6 @@
 fs_lab_test(bare_roots bare_roots.py PARTS FULL_ONLY TIMEOUT 5400)
 fs_lab_test(container container.py PARTS STATIC FULL_ONLY)
+fs_lab_test(rebuild rebuild.py STATIC FULL_ONLY TIMEOUT 3600)
 fs_lab_test(static_program static_program.py PARTS STATIC FULL_ONLY)
 fs_lab_test(tls_load tls_load.py RUNS farshore PARTS EXTENDED release:copy@2.9)
 fs_lab_test(tls_load_static tls_load.py RUNS static PARTS STATIC FULL_ONLY FULL release:copy@2.9)
@@ -7,4 +8,6 @@ fs_lab_test(tls_load_static tls_load.py RUNS static PARTS STATIC FULL_ONLY FULL 
 if(NOT FS_SANITIZE)
     add_test(NAME installed_files COMMAND ${FS_RUN} ${CMAKE_CURRENT_LIST_DIR}/installed_files.py ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR})
     set_tests_properties(installed_files PROPERTIES LABELS unit TIMEOUT 120)
+    add_test(NAME release_sources COMMAND ${FS_RUN} ${CMAKE_CURRENT_LIST_DIR}/release_sources.py)
+    set_tests_properties(release_sources PROPERTIES LABELS unit TIMEOUT 120)
 endif()
