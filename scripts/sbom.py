@@ -16,7 +16,7 @@ from collections.abc import Iterable
 from typing import Any
 
 DEBIAN_RELEASE = 13  # of the source packages; scripts/static-libraries calls it by its code name
-# These values become arguments and file names in scripts/static-libraries.
+# These values become arguments and file names in the script that builds the libraries.
 PATTERNS = {"kind": r"source|tool", "name": r"[a-z0-9][a-z0-9+.-]+", "version": r"[0-9][A-Za-z0-9.+~:-]*", "sha256": r"([0-9a-f]{64})?"}
 
 

@@ -1,6 +1,6 @@
 """The part of a `type: exec` DNS provider that does not depend on the DNS service.
 
-Subclass Zone and pass it to serve(). The protocol is in docs/FORMATS.md, "Exec provider".
+Subclass Zone and pass it to serve(). The protocol is in docs/reference/formats.md, "Exec provider".
 """
 import abc
 import ipaddress

@@ -1,4 +1,4 @@
-# Prometheus alert rules for the metrics of `farshore observe --listen`. See docs/MONITORING.md.
+# Prometheus alert rules for the metrics of `farshore observe --listen`. See docs/tasks/monitoring.md.
 #
 # A state is exported as a number, and the HELP line of its metric lists the codes.
 # Each `runbook` is a page of farshore's documentation.
@@ -13,7 +13,7 @@ groups:
         annotations:
           summary: 'Region {{ $labels.region }} ({{ $labels.role }}) is down.'
           description: 'Run "farshore status" for the evidence, the loss and the next step.'
-          runbook: docs/RUNBOOK.md#2-decide
+          runbook: docs/on-call/runbook.md#2-decide
 
       # 2 is SUSPECT.
       - alert: FarshoreRegionSuspect
@@ -24,7 +24,7 @@ groups:
         annotations:
           summary: 'Region {{ $labels.region }} is silent, but not yet confirmed down.'
           description: 'Wait for the hold to pass. Do not fail over yet.'
-          runbook: docs/RUNBOOK.md#1-look
+          runbook: docs/on-call/runbook.md#1-look
 
       # 4 is PARTITION.
       - alert: FarshoreRegionPartitioned
@@ -35,7 +35,7 @@ groups:
         annotations:
           summary: 'Region {{ $labels.region }} is alive, but cut off from the other regions.'
           description: 'Repair the link. A failover would cause split brain.'
-          runbook: docs/RUNBOOK.md#1-look
+          runbook: docs/on-call/runbook.md#1-look
 
       # 3 is FLAPPING.
       - alert: FarshoreRegionFlapping
@@ -46,7 +46,7 @@ groups:
         annotations:
           summary: 'Region {{ $labels.region }} fails and recovers repeatedly.'
           description: 'Check its network links before you decide on a failover.'
-          runbook: docs/CONCEPTS.md#verdicts
+          runbook: docs/reference/concepts.md#verdicts
 
       # 5 is UNREACHABLE-FROM-HERE, and 8 is UNKNOWN. A blind observer has its own alert.
       - alert: FarshoreRegionUnreachable
@@ -59,7 +59,7 @@ groups:
         annotations:
           summary: 'The observer cannot see region {{ $labels.region }}.'
           description: "Check the observer's network and credentials. Do not fail over."
-          runbook: docs/RUNBOOK.md#1-look
+          runbook: docs/on-call/runbook.md#1-look
 
       # 1 is DEGRADED.
       - alert: FarshoreRegionDegraded
@@ -70,7 +70,7 @@ groups:
         annotations:
           summary: 'Region {{ $labels.region }} is degraded.'
           description: 'Run "farshore status" to see which server, link or probe fails.'
-          runbook: docs/CONCEPTS.md#verdicts
+          runbook: docs/reference/concepts.md#verdicts
 
       # 1 to 3 are no responders, timeout and error. One region that accepts the write is enough,
       # if its result is recent: the last result through a dead region stays.
@@ -84,7 +84,7 @@ groups:
         annotations:
           summary: 'No region accepts writes to {{ $labels.subject }}.'
           description: 'The write probe fails through every region.'
-          runbook: docs/RUNBOOK.md#1-look
+          runbook: docs/on-call/runbook.md#1-look
 
   - name: farshore-jetstream
     rules:
@@ -98,7 +98,7 @@ groups:
         annotations:
           summary: 'The JetStream meta group has no quorum.'
           description: 'Streams and consumers cannot be created or changed, so no mirror can be promoted.'
-          runbook: docs/CONCEPTS.md#servers-links-and-the-meta-group
+          runbook: docs/reference/concepts.md#servers-links-and-the-meta-group
 
       - alert: FarshoreMetaQuorumAtRisk
         expr: |
@@ -110,7 +110,7 @@ groups:
         annotations:
           summary: 'The meta group would lose its quorum with region {{ $labels.region }}.'
           description: 'Start the servers that are down, or add an arbiter in a third region.'
-          runbook: docs/CONCEPTS.md#servers-links-and-the-meta-group
+          runbook: docs/reference/concepts.md#servers-links-and-the-meta-group
 
       # Only a stretch cluster has this metric.
       - alert: FarshoreStreamsWithoutQuorum
@@ -121,7 +121,7 @@ groups:
         annotations:
           summary: 'Streams without a quorum: {{ $value }}.'
           description: 'These streams accept no writes until enough of their replicas are back.'
-          runbook: docs/TOPOLOGIES.md
+          runbook: docs/tasks/topologies.md
 
       - alert: FarshoreTwoWriters
         expr: farshore_stream_alarm{kind="TWO WRITERS"} == 1
@@ -130,7 +130,7 @@ groups:
         annotations:
           summary: '{{ $labels.stream }} in account {{ $labels.account }} had two writers when a region returned.'
           description: 'A lock may have had two holders. Restart the applications that hold locks there.'
-          runbook: docs/RETURN.md#the-harm-of-a-return
+          runbook: docs/on-call/symptoms.md#the-harm-of-a-return
 
       - alert: FarshoreJobsTaken
         expr: farshore_stream_alarm{kind="JOBS TAKEN"} == 1
@@ -139,7 +139,7 @@ groups:
         annotations:
           summary: 'The mirror of work queue {{ $labels.stream }} in account {{ $labels.account }} has taken jobs.'
           description: 'No worker gets those jobs. Run "farshore status" for the commands that return them.'
-          runbook: docs/OPERATIONS.md#jobs-that-a-mirror-took
+          runbook: docs/tasks/repair.md#jobs-that-a-mirror-took
 
       - alert: FarshoreStreamAlarm
         expr: farshore_stream_alarm{kind!~"TWO WRITERS|JOBS TAKEN"} == 1
@@ -149,7 +149,7 @@ groups:
         annotations:
           summary: 'Stream {{ $labels.stream }} in account {{ $labels.account }} has the alarm {{ $labels.kind }}.'
           description: 'Run "farshore status" for the details.'
-          runbook: docs/CONCEPTS.md#stream-alarms
+          runbook: docs/on-call/symptoms.md#stream-alarms
 
   - name: farshore-replication
     rules:
@@ -162,7 +162,7 @@ groups:
         annotations:
           summary: 'A failover would lose {{ $value | humanizeDuration }} of messages, more than the RPO.'
           description: 'Run "farshore status" to see which mirrors lag.'
-          runbook: docs/CONCEPTS.md#loss
+          runbook: docs/reference/concepts.md#loss
 
       # The limit is objectives.lag_warn in farshore's configuration.
       - alert: FarshoreMirrorLagging
@@ -175,7 +175,7 @@ groups:
         annotations:
           summary: 'Mirror {{ $labels.stream }} in account {{ $labels.account }} lags by {{ $value | humanizeDuration }}.'
           description: 'Check the link between the regions, and the load on the standby.'
-          runbook: docs/CONCEPTS.md#mirrors-and-true-lag
+          runbook: docs/reference/concepts.md#mirrors-and-true-lag
 
       # 2 is STALLED, and 3 is ASLEEP (in its reconnect back-off).
       - alert: FarshoreMirrorStalled
@@ -186,7 +186,7 @@ groups:
         annotations:
           summary: 'Mirror {{ $labels.stream }} in account {{ $labels.account }} is not replicating.'
           description: 'Check the link and the disks of the standby. "farshore plan nudge" ends a back-off.'
-          runbook: docs/CONCEPTS.md#mirrors-and-true-lag
+          runbook: docs/reference/concepts.md#mirrors-and-true-lag
 
       # 2 is STALLED, and 3 is ASLEEP.
       - alert: FarshoreSourceStalled
@@ -197,7 +197,7 @@ groups:
         annotations:
           summary: 'Stream {{ $labels.stream }} receives nothing from its source {{ $labels.origin }}.'
           description: 'Check the link between the regions.'
-          runbook: docs/TOPOLOGIES.md#virtual-streams
+          runbook: docs/tasks/topologies.md#virtual-streams
 
       - alert: FarshoreStreamsWithoutMirror
         expr: farshore_streams_without_mirror > 0
@@ -207,7 +207,7 @@ groups:
         annotations:
           summary: 'Streams without a mirror in the standby: {{ $value }}.'
           description: 'Create the mirrors, or list the streams in objectives.accept_loss.'
-          runbook: docs/SETUP.md#mirrors
+          runbook: docs/tasks/mirrors.md#mirrors
 
       - alert: FarshoreLossUnknown
         expr: farshore_loss_unknown_mirrors > 0
@@ -217,7 +217,7 @@ groups:
         annotations:
           summary: 'Mirrors whose loss is unknown: {{ $value }}.'
           description: 'The RPO alert does not cover these mirrors.'
-          runbook: docs/CONCEPTS.md#loss
+          runbook: docs/reference/concepts.md#loss
 
   - name: farshore-failover
     rules:
@@ -229,7 +229,7 @@ groups:
         annotations:
           summary: 'Split brain: region {{ $labels.region }} still serves streams that were failed over.'
           description: 'Keep clients away from the region, and run "farshore status".'
-          runbook: docs/RUNBOOK.md#4-the-old-region-returns
+          runbook: docs/on-call/runbook.md#4-the-old-region-returns
 
       - alert: FarshoreSplitBrainWrites
         expr: farshore_region_moved_strays_messages > 0
@@ -238,7 +238,7 @@ groups:
         annotations:
           summary: 'Writes that region {{ $labels.region }} accepted after the failover: {{ $value }}.'
           description: 'These messages exist only in that region. Run "farshore plan reconcile".'
-          runbook: docs/OPERATIONS.md#reconcile
+          runbook: docs/tasks/reconcile.md#reconcile
 
       - alert: FarshoreWatcherDown
         expr: farshore_watcher_up == 0
@@ -248,7 +248,7 @@ groups:
         annotations:
           summary: 'The watcher of server {{ $labels.server }} is dead or hung.'
           description: 'Its links can fill the disk. Restart "farshore gate watch" beside that server.'
-          runbook: docs/RETURN.md#a-dead-or-hung-watcher
+          runbook: docs/tasks/gates.md#a-dead-or-hung-watcher
 
       # 4 is UNSERVED.
       - alert: FarshoreFencedNotPromoted
@@ -259,7 +259,7 @@ groups:
         annotations:
           summary: 'Streams of region {{ $labels.region }} are fenced, and no mirror has taken over.'
           description: 'Writes to these streams fail. Resume the run, or unfence the streams.'
-          runbook: docs/RUNBOOK.md#a-run-stopped
+          runbook: docs/on-call/symptoms.md#a-run-stopped
 
   - name: farshore-dns
     rules:
@@ -272,7 +272,7 @@ groups:
         annotations:
           summary: 'DNS record {{ $labels.name }} points at region {{ $labels.region }}, which is down.'
           description: 'Fail over the streams, and then flip DNS.'
-          runbook: docs/RUNBOOK.md#3-fail-over
+          runbook: docs/on-call/runbook.md#3-fail-over
 
       # A run moves the streams shortly before DNS.
       - alert: FarshoreDnsNoWrites
@@ -283,7 +283,7 @@ groups:
         annotations:
           summary: 'DNS record {{ $labels.name }} sends clients to a region that accepts no writes.'
           description: 'Run "farshore status" for the cause and the next step.'
-          runbook: docs/DNS.md#clients-without-writes
+          runbook: docs/tasks/dns.md#clients-without-writes
 
       # 4 is EMPTY.
       - alert: FarshoreDnsRecordMissing
@@ -294,7 +294,7 @@ groups:
         annotations:
           summary: 'DNS record {{ $labels.name }} ({{ $labels.type }}) is missing from an authoritative server.'
           description: 'Restore the record.'
-          runbook: docs/DNS.md#states
+          runbook: docs/tasks/dns.md#states
 
       # 1 is a warning, and 3 is unknown.
       - alert: FarshoreDnsRecordUnhealthy
@@ -305,7 +305,7 @@ groups:
         annotations:
           summary: 'DNS record {{ $labels.name }} is inconsistent, points at an unhealthy region, or cannot be read.'
           description: 'Run "farshore status" for the answers of each server.'
-          runbook: docs/DNS.md#states
+          runbook: docs/tasks/dns.md#states
 
   - name: farshore-kubernetes
     rules:
@@ -318,7 +318,7 @@ groups:
         annotations:
           summary: 'The Kubernetes API server of region {{ $labels.region }} is not ready or does not respond.'
           description: 'Repair the control plane. A failover cannot scale the workloads of this region.'
-          runbook: docs/KUBERNETES.md#the-api-server-in-the-verdict
+          runbook: docs/tasks/kubernetes.md#the-api-server-in-the-verdict
 
       - alert: FarshoreKubernetesNodesNotReady
         expr: farshore_kubernetes_status{part="nodes"} == 1 or farshore_kubernetes_status{part="nodes"} == 2
@@ -328,7 +328,7 @@ groups:
         annotations:
           summary: 'Region {{ $labels.region }} has nodes that are not ready, or only cordoned nodes.'
           description: 'Run "kubectl get nodes" in that cluster.'
-          runbook: docs/KUBERNETES.md#findings
+          runbook: docs/tasks/kubernetes.md#findings
 
       - alert: FarshoreKubernetesWorkloadsUnhealthy
         expr: farshore_kubernetes_status{part=~"workloads|gateways"} == 1
@@ -338,7 +338,7 @@ groups:
         annotations:
           summary: 'Workloads or gateways in region {{ $labels.region }} are not ready, or differ from those of the primary.'
           description: 'Run "farshore check" for the details.'
-          runbook: docs/KUBERNETES.md#workloads
+          runbook: docs/tasks/kubernetes.md#workloads
 
       - alert: FarshoreKubernetesBackupUnhealthy
         expr: farshore_kubernetes_status{part="velero"} == 1
@@ -348,7 +348,7 @@ groups:
         annotations:
           summary: 'In region {{ $labels.region }}, the last Velero backup is too old, has failed or is not visible.'
           description: 'Run "farshore check" for the details.'
-          runbook: docs/KUBERNETES.md#velero
+          runbook: docs/tasks/kubernetes.md#velero
 
       - alert: FarshoreKubernetesArgoCdUnhealthy
         expr: farshore_kubernetes_status{part="argocd"} == 1
@@ -358,7 +358,7 @@ groups:
         annotations:
           summary: 'Argo CD in region {{ $labels.region }} is out of sync, unhealthy, paused or at another revision.'
           description: 'Run "farshore check" for the details.'
-          runbook: docs/KUBERNETES.md#argo-cd
+          runbook: docs/tasks/kubernetes.md#argo-cd
 
       - alert: FarshoreKubernetesSecretsUnhealthy
         expr: farshore_kubernetes_status{part="external_secrets"} == 1
@@ -368,7 +368,7 @@ groups:
         annotations:
           summary: 'ExternalSecrets in region {{ $labels.region }} are not ready, stale or missing.'
           description: 'Run "farshore check" for the details.'
-          runbook: docs/KUBERNETES.md#external-secrets
+          runbook: docs/tasks/kubernetes.md#external-secrets
 
       # One alert for each cluster, and none while FarshoreKubernetesApiDown explains it.
       - alert: FarshoreKubernetesUnknown
@@ -381,7 +381,7 @@ groups:
         annotations:
           summary: 'The observer cannot read all of the Kubernetes cluster of region {{ $labels.region }}.'
           description: 'Run "farshore status" for the reason, and compare the roles with "farshore config rbac".'
-          runbook: docs/KUBERNETES.md#ages-and-failed-lists
+          runbook: docs/tasks/kubernetes.md#ages-and-failed-lists
 
   - name: farshore-observer
     rules:
@@ -396,7 +396,7 @@ groups:
         annotations:
           summary: 'No farshore observer reports{{ with $labels.config }} for {{ . }}{{ end }}.'
           description: 'The other farshore alerts cannot fire. Check the service and its scrape target.'
-          runbook: docs/SETUP.md#the-observer
+          runbook: docs/tasks/observer.md#the-observer
 
       # 7 is BLIND.
       - alert: FarshoreObserverBlind
@@ -407,7 +407,7 @@ groups:
         annotations:
           summary: 'The observer has lost its own network, so the state of every region is unknown.'
           description: "Check the observer's network. Do not fail over."
-          runbook: docs/RUNBOOK.md#1-look
+          runbook: docs/on-call/runbook.md#1-look
 
       # 3 is ALIVE.
       - alert: FarshoreObserverNotSaving
@@ -418,7 +418,7 @@ groups:
         annotations:
           summary: 'No observer saves the state that a failover needs.'
           description: 'Check the standby, the bucket FARSHORE_STATE and the observe login with "farshore check".'
-          runbook: docs/SETUP.md#the-observer
+          runbook: docs/tasks/observer.md#the-observer
 
       # 3 is FAILING.
       - alert: FarshoreObserverNotRecording
@@ -429,7 +429,7 @@ groups:
         annotations:
           summary: 'The observer cannot write its recording.'
           description: 'Check the free space and the permissions of recording.folder.'
-          runbook: docs/SETUP.md#the-observer
+          runbook: docs/tasks/observer.md#the-observer
 
       - alert: FarshoreObserverDroppingData
         expr: increase(farshore_dropped_events[15m]) > 0 or increase(farshore_overflow_rows[15m]) > 0
@@ -438,7 +438,7 @@ groups:
         annotations:
           summary: 'The observer has dropped data, so its view may be incomplete.'
           description: "Check that the observer has enough CPU, and that the deployment is within farshore's limits."
-          runbook: docs/SETUP.md#the-observer
+          runbook: docs/tasks/observer.md#the-observer
 
       - alert: FarshoreWebhookFailing
         expr: farshore_webhook_up == 0
@@ -448,4 +448,4 @@ groups:
         annotations:
           summary: 'The observer cannot post to the webhook {{ $labels.webhook }}.'
           description: 'Read the lines about the webhook in the output of the observer, and run "farshore notify test".'
-          runbook: docs/MONITORING.md#delivery
+          runbook: docs/tasks/monitoring.md#delivery

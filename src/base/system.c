@@ -4,7 +4,7 @@
  * Why:   one static binary runs on every Linux from 4.18 on, and a port replaces only this file.
  * Rules: a call that is newer than 4.18 has a fallback for any error, because seccomp profiles,
  *        gVisor and qemu-user refuse unknown calls with ENOSYS or EPERM.
- * See:   docs/ARCHITECTURE.md; tests/unit/base/test_system.c; proc(5)
+ * See:   docs/develop/architecture.md; tests/unit/base/test_system.c; proc(5)
  */
 #include "farshore/base/system.h"
 

@@ -3,7 +3,7 @@
  *
  * Why:   no server can report that two holders of a lock, or erased writes, have been dealt with.
  * How:   the time is stored in the state bucket. Harm that is seen later is an alarm again.
- * See:   docs/RETURN.md "The harm of a return"
+ * See:   docs/on-call/symptoms.md "The harm of a return"
  */
 #include <stdio.h>
 
@@ -100,14 +100,13 @@ static int run_acknowledge(const struct options *options)
 const struct command cmd_acknowledge = {
     .name = "acknowledge",
     .summary = "end the alarms about harm that is over",
-    .details =
-        "Lists the alarms SPLIT BRAIN, WRITES ERASED, WRITES UNKNOWN and CONSUMER STOPPED, "
-        "and ends\n"
-        "them on every machine (docs/RETURN.md). It also ends JOBS TAKEN once the queue has its\n"
-        "consumers. Later harm is an alarm again. It needs the observe login. Exit codes:\n"
-        "  0  the acknowledgement is stored\n"
-        "  2  unknown: the state bucket did not respond\n"
-        "  3  nothing was stored\n",
+    .details = "Lists the alarms SPLIT BRAIN, WRITES ERASED, WRITES UNKNOWN and CONSUMER\n"
+               "STOPPED, and ends them on every machine (docs/on-call/symptoms.md). It also\n"
+               "ends JOBS TAKEN once the queue has its consumers. Later harm is an alarm\n"
+               "again. It needs the observe login. Exit codes:\n"
+               "  0  the acknowledgement is stored\n"
+               "  2  unknown: the state bucket did not respond\n"
+               "  3  nothing was stored\n",
     .needs_config_file = true,
     .run = run_acknowledge,
 };

@@ -3,7 +3,7 @@
  *
  * Why:   the second person may be on any machine, and needs only the operator's login: no session, no
  *        journal and no lock.
- * See:   include/farshore/actions/approval.h; docs/CUSTOM-STEPS.md
+ * See:   include/farshore/actions/approval.h; docs/tasks/custom-steps.md
  */
 #include <stdio.h>
 #include <string.h>
@@ -336,8 +336,8 @@ const struct command cmd_approve = {
         "reason and the request's phrase, and lets the run continue. It needs the operator's "
         "login.\n"
         "The person who started or resumed the run can only reject or override. Your name is\n"
-        "$FARSHORE_OPERATOR, else $SUDO_USER, else your user name (docs/CUSTOM-STEPS.md). Exit "
-        "codes:\n"
+        "$FARSHORE_OPERATOR, else $SUDO_USER, else your user name (docs/tasks/custom-steps.md).\n"
+        "Exit codes:\n"
         "  0  the run acknowledged the decision; without RUN: the list is complete\n"
         "  1  the request was only shown: there was no terminal and no --confirm\n"
         "  2  unknown: the bucket or the run did not respond\n"

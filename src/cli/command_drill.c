@@ -2,7 +2,7 @@
  * command_drill.c - `farshore drill`: its options, and the files that it reads and writes.
  *
  * Rules: the command line, the configuration and both reports are checked before a lab starts.
- * See:   docs/DRILLS.md; src/drill/drill_list.c has the drills
+ * See:   docs/tasks/drills.md; src/drill/drill_list.c has the drills
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,7 +48,7 @@ static const struct option_spec own_table[] = {
      OWN(compare)},
     {"--objective", "KEY=VALUE", "set an objective, such as rpo=30s; may be repeated",
      OWN(objectives)},
-    {"--json", NULL, "print the report as JSON; see docs/FORMATS.md", OWN(json)},
+    {"--json", NULL, "print the report as JSON; see docs/reference/formats.md", OWN(json)},
     {"--server", "PATH", "the nats-server to run (default: as for `farshore lab up`)",
      OWN(lab.nats_server)},
     {"--dir", "DIR", "run the lab in this directory, and keep its logs, journals and recordings",
@@ -344,7 +344,7 @@ const struct command cmd_drill = {
         "do, unattended. It touches nothing but its lab. The report compares what it measured "
         "with\n"
         "the objectives of the configuration or of --objective. `all` runs every lab drill, and\n"
-        "`list` names the drills and their objectives. See docs/DRILLS.md.\n"
+        "`list` names the drills and their objectives. See docs/tasks/drills.md.\n"
         "Two drills use the configured deployment, after a preview and a confirmation: `canary` "
         "moves\n"
         "a stream of its own, and `streams` fails over a temporary copy of each stream. Exit "

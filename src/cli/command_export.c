@@ -3,7 +3,7 @@
  *
  * Rules: the file appears only when it is complete. An existing file is kept unless --force is
  *        given, because it may be an edited post-mortem.
- * See:   export.h; docs/FORMATS.md "Exports"
+ * See:   export.h; docs/reference/formats.md "Exports"
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -53,7 +53,7 @@ const struct option_group record_options = {
     .table = record_table, .match_rank = 2, .misplaced_rank = 5};
 
 static const struct option_spec report_table[] = {
-    {"--json", NULL, "print one JSON object; see docs/FORMATS.md", SHARED(json)},
+    {"--json", NULL, "print one JSON object; see docs/reference/formats.md", SHARED(json)},
     {"--prometheus", NULL, "print metrics in the Prometheus text format", SHARED(prometheus)},
     {"--for", "TIME",
      "how long to observe (default: at most 3s; with status --watch, until interrupted)",

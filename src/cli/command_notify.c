@@ -1,7 +1,7 @@
 /*
  * command_notify.c - `farshore notify test`: send a test message to the configured webhooks.
  *
- * See: docs/MONITORING.md
+ * See: docs/tasks/monitoring.md
  */
 #include <stdio.h>
 #include <string.h>
@@ -57,7 +57,8 @@ static int test_webhooks(const struct options *options, struct config *config)
     size_t count = config->notifications.webhooks.count;
     bool is_chosen[CONFIG_MAX_WEBHOOKS] = {false};
     if (count == 0) {
-        return command_fail(EXIT_CONFIG, "%s has no notifications.webhooks; see docs/MONITORING.md",
+        return command_fail(EXIT_CONFIG,
+                            "%s has no notifications.webhooks; see docs/tasks/monitoring.md",
                             config->path);
     }
     for (size_t k = 1; k < options->operand_count; k++) {

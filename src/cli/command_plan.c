@@ -8,7 +8,7 @@
  *        evaluated.
  * Rules: nothing is changed on any server or disk: the operator's logins only read, as in `check`.
  *        A signal ends the command without a plan.
- * See:   docs/OPERATIONS.md "Plans"
+ * See:   docs/tasks/plan-and-run.md "Plans"
  */
 #include <stdatomic.h>
 #include <stdio.h>
@@ -358,7 +358,7 @@ static const struct option_spec plan_table[] = {
      SHARED(no_keep_names)},
     {"--parallel-moves", "N", "at most N streams move at a time (default 256)",
      SHARED(parallel_moves), .range = &moves_range},
-    {"--json", NULL, "print JSON; see docs/FORMATS.md", SHARED(json)},
+    {"--json", NULL, "print JSON; see docs/reference/formats.md", SHARED(json)},
     {"--for", "TIME", "how long to observe first (default: as needed; for most verbs at most 3s)",
      SHARED(for_ns)},
     {0},
@@ -379,7 +379,7 @@ const struct command cmd_plan = {
     .arguments = "VERB",
     .summary = "preview a failover or another verb; changes nothing",
     .details = "A plan shows what the verb would do and lose, and which guards would block it\n"
-               "(docs/GUARDS.md). It ends with the command that runs it. Exit codes:\n"
+               "(docs/reference/guards.md). It ends with the command that runs it. Exit codes:\n"
                "  0  the plan would run\n"
                "  1  the plan needs waivers\n"
                "  2  a guard says STOP\n"

@@ -3,7 +3,7 @@
  *
  * How:   query, report, confirm, create, report again. Only the operator's logins are used.
  * Rules: nothing is created without --yes or a typed answer on a terminal.
- * See:   docs/SETUP.md; tests/integration/setup/setup_command.py
+ * See:   docs/start/setup.md; tests/integration/setup/setup_command.py
  */
 #include <limits.h>
 #include <stdio.h>
@@ -917,7 +917,7 @@ const struct command cmd_setup = {
         "  nack     mirrors as NACK objects: those that do not exist (missing, the default), or "
         "all\n"
         "Name a PART, as in the parentheses, to get that file alone.\n"
-        "docs/SETUP.md has the details. Exit codes:\n"
+        "docs/start/setup.md has the details. Exit codes:\n"
         "  0  nothing is missing, apart from the mirrors that are listed as skipped\n"
         "  1  something is missing, and its creation was not confirmed\n"
         "  2  something cannot be created\n"

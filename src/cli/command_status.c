@@ -4,7 +4,7 @@
  * Why:   scripts and alerting need the console's conclusions without its screen.
  * How:   a session runs on its own loop; --watch prints just before the loop sleeps.
  * Rules: a closed output ends the command quietly. The exit code reflects the final state.
- * See:   docs/FORMATS.md "Status"
+ * See:   docs/reference/formats.md "Status"
  */
 #include <stdio.h>
 

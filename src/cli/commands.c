@@ -60,9 +60,9 @@ static const struct {
     const struct command *first;
     const char *heading;
 } groups[] = {
-    {&cmd_console, "During an incident (docs/RUNBOOK.md)"},
+    {&cmd_console, "During an incident (docs/on-call/runbook.md)"},
     {&cmd_lab, "Try it, and rehearse"},
-    {&cmd_config, "Prepare a deployment (docs/SETUP.md)"},
+    {&cmd_config, "Prepare a deployment (docs/start/setup.md)"},
     {&cmd_observe, "Keep watch"},
     {&cmd_replay, "After an incident"},
     {&cmd_keymap, "Settings and help"},

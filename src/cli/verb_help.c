@@ -2,7 +2,7 @@
  * verb_help.c - the list of verbs in `plan --help`, and the page of `plan VERB --help`.
  *
  * Rules: a page describes the default mode, in which streams keep their names, and the other mode
- *        second. The first group has the verbs of docs/RUNBOOK.md, in its order.
+ *        second. The first group has the verbs of docs/on-call/runbook.md, in its order.
  * See:   verb_options.c; tests/e2e/test_words.py, which parses every example
  */
 #include "verb_help.h"
@@ -35,118 +35,119 @@ static const struct verb_page pages[] = {
      "origins are deleted for that, and a failover cannot be undone. The plan shows the messages "
      "that the standby never received. With --no-keep-names the origins are only fenced, and "
      "applications that name a stream fail until you run reclaim.",
-     .docs = "RUNBOOK.md", .example = "--from rg1 --to rg2",
-     .heading = "The verbs of the runbook (docs/RUNBOOK.md)"},
+     .docs = "on-call/runbook.md", .example = "--from rg1 --to rg2",
+     .heading = "The verbs of the runbook (docs/on-call/runbook.md)"},
     {"return",
      "Use it before the old region's servers start: without gates, they serve their old streams "
      "for some seconds. `plan return` shows the state of each server and the commands that start "
      "it safely. `run return` starts the servers only in a lab, and needs no confirmation.",
-     .docs = "RETURN.md", .example = "--region rg1"},
+     .docs = "tasks/return.md", .example = "--region rg1"},
     {"reconcile",
      "After the old region has returned, copies the messages that only it had acknowledged to the "
      "streams that took over. It reads the tail mirrors, and the folders that the gates set aside. "
      "With --no-keep-names, it reads the fenced origins.",
-     .docs = "OPERATIONS.md"},
+     .docs = "tasks/reconcile.md"},
     {"failback",
      "Reconciles, moves the streams back to the region that was failed over, and points DNS there. "
      "Applications keep working. --from is the region that was failed over. With --no-keep-names, "
      "each stream rejects writes briefly.",
-     .docs = "OPERATIONS.md", .example = "--from rg1"},
+     .docs = "tasks/fail-back.md", .example = "--from rg1"},
     {"switchover",
      "For planned maintenance. Each stream and its mirror exchange regions, and DNS follows. No "
      "message is lost, and names and consumers stay as they are. With --no-keep-names the mirrors "
      "are promoted under their own names instead, and each stream rejects writes briefly.",
-     .docs = "OPERATIONS.md", .example = "--from rg1 --to rg2"},
+     .docs = "tasks/switch-over.md", .example = "--from rg1 --to rg2"},
 
     {"demote",
      "Reconciles, and moves the mirrors to the region that was failed over, which is --from. The "
      "streams stay where they are. With --no-keep-names, the fenced origins are "
      "saved, deleted and recreated as mirrors.",
-     .docs = "OPERATIONS.md", .example = "--from rg1", .heading = "Instead of a failback"},
+     .docs = "tasks/fail-back.md", .example = "--from rg1", .heading = "Instead of a failback"},
     {"retire",
      "Deletes the streams that only the dead region has, and removes its servers from the meta "
      "group. Its unreplicated messages are lost for good. Never start those servers with their old "
      "disks afterwards.",
-     .docs = "OPERATIONS.md", .example = "--from rg1"},
+     .docs = "tasks/fail-back.md", .example = "--from rg1"},
 
     {"offline",
      "The meta leader lists a dead stream's config only once its servers are flagged offline, up "
      "to 4 minutes after a crash. This verb ends that wait, and changes no stream. You need it "
      "only if no observer saved the configs.",
-     .docs = "OPERATIONS.md", .example = "--from rg1", .heading = "Single steps of a failover"},
+     .docs = "tasks/unprepared.md", .example = "--from rg1",
+     .heading = "Single steps of a failover"},
     {"rescue",
      "Lets the remaining servers elect a meta leader without the dead region. A failover does this "
      "by itself when it is needed.",
-     .docs = "OPERATIONS.md"},
+     .docs = "tasks/fail-over.md"},
     {"fence",
      "Replaces the subjects of each origin, so that it accepts no writes when its region returns. "
      "unfence undoes a fence, so use this verb alone while you decide whether to fail over.",
-     .docs = "OPERATIONS.md", .example = "--from rg1"},
+     .docs = "tasks/fail-over.md", .example = "--from rg1"},
     {"unfence",
      "Undoes a fence. Use it if the region is back and the streams' mirrors were not promoted.",
-     .docs = "OPERATIONS.md", .example = "--from rg1"},
+     .docs = "tasks/fail-over.md", .example = "--from rg1"},
     {"reopen",
      "Announces a dead server as online, fences the streams, and withdraws the announcement. A "
      "failover does this by itself when it is needed.",
-     .docs = "OPERATIONS.md", .example = "--from rg1"},
+     .docs = "tasks/fail-over.md", .example = "--from rg1"},
     {"promote",
      "Restores writes after a fence, and cannot be undone. The promoted streams have their "
      "mirrors' names until you run reclaim; failover does both.",
-     .docs = "OPERATIONS.md", .example = "--streams ORDERS"},
+     .docs = "tasks/fail-over.md", .example = "--streams ORDERS"},
     {"consumers",
      "Each durable consumer continues after the last ack floor that the observer saved, so some "
      "messages may be delivered again. A failover does this by itself.",
-     .docs = "CLIENTS.md", .example = "--streams ORDERS"},
+     .docs = "tasks/applications.md", .example = "--streams ORDERS"},
     {"reclaim",
      "Use it after promote, or after a failover with --no-keep-names, so that applications that "
      "name a stream work again. It also fails over the KV buckets and object stores. A failover "
      "that keeps names does this by itself.",
-     .docs = "OPERATIONS.md"},
+     .docs = "tasks/without-names.md"},
     {"flip",
      "Changes the configuration's DNS records, or only those that you name, and no stream. "
      "failover, switchover and failback do this by themselves.",
-     .docs = "DNS.md", .example = "--to rg2", .operands = "[RECORD...]"},
+     .docs = "tasks/dns.md", .example = "--to rg2", .operands = "[RECORD...]"},
 
     {"repair",
      "NATS replicates no purge, message delete or changed limit to a mirror, so a failover would "
      "bring erased data back. This verb changes only the copies, never an origin. Erased messages "
      "cannot be restored.",
-     .docs = "OPERATIONS.md", .example = "--streams ORDERS",
+     .docs = "tasks/repair.md", .example = "--streams ORDERS",
      .heading = "Upkeep, while both regions are up"},
     {"nudge",
      "A mirror can stay ASLEEP for a minute after its origin returns. This verb steps down the "
      "leaders of such mirrors, and changes no stream. It cannot help a mirror with one replica.",
-     .docs = "OPERATIONS.md"},
+     .docs = "tasks/repair.md"},
     {"clear",
      "A failback or demote deletes the folders whose messages are recovered, and `farshore status` "
      "lists the others. This verb has the watchers of --from delete those. A folder that is not "
      "proved recovered needs a waiver.",
-     .docs = "RETURN.md", .example = "--from rg1 --streams ORDERS"},
+     .docs = "tasks/fail-back.md", .example = "--from rg1 --streams ORDERS"},
     {"leader",
      "Use it before maintenance, so that stopping a region does not also cost an election. Without "
      "--to, the leader leaves the region that has the streams. No stream changes.",
-     .docs = "OPERATIONS.md", .example = "--to rg2"},
+     .docs = "tasks/repair.md", .example = "--to rg2"},
 
     {"freeze",
      "Stops the controllers from undoing a failover. It pauses all their configured objects, or "
      "those that you name. unfreeze resumes them.",
-     .docs = "KUBERNETES.md", .example = "--to rg2", .operands = "[OBJECT...]",
+     .docs = "tasks/kubernetes.md", .example = "--to rg2", .operands = "[OBJECT...]",
      .heading = "Single steps in Kubernetes"},
     {"unfreeze",
      "Commit the new replica counts to Git first, because the controllers restore what Git has.",
-     .docs = "KUBERNETES.md", .example = "--to rg2", .operands = "[OBJECT...]"},
+     .docs = "tasks/kubernetes.md", .example = "--to rg2", .operands = "[OBJECT...]"},
     {"restore",
      "Restores the newest completed backup, or the one that --backup names. To undo that, delete "
      "the restored objects by hand.",
-     .docs = "KUBERNETES.md", .example = "--to rg2 --backup nightly"},
-    {"sync", "Syncs all configured Applications, or those that you name.", .docs = "KUBERNETES.md",
-     .example = "--to rg2", .operands = "[OBJECT...]"},
+     .docs = "tasks/kubernetes.md", .example = "--to rg2 --backup nightly"},
+    {"sync", "Syncs all configured Applications, or those that you name.",
+     .docs = "tasks/kubernetes.md", .example = "--to rg2", .operands = "[OBJECT...]"},
     {"secrets", "Refreshes all configured ExternalSecrets, or those that you name.",
-     .docs = "KUBERNETES.md", .example = "--to rg2", .operands = "[OBJECT...]"},
+     .docs = "tasks/kubernetes.md", .example = "--to rg2", .operands = "[OBJECT...]"},
     {"scale",
      "Scales all configured workloads, or those that you name, to their planned replicas, and "
      "waits until they are Ready. Use it to warm the standby before a failover.",
-     .docs = "KUBERNETES.md", .example = "--to rg2", .operands = "[OBJECT...]"},
+     .docs = "tasks/kubernetes.md", .example = "--to rg2", .operands = "[OBJECT...]"},
 };
 _Static_assert(ARRAY_COUNT(pages) == VERBS + 1, "every verb has a page, and so has `return`");
 

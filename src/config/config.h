@@ -6,7 +6,7 @@
  * where they come from (struct config_secret); src/config/secret.h fetches one late.
  *
  * Owner   everything hangs on the arena in struct config; config_destroy() wipes and frees it.
- * Source  docs/CONFIG.md; the tables of keys are in config_schema.c.
+ * Source  docs/reference/configuration.md; the tables of keys are in config_schema.c.
  */
 #ifndef FARSHORE_CONFIG_CONFIG_H
 #define FARSHORE_CONFIG_CONFIG_H

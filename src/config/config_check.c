@@ -4,7 +4,7 @@
  * Why:   a dangling name would otherwise be found only during a failover.
  * How:   one function per rule; each adds problems at the position of the wrong value.
  * Rules: pure. Rows may be incomplete (a member is NULL) after an earlier error.
- * See:   docs/CONFIG.md
+ * See:   docs/reference/configuration.md
  */
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
  * Rules: pure. Rows may be incomplete (a member is NULL) after an earlier error. With the defaults
  *        a probe notices a silent region within 2.5 s (interval plus timeout), in time for SUSPECT
  *        within 3 s. A timeout may be at most two intervals, because a result is stale after three.
- * See:   docs/CONFIG.md "Probes and controls"
+ * See:   docs/reference/configuration.md "Probes and controls"
  */
 #include <string.h>
 

@@ -2,7 +2,7 @@
  * config_kube.c - defaults, checks and look-ups of the `kubernetes` section.
  *
  * Rules: pure. Names are checked against Kubernetes' own rules, because they become parts of URLs.
- * See:   docs/KUBERNETES.md "Set-up"; tests/unit/config/test_config_kube.c
+ * See:   docs/tasks/kubernetes.md "Set-up"; tests/unit/config/test_config_kube.c
  */
 #include "config_kube.h"
 

@@ -3,7 +3,7 @@
  *
  * Rules: a region's own `tls`, `view`, `observe`, `operator.sys` or `operator.app` replaces the shared
  *        one whole; the two are never merged.
- * See:   docs/CONFIG.md "Logins"
+ * See:   docs/reference/configuration.md "Logins"
  */
 #include "config_login.h"
 

@@ -6,7 +6,7 @@
  *        config_cross_check() compares the keys with each other; then the problems are put into
  *        the file's order.
  * Rules: no file and no clock; variables only through the caller's function.
- * See:   docs/CONFIG.md; tests/unit/config/test_config_parse.c, tests/fuzz/fuzz_config_file.c
+ * See:   docs/reference/configuration.md; tests/unit/config/test_config_parse.c, tests/fuzz/fuzz_config_file.c
  */
 #include "config.h"
 

@@ -4,7 +4,7 @@
  * Why:   one place says what exists, so that checking, help and tests cannot disagree.
  * How:   tables from the leaves up; C needs the inner ones first.
  * Rules: a new key is one line here and one member in config_types.h.
- * See:   docs/CONFIG.md; config_parse.c walks these.
+ * See:   docs/reference/configuration.md; config_parse.c walks these.
  */
 #include "config_schema.h"
 

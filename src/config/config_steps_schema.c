@@ -1,7 +1,7 @@
 /*
  * config_steps_schema.c - the keys of failover.steps, switchover.steps and failback.steps.
  *
- * See:   config_schema.c; docs/CUSTOM-STEPS.md
+ * See:   config_schema.c; docs/tasks/custom-steps.md
  */
 #include "config_schema.h"
 #include "config_steps.h"

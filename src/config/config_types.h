@@ -2,7 +2,7 @@
  * config_types.h - what a configuration holds once it is parsed.
  *
  * Owner: everything hangs on the arena of struct config; config_destroy() wipes and frees it.
- * Source: docs/CONFIG.md; the tables of keys are in config_schema.c.
+ * Source: docs/reference/configuration.md; the tables of keys are in config_schema.c.
  */
 #ifndef FARSHORE_CONFIG_CONFIG_TYPES_H
 #define FARSHORE_CONFIG_CONFIG_TYPES_H

@@ -6,7 +6,7 @@
  *        wrong value becomes a problem and leaves its member at the default.
  * Rules: a node is read once for each alias of it; config_yaml_load() has bounded that work. The
  *        text of a secret never enters a message.
- * See:   docs/CONFIG.md; tests/unit/config/test_config_parse.c, test_config_forms.c
+ * See:   docs/reference/configuration.md; tests/unit/config/test_config_parse.c, test_config_forms.c
  */
 #include "config_walk.h"
 

@@ -7,7 +7,7 @@
  * Rules: only `config check` does this. Invalid content is an error. A missing file is only a
  *        warning for operator logins and DNS keys, since one configuration also serves machines
  *        without them. An unset variable is a warning, since a service may have it.
- * See:   config.h; docs/CONFIG.md; tests/unit/connect/test_config_reach.c
+ * See:   config.h; docs/reference/configuration.md; tests/unit/connect/test_config_reach.c
  */
 #include <ctype.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
  * Why:   secrets come from files, variables and commands, some slow; the loop must not wait.
  * How:   the region's context, its `tls` section and the login are applied in that order.
  * Rules: every text is wiped by login_forget().
- * See:   docs/CONFIG.md "Logins"
+ * See:   docs/reference/configuration.md "Logins"
  */
 #include "login.h"
 

@@ -6,7 +6,7 @@
  * How:   the loop passes each job's result to `done`, then wipes it. A timer starts the retry.
  * Rules: a job owns its login until resolved() runs. The result is moved out first, because after
  *        `done` the connection's thread may reuse that storage.
- * See:   docs/CONFIG.md "Logins"
+ * See:   docs/reference/configuration.md "Logins"
  */
 #include "logins.h"
 

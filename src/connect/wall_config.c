@@ -7,7 +7,7 @@
  *        all other logins are wiped from the configuration.
  * Rules: only contexts are read here, and a key file that an embedded key must be compared with;
  *        both are wiped at once. Excess permissions of `view` on the server are not detected.
- * See:   docs/CONFIG.md "Logins"; tests/unit/connect/test_wall_config.c
+ * See:   docs/reference/configuration.md "Logins"; tests/unit/connect/test_wall_config.c
  */
 #include "wall_config.h"
 

@@ -7,7 +7,7 @@
  *        is accessed.
  * Rules: a blocked terminal drops frames, but never delays the session's ticks. The terminal is
  *        restored on every exit path.
- * See:   docs/ARCHITECTURE.md "From a key to an action"; ui.h for the wiring
+ * See:   docs/develop/architecture.md "From a key to an action"; ui.h for the wiring
  */
 #include "console.h"
 

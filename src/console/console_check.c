@@ -4,7 +4,7 @@
  * How:   a worker surveys the servers; a second one then evaluates its facts with a copy of the model.
  * Rules: the operator's logins are never opened here, so what needs them is NOT CHECKED.
  *        Only one survey runs at a time, and the last report stays until the next is ready.
- * See:   docs/SETUP.md "Check readiness"
+ * See:   docs/tasks/check.md "Check readiness"
  */
 #include <string.h>
 #include <unistd.h>

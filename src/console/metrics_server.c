@@ -5,7 +5,7 @@
  *        that the loop runs. Scrapes share one rendered page, which bounds their CPU time and memory.
  * Rules: /healthz ignores regions, the state bucket and the disk. A restart would repair none of them,
  *        and would discard what the observer knows about a dead region.
- * See:   docs/MONITORING.md
+ * See:   docs/tasks/monitoring.md
  */
 #include "metrics_server.h"
 

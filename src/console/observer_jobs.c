@@ -3,7 +3,7 @@
  *
  * Rules: a job is a child process, whose own rules decide what is safe. The observer adds what only
  *        its long view knows: every region is OK, and no other run is open.
- * See:   observer_mirror.h; observer_objects.h; failover/run/repair_job.h; docs/CONFIG.md "Copies"
+ * See:   observer_mirror.h; observer_objects.h; failover/run/repair_job.h; docs/reference/configuration.md "Copies"
  */
 #include "observer_jobs.h"
 

@@ -1,7 +1,7 @@
 /*
  * observer_webhooks.c - feed the model to the tracker at each tick, and log webhook deliveries.
  *
- * See:   docs/MONITORING.md
+ * See:   docs/tasks/monitoring.md
  */
 #include "observer_webhooks.h"
 

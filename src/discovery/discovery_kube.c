@@ -3,7 +3,7 @@
  *
  * Rules: a cluster that does not answer is only a warning, because `config init` also runs during an
  *        outage. Only the metadata of workloads is requested.
- * See:   docs/KUBERNETES.md "Set-up"; tests/integration/kubernetes/set_up.py
+ * See:   docs/tasks/kubernetes.md "Set-up"; tests/integration/kubernetes/set_up.py
  */
 #include "discovery_kube.h"
 

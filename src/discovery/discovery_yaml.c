@@ -3,7 +3,7 @@
  *
  * Rules: no secret: a login only says where its secret is. Values from outside are
  *        written as quoted strings, and names in comments too, so that they cannot end a line.
- * See:   docs/CONFIG.md; tests/unit/discovery/test_discovery.c
+ * See:   docs/reference/configuration.md; tests/unit/discovery/test_discovery.c
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /*
  * drill_choice.c - name the drills, and choose drills and objectives from the command line.
  *
- * See: docs/DRILLS.md "Objectives"; tests/unit/drill/test_engine.c
+ * See: docs/tasks/drills.md "Objectives"; tests/unit/drill/test_engine.c
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Rules: a server without its meta state depends on the others for it. So the store is changed only
  *        while the other regions have a meta quorum by themselves.
- * See:   gate.h; docs/RETURN.md; tests/integration/keep_names/gate.py
+ * See:   gate.h; docs/tasks/gates.md; tests/integration/keep_names/gate.py
  */
 #include "gate.h"
 

@@ -5,7 +5,7 @@
  * Rules: those of an export: an incident begins with a verdict other than OK and UNKNOWN, and ends when all
  *        regions have been OK for INCIDENT_CALM_NS, or for INCIDENT_APART_NS before the next one.
  *        One that is only a run's intended effects is not counted.
- * See:   docs/FORMATS.md "Incidents"; src/report/incident/review.c
+ * See:   docs/reference/formats.md "Incidents"; src/report/incident/review.c
  */
 #include "replay_outages.h"
 

@@ -4,7 +4,7 @@
  * Why:   the console must draw before any server replies or a slow command delivers a secret.
  * How:   session_open() creates the model and the first events. session_start() opens the feeds
  *        that feed.h lists.
- * See:   docs/ARCHITECTURE.md "Threads"
+ * See:   docs/develop/architecture.md "Threads"
  */
 #include "session.h"
 

@@ -5,7 +5,7 @@
  * How:   each `observe` login becomes a connection. The probed subjects are updated at a tick if
  *        the model's subjects have changed.
  * Rules: streams that are not probed are reported once for each reason and set of names.
- * See:   include/farshore/feeds/write_probe.h; docs/CONFIG.md "Write probes"
+ * See:   include/farshore/feeds/write_probe.h; docs/reference/configuration.md "Write probes"
  */
 #include <stdio.h>
 #include <stdlib.h>

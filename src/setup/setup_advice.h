@@ -1,7 +1,7 @@
 /*
  * setup_advice.h - files that `farshore setup` prints for the user to save: users, link and unit.
  *
- * Source  docs/SETUP.md
+ * Source  docs/start/setup.md
  */
 #ifndef FARSHORE_SETUP_SETUP_ADVICE_H
 #define FARSHORE_SETUP_SETUP_ADVICE_H

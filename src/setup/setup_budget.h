@@ -4,7 +4,7 @@
  * The limits are an account's streams, file storage and memory, for each tier, and the storage and memory of
  * each region's servers. core/budget.h has the rule.
  *
- * Source  docs/CONFIG.md "The budget"
+ * Source  docs/reference/configuration.md "The budget"
  */
 #ifndef FARSHORE_SETUP_SETUP_BUDGET_H
 #define FARSHORE_SETUP_SETUP_BUDGET_H

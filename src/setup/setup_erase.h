@@ -1,7 +1,7 @@
 /*
  * setup_erase.h - erase the chunks of replaced and deleted objects from the mirrors of object stores.
  *
- * Source  docs/CONFIG.md "Object stores"
+ * Source  docs/reference/configuration.md "Object stores"
  */
 #ifndef FARSHORE_SETUP_SETUP_ERASE_H
 #define FARSHORE_SETUP_SETUP_ERASE_H

@@ -1,7 +1,7 @@
 /*
  * setup_nack.h - mirrors as Stream objects of NACK, the NATS controller for Kubernetes.
  *
- * Source  docs/KUBERNETES.md "Mirrors as NACK objects"
+ * Source  docs/tasks/kubernetes.md "Mirrors as NACK objects"
  */
 #ifndef FARSHORE_SETUP_SETUP_NACK_H
 #define FARSHORE_SETUP_SETUP_NACK_H

@@ -3,7 +3,7 @@
  *
  * Rules: the operator's subjects are those that the steps declare (core/step_subjects.h). Only what
  *        monitoring, the observer and the drills need is listed here.
- * See:   setup_permissions.h; docs/SETUP.md "Least-privilege users"
+ * See:   setup_permissions.h; docs/tasks/configure.md "Least-privilege users"
  */
 #include "setup_permissions.h"
 

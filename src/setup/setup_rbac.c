@@ -6,7 +6,7 @@
  * Rules: no Secrets, no delete and no wildcard. A Role cannot be created in a namespace that does not
  *        exist, so the rules for Velero and Argo CD are limited to their namespaces only if the
  *        configuration has a section for them.
- * See:   docs/KUBERNETES.md "Kubernetes permissions"; tests/integration/kubernetes/set_up.py
+ * See:   docs/tasks/kubernetes.md "Kubernetes permissions"; tests/integration/kubernetes/set_up.py
  */
 #include "setup_rbac.h"
 

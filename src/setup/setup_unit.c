@@ -1,7 +1,7 @@
 /*
  * setup_unit.c - print the systemd units, for hosts that have only the program.
  *
- * See: docs/INSTALL.md "systemd"
+ * See: docs/tasks/install.md "systemd"
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Rules: names and subjects come from the servers, so each is quoted for where it is written. Names of
  *        users, files and variables are built from letters and digits alone. No secret is printed.
- * See:   setup_permissions.c has the subjects, and setup_shares.c what joins the accounts; docs/SECURITY.md
+ * See:   setup_permissions.c has the subjects, and setup_shares.c what joins the accounts; docs/reference/security.md
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -415,7 +415,7 @@ static void put_home_advice(const struct advice_ctx *ctx)
         ".\n"
         "# Its users can take the lock, and change the configs and positions that a failover\n"
         "# applies to every account. An account of farshore's own is recommended: see\n"
-        "# \"The lock and the state\" in the manual's SECURITY.md. As long as applications\n"
+        "# \"The lock and the state\" in docs/reference/security.md. As long as applications\n"
         "# use this account, deny these subjects to each of their users:\n");
     put_denials(ctx);
 }

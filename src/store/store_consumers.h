@@ -8,7 +8,7 @@
 #include "store_cipher.h"
 
 /*
- * Write the member "consumers" of docs/FORMATS.md "The gate export", without those of mirrors. A
+ * Write the member "consumers" of docs/reference/formats.md "The gate export", without those of mirrors. A
  * consumer whose files cannot be read is listed as having acknowledged nothing.
  */
 void store_consumers_put(const struct store_folder *stream, struct json_out *out);

@@ -6,7 +6,7 @@
  *
  * Facts: all versions apply a stream's subject transform after the proposal, so the log has the
  *        published subject.
- * See:   docs/FORMATS.md "The gate export"; tests/unit/store/test_store.c
+ * See:   docs/reference/formats.md "The gate export"; tests/unit/store/test_store.c
  */
 #include "store_export.h"
 

@@ -13,7 +13,7 @@
 #define STORE_UNATTENDED "unattended"         /* it may lack its newest blocks */
 
 /*
- * Write docs/FORMATS.md "The gate export" for each folder under SET_ASIDE_FOLDER/streams. key is the
+ * Write docs/reference/formats.md "The gate export" for each folder under SET_ASIDE_FOLDER/streams. key is the
  * JetStream encryption key, or NULL.
  *
  * A folder that cannot be read completely is reported on stderr and makes the result a failure. All

@@ -1,5 +1,5 @@
 /*
- * payload.h - which notices a webhook gets, and the JSON of each. docs/MONITORING.md has the formats.
+ * payload.h - which notices a webhook gets, and the JSON of each. docs/tasks/monitoring.md has the formats.
  *
  * Thread: any.
  */

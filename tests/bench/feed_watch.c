@@ -5,7 +5,7 @@
  * How:   feed_watch SECONDS QUIET USER REGION=URL[,URL…]… ; QUIET 1 prints figures only, 0 each
  *        event as a JSON line.
  * Rules: a tool of the tests; not installed.
- * See:   docs/ARCHITECTURE.md "Polling"
+ * See:   docs/develop/architecture.md "Polling"
  */
 #include <stdio.h>
 #include <stdlib.h>

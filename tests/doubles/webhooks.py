@@ -6,7 +6,7 @@ PagerDuty  github.com/PagerDuty/api-schema, reference/events-v2/openapiv3.json: 
            github.com/PagerDuty/developer-docs, docs/events-API-v2: lengths, 512 KB, and deduplication.
 Slack      github.com/slackapi/python-slack-sdk: webhook/client.py for the members, models/blocks for a section's length.
            api.slack.com/docs/message-formatting for the escaping of &, < and >, and for "mrkdwn".
-generic    docs/MONITORING.md
+generic    docs/tasks/monitoring.md
 """
 import contextlib
 import dataclasses

@@ -1,4 +1,4 @@
-"""Files as editors save them, and files beyond the limits in docs/FORMATS.md. No test here connects anywhere."""
+"""Files as editors save them, and files beyond the limits in docs/reference/formats.md. No test here connects anywhere."""
 
 import os
 import resource

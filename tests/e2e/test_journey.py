@@ -1,6 +1,6 @@
 """From the death of a region to the finished failback, in an 80x24 tmux, with the next-step key and the forms' phrases alone.
 
-It follows docs/TUTORIAL.md, whose `:lab` commands it types: the link is cut before the kill, while the workload writes.
+It follows docs/start/tutorial.md, whose `:lab` commands it types: the link is cut before the kill, while the workload writes.
 The reconcile gets no file from the servers' hosts. In the end, the post-mortem is compared with the lab's ledger.
 """
 
@@ -17,7 +17,7 @@ import incident
 from incident import TIME
 from post_mortem import RATE_S, SAMPLE_S, PostMortem, range_of, read_acks
 
-FAULTS = re.findall(r"`:(lab fault [^`]+)`", (pathlib.Path(__file__).parents[2] / "docs/TUTORIAL.md").read_text(encoding="utf-8"))
+FAULTS = re.findall(r"`:(lab fault [^`]+)`", (pathlib.Path(__file__).parents[2] / "docs/start/tutorial.md").read_text(encoding="utf-8"))
 STRANDED = r"\d\+? (messages )?stranded"
 HEADLINE = r"\A.*\n.*"
 

@@ -110,7 +110,7 @@ class Metrics(Nowhere):
         self.assertGreater(compared, 5)
 
     def test_each_alert_is_documented_and_names_a_runbook_that_exists(self) -> None:
-        manual = (SOURCE / "docs/MONITORING.md").read_text()
+        manual = (SOURCE / "docs/tasks/monitoring.md").read_text()
         for alert in RULES.split("- alert: ")[1:]:
             name = alert.split()[0]
             self.assertIn(f"`{name}`", manual)

@@ -83,7 +83,7 @@ class Schema(unittest.TestCase):
         jsonschema.Draft7Validator.check_schema(self.schema)
         self.assertEqual(run(PROGRAM, "--config", str(self.path), "config", "init").returncode, 0)
         texts = [path.read_text(encoding="utf-8") for path in (self.path, *SOURCE.glob("tests/fixtures/*/every-key*.yaml"))]
-        for page in (SOURCE / "README.md", *SOURCE.glob("docs/*.md")):
+        for page in (SOURCE / "README.md", *SOURCE.glob("docs/**/*.md")):
             texts += re.findall(r"^```yaml\n(.*?)^```", page.read_text(encoding="utf-8"), flags=re.M | re.S)
         texts += re.findall(r"^\.EX\n(.*?)^\.EE", (SOURCE / "docs/farshore.yaml.5").read_text(encoding="utf-8").replace("\\-", "-"),
                             flags=re.M | re.S)

@@ -5,7 +5,7 @@ Why:   a dependency that points up or sideways is cheap to add and expensive to 
 How:   every #include of src/ and include/farshore/ is read as text and looked up in the tables
        below and in order.txt; so is every USES of an fs_module() in src/*/CMakeLists.txt. An include
        that no table knows is an error, so that a new library is decided here and not by accident.
-Rules: MODULES is the table of docs/ARCHITECTURE.md. A module with a folder in include/farshore is used
+Rules: MODULES is the table of docs/develop/architecture.md. A module with a folder in include/farshore is used
        only through that folder. calls.py holds function calls to the same order.
 Usage: layers.py ROOT        prints file:line: message for each finding; exit 1 when there is one
 """

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """links.py - every link and source path in the manual leads somewhere.
 
+So does every link that a released program prints. The pages at those old paths only forward, and nothing else may link to them.
+
 Usage: links.py ROOT    prints file:line: message for each finding; exit 1 when there is one
 """
 import pathlib
@@ -8,6 +10,8 @@ import re
 import sys
 from collections.abc import Iterator
 
+FORWARD = "# This page has moved"
+RELEASED = "tests/fixtures/released-links.txt"
 LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)")
 PATH = re.compile(r"(?<![\w/.$-])((?:src|include|tests|scripts)/[\w./-]*\w)(?![\w/.-]*[A-Z])")
 
@@ -25,16 +29,25 @@ def check_line(root: pathlib.Path, page: pathlib.Path, line: str) -> Iterator[st
             yield f"{name} does not exist"
         elif anchor and anchor not in anchors(target):
             yield f"{target.name} has no heading #{anchor}"
+        elif target.suffix == ".md" and target.read_text(encoding="utf-8").startswith(FORWARD):
+            yield f"{name} has moved; link to its new place"
     for name in PATH.findall(line):
         if not re.search("[A-Z]{4}", name) and not (root / name).exists():  # capitals are placeholders
             yield f"{name} does not exist"
 
 
+def check_released(root: pathlib.Path) -> Iterator[str]:
+    for number, line in enumerate((root / RELEASED).read_text(encoding="utf-8").splitlines(), start=1):
+        name, _, anchor = line.partition("#")
+        if name and (not (root / name).is_file() or (anchor and anchor not in anchors(root / name))):
+            yield f"{RELEASED}:{number}: {line} leads nowhere"
+
+
 def check(root: pathlib.Path) -> list[str]:
     return [f"{page.relative_to(root)}:{number}: {message}"
-            for page in sorted([*root.glob("*.md"), *root.glob("docs/*.md")])
+            for page in sorted([*root.glob("*.md"), *root.glob("docs/**/*.md")])
             for number, line in enumerate(page.read_text(encoding="utf-8").splitlines(), start=1)
-            for message in check_line(root, page, line)]
+            for message in check_line(root, page, line)] + list(check_released(root))
 
 
 def main() -> int:

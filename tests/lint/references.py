@@ -2,7 +2,7 @@
 """references.py - what comments and help texts point at is there.
 
 Why:   a comment that sends its reader to a file or section that does not exist costs more than none.
-How:   in the sources' comments and texts, docs/NAME.md (and its "Section" after it) and the paths of
+How:   in the sources' comments and texts, a page of the manual (and its "Section" after it) and the paths of
        this project are looked up; so is every file that a "See:" names.
 Usage: references.py ROOT    prints file:line: message for each finding; exit 1 when there is one
 """
@@ -10,9 +10,11 @@ import pathlib
 import re
 import sys
 
+from links import FORWARD
+
 FOLDERS = ("cmake", "include", "scripts", "src", "tests")
 SUFFIXES = (".c", ".h", ".cmake", ".py", ".sh", ".txt", "")
-DOC = re.compile(r'\b((?:docs/)?[A-Z][A-Z-]{2,}\.md)(?:(?:,)? "([^"\n]+)")?')
+DOC = re.compile(r'(?<![\w/-])(docs/[\w/-]+\.md|[A-Z][A-Z-]{2,}\.md)(?:(?:,)? \\?"([^"\\\n]+)\\?")?')
 PATH = re.compile(r"(?<![\w/.$}~-])((?:src|include|tests|scripts|cmake|docs|keymaps|themes)"
                   r"/[\w./-]*\w\.(?:c|h|py|md|txt|cmake|yaml|conf))\b")
 SCRIPT = re.compile(r"(?<![\w/.$}~-])(scripts/[a-z-]+)\b(?![./])")
@@ -25,18 +27,13 @@ def sections(path):
     return {match.strip().strip("`") for match in re.findall(r"^#+ (.*)$", text, flags=re.M)}
 
 
-def find_doc(root, name):
-    for path in (root / name, root / "docs" / pathlib.Path(name).name):
-        if path.is_file():
-            return path
-    return None
-
-
 def check_line(root, path, line, names):
     for name, section in DOC.findall(line):
-        doc = find_doc(root, name)
-        if doc is None:
+        doc = root / name
+        if not doc.is_file():
             yield f"{name} does not exist"
+        elif doc.read_text(encoding="utf-8").startswith(FORWARD):
+            yield f"{name} has moved"
         elif section and section not in sections(doc):
             yield f'{name} has no section "{section}"'
     for name in PATH.findall(line) + SCRIPT.findall(line):
@@ -51,7 +48,7 @@ def check_line(root, path, line, names):
 def check(root):
     files = [p for folder in FOLDERS for p in sorted((root / folder).rglob("*"))
              if p.is_file() and p.suffix in SUFFIXES and "corpus" not in p.parts
-             and "lint" not in p.parts and "__pycache__" not in p.parts]
+             and "lint" not in p.parts and "fixtures" not in p.parts and "__pycache__" not in p.parts]
     names = {p.name for p in files}
     findings = []
     for path in files:

@@ -231,7 +231,7 @@ class Tiers(Case):
             self.assertEqual(self.summary(*found)[-1], "0 passed, 1 failed, 0 skipped")
 
     def test_the_manual_claims_the_versions_that_the_tiers_run(self):
-        rows = re.findall(r"^\| (\d\.\d+) \| `scripts/test( --extended)?`", (ROOT / "docs/SERVERS.md").read_text(), re.M)
+        rows = re.findall(r"^\| (\d\.\d+) \| `scripts/test( --extended)?`", (ROOT / "docs/reference/servers.md").read_text(), re.M)
         self.assertEqual({version: EXTENDED if option else DEFAULT for version, option in rows},
                          {version: tier for tier, versions in NATS_SERVERS.items() for version in versions})
 

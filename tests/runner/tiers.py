@@ -23,7 +23,8 @@ PRESETS = ("release", "asan", "tsan")
 CTEST_PROPERTIES = {"ENVIRONMENT", "LABELS", "SKIP_REGULAR_EXPRESSION", "SKIP_RETURN_CODE", "TIMEOUT", "WORKING_DIRECTORY"}
 NEWEST = "2.15"  # and VERSION_TESTED in src/core/util/versions.h
 OLDER = "2.12"  # for the tests that mix two versions
-# The versions of nats-server that each tier adds, and the argument of scripts/servers that fetches each. docs/SERVERS.md names them.
+# The versions of nats-server that each tier adds, and the argument of scripts/servers that fetches each.
+# docs/reference/servers.md names them.
 NATS_SERVERS = {DEFAULT: {NEWEST: NEWEST, OLDER: OLDER}, EXTENDED: {"2.14": "2.14", "2.11": "2.11", "2.10": "2.10", "2.9": "debian"}}
 # The other programs that each tier adds: the variable that tests read, and the command that prints its value.
 PROGRAMS = {

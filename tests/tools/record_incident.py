@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""record_incident.py - make the recording that docs/REVIEW.md walks through.
+"""record_incident.py - make the recording that docs/tasks/review.md walks through.
 
 Why:   a review is learned on a real incident, and the exports are tested over one.
 How:   a lab of two regions, a console on a terminal of its own that records, a region that is killed

@@ -5,7 +5,7 @@
  * waiting run holds it, and journals the decision.
  *
  * Thread  any but the loop's: calls wait, except approval_sign(). err must not be NULL.
- * Source  docs/CUSTOM-STEPS.md
+ * Source  docs/tasks/custom-steps.md
  */
 #ifndef FARSHORE_ACTIONS_APPROVAL_H
 #define FARSHORE_ACTIONS_APPROVAL_H

@@ -2,7 +2,7 @@
  * canary.h - create, load and remove the streams of `farshore drill canary` (core/canary.h).
  *
  * Thread  any but the loop's: calls wait. The load has two threads of its own.
- * Source  docs/DRILLS.md "canary"
+ * Source  docs/tasks/drills.md "canary"
  */
 #ifndef FARSHORE_ACTIONS_CANARY_H
 #define FARSHORE_ACTIONS_CANARY_H

@@ -7,7 +7,7 @@
  * possibly applied.
  *
  * Thread  any number of threads may write. The file is locked against other processes.
- * Source  docs/FORMATS.md "Journal"
+ * Source  docs/reference/formats.md "Journal"
  */
 #ifndef FARSHORE_ACTIONS_JOURNAL_H
 #define FARSHORE_ACTIONS_JOURNAL_H
@@ -42,7 +42,7 @@ struct journal_head {
     const char *death;     /* --assert-death's reason */
     const char *operator_, /* the user name that the servers report, else the OS user */
         *host;
-    const char *cluster; /* of the servers: docs/FORMATS.md "Journal"; NULL if unknown */
+    const char *cluster; /* of the servers: docs/reference/formats.md "Journal"; NULL if unknown */
     const char *copy;    /* JOURNAL_COPY_AWAITED; NULL in the journals of older versions */
     const char *outcome; /* as planned (core/plan_outcome.h), for the process that ends the run */
 };
@@ -68,7 +68,7 @@ struct journal_answer {
 struct journal;
 struct journal_state;
 
-/* Build a run id (GUARDS.md) from the time (UTC), the verb and 16 random bits. */
+/* Build a run id from the time (UTC), the verb and 16 random bits. */
 void journal_make_run(char out[JOURNAL_RUN_BYTES], int64_t at_ns, const char *verb,
                       unsigned random);
 

@@ -16,7 +16,7 @@
  * Time    our clock may be wrong, so a timestamp alone never frees a lock. We must see its revision
  *         unchanged for 15 s, or for two heartbeat periods if the last heartbeat is very old.
  * Thread  any but the event loop's, because calls block. A separate thread writes the heartbeats.
- * Source  GUARDS.md
+ * Source  docs/reference/guards.md
  */
 #ifndef FARSHORE_ACTIONS_LOCK_H
 #define FARSHORE_ACTIONS_LOCK_H
@@ -72,7 +72,7 @@ void lock_read_ahead(struct api *api, const char *region);
 
 struct lock_options {
     struct api *api;     /* outlives the lock */
-    const char *region;  /* as for lock_read(); CONFIG.md `lock.region` */
+    const char *region;  /* as for lock_read(); docs/reference/configuration.md `lock.region` */
     const char *subject; /* of another key, which locks something else; NULL: the run lock */
     const char *operator_, *host, *run;
     const struct permit *permit; /* outlives the lock */

@@ -5,7 +5,7 @@
  * its last change.
  *
  * Thread  any but the event loop's.
- * Source  docs/OPERATIONS.md "Deleted and recreated streams"
+ * Source  docs/tasks/repair.md "Deleted and recreated streams"
  */
 #ifndef FARSHORE_ACTIONS_ORPHAN_SNAPSHOTS_H
 #define FARSHORE_ACTIONS_ORPHAN_SNAPSHOTS_H

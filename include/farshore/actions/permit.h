@@ -4,7 +4,7 @@
  * api_change() and lock_take() require a permit.
  *
  * Thread  any thread may revoke a permit; the other functions are for the thread that created it.
- * Source  GUARDS.md
+ * Source  docs/reference/guards.md
  */
 #ifndef FARSHORE_ACTIONS_PERMIT_H
 #define FARSHORE_ACTIONS_PERMIT_H

@@ -2,7 +2,7 @@
  * rehearsal.h - compare and remove the streams of `farshore drill streams`, and store its result.
  *
  * Thread  any but the loop's: calls wait. Each api is the root handle.
- * Source  docs/DRILLS.md "streams"
+ * Source  docs/tasks/drills.md "streams"
  */
 #ifndef FARSHORE_ACTIONS_REHEARSAL_H
 #define FARSHORE_ACTIONS_REHEARSAL_H

@@ -1,7 +1,7 @@
 /*
  * accept.h - failover.accept: risks that a team has accepted beforehand, so that they need no waiver.
  *
- * Source  docs/CONFIG.md "Accepted risks"
+ * Source  docs/reference/configuration.md "Accepted risks"
  */
 #ifndef FARSHORE_CORE_ACCEPT_H
 #define FARSHORE_CORE_ACCEPT_H

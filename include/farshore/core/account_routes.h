@@ -4,7 +4,7 @@
  * CONNZ lists only an account's own subscribers. So nothing shows who would receive a write probe on a
  * subject that the account exports as a stream, imports as a service, or maps to another subject.
  *
- * Source  nats-server monitor.go (AccountInfo); docs/CONFIG.md "Write probes"
+ * Source  nats-server monitor.go (AccountInfo); docs/reference/configuration.md "Write probes"
  */
 #ifndef FARSHORE_CORE_ACCOUNT_ROUTES_H
 #define FARSHORE_CORE_ACCOUNT_ROUTES_H

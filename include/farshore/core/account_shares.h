@@ -6,7 +6,7 @@
  * server publish anywhere. So the `view` and gate logins each get an account without streams, which
  * imports what they need. `farshore setup users` and the lab write these tables as configuration or JWTs.
  *
- * Pure. Source: docs/SECURITY.md "Reply subjects"
+ * Pure. Source: docs/reference/security.md "Reply subjects"
  */
 #ifndef FARSHORE_CORE_ACCOUNT_SHARES_H
 #define FARSHORE_CORE_ACCOUNT_SHARES_H

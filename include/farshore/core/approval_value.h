@@ -2,7 +2,7 @@
  * approval_value.h - the key `approval` of the bucket FARSHORE_LOCK: what a run waits for, and the decision.
  *
  * The run writes a request with a random id. A second person replaces it, by compare-and-set, with the
- * same request and a decision. Pure; the text is from outside. Format: docs/CUSTOM-STEPS.md.
+ * same request and a decision. Pure; the text is from outside. Format: docs/tasks/custom-steps.md.
  */
 #ifndef FARSHORE_CORE_APPROVAL_VALUE_H
 #define FARSHORE_CORE_APPROVAL_VALUE_H

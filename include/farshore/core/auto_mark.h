@@ -3,7 +3,7 @@
  *
  * The observer deletes only streams that have it. Servers before 2.10 store no metadata.
  *
- * Source  docs/CONFIG.md "Copies"
+ * Source  docs/reference/configuration.md "Copies"
  */
 #ifndef FARSHORE_CORE_AUTO_MARK_H
 #define FARSHORE_CORE_AUTO_MARK_H

@@ -4,7 +4,7 @@
  * farshore gets a share of each limit. It also leaves half of the rest free, so that the applications
  * can grow: with a share of 50 percent, it adds nothing beyond three quarters of the limit.
  *
- * Source  docs/CONFIG.md "The budget"
+ * Source  docs/reference/configuration.md "The budget"
  */
 #ifndef FARSHORE_CORE_BUDGET_H
 #define FARSHORE_CORE_BUDGET_H

@@ -2,7 +2,7 @@
  * canary.h - the streams of `farshore drill canary`: their names, what may be sent about them, and the
  * stored result of the last passed rehearsal.
  *
- * Source  docs/DRILLS.md "canary"
+ * Source  docs/tasks/drills.md "canary"
  */
 #ifndef FARSHORE_CORE_CANARY_H
 #define FARSHORE_CORE_CANARY_H
@@ -39,7 +39,7 @@ extern const char *const canary_subjects[];
  */
 bool canary_may_send(const char *subject, const char *body);
 
-/* The value of the state bucket's key `canary` (docs/FORMATS.md "State bucket"). */
+/* The value of the state bucket's key `canary` (docs/reference/formats.md "State bucket"). */
 struct canary_result {
     int64_t at_ns; /* UTC */
     int64_t gap_ms;

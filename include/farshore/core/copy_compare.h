@@ -4,7 +4,7 @@
  * Servers replicate no changed limit, purge or delete to a mirror. `check`, `setup` and `repair` all
  * decide here what counts as a difference. Configs and infos are the servers' own JSON.
  *
- * Source  docs/OPERATIONS.md "Repairing copies"
+ * Source  docs/tasks/repair.md "Repairing copies"
  */
 #ifndef FARSHORE_CORE_COPY_COMPARE_H
 #define FARSHORE_CORE_COPY_COMPARE_H

@@ -6,7 +6,7 @@
  * refused in the standby. These events report 0 for the dead servers. They change nothing that is stored,
  * and a server that is alive reports its real number again within 30 s. Pure.
  *
- * Source  docs/SETTINGS.md "Room for connections"
+ * Source  docs/reference/settings.md "Room for connections"
  */
 #ifndef FARSHORE_CORE_DEAD_CONNECTIONS_H
 #define FARSHORE_CORE_DEAD_CONNECTIONS_H

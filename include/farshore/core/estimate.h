@@ -3,7 +3,7 @@
  *
  * An estimate is only displayed. No step, waiver, hash or confirmation phrase depends on it.
  *
- * Source  docs/FORMATS.md "Estimate"
+ * Source  docs/reference/formats.md "Estimate"
  */
 #ifndef FARSHORE_CORE_ESTIMATE_H
 #define FARSHORE_CORE_ESTIMATE_H

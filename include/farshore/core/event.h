@@ -12,7 +12,7 @@
  * - A configured region is the NATS cluster of the same name. `cluster` holds the region, even if
  *   that is a tag or a single server.
  *
- * See:   docs/ARCHITECTURE.md "Events".
+ * See:   docs/develop/architecture.md "Events".
  */
 #ifndef FARSHORE_CORE_EVENT_H
 #define FARSHORE_CORE_EVENT_H

@@ -1,7 +1,7 @@
 /*
  * guard.h - the safety checks that must pass before a step of a plan runs.
  *
- * Each guard is a descriptor (src/core/guards/guard_impl.h), from which docs/GUARDS.md is generated.
+ * Each guard is a descriptor (src/core/guards/guard_impl.h), from which docs/reference/guards.md is generated.
  * A guard reports GO, WARN or STOP, with its evidence and the age of that evidence. The operator
  * may waive a WARN by giving its id and a reason. A STOP can be waived only if is_waivable is set,
  * which it never is for the lock, the quorum, stale data, the hash, or a recent sign of life.

@@ -5,7 +5,7 @@
  * needs a state collects the evidence, from the model, from live replies or from a move record, and
  * calls life_state_of(). A plan takes the steps of the table's rows from that state on.
  *
- * Source   docs/STATES.md is generated from these tables.
+ * Source   docs/reference/states.md is generated from these tables.
  */
 #ifndef FARSHORE_CORE_LIFECYCLE_H
 #define FARSHORE_CORE_LIFECYCLE_H

@@ -1,7 +1,7 @@
 /*
  * lock_value.h - the value of the key `lock` in the bucket FARSHORE_LOCK: which run holds the lock.
  *
- * Pure; the text is untrusted. Source: docs/GUARDS.md
+ * Pure; the text is untrusted. Source: docs/reference/guards.md
  */
 #ifndef FARSHORE_CORE_LOCK_VALUE_H
 #define FARSHORE_CORE_LOCK_VALUE_H

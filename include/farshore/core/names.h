@@ -1,7 +1,7 @@
 /*
  * names.h - the enumerations that events and the model share, and their names.
  *
- * JSON, text output and the screen all show the same name (ARCHITECTURE.md): "CAUGHT UP" with its
+ * JSON, text output and the screen all show the same name (docs/develop/architecture.md): "CAUGHT UP" with its
  * space.
  */
 #ifndef FARSHORE_CORE_NAMES_H

@@ -4,7 +4,7 @@
  * A warning is one clean line, "HEADLINE: DETAIL". Its numbers are in the detail, so the headline
  * changes only when there is news.
  *
- * Source  docs/CONFIG.md "The budget"
+ * Source  docs/reference/configuration.md "The budget"
  */
 #ifndef FARSHORE_CORE_OBSERVER_WARNING_H
 #define FARSHORE_CORE_OBSERVER_WARNING_H

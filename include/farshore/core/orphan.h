@@ -1,7 +1,7 @@
 /*
  * orphan.h - decide what becomes of the observer's mirror or tail mirror of a deleted or recreated stream.
  *
- * Source  docs/OPERATIONS.md "Deleted and recreated streams"
+ * Source  docs/tasks/repair.md "Deleted and recreated streams"
  */
 #ifndef FARSHORE_CORE_ORPHAN_H
 #define FARSHORE_CORE_ORPHAN_H

@@ -2,7 +2,7 @@
  * plan_custom.h - the team's own steps in a plan: commands, HTTP calls and approvals.
  *
  * Such a step has the trait STEP_CUSTOM, an id of one of the prefixes below and its name, and no account or stream.
- * Its `body` is a JSON object that describes the configured step without any secret (docs/FORMATS.md "Custom
+ * Its `body` is a JSON object that describes the configured step without any secret (docs/reference/formats.md "Custom
  * steps"). It is hashed and journaled, but never executed: a run takes the command from this machine's
  * configuration, and only if that gives the same body.
  *

@@ -6,7 +6,7 @@
  * origin's servers offline. Until then the operator can supply the config in a file. An origin whose saved
  * config is outdated (core/views/saved_config.h) is treated in the same way.
  *
- * Source  docs/OPERATIONS.md "Without an observer"
+ * Source  docs/tasks/unprepared.md "Without an observer"
  */
 #ifndef FARSHORE_CORE_PLAN_ORIGIN_H
 #define FARSHORE_CORE_PLAN_ORIGIN_H

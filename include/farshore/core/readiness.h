@@ -5,7 +5,7 @@
  * WARN works, at a cost or risk; STOP would fail, or lose data that is not accepted as lost;
  * UNKNOWN could not be determined, and never counts as GO.
  *
- * Source  docs/SETUP.md "Check readiness" defines the ids, names and exit codes.
+ * Source  docs/tasks/check.md "Check readiness" defines the ids, names and exit codes.
  */
 #ifndef FARSHORE_CORE_READINESS_H
 #define FARSHORE_CORE_READINESS_H
@@ -19,7 +19,7 @@
 #include "farshore/core/names.h"
 #include "farshore/core/readiness_facts.h"
 
-/* Something that an item warns of, for programs. docs/FORMATS.md "Check" lists the ids. */
+/* Something that an item warns of, for programs. docs/reference/formats.md "Check" lists the ids. */
 struct ready_effect {
     const char *id;   /* static */
     int64_t messages; /* the number that the item's text states; -1 none */

@@ -2,7 +2,7 @@
  * rehearsal.h - the temporary streams of `farshore drill streams`: their names, what may be sent about
  * them, and the stored result of the last rehearsal.
  *
- * Source  docs/DRILLS.md "streams"
+ * Source  docs/tasks/drills.md "streams"
  */
 #ifndef FARSHORE_CORE_REHEARSAL_H
 #define FARSHORE_CORE_REHEARSAL_H
@@ -46,7 +46,7 @@ bool rehearsal_may_send(const char *const *readable, const char *subject, const 
 
 #define REHEARSAL_PROBLEMS 4
 
-/* The value of the state bucket's key `rehearsal` (docs/FORMATS.md "State bucket"). */
+/* The value of the state bucket's key `rehearsal` (docs/reference/formats.md "State bucket"). */
 struct rehearsal_result {
     int64_t at_ns;       /* UTC */
     int64_t estimate_ms; /* for the streams that passed */

@@ -4,7 +4,7 @@
  * A stand-in copies each real mirror. The failover's own steps then treat the stand-in as the mirror, and
  * a second temporary stream as the origin's name. Steps that act on the primary are left out.
  *
- * Source  docs/DRILLS.md "streams"
+ * Source  docs/tasks/drills.md "streams"
  */
 #ifndef FARSHORE_CORE_REHEARSAL_PLAN_H
 #define FARSHORE_CORE_REHEARSAL_PLAN_H

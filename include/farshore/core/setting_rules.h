@@ -4,7 +4,7 @@
  *
  *     for (struct setting at = setting_first(SETTINGS_OF_VARZ); at.field != NULL; setting_next(&at))
  *
- * Pure. docs/SETTINGS.md is generated from the table, and tests/integration/deployments/settings.py fails
+ * Pure. docs/reference/settings.md is generated from the table, and tests/integration/deployments/settings.py fails
  * on a field of nats-server that it lacks.
  */
 #ifndef FARSHORE_CORE_SETTING_RULES_H

@@ -21,7 +21,7 @@ struct stream_message {
 bool stream_message_next(const struct stream_message *message, size_t *at, const char **name,
                          const char **value);
 
-/* Append it as one line of JSON (docs/FORMATS.md "The reconcile export"), with all of its headers. */
+/* Append it as one line of JSON (docs/reference/formats.md "The reconcile export"), with all of its headers. */
 void stream_message_put_line(const struct stream_message *message, struct strbuf *out);
 
 /* Append a time from 1970 on as a JSON string, with nanoseconds as streams store it. */

@@ -2,7 +2,7 @@
  * view_alarms.h - alarms about single streams, which no region's verdict and no mirror's state shows.
  *
  * The first three are critical. Texts are borrowed from the model until its next event.
- * Source  docs/CONCEPTS.md "Stream alarms"
+ * Source  docs/on-call/symptoms.md "Stream alarms"
  */
 #ifndef FARSHORE_CORE_VIEW_ALARMS_H
 #define FARSHORE_CORE_VIEW_ALARMS_H

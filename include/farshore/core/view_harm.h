@@ -3,7 +3,7 @@
  *
  * Stale copies are only sampled, so a number is a lower bound, and no state means "no harm".
  * Texts are borrowed from the model until its next event.
- * Source  docs/RETURN.md "The harm of a return"
+ * Source  docs/on-call/symptoms.md "The harm of a return"
  */
 #ifndef FARSHORE_CORE_VIEW_HARM_H
 #define FARSHORE_CORE_VIEW_HARM_H

@@ -7,7 +7,7 @@
  * the same when the stream is fenced (its subjects are then "_FENCED.<stream>.>") and when a
  * promoted stream owns it.
  *
- * See:   ARCHITECTURE.md "Write probes"
+ * See:   docs/develop/architecture.md "Write probes"
  */
 #ifndef FARSHORE_CORE_VIEW_SUBJECTS_H
 #define FARSHORE_CORE_VIEW_SUBJECTS_H

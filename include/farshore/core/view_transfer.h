@@ -2,7 +2,7 @@
  * view_transfer.h - the data transfer across the gateways in each direction, projected and priced.
  *
  * Servers count headers and payloads only. The protocol lines and TLS records around them are
- * estimated; docs/MONITORING.md has the method.
+ * estimated; docs/tasks/monitoring.md has the method.
  */
 #ifndef FARSHORE_CORE_VIEW_TRANSFER_H
 #define FARSHORE_CORE_VIEW_TRANSFER_H

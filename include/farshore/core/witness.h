@@ -6,7 +6,7 @@
  * of witnesses does not matter, and another one that agrees never makes a verdict milder. The model
  * applies the hold-down and clear times.
  *
- * Source  ARCHITECTURE.md
+ * Source  docs/develop/architecture.md
  */
 #ifndef FARSHORE_CORE_WITNESS_H
 #define FARSHORE_CORE_WITNESS_H

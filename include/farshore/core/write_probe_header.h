@@ -1,7 +1,7 @@
 /*
  * write_probe_header.h - the header that makes every stream reject a write probe.
  *
- * See:   docs/ARCHITECTURE.md "Write probes"
+ * See:   docs/develop/architecture.md "Write probes"
  */
 #ifndef FARSHORE_CORE_WRITE_PROBE_HEADER_H
 #define FARSHORE_CORE_WRITE_PROBE_HEADER_H

@@ -15,7 +15,7 @@
  *          silence and "no responders" are only a note until a stream of the subject's account has
  *          responded, because a login of another account would get the same.
  * Thread:  the loop's; events reach the sink there too.
- * See:   docs/ARCHITECTURE.md "Write probes" for the behavior of real servers
+ * See:   docs/develop/architecture.md "Write probes" for the behavior of real servers
  */
 #ifndef FARSHORE_FEEDS_WRITE_PROBE_H
 #define FARSHORE_FEEDS_WRITE_PROBE_H

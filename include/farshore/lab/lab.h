@@ -92,7 +92,7 @@ enum fs_status lab_fault(const char *dir, int argc, const char *const *argv, cha
                          size_t reply_bytes, struct err *err);
 
 /*
- * The lab's state as one JSON object (docs/LAB.md), or ST_NOT_FOUND when none runs in dir.
+ * The lab's state as one JSON object (docs/tasks/lab.md), or ST_NOT_FOUND when none runs in dir.
  *
  * json_out  allocated with malloc; the caller frees it.
  * Thread    any; blocks 2 s at most.

@@ -2,7 +2,7 @@
  * nats_context.h - the contexts of the nats CLI: URLs and credentials in a JSON file.
  *
  * See:   jsm.go 0.5, natscontext: $XDG_CONFIG_HOME or ~/.config, then nats/context/NAME.json and
- *        nats/context.txt. docs/CONFIG.md "Contexts" lists the fields.
+ *        nats/context.txt. docs/reference/configuration.md "Contexts" lists the fields.
  */
 #ifndef FARSHORE_NET_NATS_CONTEXT_H
 #define FARSHORE_NET_NATS_CONTEXT_H

@@ -5,7 +5,7 @@
  * below.
  *
  * Thread  one at a time.
- * Source  docs/FORMATS.md "Recording".
+ * Source  docs/reference/formats.md "Recording".
  */
 #ifndef FARSHORE_RECORD_RECORDING_H
 #define FARSHORE_RECORD_RECORDING_H

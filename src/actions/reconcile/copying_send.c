@@ -13,7 +13,7 @@
  *        compared at once: no reader is sure to see a key that a client keeps replacing.
  *        The copy of a conditional message has a condition too, so that no write since the comparison
  *        is overlooked. Its successors wait for its ack, and a rejection ends this pass.
- * See:   copying.h; docs/OPERATIONS.md "Reconcile"
+ * See:   copying.h; docs/tasks/reconcile.md "Reconcile"
  */
 #include <inttypes.h>
 #include <stdio.h>

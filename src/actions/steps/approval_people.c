@@ -3,7 +3,7 @@
  *
  * Rules: a run is known by all of its operator's names, and a decision by the most specific one. So
  *        a person who uses sudo or FARSHORE_OPERATOR on only one side is still recognised.
- * See:   docs/CUSTOM-STEPS.md
+ * See:   docs/tasks/custom-steps.md
  */
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * Rules: only a failure that the other side states is REFUSED: an exit status, or an HTTP status of 400 to 499.
  *        Whatever else went wrong after the start is UNKNOWN, because the work may have been done.
- * See:   docs/CUSTOM-STEPS.md; tests/unit/connect/test_custom_steps.c
+ * See:   docs/tasks/custom-steps.md; tests/unit/connect/test_custom_steps.c
  */
 #include "custom_call.h"
 

@@ -7,7 +7,7 @@
  *        with a fresh `active`, so only new messages, or none missing, prove the connection. The
  *        meta group usually elects the server that its old leader names.
  * Rules: a separate step, after all step-downs, checks whether a mirror has reconnected.
- * See:   core/plan_step.h; docs/OPERATIONS.md "Nudge and leader";
+ * See:   core/plan_step.h; docs/tasks/repair.md "Nudge and leader";
  *        tests/integration/actions/leaders.py
  */
 #include <inttypes.h>

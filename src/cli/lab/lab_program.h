@@ -5,7 +5,7 @@
  *        production credentials.
  * How:   main.c is built twice. Only farshore-lab names the functions of struct lab_program, so the
  *        linker leaves their code out of farshore. tests/lint/lab_symbols.py checks that.
- * See:   docs/LAB.md "The farshore-lab program"
+ * See:   docs/tasks/lab.md "The farshore-lab program"
  */
 #ifndef FARSHORE_CLI_LAB_PROGRAM_H
 #define FARSHORE_CLI_LAB_PROGRAM_H

@@ -5,7 +5,7 @@
  *        the form opens, and the decision is bound to what was read then.
  * Rules: a key only opens the form. It needs an armed console, a reason that was given for this decision,
  *        and the typed phrase.
- * See:   include/farshore/actions/approval.h; docs/CUSTOM-STEPS.md
+ * See:   include/farshore/actions/approval.h; docs/tasks/custom-steps.md
  */
 #include <stdio.h>
 #include <string.h>

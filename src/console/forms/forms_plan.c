@@ -7,7 +7,7 @@
  *        from forms_query.c. Its plan then tells the next fetch what to query.
  * Rules: the worker reads the request, the facts and the message counts in place, so changes to those wait
  *        until it is done. A form whose model or facts are older than FORMS_OLD_NS cannot be confirmed.
- * See:   plan_form.c; docs/CONSOLE.md "Acting from the console"
+ * See:   plan_form.c; docs/tasks/console.md "Acting from the console"
  */
 #include <stdio.h>
 #include <string.h>

@@ -5,7 +5,7 @@
  *        [without-steps] [append-conflicts] [dead REASON | STREAMS | OBJECTS | BACKUP].
  *        Without "from", REGION is the one that the confirmation phrase names.
  *        Before all that may come the marked streams, ended by a line feed.
- * See:   docs/CONSOLE.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
+ * See:   docs/tasks/console.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
  */
 #include <string.h>
 

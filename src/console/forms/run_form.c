@@ -597,7 +597,7 @@ void run_form_explain(struct ui_form *out)
         {"x", "only if the old region is back and nothing was promoted, or if another plan takes "
               "over. Fenced streams stay fenced until you unfence them."},
         {"Urgent", "only streams that are fenced and not yet promoted: they accept no writes. See "
-                   "RUNBOOK.md, \"A run stopped\"."},
+                   "docs/on-call/symptoms.md, \"A run stopped\"."},
     };
 
     out->line_count = out->pinned;

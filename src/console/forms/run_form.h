@@ -51,7 +51,7 @@ void run_form_choices(const struct run_view *run, const char *stream, bool is_ma
 /* Add the journal's folder after the run's id. `folder` is "" if unknown. */
 void run_form_place(const char *folder, struct ui_form *out);
 
-/* Replace the steps with help on a stopped run's states and choices, a summary of RUNBOOK.md. */
+/* Replace the steps with help on a stopped run's states and choices, a summary of docs/on-call/symptoms.md. */
 void run_form_explain(struct ui_form *out);
 
 /*

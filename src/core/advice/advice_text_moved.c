@@ -1,7 +1,7 @@
 /*
  * advice_text_moved.c - advice for a region whose streams were failed over.
  *
- * Rules: as in advice_text.c. docs/RUNBOOK.md has the full procedure.
+ * Rules: as in advice_text.c. docs/on-call/runbook.md has the full procedure.
  */
 #include "advice_text.h"
 #include "core/health/judge.h"

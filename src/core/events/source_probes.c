@@ -86,7 +86,7 @@ static bool is_literal(const char *target)
 }
 
 /*
- * Any HTTP status is a sign of life (ARCHITECTURE.md). A TCP connection is not: the kernel of a
+ * Any HTTP status is a sign of life (docs/develop/architecture.md). A TCP connection is not: the kernel of a
  * frozen process accepts it, and so does a load balancer without backends. A name may point to
  * another region by now, so only a pinned or literal address counts.
  */

@@ -5,7 +5,7 @@
  * How:   each event type changes its rows and has the touched states evaluated at once (core/health);
  *        a tick evaluates everything, because silence is what changes then.
  * Rules: nothing here knows a clock, a socket or a screen; time is the event's.
- * See:   source.h; docs/ARCHITECTURE.md "Events"; tests/unit/core/sources/test_sources.c
+ * See:   source.h; docs/develop/architecture.md "Events"; tests/unit/core/sources/test_sources.c
  */
 #include <string.h>
 

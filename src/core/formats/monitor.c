@@ -1,7 +1,7 @@
 /*
  * monitor.c - the limits that operators gave a stream for the nats CLI's checks.
  *
- * See: docs/SETUP.md "Checks"; tests/unit/core/parse/test_monitor.c
+ * See: docs/reference/checks.md "Checks"; tests/unit/core/parse/test_monitor.c
  */
 #include "farshore/core/monitor.h"
 

@@ -1,7 +1,7 @@
 /*
  * names.c - the names of the enumerations that events and the model share.
  *
- * Why:   JSON, text and the screen must spell a state alike; ARCHITECTURE.md lists the names.
+ * Why:   JSON, text and the screen must spell a state alike; docs/develop/architecture.md lists the names.
  * Rules: a table has the order of its enumeration; a test checks both ends.
  */
 #include "farshore/core/names.h"

@@ -4,7 +4,7 @@
  * Why:   a run cannot start without its lock, and a lock in the wrong account excludes no other
  *        run.
  * Rules: the buckets belong to the account of the first operator.app login.
- * See:   docs/SETUP.md "Checks"
+ * See:   docs/reference/checks.md "Checks"
  */
 #include <string.h>
 

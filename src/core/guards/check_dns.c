@@ -5,7 +5,7 @@
  *        with its servers, should be found before the flip.
  * Rules: the TTL is that of the authoritative servers. A silent server is listed once for all
  *        records. A record "can be flipped" only if its provider proved that in the survey.
- * See:   docs/SETUP.md "Checks"; failover/prepare/check_flip.c queries the providers
+ * See:   docs/reference/checks.md "Checks"; failover/prepare/check_flip.c queries the providers
  */
 #include <string.h>
 

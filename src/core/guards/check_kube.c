@@ -4,7 +4,7 @@
  * Each check reports both regions' findings, then names the affected objects. The lists come from
  * the read-only context; a plan tests the operator's permissions.
  *
- * See:   docs/KUBERNETES.md; tests/unit/core/readiness/test_readiness_kube.c
+ * See:   docs/tasks/kubernetes.md; tests/unit/core/readiness/test_readiness_kube.c
  */
 #include "core/util/line.h"
 #include "farshore/base/array.h"

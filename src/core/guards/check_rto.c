@@ -3,7 +3,7 @@
  *
  * Rules: the time counts from the primary's death. It is the hold, plus the estimate of the plan
  *        for that death (estimate.h). The time that the operator takes is not part of it.
- * See:   docs/SETUP.md "Recovery time"; tests/unit/core/readiness/test_readiness_rto.c
+ * See:   docs/tasks/check.md "Recovery time"; tests/unit/core/readiness/test_readiness_rto.c
  */
 #include "core/model/model_impl.h"
 #include "farshore/core/stream_limits.h"

@@ -5,7 +5,7 @@
  *        that is as good, and each server of the standby must be as good as some server of the primary.
  * Rules: an account that nothing uses in the primary is not compared. A stream is compared only if its mirror
  *        takes over with its own config; the check `copies` has what every mirror must share.
- * See:   core/setting_rules.h; docs/SETTINGS.md; tests/unit/core/readiness/test_readiness_settings.c
+ * See:   core/setting_rules.h; docs/reference/settings.md; tests/unit/core/readiness/test_readiness_settings.c
  */
 #include "farshore/base/text.h"
 #include "farshore/core/readiness_settings.h"

@@ -4,7 +4,7 @@
  * Facts: a server's max_connections counts its own clients. An account's limits count those of all servers
  *        that share the system account, and a crashed server's for another 150 to 240 s. Servers report an
  *        account's limits only as part of its JWT.
- * See:   core/dead_connections.h; docs/SETTINGS.md "Room for connections";
+ * See:   core/dead_connections.h; docs/reference/settings.md "Room for connections";
  *        tests/unit/core/readiness/test_readiness_settings.c
  */
 #include "connection_limits.h"

@@ -6,7 +6,7 @@
  * How:   each guard is a function of the model, the facts and the plan, and reports findings.
  * Rules: a waived finding stays in the report. Only the guard's descriptor decides what can be
  *        waived.
- * See:   guard_impl.h; docs/GUARDS.md; tests/unit/core/guard/test_guard.c
+ * See:   guard_impl.h; docs/reference/guards.md; tests/unit/core/guard/test_guard.c
  */
 #include "farshore/core/guard.h"
 

@@ -1,7 +1,7 @@
 /*
  * guard_import.c - G48: the messages in the gates' folders are imported before the streams move.
  *
- * See:   include/farshore/core/plan_recovery.h; docs/OPERATIONS.md "Reconcile"
+ * See:   include/farshore/core/plan_recovery.h; docs/tasks/reconcile.md "Reconcile"
  */
 #include "farshore/core/home_marker.h"
 #include "guard_impl.h"

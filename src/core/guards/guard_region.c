@@ -4,7 +4,7 @@
  * Rules: --assert-death applies only while the verdict is uncertain, and never overrides a sign of
  *        life. A live region may be fenced if its streams were already promoted, because that ends
  *        a split brain.
- * See:   guard_impl.h; docs/GUARDS.md; tests/unit/core/guard/test_guard.c
+ * See:   guard_impl.h; docs/reference/guards.md; tests/unit/core/guard/test_guard.c
  */
 #include <string.h>
 

@@ -5,7 +5,7 @@
  * How:   one pass over the model's mirrors in the standby, then those that only the survey lists.
  * Rules: CAUGHT UP and BEHIND are GO. STALLED is STOP, because a failover would lose all newer
  *        messages. ASLEEP is WARN, because it reconnects by itself or after a nudge.
- * See:   CONCEPTS.md "Verdicts"; docs/SETUP.md "Checks"
+ * See:   docs/reference/concepts.md "Verdicts"; docs/reference/checks.md "Checks"
  */
 #include "core/health/orphans.h"
 #include "readiness_impl.h"

@@ -1,7 +1,7 @@
 /*
  * fate.c - what a failover would do with a stream, and what it would lose.
  *
- * See: docs/CONCEPTS.md "What a failover does with each stream"; tests/unit/core/fate
+ * See: docs/reference/concepts.md "What a failover does with each stream"; tests/unit/core/fate
  */
 #include "farshore/core/fate.h"
 

@@ -10,7 +10,7 @@
  *        The shared record of the outage takes precedence.
  * Rules: a region that any signal shows alive needs no fence window. Nor does a JetStream domain:
  *        nothing can change it while it is dead.
- * See:   docs/CONCEPTS.md "The next step"; tests/unit/core/advice/test_advice.c
+ * See:   docs/reference/concepts.md "The next step"; tests/unit/core/advice/test_advice.c
  */
 #include <string.h>
 

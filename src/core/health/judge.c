@@ -6,7 +6,7 @@
  *        how many responding servers of A list an outbound connection to B.
  * Rules: a state change is logged once. Time in which this process was suspended does not count
  *        (model_age). Missing data gives UNKNOWN, never OK.
- * See:   ARCHITECTURE.md; docs/CONCEPTS.md "Verdicts".
+ * See:   docs/develop/architecture.md; docs/reference/concepts.md "Verdicts".
  */
 #include "judge.h"
 

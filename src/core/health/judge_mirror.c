@@ -4,7 +4,7 @@
  * Why:   the server's `lag` is the one at the last message received: 0 while the link is cut,
  *        stalled or the origin is dead. The true lag is the origin's last_seq minus the mirror's,
  *        and in time the age of the oldest message that the mirror lacks.
- * Rules: ARCHITECTURE.md, in this order: UNKNOWN never both sampled; LAST KNOWN no origin sample for
+ * Rules: docs/develop/architecture.md, in this order: UNKNOWN never both sampled; LAST KNOWN no origin sample for
  *        three intervals; STALLED contact > 1.5 s; ASLEEP the same while the server's retry backs
  *        off after the origin's return; BEHIND time lag > 1 s; else CAUGHT UP. What is not known
  *        yet is UNKNOWN, never CAUGHT UP. Contact is judged as sampled: its age between samples is

@@ -7,7 +7,7 @@
  * Rules: the hold counts from the last sign of life that any witness saw, and only while we watched
  *        and were not blind. A link problem counts against the region at whose end it is. A gap
  *        shorter than an interval is taken for a reply in flight.
- * See:   ARCHITECTURE.md; witness.c; docs/CONCEPTS.md "Verdicts";
+ * See:   docs/develop/architecture.md; witness.c; docs/reference/concepts.md "Verdicts";
  *        tests/unit/core/sources/test_model_regions.c
  */
 #include <string.h>

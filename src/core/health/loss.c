@@ -13,7 +13,7 @@
  *        The RPO is the age, at the end of that time, of the first message that the mirror lacks.
  * Rules: the loss of an origin that was never sampled is unknown, not 0. Once an outage has a
  *        shared record, its figures replace the estimate (outage_record.h).
- * See:   docs/ARCHITECTURE.md; tests/unit/core/health/test_loss.c
+ * See:   docs/develop/architecture.md; tests/unit/core/health/test_loss.c
  */
 #include "loss.h"
 

@@ -9,7 +9,7 @@
  *        - No server or link has failed lately, except in the region that the run gives up.
  *        - A problem has not lasted too long. If it does, its line is unfolded after all.
  *        Another process's run is reported late, so a line is evaluated again during SETTLE_NS.
- * See:   docs/MONITORING.md "A run's intended effects"; tests/unit/core/health/test_run_effects.c
+ * See:   docs/tasks/monitoring.md "A run's intended effects"; tests/unit/core/health/test_run_effects.c
  */
 #include "run_effects.h"
 

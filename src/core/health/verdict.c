@@ -6,7 +6,7 @@
  *        apply the first rule that fits. The order of witnesses cannot matter.
  * Rules: a sign of life counts while it is younger than fresh_ns. If another source saw life after
  *        class A lost contact, our own link is at fault. Each source has one vote.
- * See:   ARCHITECTURE.md; docs/CONCEPTS.md "Verdicts"; tests/unit/core/health/test_verdict.c
+ * See:   docs/develop/architecture.md; docs/reference/concepts.md "Verdicts"; tests/unit/core/health/test_verdict.c
  */
 #include "farshore/core/witness.h"
 

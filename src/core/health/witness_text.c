@@ -1,7 +1,7 @@
 /*
  * witness_text.c - names and details of witnesses, and which side of a verdict they are on.
  *
- * Rules: names are the contract of docs/FORMATS.md "Status": "connection REGION", "servers REGION", "gateway
+ * Rules: names are the contract of docs/reference/formats.md "Status": "connection REGION", "servers REGION", "gateway
  *        FROM->REGION" and so on; a detail says what was seen, not what follows from it.
  */
 #include <string.h>

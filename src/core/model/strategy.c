@@ -1,7 +1,7 @@
 /*
  * strategy.c - the three ways to fail over.
  *
- * See:   include/farshore/core/strategy.h; docs/TOPOLOGIES.md
+ * See:   include/farshore/core/strategy.h; docs/tasks/topologies.md
  */
 #include "farshore/core/strategy.h"
 

@@ -10,7 +10,7 @@
  * Rules: the set of mirrors in back-off changes while the operator reads the plan. So the
  *        confirmation phrase and the hash cover all mirrors of the region, and only those in
  *        back-off get steps.
- * See:   plan.c; docs/OPERATIONS.md "Nudge and leader"; tests/unit/core/plan/test_plan_leader.c
+ * See:   plan.c; docs/tasks/repair.md "Nudge and leader"; tests/unit/core/plan/test_plan_leader.c
  */
 #include "plan_leader.h"
 

@@ -4,7 +4,7 @@
  *
  * Rules: the lock is held from before the first change until after the last, so that leftovers are
  *        never the streams of a rehearsal that still runs.
- * See:   docs/DRILLS.md "canary"; tests/integration/drills/canary.py
+ * See:   docs/tasks/drills.md "canary"; tests/integration/drills/canary.py
  */
 #include <stdio.h>
 

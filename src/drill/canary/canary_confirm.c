@@ -3,7 +3,7 @@
  *
  * Rules: the permit is limited to the canary's streams. The journals are kept apart from those of real
  *        runs, so that no plan or console takes a killed rehearsal for an unfinished run.
- * See:   docs/DRILLS.md "canary"
+ * See:   docs/tasks/drills.md "canary"
  */
 #include <stdio.h>
 #include <string.h>

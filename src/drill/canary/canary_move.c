@@ -3,7 +3,7 @@
  *
  * How:   a new session observes, then live_run plans, evaluates the guards and executes. It borrows the
  *        rehearsal's limited permit and its lock.
- * See:   failover/run/live_run.h; docs/DRILLS.md "canary"
+ * See:   failover/run/live_run.h; docs/tasks/drills.md "canary"
  */
 #include <ev.h>
 #include <stdio.h>

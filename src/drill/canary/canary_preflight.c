@@ -2,7 +2,7 @@
  * canary_preflight.c - what the rehearsal finds out before it asks for a confirmation.
  *
  * Rules: nothing is changed here.
- * See:   docs/DRILLS.md "canary"
+ * See:   docs/tasks/drills.md "canary"
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * drill.c - run the phases of a drill in order, and record how each one ended.
  *
- * See: docs/DRILLS.md; tests/unit/drill/test_engine.c
+ * See: docs/tasks/drills.md; tests/unit/drill/test_engine.c
  */
 #include "drill.h"
 

@@ -4,7 +4,7 @@
  * A drill is a `const struct drill_kind drill_NAME` in its own folder, and a line of the list in
  * drill/drill_list.c. The engine starts the lab, waits until it is healthy, runs the phases in order
  * until one does not succeed, and stops the lab. Every wait has a timeout and ends on a signal.
- * See: docs/DRILLS.md
+ * See: docs/tasks/drills.md
  */
 #ifndef FARSHORE_DRILL_DRILL_H
 #define FARSHORE_DRILL_DRILL_H

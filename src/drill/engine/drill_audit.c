@@ -1,7 +1,7 @@
 /*
  * drill_audit.c - the last check of a drill: no message is lost, and the streams are as before.
  *
- * See: docs/LAB.md "Workload"
+ * See: docs/tasks/lab.md "Workload"
  */
 #include <inttypes.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * drill_lab.c - a drill's lab: start it, query it and inject faults, all through `farshore lab`.
  *
- * See: docs/LAB.md
+ * See: docs/tasks/lab.md
  */
 #include <stdarg.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
  *
  * Rules: a lab and all its processes end with their drill, however that ends. A drill's folder stays
  *        if --dir names it, or if the drill did not pass.
- * See:   docs/DRILLS.md "The report"; tests/e2e/test_drill.py
+ * See:   docs/tasks/drills.md "The report"; tests/e2e/test_drill.py
  */
 #include "drill_session.h"
 

@@ -1,7 +1,7 @@
 /*
  * drill_kube.c - find out when a region's pods were Ready.
  *
- * See: docs/DRILLS.md "With Kubernetes"; tests/e2e/test_drill_kubernetes.py
+ * See: docs/tasks/drills.md "With Kubernetes"; tests/e2e/test_drill_kubernetes.py
  */
 #include "drill_kube.h"
 

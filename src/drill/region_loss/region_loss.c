@@ -1,7 +1,7 @@
 /*
  * region_loss.c - the drill region-loss: kill the primary region, fail over, and fail back.
  *
- * See: docs/DRILLS.md "region-loss"
+ * See: docs/tasks/drills.md "region-loss"
  */
 #include "region_loss.h"
 

@@ -3,7 +3,7 @@
  *
  * Rules: the messages that only the dead region had are lost. `retire` must state a loss that covers
  *        them, and nothing more may be missing at the end.
- * See:   docs/DRILLS.md "region-retire"
+ * See:   docs/tasks/drills.md "region-retire"
  */
 #include "region_loss.h"
 

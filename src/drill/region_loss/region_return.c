@@ -1,7 +1,7 @@
 /*
  * region_return.c - bring the dead region back, and prove that no client was harmed.
  *
- * See: docs/DRILLS.md "The return"; src/lab/control/orders.h
+ * See: docs/tasks/drills.md "The return"; src/lab/control/orders.h
  */
 #include "region_return.h"
 

@@ -2,7 +2,7 @@
  * baseline.c - read an earlier JSON report for `farshore drill --compare`.
  *
  * Release 0.1.0 wrote no "measurements": its times are in "phases[].figures".
- * See: docs/FORMATS.md "Drill report"; tests/fuzz/fuzz_drill_baseline.c
+ * See: docs/reference/formats.md "Drill report"; tests/fuzz/fuzz_drill_baseline.c
  */
 #include "baseline.h"
 

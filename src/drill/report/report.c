@@ -1,7 +1,7 @@
 /*
  * report.c - fill a drill's report, and decide whether the drill passed.
  *
- * See: docs/DRILLS.md "The report"; tests/unit/drill/test_drill.c
+ * See: docs/tasks/drills.md "The report"; tests/unit/drill/test_drill.c
  */
 #include "report.h"
 

@@ -2,7 +2,7 @@
  * report.h - what a drill found, as plain data. All drills share it, and the printers see nothing else.
  *
  * Times are nanoseconds, and count from the start of the first phase; -1 is unknown.
- * See: docs/DRILLS.md "The report"; docs/FORMATS.md "Drill report"
+ * See: docs/tasks/drills.md "The report"; docs/reference/formats.md "Drill report"
  */
 #ifndef FARSHORE_DRILL_REPORT_H
 #define FARSHORE_DRILL_REPORT_H

@@ -1,5 +1,5 @@
 /*
- * report_json.c - a drill's report for programs: one object, the fields of docs/FORMATS.md "Drill report".
+ * report_json.c - a drill's report for programs: one object, the fields of docs/reference/formats.md "Drill report".
  *
  * Rules: times are whole milliseconds from the first phase on, counts exact, unknown is null.
  */

@@ -2,7 +2,7 @@
  * report_markdown.c - a drill's report for people: what happened in the first line, then the figures.
  *
  * How:   Markdown whose tables are aligned, so that a terminal shows them, too, in 80 columns.
- * See:   docs/DRILLS.md "The report"; tests/golden/drill
+ * See:   docs/tasks/drills.md "The report"; tests/golden/drill
  */
 #include <stdio.h>
 #include <string.h>

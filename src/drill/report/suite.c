@@ -1,7 +1,7 @@
 /*
  * suite.c - the document that `farshore drill` prints: one report or all, with their comparisons.
  *
- * See: docs/DRILLS.md "The report"; docs/FORMATS.md "Drill report"
+ * See: docs/tasks/drills.md "The report"; docs/reference/formats.md "Drill report"
  */
 #include "suite.h"
 

@@ -4,7 +4,7 @@
  * How:   the standby's scheduler is frozen, so the run waits for pods after its first refresh. The second
  *        rotation therefore always falls between that refresh and the flip, however slow the machine is.
  * Rules: versions come from `lab secrets`, which reads the Secrets; the order comes from the run's journal.
- * See:   docs/DRILLS.md "secret-rotation"; tests/e2e/test_drill_kubernetes.py
+ * See:   docs/tasks/drills.md "secret-rotation"; tests/e2e/test_drill_kubernetes.py
  */
 #include <dirent.h>
 #include <inttypes.h>

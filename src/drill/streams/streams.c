@@ -3,7 +3,7 @@
  *
  * Rules: only a rehearsal of all streams that reached its end is stored, so that `check` never shows a
  *        part as the whole.
- * See:   docs/DRILLS.md "streams"; tests/integration/keep_names/rehearsal.py
+ * See:   docs/tasks/drills.md "streams"; tests/integration/keep_names/rehearsal.py
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  *
  * Rules: the session sends no write probe. The rehearsal never takes the run lock, so that a failover can
  *        start at any time; a lock of its own keeps two rehearsals apart.
- * See:   docs/DRILLS.md "streams"
+ * See:   docs/tasks/drills.md "streams"
  */
 #include <ev.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * latency_spike.c - the drill latency-spike: slow gateways must never look like a dead region.
  *
  * Each level starts from healthy links, so it is a sudden spike, and ends with a recovery.
- * See: docs/DRILLS.md "latency-spike"
+ * See: docs/tasks/drills.md "latency-spike"
  */
 #include "spike.h"
 

@@ -2,7 +2,7 @@
  * mirror_lag.c - the drill mirror-lag: lag and RPO at rising rates, on a free and on a narrow link.
  *
  * Each rate starts without a backlog, so that the lag's growth belongs to that rate alone.
- * See: docs/DRILLS.md "mirror-lag"
+ * See: docs/tasks/drills.md "mirror-lag"
  */
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
  *
  * Rules: an argument that names an existing file is a file, whatever it contains. Whether a file fits
  *        the mirrors is decided when the plan is made (core/plan_unseen.c).
- * See:   plan_files.h; docs/OPERATIONS.md "Without an observer"
+ * See:   plan_files.h; docs/tasks/unprepared.md "Without an observer"
  */
 #include "plan_files.h"
 

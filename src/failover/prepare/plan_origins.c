@@ -4,7 +4,7 @@
  * Facts: STREAM.NAMES and CONSUMER.NAMES answer from the assignments at once. STREAM.LIST and
  *        CONSUMER.LIST do so only for a stream whose peers are all flagged offline; for any other dead
  *        stream they wait 4 s and leave it out. So they are sent only once a peer is flagged.
- * See:   plan_query.h; core/plan_origin.h; docs/OPERATIONS.md "Without an observer"
+ * See:   plan_query.h; core/plan_origin.h; docs/tasks/unprepared.md "Without an observer"
  */
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * How:   one direct get reads the lock. STREAM.NAMES finds each subject's owner; the meta leader
  *        answers it from its assignments, even for a stream whose region is dead.
- * See:   guard G6, G5 and G8 in docs/GUARDS.md
+ * See:   guard G6, G5 and G8 in docs/reference/guards.md
  */
 #include "plan_query.h"
 

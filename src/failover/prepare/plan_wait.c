@@ -3,7 +3,7 @@
  *
  * Facts: a server flags a peer offline 150 s after its last STATSZ, and checks every 90 s.
  * Rules: however the wait ends, the guards are evaluated as usual afterwards.
- * See:   plan_wait.h; docs/OPERATIONS.md "Without an observer"
+ * See:   plan_wait.h; docs/tasks/unprepared.md "Without an observer"
  */
 #include "plan_wait.h"
 

@@ -5,7 +5,7 @@
  * that the run could not reach, it pauses the controllers there that would undo the run.
  *
  * Thread  the caller's, which blocks.
- * Source  docs/KUBERNETES.md "The Kubernetes watchdog"
+ * Source  docs/tasks/kubernetes.md "The Kubernetes watchdog"
  */
 #ifndef FARSHORE_FAILOVER_KUBE_WATCHDOG_H
 #define FARSHORE_FAILOVER_KUBE_WATCHDOG_H

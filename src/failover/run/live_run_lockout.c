@@ -4,7 +4,7 @@
  * Why:   the whole plan, its guards and its lock need those logins.
  * Rules: the region must be DOWN, and the confirmation phrase must name the verb, the region and the number
  *        of streams of a draft. The rest of the phrase is checked as usual, once the logins work.
- * See:   include/farshore/actions/lockout.h; docs/SETTINGS.md "Room for connections"
+ * See:   include/farshore/actions/lockout.h; docs/reference/settings.md "Room for connections"
  */
 #include <stdio.h>
 

@@ -4,7 +4,7 @@
  * Rules: the run has its permit and its journal, and the intent is on disk before anything is sent. The
  *        journal began before the lock bucket, whose creation time ties journals to these servers
  *        (run_history.h), so that time is added as a value of this step.
- * See:   actions/own_streams.h; docs/OPERATIONS.md "Without an observer"
+ * See:   actions/own_streams.h; docs/tasks/unprepared.md "Without an observer"
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * dns_txt.h - the TXT registry of external-dns: what its records are named, and what they say. Private to feeds.
  *
- * Source  github.com/kubernetes-sigs/external-dns, docs/registry/txt.md
+ * Source  github.com/kubernetes-sigs/external-dns/blob/master/docs/registry/txt.md
  */
 #ifndef FARSHORE_SRC_FEEDS_DNS_TXT_H
 #define FARSHORE_SRC_FEEDS_DNS_TXT_H

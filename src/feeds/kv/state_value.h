@@ -5,7 +5,7 @@
  * core/event_codec.h. A long value is split into parts at line ends. These are pure functions, for
  * tests and fuzzers.
  *
- * See:   docs/FORMATS.md "State bucket"
+ * See:   docs/reference/formats.md "State bucket"
  */
 #ifndef FARSHORE_SRC_FEEDS_STATE_VALUE_H
 #define FARSHORE_SRC_FEEDS_STATE_VALUE_H

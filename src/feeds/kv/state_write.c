@@ -7,7 +7,7 @@
  *        rejected, it is read: the observer that started last continues, and the other stands by.
  * Rules: at most RATE bytes a second on average, so large deployments are written less often. An
  *        observer without contact to any server writes nothing, so that another can take over.
- * See:   include/farshore/feeds/state_store.h; docs/FORMATS.md "State bucket"
+ * See:   include/farshore/feeds/state_store.h; docs/reference/formats.md "State bucket"
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
  * The consumers of mirrors and sources are not counted beforehand. They come too only if there are edges, and
  * if the reply would fit although each edge copied every stream.
  *
- * See: docs/ARCHITECTURE.md "Polling"; tests/integration/deployments/consumers.py
+ * See: docs/develop/architecture.md "Polling"; tests/integration/deployments/consumers.py
  */
 #include <stdio.h>
 #include <string.h>

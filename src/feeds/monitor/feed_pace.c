@@ -7,7 +7,7 @@
  *        our own decoding time, smoothed over requests. The interval is a multiple of the cost:
  *        streams use 0.8 % of a core, configs 0.15 %.
  * Rules: meta and gateways stay at the configured interval. EVT_PACE reports each slowdown.
- * See:   docs/ARCHITECTURE.md "Polling"; measured on nats-server 2.15
+ * See:   docs/develop/architecture.md "Polling"; measured on nats-server 2.15
  */
 #include "farshore/base/duration.h"
 #include "feed_impl.h"

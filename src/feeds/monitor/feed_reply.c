@@ -5,7 +5,7 @@
  * How:   the message is decoded straight into the loop queue, followed by a summary for the loop.
  * Rules: only feed_on_result() touches the loop's state. Time spent here is measured, so that it is
  *        not mistaken for the server's.
- * See:   src/feeds/decode/decode.h; src/net/loop/loop_queue.c; docs/ARCHITECTURE.md "Threads"
+ * See:   src/feeds/decode/decode.h; src/net/loop/loop_queue.c; docs/develop/architecture.md "Threads"
  */
 #include <string.h>
 

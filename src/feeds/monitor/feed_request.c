@@ -6,7 +6,7 @@
  *        together. A window is the request's timeout. It only marks silence: a late reply still
  *        counts.
  * Rules: small requests go first, because a server answers JSZ and GATEWAYZ serially.
- * See:   docs/ARCHITECTURE.md "Polling"; src/feeds/monitor/feed_pace.c
+ * See:   docs/develop/architecture.md "Polling"; src/feeds/monitor/feed_pace.c
  */
 #include <stdio.h>
 #include <string.h>

@@ -8,7 +8,7 @@
  *        When all are silent, each is tried in turn.
  * Rules: only one other route is used at a time. A silent own connection still gets the link
  *        request, so that its recovery is seen. A reconnect clears the silence.
- * See:   feed_request.c; docs/ARCHITECTURE.md "Polling"; tests/unit/feeds/monitor/test_feed_route.c
+ * See:   feed_request.c; docs/develop/architecture.md "Polling"; tests/unit/feeds/monitor/test_feed_route.c
  */
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * The loop queue hands every event to on_event(), which notes each link's server, the clusters and the
  * origins, and forwards it to the sink. Thread: the loop's.
  *
- * See:   include/farshore/feeds/nats_feed.h; docs/ARCHITECTURE.md "Polling"
+ * See:   include/farshore/feeds/nats_feed.h; docs/develop/architecture.md "Polling"
  */
 #include "farshore/feeds/nats_feed.h"
 

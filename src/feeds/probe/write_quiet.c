@@ -9,7 +9,7 @@
  *        The others follow only if its replies show that it does not reach all servers.
  * Rules: clients leave for a moment in every failover, so a subscriber counts for 10 minutes.
  *        MQTT clients come and go between two searches, so their accounts are never probed.
- * See:   docs/CONFIG.md "Write probes"; tests/integration/keep_names/causes.py
+ * See:   docs/reference/configuration.md "Write probes"; tests/integration/keep_names/causes.py
  */
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  * How:   a view connection requests each account's details from every server. A subject is probed only
  *        once they show that it stays in its account, and unchanged (core/account_routes.h).
  * Rules: the servers' configurations may differ, so one server's route counts for a minute.
- * See:   docs/CONFIG.md "Write probes"; tests/unit/feeds/probe/test_write_shared.c
+ * See:   docs/reference/configuration.md "Write probes"; tests/unit/feeds/probe/test_write_shared.c
  */
 #include <stdio.h>
 #include <string.h>

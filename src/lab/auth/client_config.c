@@ -5,7 +5,7 @@
  *        shared `nats` section and as lists, so that both forms of the configuration are in use.
  * Rules: the operator's URLs go through the proxy as the site `here`, and a gate's as its own region.
  *        The configurations hold no secret.
- * See:   docs/CONFIG.md; docs/LAB.md
+ * See:   docs/reference/configuration.md; docs/tasks/lab.md
  */
 #include "client_config.h"
 

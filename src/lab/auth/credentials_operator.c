@@ -6,7 +6,7 @@
  * How:   as nsc does it: the operator and each account sign with a signing key. The servers get all
  *        account JWTs through a memory resolver.
  * Rules: only the users' seeds are stored. The other private keys are gone when this returns.
- * See:   accounts.c for the users; docs/LAB.md "Operator mode and TLS"
+ * See:   accounts.c for the users; docs/tasks/lab.md "Operator mode and TLS"
  */
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,7 @@
  *        group's initial size is the larger of the known peers and routes plus gateway URLs, so an
  *        extra URL would raise the quorum. Pings keep nats-server's defaults, as in production,
  *        because they decide how a black hole is detected.
- * See:   CONFIG.md and LAB.md; docs.nats.io "Gateway Configuration".
+ * See:   docs/reference/configuration.md and docs/tasks/lab.md; docs.nats.io "Gateway Configuration".
  */
 #include "server_config.h"
 

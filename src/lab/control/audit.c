@@ -5,7 +5,7 @@
  *        subjects.
  * Rules: a message that was resent after a timeout may be stored twice, because servers forget a
  *        mirror's message ids when it is promoted.
- * See:   audit_streams.c; worker_ledger.h; docs/LAB.md
+ * See:   audit_streams.c; worker_ledger.h; docs/tasks/lab.md
  */
 #include "audit.h"
 

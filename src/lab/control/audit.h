@@ -87,7 +87,7 @@ void audit_put_ranges(struct json_out *out, const struct audit_ranges *ranges,
 /* Add the sum of one account to that of the lab. */
 void audit_merge(struct audit_sum *total, const struct audit_sum *part);
 
-/* Audit the lab in dir; json receives the object of docs/LAB.md. With in_mirrors, search the
+/* Audit the lab in dir; json receives the object of docs/tasks/lab.md. With in_mirrors, search the
  * mirrors in rg2 instead of the streams that have the subjects. */
 enum fs_status audit_lab(const char *dir, bool in_mirrors, struct audit_sum *sum,
                          struct audit_apps *apps, struct strbuf *json, struct err *err);

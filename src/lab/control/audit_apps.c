@@ -6,7 +6,7 @@
  *        Each key and object is read as an application reads it, and compared with the last
  *        acknowledged version.
  * Rules: a request without a response is an error, never a count.
- * See:   docs/LAB.md "Applications that bind by name"
+ * See:   docs/tasks/lab.md "Applications that bind by name"
  */
 #include "audit_apps.h"
 

@@ -4,7 +4,7 @@
  * How:   each has a descriptor; the internal ones are the entry points of the lab's child
  *        processes.
  * Rules: output for scripts goes to standard output, everything else to standard error.
- * See:   docs/LAB.md; FORMATS.md "Status".
+ * See:   docs/tasks/lab.md; docs/reference/formats.md "Status".
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -193,7 +193,7 @@ static const struct option_spec status_options[] = {
     {"--dir", "DIR", "the lab's directory", ARG(lab.dir)},
     {"--json", NULL,
      "print one JSON object: dir, config, nats_server, topology, nodes, workload, apps,\ncontrol, "
-     "ways, disks, faults, auth, tls, keep_names, accounts, kubernetes\n(docs/LAB.md)",
+     "ways, disks, faults, auth, tls, keep_names, accounts, kubernetes\n(docs/tasks/lab.md)",
      ARG(is_json)},
     {0},
 };

@@ -3,7 +3,7 @@
  *
  * Rules: nothing here waits. `lab status` shows when a process has exited or started, and a disk
  *        fault returns ST_AGAIN until the disk's holder process responds.
- * See:   LAB.md for the meaning of every fault.
+ * See:   docs/tasks/lab.md for the meaning of every fault.
  */
 #include <signal.h>
 #include <stdio.h>

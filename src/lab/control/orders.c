@@ -6,7 +6,7 @@
  * How:   two clients publish, pull, and try to create locks that exist. One stays with the standby.
  *        The other connects anew several times a second, and prefers the primary.
  * Rules: every order has its own subject, so one STREAM.INFO shows which orders are stored.
- * See:   docs/DRILLS.md "The return"
+ * See:   docs/tasks/drills.md "The return"
  */
 #include "orders.h"
 

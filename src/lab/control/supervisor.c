@@ -6,7 +6,7 @@
  *        socket.
  * Rules: it has one thread and uses libev's default loop, the only one that can watch children.
  *        Every shutdown kills the children, waits for them, removes the files, and then responds.
- * See:   docs/LAB.md; control.c for the protocol.
+ * See:   docs/tasks/lab.md; control.c for the protocol.
  */
 #include "supervisor.h"
 

@@ -6,7 +6,7 @@
  *        message is mirrored. Until "commit", the supervisor stops the lab if this process
  *        disconnects.
  * Rules: every wait has a deadline, and its error names what is missing.
- * See:   supervisor.c, monitor.c; docs/LAB.md.
+ * See:   supervisor.c, monitor.c; docs/tasks/lab.md.
  */
 #include "up.h"
 

@@ -4,7 +4,7 @@
  * Why:   the server configuration, the JWTs, the provisioner, the workload and the audit must agree.
  * Rules: every account has a stream EVENTS, each with its own subject and consumer, so that a
  *        request sent into the wrong account finds a stream there and leaves a visible trace.
- * See:   docs/LAB.md "Accounts and users"
+ * See:   docs/tasks/lab.md "Accounts and users"
  */
 #include "accounts.h"
 

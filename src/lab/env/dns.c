@@ -8,7 +8,7 @@
  * Rules: loopback only. The resolver queries every authoritative server, so clients see one that
  *        lags, and it retries a dead one within seconds. ns3 has PowerDNS's default caches, which
  *        must be flushed after a change through ns1.
- * See:   docs/LAB.md "DNS"; scripts/dns-servers
+ * See:   docs/tasks/lab.md "DNS"; scripts/dns-servers
  */
 #include "dns.h"
 

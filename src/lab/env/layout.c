@@ -4,7 +4,7 @@
  * Why:   `lab up`, the supervisor, `status` and `down` are separate processes that must agree.
  * How:   everything follows from a handful of values; those are saved, the rest is computed.
  * Rules: the block of a lab is layout_port_count() wide, and nothing of the lab listens elsewhere.
- * See:   LAB.md for the names.
+ * See:   docs/tasks/lab.md for the names.
  */
 #include "layout.h"
 

@@ -1,7 +1,7 @@
 /*
  * clusters.c - the control plane and the chosen add-ons, taken together.
  *
- * See:   addon.h; docs/LAB.md "Kubernetes"
+ * See:   addon.h; docs/tasks/lab.md "Kubernetes"
  */
 #include "clusters.h"
 

@@ -2,7 +2,7 @@
  * control_plane.c - the command lines of the Kubernetes programs.
  *
  * Rules: etcd and the API server listen on 127.0.0.1; the other programs listen nowhere.
- * See:   scripts/kubernetes; docs/LAB.md "Kubernetes"
+ * See:   scripts/kubernetes; docs/tasks/lab.md "Kubernetes"
  */
 #include "control_plane.h"
 

@@ -5,7 +5,7 @@
  *        need only what a kubelet writes to the API server.
  * How:   a polling loop without state. Every round repairs what differs, so it also recovers after
  *        the node controller has marked nodes and pods as not ready.
- * See:   docs/LAB.md "Kubernetes"
+ * See:   docs/tasks/lab.md "Kubernetes"
  */
 #include "kubelet.h"
 

@@ -2,7 +2,7 @@
  * samples.c - the workloads of a lab's clusters.
  *
  * Rules: no image is ever pulled, because the nodes are simulated.
- * See:   docs/LAB.md "Kubernetes"
+ * See:   docs/tasks/lab.md "Kubernetes"
  */
 #include "samples.h"
 

@@ -4,7 +4,7 @@
  * Why:   a verdict about a region needs a witness that is not NATS, and one about our own link
  *        needs a target that no region owns; the lab must be able to break each of them alone.
  * How:   an HTTP server that is closed while the endpoint is DOWN, and paused while it is FROZEN.
- * See:   docs/LAB.md "Faults"; tests/unit/lab/wan/test_endpoint.c
+ * See:   docs/tasks/lab.md "Faults"; tests/unit/lab/wan/test_endpoint.c
  */
 #include "endpoint.h"
 

@@ -2,7 +2,7 @@
  * fault.c - the one parser of faults for the shell, the console's `:lab` and the drills.
  *
  * Rules: pure. The error for an unknown name suggests the nearest valid one in the lab's layout.
- * See:   LAB.md; tests/unit/lab/wan/test_fault.c
+ * See:   docs/tasks/lab.md; tests/unit/lab/wan/test_fault.c
  */
 #include "fault.h"
 

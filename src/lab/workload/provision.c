@@ -5,7 +5,7 @@
  *        journal, (2) mirrors and consumers, (3) extra origins, then their mirrors. The work queue
  *        and the applications' buckets have rounds of their own.
  * Rules: nothing is ever changed or deleted.
- * See:   provision_api.c sends the requests; docs/LAB.md; accounts.c for the names
+ * See:   provision_api.c sends the requests; docs/tasks/lab.md; accounts.c for the names
  */
 #include "provision.h"
 

@@ -35,7 +35,7 @@ struct lab_provision {
  * with another configuration; ST_TIMEOUT. err may be NULL; it names the item and the server's
  * error.
  * Thread  any, one call at a time; nats.c's threads stay running.
- * Source  docs/LAB.md; nats-server's JetStream API, as 2.9.10 and 2.15.2 accept it.
+ * Source  docs/tasks/lab.md; nats-server's JetStream API, as 2.9.10 and 2.15.2 accept it.
  */
 enum fs_status lab_provision_run(const struct lab_provision *provision, struct err *err);
 

@@ -5,7 +5,7 @@
  *        signals. Each connection and each durable has its own thread, which may block.
  * Rules: nothing here waits for a server. After the last line, threads get STOP_LIMIT_MS to stop;
  *        then the process calls _exit().
- * See:   worker.h; docs/LAB.md "Workload"
+ * See:   worker.h; docs/tasks/lab.md "Workload"
  */
 #include "worker.h"
 

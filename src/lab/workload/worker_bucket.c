@@ -5,7 +5,7 @@
  *        of the other entries in turn. Those stay unchanged for minutes, so that the audit finds a
  *        write that a failover lost.
  * Rules: a version is the time of its put, so it also increases across restarts of the worker.
- * See:   docs/LAB.md "Applications that bind by name"
+ * See:   docs/tasks/lab.md "Applications that bind by name"
  */
 #include "worker_bucket.h"
 

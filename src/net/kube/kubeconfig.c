@@ -5,7 +5,7 @@
  *        functions below read like a list of fields.
  * Rules: as in kubectl, unknown keys are ignored, and an entry is taken whole from the first file that
  *        has its name. Messages name keys and entries, never values.
- * See:   docs/KUBERNETES.md "Set-up"; tests/integration/kubernetes/client.py compares with kubectl
+ * See:   docs/tasks/kubernetes.md "Set-up"; tests/integration/kubernetes/client.py compares with kubectl
  */
 #include "kubeconfig.h"
 

@@ -5,7 +5,7 @@
  *        mutex; ev_async wakes the loop, which drains it within a time budget. A writer holds
  *        `turn` from its first post to its end, so that one reply's events stay together.
  * Rules: only loop_queue_put/call/writer_* may be called off the loop thread. Lock turn before mutex.
- * See:   loop_queue.h for the limits; docs/ARCHITECTURE.md "Threads"; tests/unit/net/loop/test_loop_queue.c
+ * See:   loop_queue.h for the limits; docs/develop/architecture.md "Threads"; tests/unit/net/loop/test_loop_queue.c
  */
 #include "farshore/net/loop_queue.h"
 

@@ -9,7 +9,7 @@
  * Rules: conn_call_begin() and conn_call_end() enclose every call of the handler, and
  *        nats_conn_close() waits for those. Lock report_mutex before mutex. The last owner frees:
  *        nats_conn_close(), or the thread that it abandoned. Secrets are wiped first.
- * See:   src/net/login/nats_options.c; docs/ARCHITECTURE.md "Threads"
+ * See:   src/net/login/nats_options.c; docs/develop/architecture.md "Threads"
  */
 #include "farshore/net/nats_conn.h"
 

@@ -1,7 +1,7 @@
 /*
  * nats_version.c - the linked nats.c, and the features and fixes that it lacks.
  *
- * See:   docs/ARCHITECTURE.md "Threads"; tests/e2e/test_habits.py
+ * See:   docs/develop/architecture.md "Threads"; tests/e2e/test_habits.py
  */
 #include "farshore/net/nats_version.h"
 

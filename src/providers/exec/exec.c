@@ -5,7 +5,7 @@
  * Rules: once the program has started, only a valid response with exit status 0 proves that nothing
  *        was changed. farshore cannot know how the program writes, so it promises the least: no
  *        compare-and-swap by the service, and one record at a time.
- * See:   exec_protocol.h; docs/FORMATS.md "Exec provider"; tests/integration/dns/provider_exec.py
+ * See:   exec_protocol.h; docs/reference/formats.md "Exec provider"; tests/integration/dns/provider_exec.py
  */
 #include <stdio.h>
 

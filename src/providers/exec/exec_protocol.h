@@ -1,7 +1,7 @@
 /*
  * exec_protocol.h - the requests that an exec provider's program gets, and its responses. Pure.
  *
- * Source: docs/FORMATS.md "Exec provider"
+ * Source: docs/reference/formats.md "Exec provider"
  */
 #ifndef FARSHORE_PROVIDERS_EXEC_EXEC_PROTOCOL_H
 #define FARSHORE_PROVIDERS_EXEC_EXEC_PROTOCOL_H

@@ -5,7 +5,7 @@
  *        snapshot begins. The writer requests one every few seconds.
  * Rules: frame.last, frame.events and the hash cover only complete writes. After a failure nothing
  *        is written until writer_repair().
- * See:   docs/FORMATS.md "Recording"; tests/unit/record/write/test_recorder.c
+ * See:   docs/reference/formats.md "Recording"; tests/unit/record/write/test_recorder.c
  */
 #include "writer.h"
 

@@ -2,7 +2,7 @@
  * check_json.c - a readiness report as one JSON object: the documented contract of `check --json`.
  *
  * Rules: times are integers of milliseconds, counts exact, unknown is null and never 0.
- * See:   docs/FORMATS.md "Check"; tests/golden/check
+ * See:   docs/reference/formats.md "Check"; tests/golden/check
  */
 #include "check.h"
 #include "farshore/core/json_out.h"

@@ -2,7 +2,7 @@
  * check_prometheus.c - a readiness report in Prometheus' text exposition format.
  *
  * Rules: an unknown age has no sample. Results are numbers, explained in HELP.
- * See:   docs/FORMATS.md "Check"
+ * See:   docs/reference/formats.md "Check"
  */
 #include "check.h"
 #include "report/format/prometheus_out.h"

@@ -3,7 +3,7 @@
  *
  * Rules: output is flushed in chunks, so memory does not grow with the recording. Missing events
  *        are counted here for all formats.
- * See:   export.h; docs/FORMATS.md "Exports"
+ * See:   export.h; docs/reference/formats.md "Exports"
  */
 #include "export.h"
 

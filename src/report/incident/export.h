@@ -76,7 +76,7 @@ enum fs_status export_run(struct export_job *job, struct err *err);
 void export_markdown(const struct export_source *source, const struct review *review,
                      struct strbuf *out);
 
-/* One JSON object; docs/FORMATS.md "Exports" has its members. */
+/* One JSON object; docs/reference/formats.md "Exports" has its members. */
 void export_json(const struct export_source *source, const struct review *review,
                  struct strbuf *buf);
 

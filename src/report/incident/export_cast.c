@@ -5,7 +5,7 @@
  *        it. A headless (observer) recording gets a frame each second and at each change.
  * Rules: the cast's clock pauses after job->idle_ns without activity; ages on the screen still show
  *        the elapsed time. Markers are the incidents at which a replay stops.
- * See:   docs/FORMATS.md "Exports"; farshore/ui/saved.h
+ * See:   docs/reference/formats.md "Exports"; farshore/ui/saved.h
  */
 #include "export_cast.h"
 

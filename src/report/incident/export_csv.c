@@ -5,7 +5,7 @@
  * Rules: RFC 4180: lines end with CR LF. Spreadsheets run what begins with = + - @ as a formula, and
  *        a stream's name comes from outside: such a text gets a quote before it. What is unknown is
  *        an empty cell and never 0.
- * See:   docs/FORMATS.md "Exports"; https://owasp.org/www-community/attacks/CSV_Injection
+ * See:   docs/reference/formats.md "Exports"; https://owasp.org/www-community/attacks/CSV_Injection
  */
 #include "export_csv.h"
 

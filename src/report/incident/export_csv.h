@@ -10,7 +10,7 @@
 /* The names of the columns. */
 void csv_head(struct strbuf *out);
 
-/* Append one row per field at the model's current time; see docs/FORMATS.md "Exports". */
+/* Append one row per field at the model's current time; see docs/reference/formats.md "Exports". */
 void csv_sample(const struct model *model, struct strbuf *out);
 
 /* One cell of text: quoted where RFC 4180 wants it, and never a formula. */

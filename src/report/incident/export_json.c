@@ -1,7 +1,7 @@
 /*
  * export_json.c - what happened as one JSON object, for other programs.
  *
- * Rules: docs/FORMATS.md "Exports" is the contract: members are added, never renamed. Times are ISO 8601
+ * Rules: docs/reference/formats.md "Exports" is the contract: members are added, never renamed. Times are ISO 8601
  *        UTC, lengths are milliseconds, counts are exact; what is unknown or never came is null.
  */
 #include <string.h>

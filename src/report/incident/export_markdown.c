@@ -6,7 +6,7 @@
  * How:   a first page that stands alone, a rule, the timeline and the runs, and then folded details.
  * Rules: at most 300 lines are outside the folded sections, and nothing is listed by stream; the JSON has
  *        that. All untrusted text goes through markdown.h. Times are UTC.
- * See:   docs/REVIEW.md; tests/unit/report/incident/test_export.c
+ * See:   docs/tasks/review.md; tests/unit/report/incident/test_export.c
  */
 #include "export_markdown.h"
 

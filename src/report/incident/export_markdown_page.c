@@ -3,7 +3,7 @@
  *
  * Rules: it has at most 60 lines, whatever the deployment's size, so nothing here lists streams, subjects or runs.
  *        The chart takes up to 16 of them, and the times up to 10 rows.
- * See:   docs/REVIEW.md; tests/unit/report/incident/test_review_story.c
+ * See:   docs/tasks/review.md; tests/unit/report/incident/test_review_story.c
  */
 #include "export_markdown.h"
 

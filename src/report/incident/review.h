@@ -6,7 +6,7 @@
  * INCIDENT_CALM_NS, or for INCIDENT_APART_NS before the next one. Memory is bounded: rows beyond the limits are only counted, in `more`.
  *
  * Owner: the caller, who frees the review with review_destroy().
- * Source: docs/FORMATS.md "Exports"
+ * Source: docs/reference/formats.md "Exports"
  */
 #ifndef FARSHORE_REPORT_REVIEW_H
 #define FARSHORE_REPORT_REVIEW_H

@@ -19,7 +19,7 @@ void review_kube_free(struct review_kube *moment);
 void review_kube_markdown(const struct review_kube *moment, const char *occasion,
                           struct strbuf *out);
 
-/* One member of an object; docs/FORMATS.md "Exports". Both functions print nothing for NULL. */
+/* One member of an object; docs/reference/formats.md "Exports". Both functions print nothing for NULL. */
 void review_kube_json(const struct review_kube *moment, const char *key, struct json_out *out);
 
 #endif

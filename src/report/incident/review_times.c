@@ -2,7 +2,7 @@
  * review_times.c - the times of an incident: the console's stages, and what probes and runs reported.
  *
  * Rules: nothing is guessed. A step without an event has no time, and `how` gives the reason.
- * See:   docs/FORMATS.md "Exports"
+ * See:   docs/reference/formats.md "Exports"
  */
 #include "review_times.h"
 

@@ -2,7 +2,7 @@
  * plan_json.c - a plan's hash, its confirmation, and the plan as one JSON object.
  *
  * Rules: times are integers of milliseconds, counts exact, unknown is null and never 0.
- * See:   docs/FORMATS.md "Plan"; tests/golden/plan
+ * See:   docs/reference/formats.md "Plan"; tests/golden/plan
  */
 #include "farshore/actions/plan_hash.h"
 #include "farshore/core/json_out.h"

@@ -1,7 +1,7 @@
 /*
  * plan_naming_out.c - what a failover means for the applications that name a stream: text and JSON.
  *
- * See: include/farshore/core/plan_naming.h; docs/FORMATS.md "Plan"
+ * See: include/farshore/core/plan_naming.h; docs/reference/formats.md "Plan"
  */
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"

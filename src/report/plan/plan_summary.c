@@ -3,7 +3,7 @@
  *
  * Why:   the reader may just have been paged, and has about 20 seconds for what moves, what is lost,
  *        what cannot be undone, and how long it takes.
- * See:   tests/unit/report/plan/test_plan_summary.c; docs/OPERATIONS.md "Plans"
+ * See:   tests/unit/report/plan/test_plan_summary.c; docs/tasks/plan-and-run.md "Plans"
  */
 #include "plan_summary.h"
 #include "plan_out.h"

@@ -2,7 +2,7 @@
  * return_out.c - what `plan return` and `run return` print.
  *
  * Rules: lines have the format of `farshore run`, so one parser reads both. Unknown is null, not 0.
- * See:   docs/RETURN.md "Without gates"
+ * See:   docs/tasks/return.md "Without gates"
  */
 #include "return_out.h"
 

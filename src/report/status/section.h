@@ -8,7 +8,7 @@
  * Text     a value whose trust is not OK says so: `~` stale or last known, `-` unknown. A table
  *          has a blank line before it. Without --verbose, only what is wrong has rows.
  * Metrics  are in seconds and bytes; what is unknown has no sample.
- * See      docs/FORMATS.md "Status"; tests/golden/status
+ * See      docs/reference/formats.md "Status"; tests/golden/status
  */
 #ifndef FARSHORE_REPORT_STATUS_SECTION_H
 #define FARSHORE_REPORT_STATUS_SECTION_H

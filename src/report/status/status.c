@@ -4,7 +4,7 @@
  * Why:   scripts act on the exit code; it must never be 0 while something is wrong or not known.
  * How:   each section may raise it. Critical outranks unknown, which outranks warning, except that
  *        an observed event (a silent region, a stalled mirror) outranks unknown.
- * See:   section.h; docs/FORMATS.md "Status"
+ * See:   section.h; docs/reference/formats.md "Status"
  */
 #include "status.h"
 

@@ -2,7 +2,7 @@
  * status.h - the model as text, JSON and Prometheus, and the exit code that sums it up.
  *
  * Printers only read views; nothing is cut off and nothing unknown is printed as a number.
- * Source: docs/FORMATS.md "Status" is the contract of names, units and codes; a golden test holds it.
+ * Source: docs/reference/formats.md "Status" is the contract of names, units and codes; a golden test holds it.
  */
 #ifndef FARSHORE_REPORT_STATUS_H
 #define FARSHORE_REPORT_STATUS_H
@@ -33,7 +33,7 @@ void status_text(const struct model *model, int64_t lag_warn_ns, const char *con
 /* The text exposition format; ends with a line feed. */
 void status_prometheus(const struct model *model, int64_t lag_warn_ns, struct strbuf *out);
 
-/* The exit code; see the table in FORMATS.md "Status". A mirror lag above lag_warn_ns is a warning.
+/* The exit code; see the table in docs/reference/formats.md "Status". A mirror lag above lag_warn_ns is a warning.
  * `why` (at least VIEW_REASON_BYTES) receives the first reason as one line. */
 enum status_exit status_evaluate(const struct model *model, int64_t lag_warn_ns, char *why,
                                  size_t why_bytes);

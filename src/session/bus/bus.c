@@ -10,7 +10,7 @@
  *        CLOCK_MONOTONIC and a suspend of this machine must not count as silence of the servers.
  *        After the loop has worked for long, the first event is a tick that says so, or the model would take
  *        the gap for a suspension.
- * See:   docs/ARCHITECTURE.md "Events"
+ * See:   docs/develop/architecture.md "Events"
  */
 #include "bus.h"
 

@@ -29,7 +29,7 @@
 #define SERVERS_MOST 8
 #define SERVERS_SCREEN_ROWS 40 /* minimum screen height for listing servers */
 #define SERVERS_BOX_COLS 48
-#define PROBE_PREFIX "probe " /* of a signal's name; docs/FORMATS.md "Status" */
+#define PROBE_PREFIX "probe " /* of a signal's name; docs/reference/formats.md "Status" */
 
 struct fact {
     char label[WITNESS_NAME_BYTES];

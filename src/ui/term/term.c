@@ -8,7 +8,7 @@
  *        non-blocking descriptor. This file sets and restores the terminal's modes.
  * Rules: nothing is drawn while a frame is unsent. Cell text comes from grid.c, which escapes
  *        control bytes. Every exit path calls term_restore_now().
- * See:   docs/ARCHITECTURE.md; tests/e2e/test_console.py
+ * See:   docs/develop/architecture.md; tests/e2e/test_console.py
  */
 #include "farshore/ui/term.h"
 

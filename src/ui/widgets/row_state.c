@@ -4,7 +4,7 @@
  * How:   the word is the copy's state, unless a failover could not use that copy, or the stream is
  *        no longer simply mirrored. Rows rank by what a failover would lose or break.
  * Rules: only a row that a failover can move without a waiver is green.
- * See:   docs/STATES.md; tests/unit/ui/widgets/test_rows.c
+ * See:   docs/reference/states.md; tests/unit/ui/widgets/test_rows.c
  */
 #include "row_facts.h"
 

@@ -2,7 +2,7 @@
 
 Usage: settings.py FARSHORE
 
-The table is read from docs/SETTINGS.md, which a unit test keeps equal to the source.
+The table is read from docs/reference/settings.md, which a unit test keeps equal to the source.
 """
 import contextlib
 import json
@@ -17,7 +17,7 @@ from operator_mode import Operator
 from servers import Client, free_ports, server_path, server_version
 from testbed import ACCOUNTS, SMALLEST, Testbed, run
 
-PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs" / "SETTINGS.md"
+PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/settings.md"
 # Each table's heading, and the type in nats-server's source.
 TYPES = {"Servers: VARZ": "Varz", "Servers: JSZ": "JSInfo", "Accounts: ACCOUNTZ": "AccountInfo", "Accounts: JSZ": "AccountDetail",
          "Accounts: JetStream": "JetStreamAccountStats", "Streams": "StreamConfig", "Consumers": "ConsumerConfig"}

@@ -67,7 +67,7 @@ def restart_server(responder, step, line):
 
 
 def restart_outsider(responder, step, line):
-    """A 2.10 server can stay outside the meta group after its start. docs/SERVERS.md says to restart it."""
+    """A 2.10 server can stay outside the meta group after its start. docs/reference/servers.md says to restart it."""
     site = responder.site
     if has_start_race() and "do not respond to the meta leader" in step["text"] and time.monotonic() > responder.progressed + 20:
         peers = site.monitor(site.find_leader(list(site.running)), "jsz")["meta_cluster"]["replicas"]

@@ -15,7 +15,7 @@ START = {"deliver_policy", "opt_start_seq", "opt_start_time"}
 Difference = collections.namedtuple("Difference", "kind text consumer count", defaults=[None, None])  # count: of messages
 Position = collections.namedtuple("Position", "config waiting")  # waiting: the sequences that are not acknowledged yet
 
-# A warning's id is CHECK/EFFECT (docs/FORMATS.md "Check"), or GUARD/KIND for a finding of the check `plan`.
+# A warning's id is CHECK/EFFECT (docs/reference/formats.md "Check"), or GUARD/KIND for a finding of the check `plan`.
 RENAMED = ("names/renamed",)
 NO_MIRROR = ("coverage/no-mirror", "coverage/only-sourced")
 LEFT_OUT = ("names/stays-down", "G7/cannot-move", "G7/no-steps", *NO_MIRROR,

@@ -2,7 +2,7 @@
 
 Usage: nack.py FARSHORE
 
-FARSHORE_NACK is a folder with the program `nack` and its `crds.yaml`; see docs/LAB.md.
+FARSHORE_NACK is a folder with the program `nack` and its `crds.yaml`; see docs/tasks/lab.md.
 Both clusters have NACK's Deployment, and one of them has its objects.
 """
 import os
@@ -25,7 +25,7 @@ SUBJECTS = {"ORDERS": "orders.%d", "KV_PRICES": "$KV.PRICES.item-%d", "OBJ_INVOI
 
 def nack_folder() -> pathlib.Path:
     if not os.environ.get("FARSHORE_NACK"):
-        kube_operators.skip("no NACK: FARSHORE_NACK is empty; see docs/LAB.md")
+        kube_operators.skip("no NACK: FARSHORE_NACK is empty; see docs/tasks/lab.md")
     return pathlib.Path(os.environ["FARSHORE_NACK"])
 
 

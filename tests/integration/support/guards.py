@@ -1,4 +1,4 @@
-"""What a test lets farshore's guards ask of it. Both lists have ids of docs/GUARDS.md; "G33:*" stands for every stream.
+"""What a test lets farshore's guards ask of it. Both lists have ids of docs/reference/guards.md; "G33:*" stands for every stream.
 
     waive      the WARNs that the test accepts. A plan that asks for another waiver fails the test.
     retry_on   the guards that may stop a plan or refuse a run for a while. Each retry is logged. Any other reason fails the test at once.

@@ -14,8 +14,8 @@ static const char intro[] =
     "\n"
     "A guard is a precondition of a plan. `farshore plan`, `farshore run` and the console's forms\n"
     "evaluate the same guards, and `farshore check` evaluates a failover's\n"
-    "[by day](SETUP.md#the-plan-by-day). This page says when each guard gives which result. The "
-    "plan\n"
+    "[by day](../tasks/check.md#the-plan-by-day). This page says when each guard gives which "
+    "result. The plan\n"
     "itself prints the evidence and the remedy.\n"
     "\n"
     "| result | meaning |\n"
@@ -24,11 +24,12 @@ static const char intro[] =
     "| NOTE | Applications will notice something. It needs no waiver, and is a GO in the JSON. |\n"
     "| WARN | The run is refused until you waive the guard. |\n"
     "| STOP | The run is refused. |\n"
-    "| ACCEPTED | [`failover.accept`](CONFIG.md#accepted-risks) covers the risk, so it needs no "
-    "waiver. |\n"
+    "| ACCEPTED | [`failover.accept`](configuration.md#accepted-risks) covers the risk, so it "
+    "needs no waiver. |\n"
     "| NOT CHECKED | The guard could not check. That stops no run, and changes no exit code. |\n"
     "\n"
-    "The [confirmation phrase](OPERATIONS.md#the-confirmation-phrase) waives each WARN by the\n"
+    "The [confirmation phrase](../tasks/plan-and-run.md#the-confirmation-phrase) waives each WARN "
+    "by the\n"
     "guard's word, which is listed below. A STOP that can be waived also needs `--waive` with its\n"
     "id and stream, as in `--waive G23:JOBS`. No option waives all guards at once.\n"
     "\n"
@@ -42,7 +43,8 @@ static const char intro[] =
     "G18 and G29 to G32 report nothing when the plan changes no DNS record, and G39 to G45 "
     "nothing\n"
     "without `kubernetes.clusters`. To require a second person, add an\n"
-    "[approval](CUSTOM-STEPS.md#approvals). This page is generated from `src/core/guards`.\n";
+    "[approval](../tasks/custom-steps.md#approvals). This page is generated from "
+    "`src/core/guards`.\n";
 
 /* A guard for all verbs lists its exceptions instead. */
 static void put_verbs(struct strbuf *out, const struct guard *guard)

@@ -1,5 +1,5 @@
 /*
- * guard_docs.h - docs/GUARDS.md, from the guards' descriptors.
+ * guard_docs.h - docs/reference/guards.md, from the guards' descriptors.
  */
 #ifndef FARSHORE_TESTS_GUARD_DOCS_H
 #define FARSHORE_TESTS_GUARD_DOCS_H

@@ -1,7 +1,7 @@
 /*
  * test_guard.c - what stops a plan, what may be waived, and what is judged again before each step.
  *
- * FS_GOLDEN_UPDATE=1 writes docs/GUARDS.md anew.
+ * FS_GOLDEN_UPDATE=1 writes docs/reference/guards.md anew.
  */
 #include "support/cmocka_all.h"
 
@@ -484,7 +484,7 @@ static void the_page_of_guards_is_up_to_date(void **state)
     strbuf_init(&text, alloc_heap());
     guard_print_docs(&text);
     bool is_update = getenv("FS_GOLDEN_UPDATE") != NULL;
-    FILE *file = fopen(FS_DOCS "/GUARDS.md", is_update ? "w" : "r");
+    FILE *file = fopen(FS_DOCS "/reference/guards.md", is_update ? "w" : "r");
     assert_non_null(file);
     assert_non_null(page);
     if (is_update) {

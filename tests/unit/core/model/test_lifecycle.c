@@ -1,7 +1,7 @@
 /*
  * test_lifecycle.c - the rules of a stream's state, and the table of its transitions.
  *
- * FS_GOLDEN_UPDATE=1 writes docs/STATES.md anew.
+ * FS_GOLDEN_UPDATE=1 writes docs/reference/states.md anew.
  */
 #include "support/cmocka_all.h"
 
@@ -196,13 +196,14 @@ static void put_diagram(const struct strategy *strategy, struct strbuf *out)
 
 static void put_page(struct strbuf *out)
 {
-    strbuf_put(out,
-               "# The states of a stream\n\n"
-               "This page is generated from the table that plans and resumed runs follow. A stream "
-               "is a pair: the origin, which has the name that applications use, and\n"
-               "its mirror. A verb takes its arrows from the stream's state on, so an interrupted "
-               "run goes on where it stopped. [Operations](OPERATIONS.md) describes the\n"
-               "verbs.\n\n| state | meaning | writes work |\n|---|---|---|\n");
+    strbuf_put(
+        out,
+        "# The states of a stream\n\n"
+        "This page is generated from the table that plans and resumed runs follow. A stream "
+        "is a pair: the origin, which has the name that applications use, and\n"
+        "its mirror. A verb takes its arrows from the stream's state on, so an interrupted "
+        "run goes on where it stopped. [Plan and run](../tasks/plan-and-run.md) describes the\n"
+        "verbs.\n\n| state | meaning | writes work |\n|---|---|---|\n");
     for (enum life_state life = 0; life < LIFE_STATES; life++) {
         bool is_unsure = life == LIFE_UNKNOWN || life_is(life, LIFE_HALFWAY | LIFE_UNEXPECTED);
         const char *otherwise = is_unsure ? "not reliably" : "no";
@@ -225,7 +226,7 @@ static void the_page_of_states_is_up_to_date(void **state)
     static char page[1 << 16];
     struct strbuf text;
     bool is_update = getenv("FS_GOLDEN_UPDATE") != NULL;
-    FILE *file = fopen(FS_DOCS "/STATES.md", is_update ? "w" : "r");
+    FILE *file = fopen(FS_DOCS "/reference/states.md", is_update ? "w" : "r");
     (void)state;
     assert_non_null(file);
     strbuf_init(&text, alloc_heap());

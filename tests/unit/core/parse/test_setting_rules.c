@@ -1,7 +1,7 @@
 /*
  * test_setting_rules.c - the table of settings, its page in the manual, and how values are read and compared.
  *
- * FS_GOLDEN_UPDATE=1 writes the tables of docs/SETTINGS.md anew.
+ * FS_GOLDEN_UPDATE=1 writes the tables of docs/reference/settings.md anew.
  */
 #include "support/cmocka_all.h"
 
@@ -68,7 +68,7 @@ static void the_page_of_settings_is_up_to_date(void **state)
     static char page[PAGE_BYTES];
     struct strbuf text;
     (void)state;
-    FILE *file = fopen(FS_DOCS "/SETTINGS.md", "r");
+    FILE *file = fopen(FS_DOCS "/reference/settings.md", "r");
     assert_non_null(file);
     assert_true(fread(page, 1, sizeof(page) - 1, file) > 0);
     assert_int_equal(fclose(file), 0);
@@ -86,7 +86,7 @@ static void the_page_of_settings_is_up_to_date(void **state)
         }
     }
     if (getenv("FS_GOLDEN_UPDATE") != NULL) {
-        file = fopen(FS_DOCS "/SETTINGS.md", "w");
+        file = fopen(FS_DOCS "/reference/settings.md", "w");
         assert_non_null(file);
         assert_int_equal(fwrite(text.text, 1, text.length, file), text.length);
         assert_int_equal(fclose(file), 0);

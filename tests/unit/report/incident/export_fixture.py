@@ -15,7 +15,7 @@ import tempfile
 import unittest
 
 PROGRAM, RECORDING = sys.argv[1:3]
-GUIDE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "docs", "REVIEW.md")
+GUIDE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "docs", "tasks", "review.md")
 SECTIONS = ["Impact", "Times and objectives", "Net loss", "Causes and actions", "Review", "Runs", "Timeline", "Details",
             "Recording"]
 STEPS = ["fault", "detected", "declared", "fenced", "promoted", "dns", "verified", "api", "well"]
@@ -72,7 +72,7 @@ class Markdown(unittest.TestCase):
         self.assertRegex(text, r"`stream_rto` 15m00s: met")
 
     def test_the_guide_quotes_it(self):
-        """What docs/REVIEW.md shows of this incident is what is printed."""
+        """What docs/tasks/review.md shows of this incident is what is printed."""
         text = export("--format", "markdown").splitlines()
         with open(GUIDE, encoding="utf-8") as file:
             quoted = re.findall(r"^\| 02:01:..Z \| .*$", file.read(), flags=re.M)
