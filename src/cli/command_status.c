@@ -225,10 +225,11 @@ const struct command cmd_status = {
         "  1  warning: a region is DEGRADED or SUSPECT, a control fails, a mirror lags or is "
         "incomplete,\n"
         "     DNS is inconsistent, or the quorum would not survive the loss of a region\n"
-        "  2  critical: DOWN, PARTITION, UNREACHABLE-FROM-HERE or FLAPPING, the quorum is lost, or "
-        "a\n"
-        "     configured DNS record is missing\n"
-        "  3  unknown: BLIND or UNKNOWN, or no configured server responds\n" HELP_WITHOUT_FILE,
+        "  2  critical: DOWN, PARTITION, UNREACHABLE-FROM-HERE or FLAPPING, the quorum is lost, a\n"
+        "     DNS record is missing, or a stream has the alarm SPLIT BRAIN, NO WRITES or JOBS "
+        "TAKEN\n"
+        "  3  unknown: BLIND or UNKNOWN, or no configured server responds\n"
+        "These are the common causes; docs/reference/formats.md has all.\n" HELP_WITHOUT_FILE,
     .options = {&report_options, &own_options, &discovery_options},
     .run = run_status,
 };

@@ -219,7 +219,7 @@ void verb_print_help(const struct command *command, const char *verb)
             }
         }
     }
-    printf("\nSee docs/%s. `farshore %s --help` has the exit codes, and the\n"
-           "global options such as --config.\n",
+    printf("\nSee docs/%s.\n"
+           "`farshore %s --help` has the exit codes and the global options.\n",
            page->docs, command->name);
 }
