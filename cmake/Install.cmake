@@ -19,8 +19,8 @@ install(FILES packaging/systemd/farshore-observe.service packaging/systemd/farsh
         DESTINATION lib/systemd/system)
 install(FILES packaging/systemd/farshore.sysusers DESTINATION lib/sysusers.d RENAME farshore.conf)
 
-install(FILES docs/farshore.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
-install(FILES docs/farshore.yaml.5 DESTINATION ${CMAKE_INSTALL_MANDIR}/man5)
+install(FILES docs/reference/farshore.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
+install(FILES docs/reference/farshore.yaml.5 DESTINATION ${CMAKE_INSTALL_MANDIR}/man5)
 install(FILES README.md CONTRIBUTING.md LICENSE CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/docs
         FILES_MATCHING PATTERN "*.md" PATTERN "*.svg")

@@ -1,7 +1,7 @@
 /*
  * commands.c - the list of commands, their help, and usage errors.
  *
- * See:   command_line.c; docs/farshore.1, which tests/e2e/test_words.py compares with the help
+ * See:   command_line.c; scripts/man.py builds the man page and the reference from the help
  */
 #include "commands.h"
 

@@ -6,7 +6,7 @@
  *        thread sends a fault to the lab and its outcome returns as an event, so the loop never
  *        blocks.
  * Rules: `lab` exists only with a lab's configuration. One fault runs at a time.
- * See:   docs/farshore.1 "COMMANDS"
+ * See:   docs/reference/keys.md "Commands without a key"
  */
 #include <stdio.h>
 #include <stdlib.h>

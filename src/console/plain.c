@@ -6,7 +6,7 @@
  *        whole state is printed once, 3 s after the start.
  * Rules: a closed output ends the program, unless it is an observer. A slow reader blocks nothing:
  *        lines wait in the model's log, which reports how many it had to drop.
- * See:   docs/farshore.1
+ * See:   docs/reference/farshore.1
  */
 #include <signal.h>
 #include <stdio.h>

@@ -85,8 +85,8 @@ class Schema(unittest.TestCase):
         texts = [path.read_text(encoding="utf-8") for path in (self.path, *SOURCE.glob("tests/fixtures/*/every-key*.yaml"))]
         for page in (SOURCE / "README.md", *SOURCE.glob("docs/**/*.md")):
             texts += re.findall(r"^```yaml\n(.*?)^```", page.read_text(encoding="utf-8"), flags=re.M | re.S)
-        texts += re.findall(r"^\.EX\n(.*?)^\.EE", (SOURCE / "docs/farshore.yaml.5").read_text(encoding="utf-8").replace("\\-", "-"),
-                            flags=re.M | re.S)
+        man_page = (SOURCE / "docs/reference/farshore.yaml.5").read_text(encoding="utf-8")
+        texts += re.findall(r"^\.EX\n(.*?)^\.EE", man_page.replace("\\-", "-"), flags=re.M | re.S)
         checked = 0
         for text in texts:
             document = next(yaml.safe_load_all(textwrap.dedent(text)))
@@ -135,7 +135,7 @@ class Schema(unittest.TestCase):
         """groff has no warning about farshore.yaml(5), which has every key of the help."""
         if shutil.which("groff") is None:
             parts.skip("groff is not installed")
-        done = run("groff", "-man", "-ww", "-Tascii", "-P-cbou", str(SOURCE / "docs/farshore.yaml.5"))
+        done = run("groff", "-man", "-ww", "-Tascii", "-P-cbou", str(SOURCE / "docs/reference/farshore.yaml.5"))
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         keys = re.findall(r"^ +(\w+)  ", run(PROGRAM, "help", "config").stdout.partition("Keys of the file:")[2], flags=re.M)
         self.assertIn("password_command", keys)

@@ -37,8 +37,8 @@ def parse(*arguments):
 class Words(unittest.TestCase):
     """Everything that needs neither a server nor a terminal."""
 
-    def test_help_is_complete_and_the_man_page_says_the_same(self):
-        """Each option and sentence of every help is in the man page."""
+    def test_help_is_complete_and_the_generated_pages_are_current(self):
+        """The man pages, the schema and the reference of commands, keys and metrics are what scripts/man.py would write."""
         commands = re.findall(r"^  farshore ([a-z]+)", run("help").stdout, flags=re.M)
         self.assertEqual(commands, ["status", "plan", "run", "approve", "acknowledge", "lab", "drill", "config", "setup", "check",
                                     "orphans", "requeue", "observe", "wall", "notify", "gate", "keep", "replay", "export", "verify",
