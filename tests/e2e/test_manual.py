@@ -14,7 +14,7 @@ from collections.abc import Iterator
 PROGRAM = os.environ["FARSHORE"]
 SOURCE = pathlib.Path(os.environ["FS_SOURCE_DIR"])
 
-BLOCK_OR_SPAN = re.compile(r"^ *```(?P<language>\w*)\n(?P<block>.*?)^ *```|`(?P<span>[^`]+)`", flags=re.M | re.S)
+BLOCK_OR_SPAN = re.compile(r"^ *(?P<fence>```+)(?P<language>\w*)\n(?P<block>.*?)^ *(?P=fence)|`(?P<span>[^`]+)`", flags=re.M | re.S)
 # The program's name where a shell, sudo, systemd or `kubectl exec … --` expects a command, and the rest of that command.
 COMMAND = re.compile(r"(?:^|[|&;(]|\s--\s|Exec\w+=[-+]?)\s*(?:(?:sudo(?: -u \S+)?|env|exec|timeout \S+|\w+=\S*)\s+)*"
                      r"""(?:[\w~$./-]*/)?farshore(?![\w.:/-])((?: +(?:"[^"]*"|'[^']*'|[^\s|&;()<>#"'])+)*)""")
@@ -114,7 +114,8 @@ class Manual(unittest.TestCase):
     def test_values_placeholders_and_output_are_no_mistakes(self) -> None:
         for page in ('`farshore run failover --confirm "a --b c" --reason test`', "`farshore COMMAND --json`", "`farshore replay today`",
                      "`farshore gate --store x -- nats-server --js`", "`farshore status --json | jq --raw-output .`", "`farshore-lab x`",
-                     "```console\n$ farshore status  # or --nothing\nfarshore would use 21 streams\n```"):
+                     "```console\n$ farshore status  # or --nothing\nfarshore would use 21 streams\n```",
+                     "````markdown\n```\n```\n| detected | farshore declared the region DOWN |\n````"):
             self.assertEqual(findings(page), [], page)
 
 
