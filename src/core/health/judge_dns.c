@@ -13,6 +13,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/plan_step.h"
 #include "farshore/core/wide.h"
 #include "judge.h"
 #include "run_effects.h"
@@ -443,16 +444,30 @@ uint32_t dns_home(const struct model *model)
     return is_moved ? roles.standby : roles.primary;
 }
 
-static bool has_mirror(const struct model *model, uint32_t region)
+/*
+ * Do the region's mirrors show that it is a standby? A failover that keeps names leaves mirrors beside
+ * their origins, and marks them. An origin that was never seen, as in a dead primary, is elsewhere only
+ * once the region's responding servers have listed their streams.
+ */
+static bool is_standby_by_mirrors(const struct model *model, uint32_t region)
 {
+    bool has_reported = judge_has_reported(model, region), is_standby = false;
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->account != NULL && row->region == region && row->mirror != ROW_NONE &&
-            row->gone_mono_ns == NEVER) {
-            return true;
+        if (row->account == NULL || row->region != region || row->mirror == ROW_NONE ||
+            row->gone_mono_ns != NEVER) {
+            continue;
+        }
+        uint32_t origin = stream_region(model, &model->streams[model->mirrors[row->mirror].origin]);
+        if (origin == region) {
+            return false;
+        }
+        if (!is_standby && (origin != ROW_NONE || has_reported)) {
+            is_standby = row->raw_config == NULL ||
+                         plan_find_home(json_span_text(row->raw_config)).text == NULL;
         }
     }
-    return false;
+    return is_standby;
 }
 
 /* dns_home() assumes the primary while no stream is known, which must not raise or end an alarm. */
@@ -470,7 +485,7 @@ enum tri dns_has_no_writes(const struct model *model, const struct dns_look *loo
     if (home == ROW_NONE || home == region) {
         return is_known ? TRI_NO : TRI_UNKNOWN;
     }
-    return is_known || model->regions[region].successors > 0 || has_mirror(model, region)
+    return is_known || model->regions[region].successors > 0 || is_standby_by_mirrors(model, region)
                ? TRI_YES
                : TRI_UNKNOWN;
 }

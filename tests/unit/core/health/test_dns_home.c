@@ -21,14 +21,9 @@ static void put_pair(const char *stream, const char *copy, unsigned origin, unsi
     world_post(&world, &event);
 }
 
-/* AGENTESE and EVENTS live in rg1, and rg2 has their mirrors. */
-static int setup(void **state)
+static void put_record(void)
 {
     static const char *const targets[][2] = {{"rg1", IN_RG1}, {"rg2", IN_RG2}};
-    uint64_t seq = 0;
-    (void)state;
-    begin(&seq);
-    put_pair("EVENTS", "EVENTS_MIRROR", 0, 3);
     for (size_t i = 0; i < 2; i++) {
         world_post(&world, &(struct event){.type = EVT_DNS_RECORD,
                                            .u.dns_record = {.name = "api.example.org.",
@@ -37,6 +32,31 @@ static int setup(void **state)
                                                             .values = targets[i][1],
                                                             .provider = "main"}});
     }
+}
+
+/* AGENTESE and EVENTS live in rg1, and rg2 has their mirrors. */
+static int setup(void **state)
+{
+    uint64_t seq = 0;
+    (void)state;
+    begin(&seq);
+    put_pair("EVENTS", "EVENTS_MIRROR", 0, 3);
+    put_record();
+    return 0;
+}
+
+/* A process that starts while rg1 is dead, and has seen only a mirror in rg2. */
+static int setup_in_outage(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    world.leader = 6;
+    lose_rg1();
+    struct event event = world_stream("APP", "EVENTS_MIRROR", 3, 100);
+    world_post(&world, &event);
+    event = world_mirror("APP", "EVENTS_MIRROR", "EVENTS", 100 * WORLD_MS);
+    world_post(&world, &event);
+    put_record();
     return 0;
 }
 
@@ -201,10 +221,74 @@ static void health_checks_show_where_a_private_zone_points(void **state)
     assert_int_equal(record().has_no_writes, TRI_UNKNOWN);
 }
 
+static void list_rg2(void)
+{
+    for (unsigned i = 3; i < 6; i++) {
+        list(i, NULL);
+    }
+}
+
+static void an_unseen_origin_is_elsewhere_once_the_region_has_listed_its_streams(void **state)
+{
+    (void)state;
+    list(3, NULL);
+    assert_int_not_equal(severity_at(IN_RG2), SEV_CRIT);
+    assert_int_equal(record().has_no_writes, TRI_UNKNOWN);
+    list_rg2();
+    assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
+    assert_int_equal(record().has_no_writes, TRI_YES);
+}
+
+static void a_dead_server_of_the_standby_does_not_delay_the_alarm(void **state)
+{
+    (void)state;
+    world.is_alive[5] = false;
+    world_seconds(&world, 5);
+    list(3, NULL);
+    list(4, NULL);
+    (void)severity_at(IN_RG2);
+    assert_int_equal(record().has_no_writes, TRI_YES);
+}
+
+static void a_mirror_beside_its_origin_raises_no_alarm(void **state)
+{
+    (void)state;
+    (void)severity_at(IN_RG2);
+    struct event event = world_stream("APP", "EVENTS", 4, 100);
+    world_post(&world, &event);
+    list_rg2();
+    assert_int_equal(record().has_no_writes, TRI_UNKNOWN); /* writers are not counted yet */
+    assert_int_equal(severity_at(IN_RG2), SEV_OK);
+    assert_int_equal(record().has_no_writes, TRI_NO);
+}
+
+static void a_mirror_that_a_failover_has_marked_raises_no_alarm(void **state)
+{
+    (void)state;
+    struct event event = {
+        .type = EVT_STREAM_CONFIG,
+        .u.stream_config = {.server = world_server_name(3),
+                            .cluster = "rg2",
+                            .account = "APP",
+                            .stream = "EVENTS_MIRROR",
+                            .origin = "EVENTS",
+                            .raw = "{\"mirror\":{\"name\":\"EVENTS\"},\"metadata\":"
+                                   "{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg1\\\"}\"}}"}};
+    world_post(&world, &event);
+    list_rg2();
+    assert_int_not_equal(severity_at(IN_RG2), SEV_CRIT);
+    assert_int_equal(record().has_no_writes, TRI_UNKNOWN);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define IN_OUTAGE(name) cmocka_unit_test_setup_teardown(name, setup_in_outage, teardown)
     const struct CMUnitTest tests[] = {
+        IN_OUTAGE(an_unseen_origin_is_elsewhere_once_the_region_has_listed_its_streams),
+        IN_OUTAGE(a_dead_server_of_the_standby_does_not_delay_the_alarm),
+        IN_OUTAGE(a_mirror_beside_its_origin_raises_no_alarm),
+        IN_OUTAGE(a_mirror_that_a_failover_has_marked_raises_no_alarm),
         TEST(users_belong_where_all_streams_write),
         TEST(no_flip_is_advised_when_health_checks_moved_the_clients),
         TEST(dns_answers_show_which_record_answers_when_health_is_unknown_or_old),
