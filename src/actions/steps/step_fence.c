@@ -160,8 +160,11 @@ static enum step_check check_unfenced(struct step_ctx *ctx)
 {
     const struct step_fence *fence = ctx->state;
     enum step_check checked = check_subjects(ctx);
-    if (checked != STEP_CHECK_YES || fence->lifted == 0) {
+    if (checked != STEP_CHECK_YES) {
         return checked;
+    }
+    if (fence->lifted == 0) {
+        return step_report(ctx, checked, "%.255s has its subjects again", ctx->step->stream);
     }
     struct strbuf names;
     strbuf_init(&names, alloc_heap());

@@ -6,6 +6,7 @@
  */
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -25,12 +26,13 @@ static struct world {
     int max_age;    /* of the origins, which answer; 0: they are dead */
     bool is_led_on; /* the origins answer with the subjects that they have */
     int sent_max_age;
-    int undone;             /* steps that the journal was told to forget */
-    int undone_before_back; /* of them, when the subjects went back */
-    bool is_late;           /* fences are on their way for longer than anybody waits */
-    int64_t led_again_ns;   /* until then nobody takes a fence back */
-    int given_back;         /* requests that take a fence back */
-    bool is_promoted;       /* the mirror M, though nobody heard the answer */
+    int undone;                /* steps that the journal was told to forget */
+    int undone_before_back;    /* of them, when the subjects went back */
+    bool is_late;              /* fences are on their way for longer than anybody waits */
+    int64_t led_again_ns;      /* until then nobody takes a fence back */
+    int given_back;            /* requests that take a fence back */
+    bool is_promoted;          /* the mirror M, though nobody heard the answer */
+    char text[ERR_TEXT_BYTES]; /* of the last outcome in the journal */
 } world;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
@@ -144,8 +146,9 @@ enum fs_status __wrap_journal_outcome(struct journal *journal, const char *step,
 {
     (void)journal;
     (void)step;
-    (void)outcome;
     (void)err;
+    (void)snprintf(world.text, sizeof(world.text), "%s",
+                   outcome->text != NULL ? outcome->text : "");
     return ST_OK;
 }
 
@@ -269,6 +272,13 @@ static void an_origin_that_lives_keeps_the_limits_of_now(void **state)
     (void)state;
     assert_int_equal(go_on(DO_UNFENCE, 7), 7);
     assert_int_equal(go_on(DO_FENCE, 7), 7);
+}
+
+static void an_unfence_reports_what_holds_now(void **state)
+{
+    (void)state;
+    (void)go_on(DO_UNFENCE, 7);
+    assert_string_equal(world.text, "A has its subjects again");
 }
 
 static void a_dead_origin_gets_no_limits(void **state)
@@ -542,6 +552,7 @@ int main(void)
         cmocka_unit_test(what_a_leader_made_is_not_refused_by_a_server_without_one),
         cmocka_unit_test(without_any_leader_the_run_is_refused),
         cmocka_unit_test(an_origin_that_lives_keeps_the_limits_of_now),
+        cmocka_unit_test(an_unfence_reports_what_holds_now),
         cmocka_unit_test(a_dead_origin_gets_no_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
