@@ -243,7 +243,8 @@ static int check(const struct options *options, const char *file)
     }
     config_print_problems(problems, true, status == ST_OK ? stdout : stderr);
     if (status == ST_OK) {
-        printf("%s: OK: %zu regions\n", path, config.regions.count);
+        printf("%s: OK: %zu region%s\n", path, config.regions.count,
+               config.regions.count == 1 ? "" : "s");
     } else {
         fprintf(stderr, "%s: %zu error%s\n", path, problems->errors,
                 problems->errors == 1 ? "" : "s");

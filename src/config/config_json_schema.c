@@ -114,19 +114,24 @@ static void put_description(struct writer *writer, const struct config_key *key)
     flush_text(writer, "description");
 }
 
-/* The help of a duration or a size has its default in parentheses: "(60s)", "(exec; 30s)". */
+/*
+ * The help of a duration or a size has its default in parentheses, as the first part that starts with a
+ * digit: "(60s)", "(exec; 30s)", "(1m; an approval 15m)". With "(never)" there is none: that is no value.
+ */
 static void put_default(struct writer *writer, const struct config_key *key)
 {
-    const char *end = strrchr(key->help, ')');
     if (key->kind == KIND_BOOL) {
         json_bool(&writer->json, "default", false);
-    } else if ((key->kind == KIND_DURATION || key->kind == KIND_SIZE) && end != NULL) {
-        const char *start = end;
-        while (start > key->help && start[-1] != '(' && start[-1] != ' ') {
-            start--;
+    } else if (key->kind == KIND_DURATION || key->kind == KIND_SIZE) {
+        for (const char *at = strrchr(key->help, '('); at != NULL && *at != ')';
+             at = strpbrk(at, ";)")) {
+            at += 1 + strspn(at + 1, " ");
+            if (isdigit((unsigned char)*at)) {
+                strbuf_put_bytes(&writer->text, at, strcspn(at, ";)"));
+                flush_text(writer, "default");
+                return;
+            }
         }
-        strbuf_put_bytes(&writer->text, start, (size_t)(end - start));
-        flush_text(writer, "default");
     }
 }
 

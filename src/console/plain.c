@@ -109,9 +109,9 @@ static void print_banner(struct plain *plain)
 {
     char text[256];
     const struct config *config = plain->options->config;
-    snprintf(text, sizeof(text), "farshore %s %s: %zu regions, %s",
+    snprintf(text, sizeof(text), "farshore %s %s: %zu region%s, %s",
              plain->options->is_observer ? "observes" : "watches", config->name,
-             config->regions.count,
+             config->regions.count, config->regions.count == 1 ? "" : "s",
              plain->options->is_observer ? "and publishes their state" : "read-only");
     plain_line_print(&plain->out.text, model_at_ns(session_model(plain->session)), SEV_INFO, text);
     send_lines(plain);

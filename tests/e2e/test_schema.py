@@ -109,12 +109,22 @@ class Schema(unittest.TestCase):
         def defaults(mapping: dict[str, Any]) -> dict[str, Any]:
             return {key: value["default"] for key, value in mapping["properties"].items() if "default" in value}
         definitions = self.schema["definitions"]
-        short = {**yaml.safe_load(MINIMAL), "controls": [{"name": "c", "tcp": "127.0.0.1:1"}]}
+        short = {**yaml.safe_load(MINIMAL), "gate": {}, "controls": [{"name": "c", "tcp": "127.0.0.1:1"}]}
         full = {**short, **defaults(self.schema), "controls": [{**short["controls"][0], **defaults(definitions["controls"])}],
-                **{name: defaults(definitions[name]) for name in ("verdict", "objectives", "failover", "recording")}}
+                **{name: defaults(definitions[name]) for name in ("verdict", "objectives", "failover", "recording", "gate", "copies")}}
         self.assertEqual((full["verdict"]["hold"], full["recording"]["size"]), ("60s", "4GiB"))
         shown = self.show(json.dumps(full))
         self.assertEqual((shown.returncode, shown.stdout), (0, self.show(json.dumps(short)).stdout), shown.stderr)
+
+    def test_examples_of_defaults_with_remarks(self) -> None:
+        """A remark beside the default in a key's help is not the default."""
+        for name, default in (("failover.steps", "1m"), ("dns.providers", "30s")):
+            self.assertEqual(self.schema["definitions"][name]["properties"]["timeout"]["default"], default)
+
+    def test_examples_of_one_region(self) -> None:
+        """`config check` counts one region in the singular."""
+        self.path.write_text(MINIMAL, encoding="utf-8")
+        self.assertRegex(run(PROGRAM, "config", "check", str(self.path)).stdout, "OK: 1 region\n")
 
     def test_lab(self) -> None:
         """The configuration of a lab, and the one that `config init` discovers from it, are valid."""

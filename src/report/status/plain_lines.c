@@ -26,8 +26,9 @@ static void print_new_lines(struct plain_lines *lines, const struct model *model
     uint64_t all = model_lines(model);
     uint64_t unprinted = view_changes_after(model, lines->printed);
     if (all > lines->printed + unprinted) {
-        strbuf_printf(out, "(%llu lines were dropped)\n",
-                      (unsigned long long)(all - lines->printed - unprinted));
+        unsigned long long dropped = all - lines->printed - unprinted;
+        strbuf_printf(out, "(%llu %s dropped)\n", dropped,
+                      dropped == 1 ? "line was" : "lines were");
     }
     for (uint64_t i = unprinted; i > 0; i--) {
         struct change_view change;
