@@ -19,6 +19,7 @@ struct account_tier {
     int64_t free_bytes[2];  /* for all replicas together, on disk and in memory; -1 no limit */
     int64_t limit_bytes[2]; /* as the account states them; -1 no limit */
     int64_t max_stream_bytes[2], max_streams; /* 0 no limit */
+    int64_t max_consumers;                    /* of each stream; 0 no limit */
     int64_t streams;
     int64_t reserved_bytes; /* on disk, for one replica of each stream; 0 if unknown */
 };
@@ -28,5 +29,8 @@ struct account_tier account_tier_of(struct json_span info, int64_t replicas);
 
 /* Does the tier exist, and allow this many more streams? */
 bool account_tier_has_place(const struct account_tier *tier, int64_t streams);
+
+/* How many consumers a stream with its own max_consumers may have. 0 means no limit, in both. */
+int64_t account_tier_consumer_limit(const struct account_tier *tier, uint64_t max_consumers);
 
 #endif

@@ -24,6 +24,10 @@
 /* A named value of a MOVE step, if a server may be older than 2.15: the stream's number of
  * replicas. On such servers an application's update can harm a move. */
 #define RELOCATE_OLD_SERVERS "old_servers"
+/* The consumers that keep an interest stream's messages during such a move (step_relocate.h). Each
+ * lands on half of the servers, so 1 in 4096 servers gets none. */
+#define RELOCATE_ANCHORS 12
+#define RELOCATE_ANCHOR_PREFIX "FARSHORE_MOVE_"
 /* A named value of a MOVE: how many watchers respond, if any reports a disk of the target region. */
 #define RELOCATE_WATCHERS "watchers"
 

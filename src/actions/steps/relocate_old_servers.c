@@ -5,11 +5,13 @@
  */
 #include "step_relocate.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "farshore/actions/run.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
+#include "farshore/core/account_tier.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_lines.h"
 #include "farshore/core/listed.h"
@@ -19,8 +21,6 @@
 
 #define QUIET_KEY "farshore.quiet"
 #define QUIET_TRIES 6
-#define ANCHOR_PREFIX "FARSHORE_MOVE_"
-#define ANCHORS 12 /* each lands on half of the servers, so 1 in 4096 servers gets none */
 #define ANCHOR_IDLE_NS (60 * NS_PER_MINUTE) /* then the servers delete those of a dead run */
 #define SILENT_NS NS_PER_S                  /* until the servers are asked why a move is silent */
 #define SHRINK_NS (15 * NS_PER_S) /* the end of WAIT_REJOIN, in which consumers are not awaited */
@@ -35,13 +35,27 @@ bool relocate_needs_anchors(const struct step_ctx *ctx)
            stream_config_of(step_body(ctx)).retention != RETENTION_UNSTATED;
 }
 
+void relocate_warn_of_limit(const struct step_ctx *ctx, const struct position *at,
+                            const struct account_tier *tier)
+{
+    int64_t limit = account_tier_consumer_limit(tier, at->max_consumers);
+    if (relocate_needs_anchors(ctx) && limit > 0 &&
+        limit - wide_signed(at->consumers) < RELOCATE_ANCHORS) {
+        step_show_status(ctx,
+                         "max_consumers %" PRId64
+                         " leaves no room for %d temporary consumers: an update of %.100s during "
+                         "the move can delete its messages",
+                         limit, RELOCATE_ANCHORS, ctx->step->stream);
+    }
+}
+
 void relocate_create_anchors(struct step_ctx *ctx)
 {
     const char *stream = ctx->step->stream;
-    for (int i = 1; i <= ANCHORS; i++) {
+    for (int i = 1; i <= RELOCATE_ANCHORS; i++) {
         char name[NAME_BYTES];
         struct api_reply reply = {0};
-        (void)snprintf(name, sizeof(name), ANCHOR_PREFIX "%d", i);
+        (void)snprintf(name, sizeof(name), RELOCATE_ANCHOR_PREFIX "%d", i);
         const char *body = JSON_BODY(JSON_TEXT("stream_name", stream),
                                      JSON_NESTED("config", JSON_TEXT("durable_name", name),
                                                  JSON_TEXT("ack_policy", "explicit"),
@@ -71,8 +85,8 @@ void relocate_delete_anchors(struct step_ctx *ctx)
     const char *subject = JS_SUBJECT(JS_CONSUMER_NAMES, ctx->step->stream);
     char name[NAME_BYTES];
     if (relocate_needs_anchors(ctx) && step_query(ctx, subject, NULL, &reply) == STEP_CHECK_YES) {
-        for (int i = 1; i <= ANCHORS; i++) {
-            (void)snprintf(name, sizeof(name), ANCHOR_PREFIX "%d", i);
+        for (int i = 1; i <= RELOCATE_ANCHORS; i++) {
+            (void)snprintf(name, sizeof(name), RELOCATE_ANCHOR_PREFIX "%d", i);
             if (json_lists_text(json_span_buf(&reply.body), "consumers", name)) {
                 relocate_delete_consumer(ctx, name);
             }

@@ -96,6 +96,8 @@ void relocate_read_position(const struct step_ctx *ctx, struct json_span info, s
         .first_seq = view.state.first_seq,
         .last_seq = view.state.last_seq,
         .max_bytes = config->max_bytes,
+        .consumers = view.consumer_count,
+        .max_consumers = config->max_consumers,
         .messages = view.state.messages,
         .bytes = view.state.bytes};
     read_text(view.cluster.name, "", out->region);
@@ -397,6 +399,9 @@ static enum fs_status claim_space(struct step_ctx *ctx, const struct position *a
                        "%.100s does not fit into %.100s or into its account's limit beside the "
                        "streams that are still moving. Resume the run when they have arrived",
                        ctx->step->stream, ctx->step->expect);
+    }
+    if (status == ST_OK) {
+        relocate_warn_of_limit(ctx, at, &tier);
     }
     return status;
 }

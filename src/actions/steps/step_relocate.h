@@ -6,6 +6,8 @@
 
 #include "step.h"
 
+struct account_tier;
+
 #define NAME_BYTES 256
 #define QUERY_LEAST_NS (500 * NS_PER_MS) /* a query that meets a leader change gets no reply */
 #define REPORT_NS (2 * NS_PER_S)
@@ -23,6 +25,7 @@ struct position {
     bool keeps_newest; /* only a client can remove its newest message in the next hour */
     bool is_bounded;   /* new messages can displace older ones */
     uint64_t first_seq, last_seq, max_bytes;
+    uint64_t consumers, max_consumers;
     uint64_t messages, bytes, missing; /* missing: the largest lag of a replica */
 };
 
@@ -88,6 +91,9 @@ bool relocate_is_doubled(const struct step_ctx *ctx, const struct position *at);
  * where it lands, so some of those keep the messages until a new replica leads.
  */
 bool relocate_needs_anchors(const struct step_ctx *ctx);
+/* Report limits that will refuse some of them. They may have changed since the plan, which has G37 for this. */
+void relocate_warn_of_limit(const struct step_ctx *ctx, const struct position *at,
+                            const struct account_tier *tier);
 /* The consumers begin to leave within a second, so no reply is awaited. For a fragile stream, wait
  * until its moving group has a leader: creating a consumer delays that leader's first snapshot. */
 void relocate_create_anchors(struct step_ctx *ctx);

@@ -40,6 +40,7 @@ struct account_tier account_tier_of(struct json_span info, int64_t replicas)
         .max_stream_bytes = {read_number(usage, "limits.storage_max_stream_bytes", 0),
                              read_number(usage, "limits.memory_max_stream_bytes", 0)},
         .max_streams = read_number(usage, "limits.max_streams", 0),
+        .max_consumers = read_number(usage, "limits.max_consumers", 0),
         .streams = read_number(usage, "streams", 0),
         .reserved_bytes = read_number(usage, "reserved_storage", 0)};
 }
@@ -48,4 +49,11 @@ bool account_tier_has_place(const struct account_tier *tier, int64_t streams)
 {
     return !tier->is_missing &&
            (tier->max_streams == 0 || tier->max_streams - tier->streams >= streams);
+}
+
+int64_t account_tier_consumer_limit(const struct account_tier *tier, uint64_t max_consumers)
+{
+    int64_t own = wide_signed(max_consumers);
+    return own > 0 && (tier->max_consumers == 0 || own < tier->max_consumers) ? own
+                                                                              : tier->max_consumers;
 }

@@ -11,6 +11,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
+#include "farshore/core/relocate.h"
 #include "farshore/core/stream_info.h"
 #include "farshore/core/wide.h"
 #include "guard_sourcing.h"
@@ -254,14 +255,15 @@ static void find_unplaceable(struct guard_ctx *ctx, int64_t servers)
     }
 }
 
-static bool has_usage(const struct plan_room *room, const char *account)
+/* The account's reply to $JS.API.INFO, or NULL. */
+static const char *find_usage(const struct plan_room *room, const char *account)
 {
     for (size_t i = 0; i < room->usage_count; i++) {
         if (text_equal(room->usages[i].account, account)) {
-            return true;
+            return room->usages[i].raw;
         }
     }
-    return false;
+    return NULL;
 }
 
 static bool is_first_of_account(const struct plan *plan, uint32_t index)
@@ -280,7 +282,8 @@ static void find_unknown_limits(struct guard_ctx *ctx)
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
         if (plan_naming_recreates(&stream->naming) &&
-            !has_usage(&ctx->facts->room, stream->account) && is_first_of_account(ctx->plan, i)) {
+            find_usage(&ctx->facts->room, stream->account) == NULL &&
+            is_first_of_account(ctx->plan, i)) {
             FIND_REASON(ctx, "limits-unknown", NULL, stream->account, GUARD_WARN, -1,
                         "the limits of account ", stream->account,
                         " are unknown: no response to $JS.API.INFO");
@@ -474,6 +477,8 @@ const struct guard guard_ahead = {
             "earlier or has `deny_purge`, or the copy does not respond and its lead is unknown or "
             "above 500,000 messages. Or, from nats-server 2.15 on, a sourcing stream stays in the "
             "dead region, and would read the new stream from its start.",
+    .note = "A stream with known readers gets no gap, as when `failover.max_sequence_gap` is 0, or "
+            "may lose its gap. Or no observer has counted a stream's readers.",
 };
 
 /* ---- streams that do not keep their names ---- */
@@ -605,6 +610,75 @@ static void find_unstarted(struct guard_ctx *ctx, const struct plan_stream *stre
     }
 }
 
+/* How many consumers the stream may have; 0 if no limit is known. The servers' limit is only a
+ * default, and any of them may be the meta leader. */
+static int64_t find_consumer_limit(const struct guard_ctx *ctx, const char *account,
+                                   const struct stream_config *config)
+{
+    const struct account_tier tier = account_tier_of(
+        json_span_text(find_usage(&ctx->facts->room, account)), wide_signed(config->num_replicas));
+    int64_t limit = account_tier_consumer_limit(&tier, config->max_consumers), lowest = 0;
+    for (uint32_t i = 0; i < ctx->model->server_count; i++) {
+        const struct server_row *row = &ctx->model->servers[i];
+        if (row->name != NULL && row->max_consumers > 0 &&
+            (lowest == 0 || row->max_consumers < lowest)) {
+            lowest = row->max_consumers;
+        }
+    }
+    return limit > 0 ? limit : lowest;
+}
+
+/* Does a step move the origin out of its region, while a server may be older than 2.15? */
+static bool moves_on_old_servers(const struct guard_ctx *ctx, const struct plan_stream *stream,
+                                 const struct stream_row *origin)
+{
+    for (uint32_t i = 0; i < ctx->plan->step_count; i++) {
+        const struct plan_step *step = &ctx->plan->steps[i];
+        if (step->kind == DO_MOVE && text_equal(step->stream, stream->origin) &&
+            text_equal(step->account, stream->account) &&
+            plan_step_value(step, RELOCATE_OLD_SERVERS) != NULL &&
+            model_find_region(ctx->model, step->expect) != origin->region) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The run does not wait for its anchors (relocate.h), so it moves the stream even if they are refused. */
+static void find_unanchored(struct guard_ctx *ctx, const struct plan_stream *stream,
+                            const struct stream_row *origin)
+{
+    const struct stream_config config = plan_recorded_origin(stream);
+    const struct consumer_row *rows = ctx->model->consumers;
+    struct ready_number most, anchors;
+    if (config.retention != RETENTION_INTEREST) {
+        return;
+    }
+    int64_t limit = find_consumer_limit(ctx, stream->account, &config);
+    int64_t needed = wide_add(wide_count(origin->consumers), RELOCATE_ANCHORS);
+    for (uint32_t i = origin->first_consumer; i != ROW_NONE;
+         i = rows[i].next) { /* an interrupted run has left some */
+        needed -= strncmp(rows[i].name, RELOCATE_ANCHOR_PREFIX, strlen(RELOCATE_ANCHOR_PREFIX)) == 0
+                      ? 1
+                      : 0;
+    }
+    if (limit > 0 && needed > limit && moves_on_old_servers(ctx, stream, origin)) {
+        FIND_BY_STREAM(
+            ctx, "consumer-limit", stream, GUARD_WARN, stream->origin,
+            " can lose its messages if a client updates it during the move: max_consumers ",
+            ready_print(&most, limit), " leaves no room for the ",
+            ready_print(&anchors, RELOCATE_ANCHORS),
+            " temporary consumers that protect an interest stream before nats-server 2.15");
+        SET_REMEDY(
+            ctx,
+            "Delete unused consumers, or raise max_consumers of the stream or its account. Or stop "
+            "the applications that declare the stream, and accept it with --waive G37:STREAM.");
+        guard_set_console_remedy(ctx,
+                                 "Delete unused consumers, or raise max_consumers of the stream or "
+                                 "its account. Or stop the applications that declare the stream.");
+    }
+}
+
 /* What follows the name of a moving stream with one replica; NULL if the servers keep it safe. */
 static const char *find_risk_of_one_replica(const struct model *model)
 {
@@ -629,6 +703,7 @@ static void check_detached(struct guard_ctx *ctx)
         bool moves = stream->is_relocated && stream->lack == NULL && origin != ROW_NONE;
         if (moves) {
             find_unstarted(ctx, stream, &rows[origin]);
+            find_unanchored(ctx, stream, &rows[origin]);
         }
         bool is_single = moves && stream_config_of_text(rows[origin].raw_config).num_replicas == 1;
         bool is_fragile = risk != NULL && is_single;
@@ -685,7 +760,9 @@ const struct guard guard_detached = {
     .go = "No mirror is deleted for a move, and no stream with one replica moves while a server "
           "reports a version before 2.15.",
     .warn = "A work queue or interest stream moves without any mirror. Or a stream with one "
-            "replica moves while a server is older than 2.15. Or a `new` or `last` consumer in "
+            "replica moves while a server is older than 2.15. Or an interest stream does, and "
+            "`max_consumers` leaves no room for 12 temporary consumers. Or a `new` or `last` "
+            "consumer in "
             "memory has not begun its backlog, and may skip it. Or a source that the run cannot "
             "update, as on an edge, would [store messages "
             "again](../tasks/switch-over.md#sources-in-a-move).",

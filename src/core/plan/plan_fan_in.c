@@ -283,12 +283,20 @@ static bool choose_gap(struct plan_ctx *ctx, struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     struct plan_gap *gap = &stream->naming.gap;
     int64_t limit = ctx->request->max_sequence_gap;
-    if (limit == 0 || stream->is_promoted || stream->naming.is_left) {
+    if (stream->is_promoted || stream->naming.is_left) {
         return false;
     }
     const struct readers_view readers =
         view_readers(ctx->model, plan->from, stream->account, stream->origin);
     bool has_readers = readers.ordered > 0 || readers.outside_copies > 0;
+    if (limit == 0) {
+        gap->risk =
+            has_readers
+                ? JOIN(plan, stream->origin,
+                       " gets no gap in its sequences, because failover.max_sequence_gap is 0")
+                : NULL;
+        return false;
+    }
     gap->has_unknown_readers = !readers.is_known && !has_readers && stream->naming.has_name;
     int64_t unreached = count_unreached(ctx, stream);
     unreached = unreached <= limit ? unreached : 0;

@@ -51,6 +51,7 @@ static const struct brief warnings[] = {
     {"G35", "importer-repeats", "sources in other accounts may store all messages again"},
     {"G69", "unproved", "set-aside messages are deleted without proof of recovery"},
     {"G37", "unstarted-consumer", "a consumer may skip its waiting messages"},
+    {"G37", "consumer-limit", "an update during the move can delete the messages"},
     {"G37", "edge-repeats", "sources on edges store all messages again"},
     {"G48", "not-imported", "stranded messages stay missing until they are imported"},
     {"G54", "emptied", "created EMPTY; {n} left behind"},
@@ -80,12 +81,12 @@ static const char *const minor_notes[] = {"G6", "G13", "G23", "G25", "G66", "G67
 static const struct {
     const char *guard, *kind;
 } losses[] = {
-    {"G4", "recreated"},   {"G4", "rolled-back"},
-    {"G4", "filter"},      {"G4", "start"},
-    {"G4", "limits"},      {"G4", "gaps"},
-    {"G37", "false-acks"}, {"G37", "one-replica"},
-    {"G37", "detached"},   {"G37", "unstarted-consumer"},
-    {"G54", "emptied"},
+    {"G4", "recreated"},       {"G4", "rolled-back"},
+    {"G4", "filter"},          {"G4", "start"},
+    {"G4", "limits"},          {"G4", "gaps"},
+    {"G37", "false-acks"},     {"G37", "one-replica"},
+    {"G37", "detached"},       {"G37", "unstarted-consumer"},
+    {"G37", "consumer-limit"}, {"G54", "emptied"},
 };
 
 static const struct {

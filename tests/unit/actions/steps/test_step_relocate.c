@@ -50,6 +50,7 @@ static struct world {
     bool is_unconfirmed;  /* no change gets a reply */
     bool has_full_server; /* in west, which replies before the other one */
     int timed_gathers;    /* requests to all servers that only their timeout ends */
+    int early_warnings;   /* of the consumer limit, before the move was sent */
     char sent[4096], progress[1024];
     struct err err;
 } world;
@@ -156,6 +157,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
 static void note_progress(void *listener, const char *text)
 {
     (void)listener;
+    world.early_warnings += strstr(text, "max_consumers") != NULL && world.sent[0] == '\0';
     (void)snprintf(world.progress, sizeof(world.progress), "%s", text);
 }
 
@@ -306,6 +308,22 @@ static void anchors_keep_an_interest_stream_until_a_new_replica_leads(void **sta
     assert_null(strstr(world.sent, "DELETE"));
     assert_int_equal(RUN(HANDED_OVER, ARRIVED), ST_OK);
     assert_string_equal(world.sent, "$JS.API.CONSUMER.DELETE.A.FARSHORE_MOVE_7 \n");
+}
+
+static void a_move_without_room_for_anchors_warns_first_and_goes_on(void **state)
+{
+    (void)state;
+    world.body = "{" TO_WEST "," LIMITS "}";
+    world.old_servers = "3";
+    world.account = "{\"limits\":{\"max_consumers\":12}}";
+    assert_int_equal(RUN(AT_HOME, ARRIVED), ST_OK);
+    assert_int_equal(world.early_warnings, 0);
+    assert_int_equal(
+        RUN("{\"config\":{},\"state\":{\"consumer_count\":1},\"cluster\":{" EAST "}}", ARRIVED),
+        ST_OK);
+    assert_int_equal(world.early_warnings, 1);
+    assert_int_equal(RUN(UNPLACED("\"max_consumers\":11", EAST), ARRIVED), ST_OK);
+    assert_int_equal(world.early_warnings, 2);
 }
 
 static void a_move_without_a_leader_is_cancelled(void **state)
@@ -633,6 +651,7 @@ int main(void)
         cmocka_unit_test_setup(the_retention_is_changed_again_if_an_application_has_restored_it,
                                begin),
         cmocka_unit_test_setup(anchors_keep_an_interest_stream_until_a_new_replica_leads, begin),
+        cmocka_unit_test_setup(a_move_without_room_for_anchors_warns_first_and_goes_on, begin),
         cmocka_unit_test_setup(a_move_without_a_leader_is_cancelled, begin),
         cmocka_unit_test_setup(a_move_that_keeps_losing_its_leader_is_awaited, begin),
         cmocka_unit_test_setup(an_old_leader_that_does_not_hand_over_steps_down, begin),

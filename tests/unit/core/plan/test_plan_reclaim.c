@@ -980,6 +980,23 @@ static void the_plan_notes_where_readers_get_no_gap(void **state)
     assert_int_equal(gap_seq_of("fill.X"), 0);
 }
 
+static void the_plan_notes_readers_whose_gap_is_turned_off(void **state)
+{
+    fail_over_with_readers(MIRROR("X", ""), 1);
+    max_gap = 0;
+    make(VERB_FAILOVER, true);
+    expect("G35", GUARD_GO,
+           "X gets no gap in its sequences, because failover.max_sequence_gap is 0");
+    assert_true(required_finding("G35")->is_note);
+    assert_null(strstr(plan_world_ids(plan), "fill.X"));
+    end(state);
+    begin(state);
+    fail_over_with_readers(MIRROR("X", ""), 0);
+    max_gap = 0;
+    make(VERB_FAILOVER, true);
+    assert_false(required_finding("G35")->is_note);
+}
+
 static void a_mirror_that_is_half_filled_is_still_to_be_promoted(void **state)
 {
     (void)state;
@@ -1230,6 +1247,7 @@ int main(void)
         TEST(without_known_readers_only_a_bucket_gets_a_gap),
         TEST(a_stream_that_ends_in_sequences_without_messages_is_filled),
         TEST(the_plan_notes_where_readers_get_no_gap),
+        TEST(the_plan_notes_readers_whose_gap_is_turned_off),
         TEST(a_mirror_that_is_half_filled_is_still_to_be_promoted),
         TEST(reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again),
         TEST(the_swap_goes_on_when_the_region_returns),

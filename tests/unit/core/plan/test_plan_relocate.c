@@ -293,6 +293,52 @@ static size_t count_warnings_on_one_replica(const char *version, const char *cau
     return found;
 }
 
+#define INTEREST(limit)                                                                            \
+    JOBS("\"retention\":\"interest\",\"num_replicas\":3,\"max_consumers\":" #limit "," IN_RG1)
+
+/* JOBS has two consumers. account: its reply to $JS.API.INFO. */
+static size_t count_warnings_on_anchors(const char *version, const char *config,
+                                        const char *account)
+{
+    struct guard_report report;
+    struct plan_facts facts = plan_world_told;
+    size_t found = 0;
+    facts.room.usages = &(struct plan_usage){"APP", account};
+    facts.room.usage_count = account != NULL ? 1 : 0;
+    world.version = version;
+    world_round(&world);
+    put_pair(RG1, config, RG2, COPY(IN_RG2));
+    world.model->streams[model_find_stream(world.model, "APP", "JOBS")].consumers = 2;
+    make(VERB_SWITCHOVER, true, NULL);
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    for (uint32_t i = 0; i < report.count; i++) {
+        const struct guard_finding *row = &report.rows[i];
+        found += strcmp(row->id, "G37:JOBS") == 0 && row->state == GUARD_WARN &&
+                 strstr(row->text, "12 temporary consumers") != NULL &&
+                 strstr(row->remedy, "--waive G37:STREAM.") != NULL;
+    }
+    guard_report_end(&report);
+    return found;
+}
+
+static void before_2_15_an_interest_stream_needs_room_for_its_anchors(void **state)
+{
+    (void)state;
+    const char *tight = "{\"limits\":{\"max_consumers\":13}}";
+    const char *tiers = "{\"tiers\":{\"R1\":{\"limits\":{\"max_consumers\":99}},"
+                        "\"R3\":{\"limits\":{\"max_consumers\":13}}}}";
+    assert_int_equal(count_warnings_on_anchors("2.12.15", INTEREST(13), NULL), 1);
+    assert_int_equal(count_warnings_on_anchors("2.12.15", INTEREST(14), NULL), 0);
+    assert_int_equal(count_warnings_on_anchors("2.12.15", INTEREST(-1), NULL), 0);
+    assert_int_equal(count_warnings_on_anchors("2.12.15", INTEREST(-1), tight), 1);
+    assert_int_equal(count_warnings_on_anchors("2.12.15", INTEREST(99), tiers), 1);
+    assert_int_equal(count_warnings_on_anchors("2.12.15", QUEUE, tight), 0);
+    assert_int_equal(count_warnings_on_anchors("2.15.3", INTEREST(13), tight), 0);
+    world.model->servers[0].max_consumers = 13; /* only a default */
+    assert_int_equal(count_warnings_on_anchors("2.14.10", INTEREST(-1), NULL), 1);
+    assert_int_equal(count_warnings_on_anchors("2.14.10", INTEREST(14), NULL), 0);
+}
+
 static size_t count_notes_on_false_acks(const char *version)
 {
     struct guard_report report;
@@ -1142,6 +1188,7 @@ int main(void)
         TEST(no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket),
         TEST(a_work_queue_moves_without_its_mirrors),
         TEST(before_2_15_the_move_of_one_replica_needs_a_waiver),
+        TEST(before_2_15_an_interest_stream_needs_room_for_its_anchors),
         TEST(a_move_on_2_10_notes_that_an_ack_can_be_false),
         TEST(a_new_plan_finishes_a_half_moved_pair),
         TEST(an_origin_that_is_on_its_way_keeps_its_recorded_placement),
