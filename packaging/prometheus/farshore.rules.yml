@@ -1,7 +1,7 @@
 # Prometheus alert rules for the metrics of `farshore observe --listen`. See docs/tasks/monitoring.md.
 #
 # A state is exported as a number, and the HELP line of its metric lists the codes.
-# Each `runbook` is a page of farshore's documentation.
+# Each `runbook` is the heading of farshore's manual that says what to do.
 groups:
   - name: farshore-regions
     rules:
@@ -13,7 +13,7 @@ groups:
         annotations:
           summary: 'Region {{ $labels.region }} ({{ $labels.role }}) is down.'
           description: 'Run "farshore status" for the evidence, the loss and the next step.'
-          runbook: docs/on-call/runbook.md#2-decide
+          runbook: docs/on-call/runbook.md#1-look
 
       # 2 is SUSPECT.
       - alert: FarshoreRegionSuspect
@@ -24,7 +24,7 @@ groups:
         annotations:
           summary: 'Region {{ $labels.region }} is silent, but not yet confirmed down.'
           description: 'Wait for the hold to pass. Do not fail over yet.'
-          runbook: docs/on-call/runbook.md#1-look
+          runbook: docs/on-call/symptoms.md#suspect
 
       # 4 is PARTITION.
       - alert: FarshoreRegionPartitioned
@@ -35,7 +35,7 @@ groups:
         annotations:
           summary: 'Region {{ $labels.region }} is alive, but cut off from the other regions.'
           description: 'Repair the link. A failover would cause split brain.'
-          runbook: docs/on-call/runbook.md#1-look
+          runbook: docs/on-call/symptoms.md#partition
 
       # 3 is FLAPPING.
       - alert: FarshoreRegionFlapping
@@ -46,7 +46,7 @@ groups:
         annotations:
           summary: 'Region {{ $labels.region }} fails and recovers repeatedly.'
           description: 'Check its network links before you decide on a failover.'
-          runbook: docs/reference/concepts.md#verdicts
+          runbook: docs/on-call/symptoms.md#flapping
 
       # 5 is UNREACHABLE-FROM-HERE, and 8 is UNKNOWN. A blind observer has its own alert.
       - alert: FarshoreRegionUnreachable
@@ -59,7 +59,7 @@ groups:
         annotations:
           summary: 'The observer cannot see region {{ $labels.region }}.'
           description: "Check the observer's network and credentials. Do not fail over."
-          runbook: docs/on-call/runbook.md#1-look
+          runbook: docs/on-call/symptoms.md#blind-unreachable-from-here-or-unknown
 
       # 1 is DEGRADED.
       - alert: FarshoreRegionDegraded
@@ -70,7 +70,7 @@ groups:
         annotations:
           summary: 'Region {{ $labels.region }} is degraded.'
           description: 'Run "farshore status" to see which server, link or probe fails.'
-          runbook: docs/reference/concepts.md#verdicts
+          runbook: docs/on-call/symptoms.md#degraded
 
       # 1 to 3 are no responders, timeout and error. One region that accepts the write is enough,
       # if its result is recent: the last result through a dead region stays.
@@ -84,7 +84,7 @@ groups:
         annotations:
           summary: 'No region accepts writes to {{ $labels.subject }}.'
           description: 'The write probe fails through every region.'
-          runbook: docs/on-call/runbook.md#1-look
+          runbook: docs/on-call/symptoms.md#no-writes
 
   - name: farshore-jetstream
     rules:
@@ -98,7 +98,7 @@ groups:
         annotations:
           summary: 'The JetStream meta group has no quorum.'
           description: 'Streams and consumers cannot be created or changed, so no mirror can be promoted.'
-          runbook: docs/reference/concepts.md#servers-links-and-the-meta-group
+          runbook: docs/on-call/symptoms.md#the-meta-group-has-no-quorum
 
       - alert: FarshoreMetaQuorumAtRisk
         expr: |
@@ -110,7 +110,7 @@ groups:
         annotations:
           summary: 'The meta group would lose its quorum with region {{ $labels.region }}.'
           description: 'Start the servers that are down, or add an arbiter in a third region.'
-          runbook: docs/reference/concepts.md#servers-links-and-the-meta-group
+          runbook: docs/on-call/symptoms.md#the-meta-group-has-no-quorum
 
       # Only a stretch cluster has this metric.
       - alert: FarshoreStreamsWithoutQuorum
@@ -121,7 +121,7 @@ groups:
         annotations:
           summary: 'Streams without a quorum: {{ $value }}.'
           description: 'These streams accept no writes until enough of their replicas are back.'
-          runbook: docs/tasks/topologies.md
+          runbook: docs/tasks/topologies.md#stretch-cluster
 
       - alert: FarshoreTwoWriters
         expr: farshore_stream_alarm{kind="TWO WRITERS"} == 1
@@ -162,7 +162,7 @@ groups:
         annotations:
           summary: 'A failover would lose {{ $value | humanizeDuration }} of messages, more than the RPO.'
           description: 'Run "farshore status" to see which mirrors lag.'
-          runbook: docs/reference/concepts.md#loss
+          runbook: docs/on-call/symptoms.md#a-mirrors-state
 
       # The limit is objectives.lag_warn in farshore's configuration.
       - alert: FarshoreMirrorLagging
@@ -175,7 +175,7 @@ groups:
         annotations:
           summary: 'Mirror {{ $labels.stream }} in account {{ $labels.account }} lags by {{ $value | humanizeDuration }}.'
           description: 'Check the link between the regions, and the load on the standby.'
-          runbook: docs/reference/concepts.md#mirrors-and-true-lag
+          runbook: docs/on-call/symptoms.md#a-mirrors-state
 
       # 2 is STALLED, and 3 is ASLEEP (in its reconnect back-off).
       - alert: FarshoreMirrorStalled
@@ -186,7 +186,7 @@ groups:
         annotations:
           summary: 'Mirror {{ $labels.stream }} in account {{ $labels.account }} is not replicating.'
           description: 'Check the link and the disks of the standby. "farshore plan nudge" ends a back-off.'
-          runbook: docs/reference/concepts.md#mirrors-and-true-lag
+          runbook: docs/on-call/symptoms.md#a-mirrors-state
 
       # 2 is STALLED, and 3 is ASLEEP.
       - alert: FarshoreSourceStalled
@@ -197,7 +197,7 @@ groups:
         annotations:
           summary: 'Stream {{ $labels.stream }} receives nothing from its source {{ $labels.origin }}.'
           description: 'Check the link between the regions.'
-          runbook: docs/tasks/topologies.md#virtual-streams
+          runbook: docs/on-call/symptoms.md#a-mirrors-state
 
       - alert: FarshoreStreamsWithoutMirror
         expr: farshore_streams_without_mirror > 0
@@ -207,7 +207,7 @@ groups:
         annotations:
           summary: 'Streams without a mirror in the standby: {{ $value }}.'
           description: 'Create the mirrors, or list the streams in objectives.accept_loss.'
-          runbook: docs/tasks/mirrors.md#mirrors
+          runbook: docs/on-call/symptoms.md#a-mirrors-state
 
       - alert: FarshoreLossUnknown
         expr: farshore_loss_unknown_mirrors > 0
@@ -217,7 +217,7 @@ groups:
         annotations:
           summary: 'Mirrors whose loss is unknown: {{ $value }}.'
           description: 'The RPO alert does not cover these mirrors.'
-          runbook: docs/reference/concepts.md#loss
+          runbook: docs/on-call/symptoms.md#a-mirrors-state
 
   - name: farshore-failover
     rules:
@@ -229,7 +229,7 @@ groups:
         annotations:
           summary: 'Split brain: region {{ $labels.region }} still serves streams that were failed over.'
           description: 'Keep clients away from the region, and run "farshore status".'
-          runbook: docs/on-call/runbook.md#4-the-old-region-returns
+          runbook: docs/on-call/symptoms.md#the-states-of-a-returning-region
 
       - alert: FarshoreSplitBrainWrites
         expr: farshore_region_moved_strays_messages > 0
@@ -238,7 +238,7 @@ groups:
         annotations:
           summary: 'Writes that region {{ $labels.region }} accepted after the failover: {{ $value }}.'
           description: 'These messages exist only in that region. Run "farshore plan reconcile".'
-          runbook: docs/tasks/reconcile.md#reconcile
+          runbook: docs/on-call/runbook.md#5-the-morning-after
 
       - alert: FarshoreWatcherDown
         expr: farshore_watcher_up == 0
@@ -248,7 +248,7 @@ groups:
         annotations:
           summary: 'The watcher of server {{ $labels.server }} is dead or hung.'
           description: 'Its links can fill the disk. Restart "farshore gate watch" beside that server.'
-          runbook: docs/tasks/gates.md#a-dead-or-hung-watcher
+          runbook: docs/on-call/symptoms.md#the-observer-or-a-watcher-has-failed
 
       # 4 is UNSERVED.
       - alert: FarshoreFencedNotPromoted
@@ -272,7 +272,7 @@ groups:
         annotations:
           summary: 'DNS record {{ $labels.name }} points at region {{ $labels.region }}, which is down.'
           description: 'Fail over the streams, and then flip DNS.'
-          runbook: docs/on-call/runbook.md#3-fail-over
+          runbook: docs/on-call/runbook.md#1-look
 
       # A run moves the streams shortly before DNS.
       - alert: FarshoreDnsNoWrites
@@ -396,7 +396,7 @@ groups:
         annotations:
           summary: 'No farshore observer reports{{ with $labels.config }} for {{ . }}{{ end }}.'
           description: 'The other farshore alerts cannot fire. Check the service and its scrape target.'
-          runbook: docs/tasks/observer.md#the-observer
+          runbook: docs/on-call/symptoms.md#the-observer-or-a-watcher-has-failed
 
       # 7 is BLIND.
       - alert: FarshoreObserverBlind
@@ -407,7 +407,7 @@ groups:
         annotations:
           summary: 'The observer has lost its own network, so the state of every region is unknown.'
           description: "Check the observer's network. Do not fail over."
-          runbook: docs/on-call/runbook.md#1-look
+          runbook: docs/on-call/symptoms.md#blind-unreachable-from-here-or-unknown
 
       # 3 is ALIVE.
       - alert: FarshoreObserverNotSaving
@@ -418,7 +418,7 @@ groups:
         annotations:
           summary: 'No observer saves the state that a failover needs.'
           description: 'Check the standby, the bucket FARSHORE_STATE and the observe login with "farshore check".'
-          runbook: docs/tasks/observer.md#the-observer
+          runbook: docs/on-call/symptoms.md#the-observer-or-a-watcher-has-failed
 
       # 3 is FAILING.
       - alert: FarshoreObserverNotRecording
@@ -429,7 +429,7 @@ groups:
         annotations:
           summary: 'The observer cannot write its recording.'
           description: 'Check the free space and the permissions of recording.folder.'
-          runbook: docs/tasks/observer.md#the-observer
+          runbook: docs/on-call/symptoms.md#the-observer-or-a-watcher-has-failed
 
       - alert: FarshoreObserverDroppingData
         expr: increase(farshore_dropped_events[15m]) > 0 or increase(farshore_overflow_rows[15m]) > 0
@@ -438,7 +438,7 @@ groups:
         annotations:
           summary: 'The observer has dropped data, so its view may be incomplete.'
           description: "Check that the observer has enough CPU, and that the deployment is within farshore's limits."
-          runbook: docs/tasks/observer.md#the-observer
+          runbook: docs/on-call/symptoms.md#the-observer-or-a-watcher-has-failed
 
       - alert: FarshoreWebhookFailing
         expr: farshore_webhook_up == 0
