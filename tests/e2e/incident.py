@@ -26,9 +26,9 @@ ALL_STAGES = rf"failover {TIME} +apps {TIME} +return {TIME} +reconcile {TIME} +f
 class Screen:
     """farshore in a tmux server of its own."""
 
-    def __init__(self, folder, name, *words, size=(80, 24)):
+    def __init__(self, folder, name, *words, size=(80, 24), env=None):
         self.name, self.socket = name, os.path.join(folder, name + ".tmux")
-        self.env = {**os.environ, "LC_ALL": "C.UTF-8", "XDG_STATE_HOME": os.path.join(folder, name)}
+        self.env = {**(env or {**os.environ, "XDG_STATE_HOME": os.path.join(folder, name)}), "LC_ALL": "C.UTF-8"}
         self.tmux("-u", "-f", os.devnull, "new-session", "-d", "-x", str(size[0]), "-y", str(size[1]), "-c", folder,
                   "exec " + shlex.join([PROGRAM, *words]), ";", "set", "-g", "status", "off")
 
@@ -89,11 +89,14 @@ class Incident(unittest.TestCase):
         self.say = labs.Say("journey")
         self.folder = tempfile.mkdtemp(prefix="farshore-journey-")
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
+        self.start_lab_and_console()
+        self.wall = self.open("wallboard", "wall", "--ascii", "--no-color")
+
+    def start_lab_and_console(self):
         self.lab = labs.Lab(PROGRAM, SERVER, self.say, *self.lab_options, "--rate", "20", has_observer=True, has_dns=True)
         self.addCleanup(self.lab.__exit__, None, None, None)
         self.prepare_streams()
         self.console = self.open("console")
-        self.wall = self.open("wallboard", "wall", "--ascii", "--no-color")
 
     def prepare_streams(self):
         """Change the lab's streams before any screen sees them."""

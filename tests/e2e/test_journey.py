@@ -1,33 +1,123 @@
 """From the death of a region to the finished failback, in an 80x24 tmux, with the next-step key and the forms' phrases alone.
 
-It follows docs/start/tutorial.md, whose `:lab` commands it types: the link is cut before the kill, while the workload writes.
+It follows docs/start/tutorial.md: it takes every command from that page, runs it as written, and compares the output that the page
+shows. A command that the journey does not run fails it. The link is cut before the kill, while the workload writes.
 The reconcile gets no file from the servers' hosts. In the end, the post-mortem is compared with the lab's ledger.
 """
 
 import contextlib
 import glob
 import os
-import pathlib
 import re
+import shlex
 import subprocess
 import time
 import unittest
 
 import incident
+import labs
+import manual
 from incident import TIME
 from post_mortem import RATE_S, SAMPLE_S, PostMortem, range_of, read_acks
 
-FAULTS = re.findall(r"`:(lab fault [^`]+)`", (pathlib.Path(__file__).parents[2] / "docs/start/tutorial.md").read_text(encoding="utf-8"))
+PAGE = "docs/start/tutorial.md"
 STRANDED = r"\d\+? (messages )?stranded"
 HEADLINE = r"\A.*\n.*"
+
+
+class Tutorial:
+    """What the page tells its reader to type and to expect. The journey takes each item once, and must leave none."""
+
+    def __init__(self):
+        text = (manual.SOURCE / PAGE).read_text(encoding="utf-8")
+        blocks = re.findall(r"(?ms)^ *```(\w*)\n(.*?)^ *```$", text)
+        spans = [" ".join(span.split()) for span in re.findall(r"`([^`]+)`", re.sub(r"(?ms)^ *```.*?^ *```$", "", text))]
+        self.commands = manual.read_commands(PAGE)
+        self.commands += [manual.Command(PAGE, 0, span) for span in spans if re.match(r":\w|(\S*/)?farshore ", span)]
+        self.excerpts = [body for kind, body in blocks if kind != "console"]  # of screens
+
+    def take(self, start):
+        """The first command that begins with these words."""
+        for command in self.commands:
+            if command.text.startswith(start):
+                self.commands.remove(command)
+                return command
+        raise AssertionError(f"{PAGE} has no further command that begins with {start!r}")
+
+    def expect_excerpt(self, screen):
+        """The page's next excerpt is on this screen, wherever its lines break."""
+        shown = " ".join(self.excerpts.pop(0).split()).replace(" " + manual.CUT, manual.CUT)  # the cut part may be absent
+        if not manual.make_pattern(shown).search(" ".join(screen.replace("│", " ").split())):
+            raise AssertionError(f"{PAGE} shows {shown!r}, but the screen is:\n{screen}")
+
+    def list_unused(self):
+        return [command.text for command in self.commands] + self.excerpts
+
+
+def expect_output(command, output):
+    if missing := manual.find_missing(command.shown, output):
+        raise AssertionError(f"{command} did not print {missing}, but:\n{output}")
+
+
+class TutorialLab(labs.Lab):
+    """The lab and the console of the page's command, which has no option for a test: only the environment makes them private."""
+
+    def __init__(self, command, folder, say):
+        self.command, self.folder, self.console = command, folder, None
+        super().__init__(incident.PROGRAM, incident.SERVER, say)
+
+    def come_up(self, words):
+        self.env.update(FARSHORE_NATS_SERVER=incident.SERVER, PATH=os.path.dirname(self.program) + os.pathsep + os.environ["PATH"],
+                        XDG_CACHE_HOME=os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"))  # it has the DNS servers
+        self.dir = os.path.join(self.env["XDG_RUNTIME_DIR"], "farshore-lab")
+        self.config = os.path.join(self.dir, "farshore.yaml")
+        self.console = self.open(self.command, "console")
+        expect_output(self.command, self.console.wait("STREAMS", 150).string)
+
+    def open(self, command, name):
+        return incident.Screen(self.folder, name, *shlex.split(command.text, comments=True)[1:], env=self.env)
+
+    def shell(self, command):
+        """Runs a command of the page in another terminal of the same user."""
+        return subprocess.run(command.text, shell=True, env=self.env, cwd=self.folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, encoding="utf-8", check=False, timeout=300)
+
+    def end(self):
+        left = super().end()
+        if self.console:
+            self.console.tmux("kill-server")
+        return left
 
 
 class Journey(incident.Incident):
     """Every stage, in order."""
 
     def setUp(self):
+        self.page, self.during = Tutorial(), {}
         super().setUp()
-        self.during = {}
+
+    def start_lab_and_console(self):
+        """scripts/demo builds farshore, and then starts the same lab."""
+        start = self.page.take("farshore lab ")
+        demo = (manual.SOURCE / shlex.split(self.page.take("scripts/demo").text, comments=True)[0]).read_text(encoding="utf-8")
+        self.assertIn(f'exec "$farshore" {shlex.join(shlex.split(start.text, comments=True)[1:])}\n', demo)
+        self.lab = TutorialLab(start, self.folder, self.say)
+        self.addCleanup(self.lab.__exit__, None, None, None)
+        self.console = self.lab.console
+
+    def inject(self, fault):
+        self.command(self.page.take(":lab fault " + fault).text.removeprefix(":"))
+
+    def run_audit(self):
+        """Repeats the page's audit while it has no result: the servers cannot list the streams while a returned one catches up."""
+        command, runs = self.page.take("farshore lab audit"), []
+
+        def has_result():
+            runs.append(self.lab.shell(command))
+            return "acknowledged" in runs[-1].stdout
+        self.say.wait(str(command), has_result, 60)
+        expect_output(command, runs[-1].stdout)
+        self.assertEqual(runs[-1].returncode, 0, runs[-1].stdout)  # no message, job, key or object is missing
 
     @contextlib.contextmanager
     def timing(self, name):
@@ -37,11 +127,30 @@ class Journey(incident.Incident):
         self.during[name] = before, time.time()
 
     def end_console(self):
-        """Returns its recording."""
+        """The lab ends with it. Returns its recording."""
+        pids = self.lab.pids()
         self.console.press("q")
-        self.say.wait("the console has ended", lambda: not self.console.text(), 10)
-        (recording,) = glob.glob(os.path.join(self.folder, "console", "farshore", "recordings", "*.frec"))
+        self.say.wait("the console and the lab have ended", lambda: not self.console.text() and not any(map(labs.is_alive, pids)), 30)
+        (recording,) = glob.glob(os.path.join(self.lab.env["XDG_STATE_HOME"], "farshore", "recordings", "*.frec"))
         return recording
+
+    def run_replay(self):
+        """Without a file, it finds the console's recording, and the digit of a chapter leads there."""
+        command = self.page.take("farshore replay")
+        replay = self.lab.open(command, "replay")
+        self.addCleanup(replay.tmux, "kill-server")
+        chapter = replay.wait(r"(?s)REPLAY.*TIMELINE.* (\d) apps ")  # a crowded legend shortens the longer names
+        expect_output(command, chapter.string)
+        replay.press(chapter[1])
+        replay.wait(HEADLINE + "rg1 is DOWN")
+
+    def run_export(self, review):
+        """Without a file, it prints the post-mortem of the console's recording."""
+        command = self.page.take("farshore export")
+        done = self.lab.shell(command)
+        self.assertEqual(done.returncode, 0, done.stdout)
+        expect_output(command, done.stdout)
+        self.assertIn(review.page, done.stdout)
 
     def expect_same_replay(self, recording):
         """Every frame of the console, with its incident line, is drawn again from the recording."""
@@ -49,9 +158,9 @@ class Journey(incident.Incident):
                               timeout=120)
         self.say.check(done.returncode == 0, "verify --frames: " + done.stdout + done.stderr)
 
-    def expect_true_times(self, review, stages):
+    def expect_true_times(self, review, stages, acks):
         """Returns the last acknowledgement before the outage and the first after it, by the ledger."""
-        during, acks = self.during, read_acks(os.path.join(self.lab.dir, "acked"))
+        during = self.during
         stopped, resumed = max(at for at in acks if at < during["failover"][0]), min(at for at in acks if at > during["failover"][0])
         review.expect_times({"outage": (stopped - SAMPLE_S, stopped + SAMPLE_S), "detected": during["outage"],
                              "apps": (during["failover"][0], during["return"][0]),
@@ -87,12 +196,11 @@ class Journey(incident.Incident):
 
     def test_keys_alone(self):
         console, wall = self.console, self.wall
-        cut, kill, heal, start = FAULTS
         console.wait("all 3 regions are OK for 00:(0[6-9]|[1-5])")  # enough samples for the loss
-        self.command(cut)
+        self.inject("cut")
         console.wait("mirrors are stalled")
         with self.timing("outage"):
-            self.command(kill)
+            self.inject("kill")
             for screen in (console, wall):
                 screen.wait(rf"{TIME} of RTO {TIME} +detected {TIME} +\[failover\] +apps +return +reconcile +failback")
         with self.timing("failover"):
@@ -103,10 +211,10 @@ class Journey(incident.Incident):
         console.wait(HEADLINE + STRANDED)
         wall.wait(STRANDED)
         console.press("Escape")
-        self.command(heal)
+        self.inject("heal")
         console.wait("healed")
         with self.timing("return"):
-            self.command(start)
+            self.inject("start")
             console.wait(rf"return {TIME} +\[reconcile\]", 120)  # before nats-server 2.12.4, the gates wait up to 65 s
         console.wait(HEADLINE + STRANDED)
         stranded = self.audit()
@@ -115,7 +223,8 @@ class Journey(incident.Incident):
         with self.timing("reconcile"):
             self.confirm("reconcile", incident.RECOVERED)
         outcome = console.text().partition("Outcome")[2]
-        self.expect_nothing_missing()
+        self.page.expect_excerpt(console.text())
+        self.run_audit()
         console.press("Escape")
         self.assertNotRegex(console.wait(rf"reconcile {TIME} +\[failback\]").string, HEADLINE + STRANDED)
         self.open_next(r"\[n\] fail back", "FAILBACK of rg1")
@@ -125,12 +234,16 @@ class Journey(incident.Incident):
         self.expect_same_line(incident.ALL_STAGES, console, wall, self.open("late console"))
         stages = console.wait(incident.ALL_STAGES)[0]
         self.expect_nothing_missing()
+        acks = read_acks(os.path.join(self.lab.dir, "acked"))  # the ledger ends with the lab
         recording = self.end_console()
         self.expect_same_replay(recording)
         review = PostMortem(self, incident.PROGRAM, recording)
         review.expect_short()
         self.expect_true_loss(review, stranded, outcome)
-        self.expect_true_chart(review, *self.expect_true_times(review, stages), stranded["missing"])
+        self.expect_true_chart(review, *self.expect_true_times(review, stages, acks), stranded["missing"])
+        self.run_replay()
+        self.run_export(review)
+        self.assertEqual(self.page.list_unused(), [], f"{PAGE} has commands or excerpts that this test leaves out")
 
 
 if __name__ == "__main__":

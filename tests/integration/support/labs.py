@@ -109,7 +109,7 @@ class Lab(Testbed):
         words += [] if has_dns else ["--no-dns"]
         start = time.monotonic()
         try:
-            self.run(*words)
+            self.come_up(words)
             say("ok", "lab up %s after %.1f s" % (" ".join(options), time.monotonic() - start))
             status = self.status()
             self.nodes = {node["name"]: node for node in status["nodes"]}
@@ -122,6 +122,10 @@ class Lab(Testbed):
         except BaseException:
             self.end()
             raise
+
+    def come_up(self, words):
+        """Returns when the lab is usable. words are the arguments of `farshore lab`."""
+        self.run(*words)
 
     def __exit__(self, kind, value, trace):
         left = self.end()
