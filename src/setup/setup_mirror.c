@@ -45,7 +45,8 @@ const char *setup_mirror_obstacle(const struct setup_facts *facts,
         return "not open yet: a run has begun to restore it";
     }
     return queue_mirror_hazard(config.raw, json_span_text(origin->consumer_list),
-                               facts->lowest_version, facts->highest_version)
+                               facts->lowest_version, facts->highest_version,
+                               origin->is_unclustered)
         .why;
 }
 

@@ -15,6 +15,7 @@
 struct queue_hazard {
     const char *why;     /* "a work queue, and …"; NULL: a mirror is safe */
     bool loses_messages; /* else it can only block a consumer or a publisher */
+    const char *fix;     /* what makes a mirror safe; NULL: `why` shows it */
 };
 
 /*
@@ -22,9 +23,11 @@ struct queue_hazard {
  *
  * consumers        the stream's, as an array of CONSUMER.INFO; they matter only for a work queue.
  * lowest, highest  the servers' versions. One that cannot be parsed is not taken to be safe.
+ * is_unclustered   the stream's server is in no cluster.
  */
 struct queue_hazard queue_mirror_hazard(struct json_span config, struct json_span consumers,
-                                        const char *lowest, const char *highest);
+                                        const char *lowest, const char *highest,
+                                        bool is_unclustered);
 
 /* Does each subject of the work queue have a durable consumer that receives all its jobs? */
 bool queue_has_workers(struct json_span config, struct json_span consumers);

@@ -3,6 +3,9 @@
  *
  * Facts: measured on 2.10.27, 2.12.15 and 2.15.3 with one and three replicas. 2.11 is judged as 2.12,
  *        and so is 2.14, whose durable mirror consumers were not measured.
+ *        An unclustered 2.14.10 or 2.15.3 loads a stream's consumers by name when it restarts, and
+ *        applies the acknowledgements of JS_MIRROR_* at once, before it has loaded the later ones. The
+ *        names are not judged, because an application can add or replace a consumer at any time.
  * See:   include/farshore/core/queue_mirror.h; tests/bench/queue_mirrors.py
  */
 #include "farshore/core/queue_mirror.h"
@@ -61,40 +64,50 @@ static int release_of(const char *text)
 }
 
 struct queue_hazard queue_mirror_hazard(struct json_span config, struct json_span consumers,
-                                        const char *lowest, const char *highest)
+                                        const char *lowest, const char *highest,
+                                        bool is_unclustered)
 {
     const struct stream_config origin = stream_config_of(config);
     bool is_queue = origin.is_queue;
-    int oldest = release_of(lowest);
+    int oldest = release_of(lowest), newest = release_of(highest);
     if (!origin.removes_acked) {
         return (struct queue_hazard){0};
     }
     if (is_queue && !queue_has_workers(config, consumers)) {
-        return (struct queue_hazard){"a work queue whose durable consumers do not cover all its "
-                                     "subjects, and a mirror removes the other jobs",
-                                     true};
+        return (struct queue_hazard){
+            .why = "a work queue whose durable consumers do not cover all its "
+                   "subjects, and a mirror removes the other jobs",
+            .loses_messages = true};
     }
-    bool is_safe_with_replicas = oldest >= 215 || (oldest == 210 && release_of(highest) == 210);
+    bool is_safe_with_replicas = oldest >= 215 || (oldest == 210 && newest == 210);
     if (!is_queue && origin.num_replicas > 1 && !is_safe_with_replicas) {
-        return (struct queue_hazard){"an interest stream with replicas, and except on nats-server "
-                                     "2.10 and from 2.15 on, a mirror can remove messages that a "
-                                     "consumer has not received",
-                                     true};
+        return (struct queue_hazard){
+            .why = "an interest stream with replicas, and except on nats-server "
+                   "2.10 and from 2.15 on, a mirror can remove messages that a "
+                   "consumer has not received",
+            .loses_messages = true};
+    }
+    if (!is_queue && is_unclustered && !origin.is_in_memory && (newest >= 214 || newest == 0)) {
+        return (struct queue_hazard){
+            .why = "an interest stream on an unclustered server, and from nats-server 2.14 on, a "
+                   "restart can remove the unread messages that a mirror has copied",
+            .loses_messages = true,
+            .fix = "run a cluster in each JetStream domain"};
     }
     if (is_queue && oldest < 215) {
-        return (struct queue_hazard){"a work queue, and before nats-server 2.15 no consumer can be "
-                                     "created on it while it has a mirror",
-                                     false};
+        return (struct queue_hazard){
+            .why = "a work queue, and before nats-server 2.15 no consumer can be "
+                   "created on it while it has a mirror"};
     }
     if (oldest < 210) {
         return (struct queue_hazard){
-            "an interest stream, and a mirror is not known to be safe before nats-server 2.10",
-            false};
+            .why =
+                "an interest stream, and a mirror is not known to be safe before nats-server 2.10"};
     }
     if (origin.rejects_when_full) {
-        return (struct queue_hazard){"a queue with a limit and `discard: new`, which fills up and "
-                                     "refuses publishers while its mirror is down",
-                                     false};
+        return (struct queue_hazard){
+            .why = "a queue with a limit and `discard: new`, which fills up and "
+                   "refuses publishers while its mirror is down"};
     }
     return (struct queue_hazard){0};
 }

@@ -308,8 +308,10 @@ static void report_hazards(struct ready_ctx *ctx, const struct retention_notes *
                                                   : " can restrict an origin: ",
              notes->harmed->name, " is ", notes->harmed->hazard.why);
     if (notes->harmed->hazard.loses_messages) {
-        ADD_REMEDY(ctx, "remove that cause, or delete the mirror and add the stream to "
-                        "failover.accept with the risk `empty`");
+        const char *fix = notes->harmed->hazard.fix;
+        ADD_REMEDY(
+            ctx, fix != NULL ? fix : "remove that cause",
+            ", or delete the mirror and add the stream to failover.accept with the risk `empty`");
     }
 }
 

@@ -19,6 +19,7 @@
 #include "core/health/fate_impl.h"
 #include "core/health/sourcing.h"
 #include "core/health/stream_life.h"
+#include "core/model/wiring.h"
 #include "core/util/store.h"
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
@@ -165,13 +166,17 @@ static struct plan_stream forward_pair(const struct search *search,
 }
 
 /* An operator who names the queue accepts a mirror that can only block a client. */
-static const char *find_queue_obstacle(struct plan_ctx *ctx, const struct plan_stream *pair,
+static const char *find_queue_obstacle(const struct search *search, const struct plan_stream *pair,
                                        const char *config)
 {
+    struct plan_ctx *ctx = search->ctx;
+    bool is_unclustered = wiring_is_standalone(ctx->model, search->here) ||
+                          (search->moves && wiring_is_standalone(ctx->model, search->there));
     const char *lowest = NULL, *highest = NULL;
     versions_range(ctx->model, &lowest, &highest);
-    const struct queue_hazard hazard = queue_mirror_hazard(
-        json_span_text(config), json_span_text(plan_list_consumers(ctx, pair)), lowest, highest);
+    const struct queue_hazard hazard =
+        queue_mirror_hazard(json_span_text(config), json_span_text(plan_list_consumers(ctx, pair)),
+                            lowest, highest, is_unclustered);
     return hazard.why != NULL && (hazard.loses_messages || ctx->request->stream_count == 0)
                ? JOIN(ctx->plan, "it gets no mirror, because it is ", hazard.why)
                : NULL;
@@ -196,7 +201,7 @@ static const char *find_mirror_obstacle(struct search *search, const struct plan
                           "with --from ", region, " and --streams")
                    : JOIN(ctx->plan, "another stream has the name ", pair.mirror);
     }
-    const char *obstacle = find_queue_obstacle(ctx, &pair, raws->own);
+    const char *obstacle = find_queue_obstacle(search, &pair, raws->own);
     return obstacle != NULL
                ? obstacle
                : plan_obstacle_of_new_mirror(ctx, &pair, raws, region, &search->budget);

@@ -72,6 +72,7 @@ struct jsz {
     int64_t at_ns;                /* of the reply, by the server's clock */
     const char *region, *account; /* strings owned by the facts */
     bool is_from_leaders; /* built from STREAM.LIST, in which each stream's leader answers */
+    bool has_meta_group;
 };
 
 static bool is_left_out(struct ready_facts *facts, const char *stream)
@@ -212,6 +213,14 @@ static void take_consumers(struct ready_facts *facts, struct json_span consumers
     }
 }
 
+/* Only a server's own JSZ shows the meta group. An unclustered leaf node names its cluster after itself. */
+static bool is_unclustered(const struct jsz *jsz, const struct jsz_stream *stream)
+{
+    return jsz->is_from_leaders
+               ? stream->cluster[0] == '\0' || text_equal(stream->cluster, stream->leader)
+               : !jsz->has_meta_group;
+}
+
 /* start: at the object that `stream` was read from. NULL without memory. */
 static struct ready_stream *add_stream(const struct jsz *jsz, const struct jsz_stream *stream,
                                        struct json_reader start)
@@ -228,6 +237,7 @@ static struct ready_stream *add_stream(const struct jsz *jsz, const struct jsz_s
                                  .region = jsz->region,
                                  .leader = text_or_null(facts, leader),
                                  .is_leader = jsz_is_leader(stream, jsz->server),
+                                 .is_unclustered = is_unclustered(jsz, stream),
                                  .peers = leader[0] != '\0' ? 1 : 0,
                                  .msgs = stream->state.messages,
                                  .bytes = stream->state.bytes,
@@ -244,8 +254,8 @@ static struct ready_stream *add_stream(const struct jsz *jsz, const struct jsz_s
     row->sources = own_is_copy(name) ? NULL : row->sources; /* only the check `buckets` judges it */
     take_consumers(facts, stream->consumers, row);
     if (row->origin == NULL && jsz->version[0] != '\0') {
-        row->hazard =
-            queue_mirror_hazard(stream->config, stream->consumers, jsz->version, jsz->version);
+        row->hazard = queue_mirror_hazard(stream->config, stream->consumers, jsz->version,
+                                          jsz->version, row->is_unclustered);
     }
     if (tail_mirror_origin(name) != NULL) {
         take_tail(facts, json_read_span(&start), &row->tail);
@@ -347,7 +357,8 @@ static bool take_reply(const struct jsz_reply *reply, const char *region, bool i
                       .version = reply->server.version,
                       .at_ns = reply->server.time_ns,
                       .region = ready_text(facts, region),
-                      .is_from_leaders = is_from_leaders};
+                      .is_from_leaders = is_from_leaders,
+                      .has_meta_group = !is_from_leaders && json_has(reply->data, "meta_cluster")};
     const struct jsz_visitor visitor = {
         .context = &jsz, .on_account = on_account, .on_stream = on_stream};
     struct jsz_summary summary;
@@ -392,7 +403,8 @@ struct ready_stream *survey_decode_stream(struct json_span info, const char *acc
                             .server = "",
                             .version = "",
                             .region = ready_text(facts, stream.cluster),
-                            .account = ready_text(facts, account)};
+                            .account = ready_text(facts, account),
+                            .is_from_leaders = true};
     const char *config = survey_copy_json(facts, stream.config);
     struct ready_stream *row = add_stream(&jsz, &stream, json_reader(info));
     if (row != NULL) {

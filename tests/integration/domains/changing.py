@@ -43,6 +43,8 @@ def create_all(site, region):
     names = [name for name, (config, _) in NEW.items() if "retention" not in config or server_version() >= (2, 15)]
     for name in names:
         config, subject = NEW[name]
+        if name == "NEWS" and isinstance(site, Domains):  # on a lone server, only one in memory gets a mirror
+            config = {**config, "storage": "memory"}
         create(site, region, name, **config)
         site.ask(f"CONSUMER.DURABLE.CREATE.{name}.worker",
                  {"stream_name": name, "config": {"durable_name": "worker", "ack_policy": "explicit"}}, region)
@@ -136,6 +138,8 @@ def change_in_outage(site):
     create(site, "west", "AGAIN")
     site.publish("again.a", [7])
     create(site, "west", "LOCAL", **({"placement": {"cluster": "west"}} if site.suffix else {"allow_msg_counter": True}))
+    if not site.suffix and server_version() >= (2, 14):
+        create(site, "west", "ALERTS", retention="interest")
     site.request("$JS.API.STREAM.CREATE.TWICE", {"name": "TWICE", "subjects": ["twice.>"]})
     if not site.suffix:
         site.publish("twice.a", [7, 8, 9])
@@ -157,6 +161,8 @@ def prepare_failback(site):
     if site.suffix:
         check("the phrase counts no new stream", plan["confirm"].startswith("failback east 2"), plan["confirm"])
     else:
+        check("the interest stream of a lone server gets no mirror",
+              server_version() < (2, 14) or re.search("WARN ALERTS stays in west.*unclustered", found), found)
         check("the plan counts what it deletes", any("GONE" in row and "with its 2 messages" in row for row in found.split("\n")), found)
         check("only stranded and deleted streams need a waiver",
               "G7" in plan["confirm"] and not re.search("WARN .*(EARLY|RENEWED|TWICE)", found), found)

@@ -66,11 +66,15 @@ def writing_orders(site, region):
 
 
 def open_site(farshore):
-    """setup creates the mirrors. Each consumer has acknowledged the first of three messages."""
+    """setup creates the mirrors that are safe. Each consumer has acknowledged the first of three messages."""
     site = add_front_steps(Domains(farshore, origins=STREAMS, consumers=CONSUMERS, suffix=None))
     site.suffix = ""
     if server_version() < (2, 15):  # where setup mirrors no work queue
         site.add_mirror("west", "MAIL", "MAIL", STREAMS["MAIL"])
+    if server_version() >= (2, 14):
+        said = site.farshore("setup", "--mirrors", "--yes").stdout
+        check("setup skips the interest stream of a lone server", "unclustered" in said and "NEWS" not in site.names(), said)
+        site.add_mirror("west", "NEWS", "NEWS", {**STREAMS["NEWS"], "retention": "limits"})
     retry("the mirrors", lambda: site.farshore("setup", "--mirrors", "--yes").returncode == 0)
     for subject in SUBJECTS.values():
         site.publish(subject, [1, 2, 3], "east")
@@ -96,6 +100,10 @@ def check_next(site, region, number):
 def create(farshore):
     """No update repairs a config here, so each run must leave what a plain create accepts."""
     with open_site(farshore) as site:
+        if server_version() >= (2, 14):
+            row = next(row for row in site.json("check")["checks"] if row["id"] == "retention")
+            check("check warns of the interest stream's mirror",
+                  "can lose messages: NEWS" in str(row) and "run a cluster" in row["remedy"], row)
         update = site.request("$JS.API.STREAM.UPDATE.NEWS", declared(site, "NEWS"))
         check("an update does not promote a mirror", code_of(update) == OVERLAP, update)
         check("the reserved subject stores nothing", "error" in site.request("mail"))

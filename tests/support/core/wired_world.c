@@ -74,7 +74,8 @@ static void post_identity(struct wired_world *wired, int index)
 {
     const struct wired_server *server = &wired->servers[index];
     POST(wired, .type = EVT_SERVER,
-         .u.server = {server->name, ids[index], server->region, "2.12.15", "127.0.0.1",
+         .u.server = {server->name, ids[index], server->region,
+                      wired->version != NULL ? wired->version : "2.12.15", "127.0.0.1",
                       server->region, ASK_VARS, WORLD_MS, true, TRI_UNKNOWN});
     POST(wired, .type = EVT_WIRING,
          .u.wiring = {.server = server->name,

@@ -35,9 +35,10 @@ struct wired_stream {
 struct wired_world {
     struct world world;
     bool is_stretched;
-    bool has_gateways;  /* one meta group, whose leader does not know servers of other domains */
-    bool names_domains; /* in the configuration; the servers then report raw configs too */
-    bool is_cut;        /* no leaf node connection is up */
+    bool has_gateways;   /* one meta group, whose leader does not know servers of other domains */
+    bool names_domains;  /* in the configuration; the servers then report raw configs too */
+    bool is_cut;         /* no leaf node connection is up */
+    const char *version; /* of all servers; NULL: 2.12.15 */
     struct wired_server servers[WIRED_SERVERS]; /* end with one without a name */
     struct wired_stream streams[WIRED_STREAMS];
 };

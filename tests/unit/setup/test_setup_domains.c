@@ -117,7 +117,7 @@ static void a_mirror_has_the_name_and_config_of_its_origin_but_no_place_or_promo
 static void only_a_work_queue_keeps_its_retention_and_needs_its_consumer_first(void **state)
 {
     (void)state;
-    add_stream(&east, "`name`:`B`,`subjects`:[`b`],`retention`:`interest`");
+    add_stream(&east, "`name`:`B`,`subjects`:[`b`],`retention`:`interest`,`storage`:`memory`");
     struct ready_stream *queue =
         add_stream(&east, "`name`:`A`,`subjects`:[`a`],`retention`:`workqueue`");
     queue->consumer_list = "[]";
@@ -127,6 +127,14 @@ static void only_a_work_queue_keeps_its_retention_and_needs_its_consumer_first(v
     assert_true(json_is_text(json_span_buf(&rows[0].config), "retention", "workqueue"));
     assert_true(json_u64(json_span_buf(&rows[0].config), "max_bytes") > 0);
     assert_true(json_is_text(json_span_buf(&rows[1].config), "retention", "limits"));
+}
+
+static void an_interest_stream_on_an_unclustered_server_gets_no_mirror(void **state)
+{
+    (void)state;
+    add_stream(&east, "`name`:`A`,`subjects`:[`a`],`retention`:`interest`");
+    assert_int_equal(find_mirrors(1)->state, SETUP_MIRROR_SKIPPED);
+    assert_non_null(strstr(west.mirrors.rows[0].why, "unclustered server"));
 }
 
 static void only_a_mirror_of_the_primary_s_domain_counts(void **state)
@@ -229,6 +237,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_mirror_has_the_name_and_config_of_its_origin_but_no_place_or_promotion),
         TEST(only_a_work_queue_keeps_its_retention_and_needs_its_consumer_first),
+        TEST(an_interest_stream_on_an_unclustered_server_gets_no_mirror),
         TEST(only_a_mirror_of_the_primary_s_domain_counts),
         TEST(after_a_switchover_the_pair_counts_in_reverse),
         TEST(an_origin_of_the_standby_gets_a_mirror_and_a_reservation_in_the_primary),

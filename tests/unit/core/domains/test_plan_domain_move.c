@@ -248,6 +248,30 @@ static void a_switchover_mirrors_a_new_stream_before_it_fences_any(void **state)
     assert_string_equal(phrase(), "switchover inland 2");
 }
 
+static void an_interest_stream_gets_no_first_mirror_on_an_unclustered_server(void **state)
+{
+    static const char by_interest[] = "{},\"retention\":\"interest\""; /* ends the config */
+    begin("ORDERS");
+    origin->metadata = by_interest;
+    add_tenant(0, 0);
+    tenant->metadata = by_interest;
+    wired_seconds(&wired, 4);
+    ASSERT_HAS(make((struct plan_request){.verb = VERB_SWITCHOVER}), "new-mirror.TENANT");
+    for (int lone = 0; lone < 2; lone++) {
+        end(state);
+        wired.version = "2.15.3";
+        for (int i = 0; i < 4; i++) {
+            wired.servers[i].is_standalone = i / 2 == lone;
+        }
+        wired_begin(&wired);
+        wired_seconds(&wired, 8);
+        const char *ids = make((struct plan_request){.verb = VERB_SWITCHOVER});
+        assert_null(strstr(ids, "TENANT"));
+        ASSERT_HAS(plan->stays[0].why, "unclustered server");
+        ASSERT_HAS(ids, "promote.ORDERS"); /* which has a mirror already */
+    }
+}
+
 static void a_failback_takes_a_stream_that_was_created_during_the_outage(void **state)
 {
     (void)state;
@@ -401,6 +425,8 @@ int main(void)
         cmocka_unit_test_teardown(
             a_failback_fences_the_old_origin_first_and_demotes_the_standby_last, end),
         cmocka_unit_test_teardown(a_switchover_mirrors_a_new_stream_before_it_fences_any, end),
+        cmocka_unit_test_teardown(an_interest_stream_gets_no_first_mirror_on_an_unclustered_server,
+                                  end),
         cmocka_unit_test_teardown(a_failback_takes_a_stream_that_was_created_during_the_outage,
                                   end),
         cmocka_unit_test_teardown(a_failback_leaves_the_standby_its_own_streams, end),

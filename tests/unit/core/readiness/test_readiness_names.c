@@ -69,10 +69,12 @@ static void other_limits_and_retention_matter_only_under_the_mirrors_name(void *
                 "old instead of new");
     facts.keeps_names = true;
     assert_null(strstr(judge("retention")->evidence.text, "other limits"));
-    ORIGIN->hazard = (struct queue_hazard){"an odd queue", false};
+    ORIGIN->hazard = (struct queue_hazard){.why = "an odd queue"};
     expect_text("retention", READY_GO, "1 mirror can restrict an origin: ");
     ORIGIN->hazard.loses_messages = true;
     expect_text("retention", READY_WARN, " is an odd queue");
+    ORIGIN->hazard.fix = "run a cluster";
+    assert_non_null(strstr(judge("retention")->remedy.text, "run a cluster, or delete the mirror"));
     ORIGIN->hazard.why = NULL;
     ORIGIN->retention = "workqueue";
     post_consumer("worker", 0, WORKER(""));

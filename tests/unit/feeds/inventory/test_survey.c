@@ -226,6 +226,37 @@ static void accounts_of_the_same_name_are_kept_apart_by_key(void **state)
     ready_facts_end(&facts);
 }
 
+static void a_mirror_endangers_an_interest_stream_on_an_unclustered_server(void **state)
+{
+    static const struct {
+        const char *version, *meta, *cluster;
+        bool is_scanned, loses_messages; /* scanned: without the system account */
+    } cases[] = {
+        {"2.12.15", "", "", false, false},
+        {"2.14.10", "", "", false, true},
+        {"2.15.3", "", "rg2", false, true},
+        {"2.15.3", "\"meta_cluster\":{\"cluster_size\":3},", "rg2", false, false},
+        {"2.15.3", "", "", true, true},
+        {"2.15.3", "", "n1", true, true},
+        {"2.15.3", "", "rg2", true, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        char text[512];
+        (void)snprintf(text, sizeof(text),
+                       "{\"server\":{\"name\":\"n1\",\"cluster\":\"rg2\",\"ver\":\"%s\"},"
+                       "\"data\":{%s\"account_details\":[{\"id\":\"APP\",\"stream_detail\":["
+                       "{\"name\":\"A\",\"cluster\":{\"name\":\"%s\",\"leader\":\"n1\"},"
+                       "\"config\":{\"retention\":\"interest\"}}]}]}}",
+                       cases[i].version, cases[i].meta, cases[i].cluster);
+        ready_facts_begin(&facts, alloc_heap());
+        assert_true(cases[i].is_scanned ? survey_decode_jsz_of(text, strlen(text), "rg2", &facts)
+                                        : decode(text));
+        assert_int_equal(facts.streams[0].hazard.loses_messages, cases[i].loses_messages);
+        ready_facts_end(&facts);
+    }
+}
+
 static void limits_consumers_and_tail_mirrors_are_read(void **state)
 {
     static const char text[] = SERVER(
@@ -303,6 +334,7 @@ static void across_domains_a_name_exists_once_in_each_region(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_mirror_endangers_an_interest_stream_on_an_unclustered_server),
         cmocka_unit_test(limits_consumers_and_tail_mirrors_are_read),
         cmocka_unit_test(a_stream_is_taken_whole),
         cmocka_unit_test(across_domains_a_name_exists_once_in_each_region),
