@@ -126,6 +126,7 @@ static const char *next_command(const struct discovery *found)
 static void print_report(const struct discovery *found, const struct options *options,
                          const char *path, const struct strbuf *kube_report)
 {
+    const char *next = next_command(found);
     struct strbuf out;
     strbuf_init(&out, alloc_heap());
     if (found->region_count > 0) {
@@ -138,6 +139,10 @@ static void print_report(const struct discovery *found, const struct options *op
         strbuf_put(&out, "keep_names is on: a failover gives streams their names back, and deletes "
                          "the dead origins.\n");
     }
+    if (strcmp(next, "setup") == 0 && !found->is_by_domain) {
+        strbuf_put(&out, "To keep farshore's lock out of an application's account, apply "
+                         "`farshore setup users` first.\n");
+    }
     strbuf_printf(&out,
                   found->region_count > 0 ? "Wrote %s\nNext: farshore "
                                           : "Wrote a template to %s\nEdit it, then run: farshore ",
@@ -147,7 +152,7 @@ static void print_report(const struct discovery *found, const struct options *op
         strbuf_put_shell(&out, path);
         strbuf_put(&out, " ");
     }
-    printf("%s%s\n", out.text, next_command(found));
+    printf("%s%s\n", out.text, next);
     strbuf_destroy(&out);
 }
 

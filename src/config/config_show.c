@@ -300,9 +300,9 @@ static void put_help(struct strbuf *out, const struct config_map *map, unsigned 
 {
     for (size_t i = 0; i < map->count; i++) {
         const struct config_key *key = &map->keys[i];
-        int width = 26 - (int)(2 * depth);
+        int width = 24 - (int)(2 * depth);
         put_indent(out, depth + 1);
-        strbuf_printf(out, "%-*s%s%s\n", width, key->name, key->is_required ? "(required) " : "",
+        strbuf_printf(out, "%-*s  %s%s\n", width, key->name, key->is_required ? "(required) " : "",
                       key->help);
         bool is_login = key->map != NULL && strcmp(key->name, "observe") == 0;
         bool is_operator = key->map != NULL && strcmp(key->name, "operator") == 0;

@@ -481,8 +481,10 @@ void setup_advise_users(const struct setup_facts *facts, struct strbuf *out)
                          "use the same logins there. Else run its script in another directory."
                        : "The other region's servers need their own.");
     } else {
-        strbuf_put(out,
-                   "# Then use these logins in farshore's configuration, and keep nats.tls:\n");
+        strbuf_put(
+            out,
+            "# Then use these logins in farshore's configuration. Keep nats.tls, or add it if\n"
+            "# your CA or client certificate came from a context:\n");
     }
     strbuf_put(out, "# nats:\n");
     put_login(&ctx, "  view:", SETUP_VIEW, facts->has_no_system_account ? home : NULL);

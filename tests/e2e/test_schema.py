@@ -148,7 +148,7 @@ class Schema(unittest.TestCase):
         done = run("groff", "-man", "-ww", "-Tascii", "-P-cbou", str(SOURCE / "docs/reference/farshore.yaml.5"))
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         keys = re.findall(r"^ +(\w+)  ", run(PROGRAM, "help", "config").stdout.partition("Keys of the file:")[2], flags=re.M)
-        self.assertIn("password_command", keys)
+        self.assertLessEqual({"password_command", "txt_wildcard_replacement"}, set(keys))
         self.assertEqual(set(keys) - set(re.findall(r"^ {5,7}(\w+)", done.stdout, flags=re.M)), set())
 
 

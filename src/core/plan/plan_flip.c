@@ -543,7 +543,7 @@ const struct verb verb_flip = {
     .help = "point DNS to the region --to",
     .form_help = "form: point DNS to a region",
     .button = "Flip DNS",
-    .undo = ":flip to the other region, once its streams accept writes",
+    .undo = "flip to the other region, once its streams accept writes",
 };
 
 /* ---- a failover of virtual streams ---- */

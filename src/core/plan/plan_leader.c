@@ -257,5 +257,5 @@ const struct verb verb_leader = {
     .help = "move the meta leader to the region --to",
     .form_help = "form: move the meta leader to a region",
     .button = "Move leader",
-    .undo = ":leader with another region; no stream changes",
+    .undo = "leader with another region; no stream changes",
 };
