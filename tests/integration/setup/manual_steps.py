@@ -4,8 +4,6 @@ Usage: manual_steps.py FARSHORE
 
 The deployment is a super-cluster in operator mode, with TLS and a full resolver. The commands are read from the page. What the
 page asks for in prose is done by Reader, and what needs root is done by Machine, which logs each replacement.
-
-The part real_nsc runs the printed script with nsc. CI does not build that, so the part stand_in has tests/doubles/nsc.py.
 """
 import dataclasses
 import os
@@ -18,7 +16,6 @@ import subprocess
 import sys
 
 import manual
-import parts
 from checks import ApiError, check, finish, retry
 from operator_mode import write_private
 from servers import die_with_parent
@@ -239,18 +236,13 @@ def follow_page(nsc):
         check("the lock is not in the applications' account", "KV_FARSHORE_LOCK" not in streams, streams)
 
 
-def stand_in():
-    follow_page([sys.executable, "-B", "-S", str(manual.SOURCE / "tests/doubles/nsc.py")])
-
-
-def real_nsc():
+def main():
     if not (nsc := os.environ.get("FARSHORE_NSC") or shutil.which("nsc")):
         print("no nsc (see scripts/nsc): skipped")
         sys.exit(77)
     follow_page([nsc])
+    finish()
 
 
 if __name__ == "__main__":
-    for part in parts.select([stand_in, real_nsc]):
-        part()
-    finish()
+    main()
