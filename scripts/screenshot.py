@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
-"""Write the manual's pictures: the real console, its failover form and the wallboard, while a lab's primary region is down.
+"""Write the manual's pictures from one real incident: the console, its form, the wallboard, the replay, and the animated failover.
 
-Starts a lab in a temporary folder, runs both programs in a private tmux server, kills rg1, waits for DOWN, and
-converts the captured screens to SVG. The only edit is that the local user and host become oncall@ops1.
-Takes about a minute and a half, and leaves nothing running.
+Starts a lab in a temporary folder, runs the programs in a private tmux server, and follows the tutorial by keys. The only edits
+of a screen are that the local user, host and state folder get neutral names. The animation shortens the waits, and the console's
+clock in it shows the real time. Takes about three minutes, and leaves nothing running.
 """
 
 import argparse
+import contextlib
 import dataclasses
-import html
-import itertools
+import getpass
 import os
 import pathlib
 import re
@@ -20,176 +20,195 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
+
+sys.dont_write_bytecode = True
+from screen_svg import Frame, Row, animation, parse, picture, text_of  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-OPERATOR = "oncall@ops1"
+USER, HOST = "oncall", "ops1"
+FOLDER_PREFIX = "farshore-shot-"
 COLS, ROWS = 120, 30
-WALL_ROWS = 36  # enough for both answers in large letters
-CELL_WIDTH, CELL_HEIGHT, MARGIN = 8, 17, 10
-FOREGROUND, BACKGROUND = "#d0d0d0", "#1e1e1e"
-SGR = re.compile(r"\x1b\[([0-9;]*)m")
-# Drawn as shapes, since fonts leave gaps: the arms of each line character, as left, right, up and down.
-ARMS = {"─": "lr", "│": "ud", "┌": "rd", "┐": "ld", "└": "ru", "┘": "lu", "├": "udr", "┼": "lrud"}
-BLOCKS = "▁▂▃▄▅▆▇█"
+TALL_ROWS = 36  # for the wallboard's large letters, and the replay's timeline
+FRAMES_PER_S = 4
+KEY_S = 0.1  # faster keys count as a paste
+TITLES = {"console": "The farshore console while region rg1 is down", "form": "The form of a failover",
+          "wallboard": "The wallboard while region rg1 is down", "replay": "The replay of an incident, with its timeline"}
 
 
 @dataclasses.dataclass(frozen=True)
-class Style:
-    foreground: str = FOREGROUND
-    background: str = BACKGROUND
-    bold: bool = False
-    underline: bool = False
-    reverse: bool = False
+class Scene:
+    caption: str
+    seconds: float  # in the animation
+    captures: list[str] = dataclasses.field(default_factory=list)
 
 
-def colour(index):
-    """One of xterm's colours 16 to 255, which are all that the dark theme uses."""
-    if index < 16:
-        raise ValueError(f"unsupported colour {index}")
-    steps = (0, 95, 135, 175, 215, 255)
-    channels = [8 + 10 * (index - 232)] * 3 if index >= 232 else [steps[(index - 16) // 6**power % 6] for power in (2, 1, 0)]
-    return "#" + bytes(channels).hex()
+class Terminals:
+    """The sessions of a private tmux server. Keys go to the one that was opened last, and a scene collects its screens."""
+
+    def __init__(self, folder: str) -> None:
+        self.environment = {**os.environ, "LC_ALL": "C.UTF-8", "TZ": "UTC", "XDG_STATE_HOME": folder, "XDG_CONFIG_HOME": folder}
+        self.environment.pop("NO_COLOR", None)
+        self.tmux = ["tmux", "-u", "-f", os.devnull, "-S", f"{folder}/tmux"]
+        self.session = ""
+        self.scenes: list[Scene] = []
+        self.captures: list[str] = []
+
+    def run(self, *command: str, check: bool = True) -> str:
+        return subprocess.run(command, env=self.environment, stdout=subprocess.PIPE, encoding="utf-8", check=check).stdout
+
+    def open(self, session: str, rows: int, command: list[str]) -> None:
+        self.session = session
+        self.run(*self.tmux, "new-session", "-d", "-s", session, "-x", str(COLS), "-y", str(rows),
+                 shlex.join(["env", "TERM=screen-256color", *command, "--theme", "dark"]))
+
+    def capture(self, session: str = "") -> str:
+        return self.run(*self.tmux, "capture-pane", "-t", session or self.session, "-p", "-e", "-N")
+
+    def watch(self, seconds: float) -> None:
+        deadline = time.monotonic() + seconds
+        while time.monotonic() < deadline:
+            time.sleep(min(seconds, 1 / FRAMES_PER_S))
+            self.captures.append(self.capture())
+
+    def press(self, *keys: str) -> None:
+        for key in keys:
+            self.run(*self.tmux, "send-keys", "-t", self.session, key)
+            self.watch(KEY_S)
+
+    def wait_for(self, pattern: str) -> re.Match[str]:
+        deadline = time.monotonic() + 90
+        while not (match := re.search(pattern, screen := self.run(*self.tmux, "capture-pane", "-t", self.session, "-p"))):
+            if time.monotonic() > deadline:
+                sys.exit(f"screenshot: the screen never showed '{pattern}':\n{screen}")
+            self.watch(1 / FRAMES_PER_S)
+        return match
+
+    def type_phrase(self, verb: str) -> None:
+        self.wait_for("type the phrase first")
+        self.press(*self.wait_for(rf"Type +({verb} [^│\n]*?) *[│\n]")[1], "Tab")
+
+    @contextlib.contextmanager
+    def scene(self, caption: str, seconds: float) -> Iterator[None]:
+        self.scenes.append(Scene(caption, seconds))
+        self.captures = self.scenes[-1].captures
+        yield
+        self.captures = []
 
 
-def apply_sgr(style, parameters):
-    simple = {0: dataclasses.asdict(Style()), 1: {"bold": True}, 4: {"underline": True}, 7: {"reverse": True},
-              39: {"foreground": FOREGROUND}, 49: {"background": BACKGROUND}}
-    codes = iter(int(code or 0) for code in parameters.split(";"))
-    for code in codes:
-        if code in (38, 48) and next(codes) == 5:
-            change = {"foreground" if code == 38 else "background": colour(next(codes))}
-        elif code in simple:
-            change = simple[code]
-        else:
-            raise ValueError(f"unsupported SGR sequence {parameters}")
-        style = dataclasses.replace(style, **change)
-    return style
+def play_failover(terminals: Terminals, fault: list[str]) -> dict[str, str]:
+    with terminals.scene("Two NATS regions. Every stream in rg1 has a mirror in rg2.", 2):
+        terminals.watch(2)
+    with terminals.scene("rg1 is cut off, and dies. farshore waits until that is certain.", 3):
+        terminals.run(*fault, "cut", "rg1-rg2")
+        terminals.watch(3)
+        terminals.run(*fault, "kill", "rg1")
+        terminals.wait_for(r"NEXT +\[n\] fail over")
+    with terminals.scene("It shows the messages at risk, and the next step: press n.", 2.5):
+        terminals.watch(2.5)
+    screens = {"console": terminals.capture(), "wallboard": terminals.capture("wallboard")}
+    with terminals.scene("The console is read-only until you arm it.", 1.5):
+        terminals.press("n")
+        terminals.wait_for("ARM this console")
+        terminals.press(*"INC-1")
+    terminals.press("Enter")
+    terminals.wait_for("type the phrase first")
+    terminals.watch(1)
+    screens["form"] = terminals.capture()
+    with terminals.scene("The plan says what moves and what is lost. You type the phrase.", 4.5):
+        terminals.watch(3)
+        terminals.type_phrase("failover")
+    with terminals.scene("farshore fences the streams, promotes the mirrors and flips DNS.", 3):
+        terminals.press("Enter")
+        terminals.wait_for("Outcome +")
+    with terminals.scene("The streams are in rg2, with their names and consumers.", 2):
+        terminals.watch(1)
+    terminals.press("Escape")
+    terminals.wait_for(r"apps \d+:\d\d")
+    terminals.watch(5)
+    with terminals.scene("The applications work again, without a restart.", 2.5):
+        terminals.watch(2.5)
+    return screens
 
 
-def parse(capture):
-    """Rows of (character, style). tmux carries the style from one line to the next."""
-    style, rows = Style(), []
-    for line in capture.splitlines():
-        rows.append([])
-        for index, part in enumerate(SGR.split(line)):
-            if index % 2:
-                style = apply_sgr(style, part)
-            else:
-                rows[-1] += [(character, style) for character in part]
-    return rows
+def play_return(terminals: Terminals, fault: list[str]) -> None:
+    terminals.run(*fault, "heal", "rg1-rg2")
+    terminals.run(*fault, "start", "rg1")
+    terminals.wait_for(r"NEXT +\[n\] reconcile")
+    terminals.watch(3)
+    terminals.press("n")
+    terminals.type_phrase("reconcile")
+    terminals.press("Enter")
+    terminals.wait_for("Outcome +")
+    terminals.press("Escape")
+    terminals.watch(15)
 
 
-def text_of(cells):
-    return "".join(character for character, _ in cells)
+def capture_incident(farshore: str, server: str | None, folder: str) -> tuple[dict[str, str], list[Scene]]:
+    terminals, lab = Terminals(folder), ["--dir", f"{folder}/lab"]
+    fault = [farshore, "lab", "fault", *lab]
+    try:
+        up = terminals.run(farshore, "lab", "up", *lab, "--keep-names", *(["--nats-server", server] if server else []))
+        console = [farshore, "--config", up.splitlines()[-1]]
+        terminals.open("wallboard", TALL_ROWS, [*console, "wall"])
+        terminals.open("console", ROWS, console)
+        terminals.wait_for("CAUGHT UP")
+        time.sleep(45)  # some history for the sparklines
+        screens = play_failover(terminals, fault)
+        play_return(terminals, fault)
+        terminals.open("replay", TALL_ROWS, [farshore, "replay"])
+        terminals.wait_for(r"chapters .*4")
+        terminals.press("4")
+        terminals.watch(2)
+        return {**screens, "replay": terminals.capture()}, terminals.scenes
+    finally:
+        terminals.run(*terminals.tmux, "kill-server", check=False)
+        terminals.run(farshore, "lab", "down", *lab, check=False)
 
 
-def anonymize(rows):
-    """Replace user@host, and resize the next wide gap so that the rest of the line stays in place."""
-    host = re.escape(socket.gethostname())
+def replace(row: Row, pattern: str, other: str) -> None:
+    """Resize the widest later gap too, so that the rest of the line stays in place."""
+    for match in reversed(list(re.finditer(pattern, text_of(row)))):
+        gap = max(re.compile(r" {2,}|$").finditer(text_of(row), match.end()), key=lambda found: len(found[0]))
+        row[gap.start():gap.end()] = [(" ", row[gap.end() - 1][1])] * max(len(gap[0]) + len(match[0]) - len(other), 0)
+        row[match.start():match.end()] = [(character, row[match.start()][1]) for character in other]
+
+
+def anonymize(rows: list[Row]) -> list[Row]:
     for row in rows:
-        if match := re.search(rf"((?:uid )?[\w.-]+@{host}).*?( {{4,}}|$)", text_of(row)):
-            gap = max(len(match[2]) + len(match[1]) - len(OPERATOR), 1)
-            style = row[match.start()][1]
-            row[match.start(2):match.end(2)] = [(" ", Style())] * gap
-            row[match.start(1):match.end(1)] = [(character, style) for character in OPERATOR]
-        if re.search(rf"\b{host}\b|\w@\w|(?<![\w.])/[a-z]+/", text_of(row).replace(OPERATOR, "")):
+        replace(row, rf"\S*/{FOLDER_PREFIX}\w+", "~/.local/state")
+        replace(row, rf"\b{re.escape(getpass.getuser())}\b", USER)
+        replace(row, rf"\b{re.escape(socket.gethostname())}\b", HOST)
+        if re.search(r"\w@\w|(?<![\w.~])/[a-z]+/", text_of(row).replace(f"{USER}@{HOST}", "")):
             sys.exit(f"screenshot: nothing was written, since this line has a local name or path:\n{text_of(row)}")
     return rows
 
 
-def draw_run(x, y, text, style):
-    """SVG elements for cells of one style."""
-    ink, paper = (style.background, style.foreground) if style.reverse else (style.foreground, style.background)
-    if paper != BACKGROUND:
-        yield f'<rect x="{x}" y="{y}" width="{len(text) * CELL_WIDTH}" height="{CELL_HEIGHT}" fill="{paper}"/>'
-    for match in re.finditer(f"(─+|[{''.join(ARMS)}])|([{BLOCKS}])\\2*|[^ {''.join(ARMS)}{BLOCKS}]+", text):
-        left, width, first = x + match.start() * CELL_WIDTH, len(match[0]) * CELL_WIDTH, match[0][0]
-        if first in ARMS:
-            ends = {"l": f"H{left}", "r": f"H{left + width}", "u": f"V{y}", "d": f"V{y + CELL_HEIGHT}"}
-            path = "".join(f"M{left + 4.5} {y + 8.5}{ends[arm]}" for arm in ARMS[first])
-            yield f'<path d="{path}" stroke="{ink}"/>'
-        elif first in BLOCKS:
-            height = CELL_HEIGHT * (BLOCKS.index(first) + 1) // 8
-            yield f'<rect x="{left}" y="{y + CELL_HEIGHT - height}" width="{width}" height="{height}" fill="{ink}"/>'
-        else:
-            look = ' font-weight="bold"' * style.bold + ' text-decoration="underline"' * style.underline
-            yield f'<text x="{left}" y="{y + 13}" textLength="{width}" fill="{ink}"{look}>{html.escape(match[0])}</text>'
+def frames_of(scene: Scene) -> list[Frame]:
+    """Evenly spaced screens, which end with the scene's last."""
+    count = min(len(scene.captures), round(scene.seconds * FRAMES_PER_S))
+    chosen = [scene.captures[(number + 1) * len(scene.captures) // count - 1] for number in range(count)]
+    return [Frame(anonymize(parse(capture)), scene.caption, scene.seconds / count) for capture in chosen]
 
 
-def to_svg(rows, title="farshore"):
-    width, height = COLS * CELL_WIDTH + 2 * MARGIN, len(rows) * CELL_HEIGHT + 2 * MARGIN
-    lines = [f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}"',
-             ' font-family="DejaVu Sans Mono,Menlo,Consolas,monospace" font-size="13.3" shape-rendering="crispEdges">',
-             f"<title>{title}</title>",
-             f'<rect width="{width}" height="{height}" rx="6" fill="{BACKGROUND}"/>']
-    for number, row in enumerate(rows):
-        x = MARGIN
-        for style, cells in itertools.groupby(row, key=lambda cell: cell[1]):
-            text = text_of(cells)
-            lines += draw_run(x, MARGIN + number * CELL_HEIGHT, text, style)
-            x += len(text) * CELL_WIDTH
-    return "\n".join(lines) + "\n</svg>\n"
+def write_pictures(screens: dict[str, str], scenes: list[Scene], folder: pathlib.Path) -> None:
+    files = {name: picture(anonymize(parse(screen)), COLS, TITLES[name]) for name, screen in screens.items()}
+    files["failover"] = animation([frame for scene in scenes for frame in frames_of(scene)], COLS, "A failover in the farshore console")
+    for name, text in files.items():
+        (folder / f"{name}.svg").write_text(text, encoding="utf-8")
+        print(folder / f"{name}.svg")
 
 
-def capture_incident(farshore, server, folder):
-    environment = {**os.environ, "LC_ALL": "C.UTF-8", "XDG_STATE_HOME": folder, "XDG_CONFIG_HOME": folder}
-    environment.pop("NO_COLOR", None)
-    lab = ["--dir", f"{folder}/lab"]
-    tmux = ["tmux", "-u", "-f", os.devnull, "-S", f"{folder}/tmux"]
-
-    def run(*command, check=True):
-        return subprocess.run(command, env=environment, stdout=subprocess.PIPE, encoding="utf-8", check=check).stdout
-
-    def capture(session):
-        return run(*tmux, "capture-pane", "-t", session, "-p", "-e", "-N")
-
-    def press(*keys):
-        for key in keys:
-            time.sleep(0.2)  # faster keys count as a paste
-            run(*tmux, "send-keys", "-t", "console", key)
-
-    def wait_for(pattern):
-        deadline = time.monotonic() + 180
-        while not re.search(pattern, screen := run(*tmux, "capture-pane", "-t", "console", "-p")):
-            if time.monotonic() > deadline:
-                sys.exit(f"screenshot: the console never showed '{pattern}':\n{screen}")
-            time.sleep(0.5)
-
-    try:
-        up = run(farshore, "lab", "up", *lab, "--keep-names", *(["--nats-server", server] if server else []))
-        console = ["env", "TERM=screen-256color", farshore, "--config", up.splitlines()[-1], "--theme", "dark"]
-        for session, rows, words in (("console", ROWS, []), ("wallboard", WALL_ROWS, ["wall"])):
-            run(*tmux, "new-session", "-d", "-s", session, "-x", str(COLS), "-y", str(rows), shlex.join(console + words))
-        wait_for("CAUGHT UP")
-        time.sleep(45)  # some history for the sparklines
-        run(farshore, "lab", "fault", "kill", "rg1", *lab)
-        wait_for(r"(?m)^ *rg1 is DOWN")
-        time.sleep(3)
-        screens = {"console": capture("console"), "wallboard": capture("wallboard")}
-        press("n")
-        wait_for("ARM this console")
-        press(*"INC-1", "Enter")
-        wait_for("type the phrase first")
-        time.sleep(2)
-        return {**screens, "form": capture("console")}
-    finally:
-        run(*tmux, "kill-server", check=False)
-        run(farshore, "lab", "down", *lab, check=False)
-
-
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--farshore", default=ROOT / "build/release/bin/farshore", help="default: the release build")
     parser.add_argument("--nats-server", help="2.10 or later (default: the one that `farshore lab up` finds)")
-    parser.add_argument("--output", type=pathlib.Path, default=ROOT / "docs", help="the folder for the pictures (default: docs)")
+    parser.add_argument("--output", type=pathlib.Path, default=ROOT / "docs/pictures", help="default: docs/pictures")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the lab is stopped
-    with tempfile.TemporaryDirectory(prefix="farshore-shot-") as folder:
-        screens = capture_incident(os.path.abspath(options.farshore), options.nats_server, folder)
-    for name, screen in screens.items():
-        path = options.output / f"{name}.svg"
-        path.write_text(to_svg(anonymize(parse(screen)), f"The farshore {name} while region rg1 is down"), encoding="utf-8")
-        print(path)
+    with tempfile.TemporaryDirectory(prefix=FOLDER_PREFIX) as folder:
+        screens, scenes = capture_incident(os.path.abspath(options.farshore), options.nats_server, folder)
+    write_pictures(screens, scenes, options.output)
 
 
 if __name__ == "__main__":
