@@ -243,7 +243,7 @@ static void check_for_users(struct setup_ctx *ctx, const struct setup_state *sta
     }
     for (size_t i = 0; i < facts->account_count; i++) {
         const struct setup_account *account = &facts->accounts[i];
-        if (account->list_error[0] != '\0') {
+        if (account->lacks_subjects) {
             (void)err_set(&ctx->err, ST_TIMEOUT, "cannot list the subjects of account %s: %s",
                           account->name, account->list_error);
         } else if (account->has_streams && !account->has_login) {

@@ -16,6 +16,7 @@
 #include "farshore/core/js_api.h"
 #include "farshore/core/own_names.h"
 #include "farshore/core/stream_info.h"
+#include "farshore/core/view_coverage.h"
 #include "farshore/core/watcher_report.h"
 #include "farshore/feeds/survey.h"
 
@@ -270,6 +271,33 @@ void setup_take_watchers(struct setup_facts *facts, const char *replies)
             facts->standby_has_gates &= !text_equal(store->region, facts->standby);
         }
     }
+}
+
+/* Own streams, such as tail mirrors, are silent while their region is down, but have no subjects of
+ * an application. */
+static bool misses_only_own(struct json_span page)
+{
+    char name[SETUP_NAME_BYTES];
+    bool has_own = false;
+    for (struct json_list list = json_list(page, "missing"); json_list_string(&list);) {
+        if (!json_get_text(list.item, "", name, sizeof(name)) || !coverage_is_own(name)) {
+            return false;
+        }
+        has_own = true;
+    }
+    return has_own;
+}
+
+size_t setup_take_page(struct setup_facts *facts, struct setup_account *account,
+                       struct json_span page)
+{
+    char why[ERR_TEXT_BYTES] = "";
+    size_t count = survey_decode_list(page, account->key, &facts->inventory, why);
+    if (why[0] != '\0') {
+        text_copy(account->list_error, sizeof(account->list_error), why);
+        account->lacks_subjects |= !misses_only_own(page);
+    }
+    return count;
 }
 
 void setup_take_info(struct setup_facts *facts, struct setup_account *account,

@@ -32,6 +32,7 @@ struct setup_account {
     bool is_tiered;
     int64_t snapshot_bytes;          /* of its deleted streams, in the observer's files */
     char list_error[ERR_TEXT_BYTES]; /* why the streams are not all known; "" they are */
+    bool lacks_subjects;             /* an application's stream may be among the unknown ones */
 };
 
 /* A JetStream server. The inventory owns the texts. */
@@ -77,6 +78,10 @@ void setup_take_accountz(struct setup_facts *facts, const char *reply, size_t le
 /* Take an account's reply to $JS.API.INFO. */
 void setup_take_info(struct setup_facts *facts, struct setup_account *account,
                      struct json_span reply);
+
+/* Take a page of the account's STREAM.LIST. Returns the number of its entries. */
+size_t setup_take_page(struct setup_facts *facts, struct setup_account *account,
+                       struct json_span page);
 
 /* Settle the inventory, and give each account its streams. Call it again after adding one. */
 void setup_facts_settle(struct setup_facts *facts);

@@ -19,7 +19,6 @@
 #include "farshore/core/jsz.h"
 #include "farshore/core/small_json.h"
 #include "farshore/core/watcher_report.h"
-#include "farshore/feeds/survey.h"
 
 #define JSZ_BODY "{\"accounts\":true,\"streams\":true,\"limit\":20000}"
 #define JSZ_FIRST_NS NS_PER_S
@@ -99,16 +98,15 @@ static void list_streams(struct api *api, struct setup_facts *facts, struct setu
     const struct api_request request = {
         .region = facts->region, .subject = JS_STREAM_LIST, .body = body, .wait_ns = LIST_WAIT_NS};
     size_t count = LIST_PAGE;
-    for (size_t offset = 0; count >= LIST_PAGE && account->list_error[0] == '\0';
-         offset += LIST_PAGE) {
+    for (size_t offset = 0; count >= LIST_PAGE && !account->lacks_subjects; offset += LIST_PAGE) {
         (void)JSON_PRINT(body, JSON_UINT("offset", offset));
         if (api_read(api_in_account(api, account->key), &request, &reply, &err) != ST_OK ||
             reply.outcome != OUTCOME_OK) {
             (void)snprintf(account->list_error, sizeof(account->list_error), "STREAM.LIST: %.480s",
                            err.status != ST_OK ? err.text : reply.text);
+            account->lacks_subjects = true;
         } else {
-            count = survey_decode_list(json_span_buf(&reply.body), account->key, &facts->inventory,
-                                       account->list_error);
+            count = setup_take_page(facts, account, json_span_buf(&reply.body));
         }
     }
     api_reply_end(&reply);

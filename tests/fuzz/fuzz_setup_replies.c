@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/feeds/survey.h"
 #include "setup/setup_advice.h"
 #include "setup/setup_fit.h"
 #include "setup/setup_nack.h"
@@ -36,8 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (json_has(json_span(line, length), "limits")) {
             setup_take_info(&state.facts, &state.facts.accounts[0], json_span(line, length));
         }
-        (void)survey_decode_list(json_span(line, length), "APP", &state.facts.inventory,
-                                 state.facts.accounts[0].list_error);
+        (void)setup_take_page(&state.facts, &state.facts.accounts[0], json_span(line, length));
         at += length + 1;
     }
     setup_facts_settle(&state.facts);

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "farshore/core/auto_mark.h"
-#include "farshore/feeds/survey.h"
 #include "setup/setup_advice.h"
 #include "setup/setup_fit.h"
 #include "setup/setup_nack.h"
@@ -40,9 +39,7 @@ static void take(void (*decode)(struct setup_facts *facts, const char *reply, si
 static void take_page(const char *page)
 {
     struct setup_account *account = &setup.facts.accounts[0];
-    assert_int_equal(survey_decode_list(json_span_text(json(page)), account->key,
-                                        &setup.facts.inventory, account->list_error),
-                     1);
+    assert_int_equal(setup_take_page(&setup.facts, account, json_span_text(json(page))), 1);
     setup_facts_settle(&setup.facts);
 }
 
@@ -189,6 +186,17 @@ static void a_silent_stream_makes_the_mirrors_unknown(void **state)
     assert_int_equal(setup.mirrors.count, 0);
     expect_text("the stream A_DR did not respond");
     assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_UNKNOWN);
+}
+
+static void a_silent_tail_mirror_hides_no_subject_from_the_users(void **state)
+{
+    (void)state;
+    const struct setup_account *account = &setup.facts.accounts[0];
+    take_page("{`missing`:[`FARSHORE_TAIL_A`]}");
+    assert_false(account->lacks_subjects);
+    assert_string_equal(account->list_error, "the stream FARSHORE_TAIL_A did not respond");
+    take_page("{`missing`:[`A`]}");
+    assert_true(account->lacks_subjects);
 }
 
 static void a_tail_mirror_starts_beside_its_origin_after_the_slowest_mirror(void **state)
@@ -1048,6 +1056,7 @@ int main(void)
         TEST(some_streams_need_or_get_no_mirror),
         TEST(a_mirror_of_another_domain_only_takes_the_name),
         TEST(a_silent_stream_makes_the_mirrors_unknown),
+        TEST(a_silent_tail_mirror_hides_no_subject_from_the_users),
         TEST(a_tail_mirror_starts_beside_its_origin_after_the_slowest_mirror),
         TEST(an_origin_whose_mirror_is_planned_gets_a_tail_mirror_too),
         TEST(existing_tail_mirrors_are_left_alone),
