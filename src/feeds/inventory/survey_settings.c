@@ -56,6 +56,13 @@ static void note_account(struct survey_settings *found, const char *key)
     }
 }
 
+/* A server that first hears of an account from a route registers it as expired, and loads its JWT only
+ * when a client needs it. */
+static bool is_unloaded(struct json_span detail)
+{
+    return json_is_true(detail, "expired") && !json_has(detail, "jwt");
+}
+
 /* The reply lists the server's accounts, or describes one. */
 static void take_accountz(struct survey_settings *found, struct ready_values where,
                           struct json_span data)
@@ -78,7 +85,8 @@ static void take_accountz(struct survey_settings *found, struct ready_values whe
     unasked = unasked > SURVEY_ACCOUNTS_MOST ? unasked - SURVEY_ACCOUNTS_MOST : 0;
     settings->unasked_accounts =
         unasked > settings->unasked_accounts ? unasked : settings->unasked_accounts;
-    if (json_get_text(detail, "account_name", key, sizeof(key)) && key[0] != '\0') {
+    if (!is_unloaded(detail) && json_get_text(detail, "account_name", key, sizeof(key)) &&
+        key[0] != '\0') {
         (void)json_get_text(detail, "name_tag", name, sizeof(name));
         ready_name_account(found->facts, key, name);
         where.source = SETTINGS_OF_ACCOUNTZ;

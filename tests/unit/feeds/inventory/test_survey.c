@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "feeds/inventory/survey_decode.h"
+#include "feeds/inventory/survey_settings.h"
 
 #define SERVER(cluster)                                                                            \
     "{\"server\":{\"name\":\"rg2-n1\",\"cluster\":\"" cluster "\",\"jetstream\":true,"             \
@@ -331,12 +332,34 @@ static void across_domains_a_name_exists_once_in_each_region(void **state)
     ready_facts_end(&facts);
 }
 
+static uint32_t count_values(const char *reply)
+{
+    struct survey_settings found = {.facts = &facts};
+    ready_facts_begin(&facts, alloc_heap());
+    assert_true(survey_decode_settings(&found, TOPIC_ACCOUNTZ, "rg2", json_span_text(reply)));
+    uint32_t count = facts.settings.value_count;
+    ready_facts_end(&facts);
+    return count;
+}
+
+#define EXPIRED_ACCOUNT(more)                                                                      \
+    SERVER("rg2")                                                                                  \
+    "\"data\":{\"account_detail\":{\"account_name\":\"A\",\"expired\":true," more "}}}"
+
+static void an_account_that_a_server_has_not_loaded_is_not_compared(void **state)
+{
+    (void)state;
+    assert_int_equal(count_values(EXPIRED_ACCOUNT("\"complete\":false")), 0);
+    assert_int_equal(count_values(EXPIRED_ACCOUNT("\"complete\":false,\"jwt\":\"e.y.j\"")), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_mirror_endangers_an_interest_stream_on_an_unclustered_server),
         cmocka_unit_test(limits_consumers_and_tail_mirrors_are_read),
         cmocka_unit_test(a_stream_is_taken_whole),
+        cmocka_unit_test(an_account_that_a_server_has_not_loaded_is_not_compared),
         cmocka_unit_test(across_domains_a_name_exists_once_in_each_region),
         cmocka_unit_test(subjects_are_kept_whole_however_many_and_long),
         cmocka_unit_test(a_reply_of_another_cluster_or_a_torn_one_does_not_count),
