@@ -120,13 +120,16 @@ static const char *next_command(const struct discovery *found)
     if (!discovery_has_app_login(found)) {
         return "status";
     }
-    return first->role == ROLE_PRIMARY && first->servers == 0 ? "plan failover" : "setup";
+    if (first->role == ROLE_PRIMARY && first->servers == 0) {
+        return "plan failover";
+    }
+    /* `setup` puts the lock into the first login's account for good, so that one should be farshore's own. */
+    return found->is_by_domain ? "setup" : "setup users";
 }
 
 static void print_report(const struct discovery *found, const struct options *options,
                          const char *path, const struct strbuf *kube_report)
 {
-    const char *next = next_command(found);
     struct strbuf out;
     strbuf_init(&out, alloc_heap());
     if (found->region_count > 0) {
@@ -139,10 +142,6 @@ static void print_report(const struct discovery *found, const struct options *op
         strbuf_put(&out, "keep_names is on: a failover gives streams their names back, and deletes "
                          "the dead origins.\n");
     }
-    if (strcmp(next, "setup") == 0 && !found->is_by_domain) {
-        strbuf_put(&out, "To keep farshore's lock out of an application's account, apply "
-                         "`farshore setup users` first.\n");
-    }
     strbuf_printf(&out,
                   found->region_count > 0 ? "Wrote %s\nNext: farshore "
                                           : "Wrote a template to %s\nEdit it, then run: farshore ",
@@ -152,7 +151,7 @@ static void print_report(const struct discovery *found, const struct options *op
         strbuf_put_shell(&out, path);
         strbuf_put(&out, " ");
     }
-    printf("%s%s\n", out.text, next);
+    printf("%s%s\n", out.text, next_command(found));
     strbuf_destroy(&out);
 }
 

@@ -53,9 +53,10 @@ static const struct verb_page pages[] = {
      "each stream rejects writes briefly.",
      .docs = "tasks/fail-back.md", .example = "--from rg1"},
     {"switchover",
-     "For planned maintenance. Each stream and its mirror exchange regions, and DNS follows. No "
-     "message is lost, and names and consumers stay as they are. With --no-keep-names the mirrors "
-     "are promoted under their own names instead, and each stream rejects writes briefly.",
+     "For planned maintenance. Each stream and its mirror exchange regions, and DNS follows. Names "
+     "and consumers stay as they are, and the plan warns if a message is at risk. With "
+     "--no-keep-names the mirrors are promoted under their own names instead, and each stream "
+     "rejects writes briefly.",
      .docs = "tasks/switch-over.md", .example = "--from rg1 --to rg2"},
 
     {"demote",

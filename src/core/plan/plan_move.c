@@ -572,7 +572,7 @@ const struct verb verb_switchover = {
               VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = add_switchover_steps,
-    .help = "move the streams and DNS without loss, while both regions are up",
+    .help = "move the streams and DNS while both regions are up",
     .form_help = "form: move writes while both regions are up",
     .button = "Switch over",
     .undo = "switch back; a stream that has not moved yet is unchanged",

@@ -167,8 +167,8 @@ static void plan_mirror(struct plan_ctx *ctx, struct plan_stream *stream)
         stream->lack = plan_keep(plan, copy->obstacle);
     } else if (request->has_limit && count_erased(copy) > request->limit - plan->repair.erased) {
         stream->lack = JOIN(plan, "erasing its ", ready_print(&count, count_erased(copy)),
-                            " removed messages would exceed --max-erase; a busy stream needs a "
-                            "higher one than its plan found");
+                            " removed messages would exceed --max-erase. On busy streams the "
+                            "count keeps growing, so plan again with a higher --max-erase");
     }
     bool only_raises = copy->is_trusted && copy->settings != NULL && !copy->keeps_more;
     if (stream->lack == NULL ? copy->settings != NULL || count_erased(copy) > 0 : only_raises) {

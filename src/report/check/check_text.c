@@ -164,7 +164,7 @@ static void print_rest(const struct ready_report *report, const struct check_sty
     strbuf_init(&text, out->alloc);
     strbuf_printf(&text, "%u check%s passed", passed, passed == 1 ? "" : "s");
     if (unknown > 0) {
-        strbuf_printf(&text, ", %u UNKNOWN (see above)", unknown);
+        strbuf_printf(&text, ", %u UNKNOWN", unknown);
     }
     if (unchecked > 0) {
         strbuf_printf(&text, ", %u NOT CHECKED", unchecked);

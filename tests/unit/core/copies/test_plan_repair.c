@@ -76,6 +76,7 @@ static void a_mirror_above_the_limit_only_gets_higher_limits(void **state)
     const struct repair_request limited = {.has_limit = true, .limit = 29};
     assert_string_equal(make(limited), "repair.EVENTS_MIRROR");
     assert_int_equal(state_of("G58", GUARD_ALL), GUARD_WARN);
+    assert_non_null(strstr(plan->streams[0].lack, "plan again with a higher --max-erase"));
     copies[0].settings = "{\"max_msgs\":5}";
     assert_string_equal(make(limited), "repair.AGENTESE_MIRROR repair.EVENTS_MIRROR");
     assert_null(plan_step_value(&plan->steps[0], PLAN_ERASES_MOST));
