@@ -462,10 +462,7 @@ static bool is_standby_by_mirrors(const struct model *model, uint32_t region)
         if (origin == region) {
             return false;
         }
-        if (!is_standby && (origin != ROW_NONE || has_reported)) {
-            is_standby = row->raw_config == NULL ||
-                         plan_find_home(json_span_text(row->raw_config)).text == NULL;
-        }
+        is_standby |= (origin != ROW_NONE || has_reported) && !plan_has_home(row->raw_config);
     }
     return is_standby;
 }
