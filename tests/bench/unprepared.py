@@ -105,7 +105,7 @@ def measure(count, late):
         flagged = time.monotonic()
         text = nats.finish(plan)
         planned = time.monotonic()
-        if not (command := re.search(r"^ +(farshore run .*delete-origins.*)$", text, re.MULTILINE)):
+        if not (command := re.search(r"^ +(farshore run failover .*)$", text, re.MULTILINE)):
             raise SystemExit(text)
         nats.watch_acks(acked)
         nats.run(command[1])
