@@ -94,7 +94,8 @@ def write_package_database(parts: Iterable[Part], architecture: str, root: pathl
     for part in parts:
         if part.kind == "source":
             (folder / part.name).write_text(f"Package: {part.name}\nStatus: install ok installed\nArchitecture: {architecture}\n"
-                                            f"Source: {part.name}\nVersion: {part.version}\nDescription: linked into /usr/bin/farshore\n")
+                                            f"Source: {part.name}\nVersion: {part.version}\nMaintainer: Debian\n"
+                                            "Description: linked into /usr/bin/farshore\n")
     (root / "etc").mkdir(exist_ok=True)
     (root / "etc/debian_version").write_text(f"{DEBIAN_RELEASE}.0\n")
     (root / "etc/os-release").write_text(f'PRETTY_NAME="farshore, with libraries of Debian {DEBIAN_RELEASE}"\nNAME="Debian GNU/Linux"\n'

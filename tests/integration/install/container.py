@@ -39,8 +39,9 @@ def contents(folder):
         check("it has the licences", "OpenSSL" in (image.root / "usr/share/doc/farshore/LICENSES.txt").read_text())
         sbom = json.loads((image.root / "usr/share/doc/farshore/sbom.cdx.json").read_text())
         (version,) = [component["version"] for component in sbom["components"] if component["name"] == "openssl"]
-        listed = subprocess.check_output(["dpkg-query", "--admindir", admin_folder(image, folder), "--show", "openssl"], text=True)
-        check("its package database has the linked OpenSSL", listed.split() == ["openssl", version], listed)
+        listed = subprocess.check_output(["dpkg-query", "--admindir", admin_folder(image, folder), "--show", "--showformat",
+                                          "${Version}", "openssl"], text=True)
+        check("its package database has the linked OpenSSL", listed == version, listed)
 
 
 def admin_folder(image, folder):
