@@ -58,6 +58,17 @@ def move_own_streams(site, region):
               and len(cluster["replicas"]) == 2)
 
 
+def wait_for_current_copy(site):
+    """A move interrupts the observer's writes and their mirror, and G7 trusts no state that is over about 10 s old."""
+    def last_copied():
+        """The copy sources the state, so it has sequences of its own."""
+        name = "FARSHORE_STATE_COPY_west"
+        message = site.ask("STREAM.MSG.GET." + name, {"seq": site.info(name)["state"]["last_seq"]})["message"]
+        return int(base64.b64decode(message["hdrs"]).partition(b"Nats-Stream-Source:")[2].split()[1])
+    moved_at = site.info("KV_FARSHORE_STATE")["state"]["last_seq"]
+    retry("a write after the move in the state's copy", lambda: last_copied() > moved_at)
+
+
 def lose_own_streams(site):
     """They die with the origins. The failover restores them, and the failback completes both regions again."""
     machine = site.machine()
@@ -68,6 +79,7 @@ def lose_own_streams(site):
     site.wait_until_mirrored()
     site.wait_until_observed()
     check_buckets(site, "with a lock and copies in each region")
+    wait_for_current_copy(site)
     site.kill_observer()  # so the plan has only the state's copy
     site.kill("east")
     run = machine.begin("failover", retry_on=(*guards.AFTER_LOSS, "G6"))
