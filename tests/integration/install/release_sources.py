@@ -60,7 +60,9 @@ class Sources(unittest.TestCase):
         self.expect(self.build(), 3, "cannot get Debian's current list of sources")
 
     def test_a_listed_version_that_cannot_be_fetched_says_where_to_find_it(self):
-        self.expect(self.build(document()), 3, f"snapshot.debian.org/package/{PACKAGES[0]}/1:1.2+dfsg-3~deb13u1/ into {self.sources}")
+        result = self.build(document())
+        self.expect(result, 3, f"source package {PACKAGES[0]} 1:1.2+dfsg-3~deb13u1;")
+        self.expect(result, 3, f"from Debian's snapshot archive into {self.sources}")
 
     def test_a_stored_source_counts_only_with_the_listed_checksums(self):
         self.store(PACKAGES[0])
