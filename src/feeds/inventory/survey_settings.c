@@ -56,7 +56,7 @@ static void note_account(struct survey_settings *found, const char *key)
     }
 }
 
-/* A server that first hears of an account from a route registers it as expired, and loads its JWT only
+/* A server that first learns of an account from a route registers it as expired, and loads its JWT only
  * when a client needs it. */
 static bool is_unloaded(struct json_span detail)
 {
