@@ -12,6 +12,7 @@ from ledger import read_stream
 
 OWN = ("KV_FARSHORE_LOCK", "KV_FARSHORE_STATE", "FARSHORE_JOURNAL")
 HEIRS = {"AGENTESE_MIRROR": "AGENTESE", "EVENTS_MIRROR": "EVENTS"}
+RATE = 50  # a second
 TAIL = 5
 SECOND = ("failover", "--from", "rg2", "--to", "rg1")
 
@@ -49,7 +50,7 @@ def is_behind(scene):
 
 
 def play(scene):
-    load = Load(scene, ports=scene.ports()[::-1])  # of clients beside rg2
+    load = Load(scene, RATE, scene.ports()[::-1])  # of clients beside rg2
     scene.say.wait("all consumers are at work", lambda: all(one.deliveries for one in load.consumers.values()), 30)
     before = own(scene)
     act(scene, "switchover")

@@ -24,8 +24,8 @@ STOPS = 16  # extra streams in that lab
 
 
 def load(scene):
-    with Cases(scene, switchover_same.rich_stream, switchover_drops.expiring_keys, switchover_drops.full_streams,
-               switchover_load.workload) as cases:
+    with Cases(scene, switchover_same.rich_stream, switchover_drops.full_streams, switchover_load.workload,
+               switchover_drops.expiring_keys) as cases:
         for way in (switchover_load.THERE, switchover_load.BACK):
             switchover_load.move(scene, way)
             cases.resume()

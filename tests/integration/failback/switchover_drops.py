@@ -10,7 +10,7 @@ from ledger import Publisher, read_stream
 from switchover_load import wait_for_acks
 from writer import Writer
 
-AGE_S, MOST = 5, 100
+AGE_S, MOST = 10, 500
 KEYS = 3000
 LIMITS = {"AGED": {"max_age": AGE_S * 10 ** 9}, "FEW": {"max_msgs": MOST}}
 

@@ -7,7 +7,7 @@ from guards import AFTER_LOSS, AFTER_RESTART
 from labs import Watch, verdict
 from ledger import MOST_WAITING, Consumer, Publisher, read_stream
 
-RATE = 40  # a second, for each stream
+RATE = 100  # a second, for each stream
 WAN_MS = 100  # both ways: what is on its way when the region dies is its tail
 KEEPS_FENCES = (2, 9, 12)
 PAIRS = {"AGENTESE": "AGENTESE_MIRROR", "EVENTS": "EVENTS_MIRROR"}
@@ -33,10 +33,10 @@ FLOW_OF = {durable: flow for flow in FLOWS for durable in flow.durables}
 class Load:
     """A publisher for each origin in each of the lab's accounts, by flow, and their consumers, by name."""
 
-    def __init__(self, scene, ports=None):
+    def __init__(self, scene, rate=RATE, ports=None):
         ports = ports or scene.ports()
         flows = [flow for flow in FLOWS if flow.account in scene.lab.accounts]
-        self.publishers = {flow: Publisher(ports, flow.subject, RATE, flow.user) for flow in flows}
+        self.publishers = {flow: Publisher(ports, flow.subject, rate, flow.user) for flow in flows}
         self.consumers = {name: Consumer(ports, flow.subject + ".x", name, flow.user) for flow in flows for name in flow.durables}
 
     def acks(self, account="APP"):
