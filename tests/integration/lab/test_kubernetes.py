@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""`lab up --kubernetes` and scripts/kubernetes: the clusters, their faults, and that nothing outlives the lab.
+"""`lab up --kubernetes`: the clusters, their faults, and that nothing outlives the lab.
 
 usage: test_kubernetes.py FARSHORE
 """
 import os
 import pathlib
 import re
-import shutil
 import signal
 import subprocess
 import sys
@@ -21,7 +20,6 @@ from labs import Lab, Say
 from servers import free_blocks, server_path
 
 FARSHORE = os.path.abspath(sys.argv[1])
-SCRIPT = pathlib.Path(__file__).resolve().parents[3] / "scripts/kubernetes"
 PROCESSES = ("api", "etcd", "controllers", "scheduler", "kubelet")
 PROGRAMS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl")
 FULL_SIZE = {"api": 3, "web": 2, "worker": 4, "cache": 2}
@@ -191,31 +189,9 @@ def programs(say: Say) -> None:
         say.check(os.listdir(folder / "lab") == ["logs"], "and the lab is taken down")
 
 
-def script(say: Say) -> None:
-    """scripts/kubernetes with an installer of our own."""
-    with tempfile.TemporaryDirectory() as name:
-        tools = pathlib.Path(name)
-        for tool in ("bash", "readlink", "mkdir", "flock", "rm", "timeout", "ln"):
-            (tools / tool).symlink_to(shutil.which(tool))
-
-        def run() -> subprocess.CompletedProcess:
-            return subprocess.run([SCRIPT], env={"PATH": name, "XDG_CACHE_HOME": name}, capture_output=True, text=True, timeout=60)
-        done = run()
-        say.check((done.returncode, done.stdout) == (3, "") and "Install one of them" in done.stderr, "no installer: exit 3 and a remedy")
-        write_program(tools / "conda", "exit 1")
-        say.check(run().returncode == 3, "the installer fails: exit 3")
-        for target, code in ((shutil.which("false"), 3), (shutil.which("true"), 0)):
-            write_program(tools / "conda", f'echo "$@" >{name}/arguments; mkdir -p "$5/bin"\n'
-                                           f'for one in {" ".join(PROGRAMS)} helm; do ln -s {target} "$5/bin/$one"; done')
-            say.check(run().returncode == code, f"programs that behave like {target}: exit {code}")
-        say.check("--override-channels --channel conda-forge " in (tools / "arguments").read_text(), "only conda-forge is used")
-        (tools / "conda").unlink()
-        say.check(run().stdout == f"{name}/farshore/kubernetes/current/bin\n", "the cache needs no installer")
-
-
 def main() -> None:
-    for part in parts.select([clusters, returning, programs, script]):
-        if part not in (programs, script):
+    for part in parts.select([clusters, returning, programs]):
+        if part is not programs:
             kube.program(kube.API)
         part(Say(part.__name__))
 

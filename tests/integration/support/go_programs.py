@@ -1,15 +1,18 @@
-"""The tests' Go programs, built once for each state of their sources and kept in the user's cache."""
+"""The tests' Go programs, built once for each state of their sources and kept in the user's cache.
+
+As a script it builds them all, so that no compiler runs inside a lab.
+"""
 import fcntl
 import hashlib
 import os
 import pathlib
-import shutil
 import subprocess
-import sys
+
+GO = pathlib.Path(__file__).resolve().parents[3] / "scripts/go"
 
 
 def build(folder):
-    """The path of the program that the Go module in this folder builds. Ends the test as skipped if that needs a missing go."""
+    """The path of the program that the Go module in this folder builds."""
     sources = sorted(path for path in pathlib.Path(folder).iterdir() if path.suffix in (".go", ".mod", ".sum"))
     digest = hashlib.sha256(b"\0".join(path.read_bytes() for path in sources)).hexdigest()[:16]
     cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "farshore", "go-programs")
@@ -18,10 +21,11 @@ def build(folder):
     with open(f"{program}.lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not program.exists():
-            if not shutil.which("go"):
-                print("no go to build the nats.go applications: skipped")
-                sys.exit(77)
-            subprocess.run(["go", "build", "-buildvcs=false", "-o", f"{program}.new", "."], cwd=folder,
-                           env={**os.environ, "CGO_ENABLED": "0"}, check=True)
+            subprocess.run([GO, "build", "-o", f"{program}.new", "."], cwd=folder, check=True)
             os.replace(f"{program}.new", program)
     return str(program)
+
+
+if __name__ == "__main__":
+    for module in sorted(pathlib.Path(__file__).resolve().parents[1].glob("**/go.mod")):
+        print(build(module.parent))

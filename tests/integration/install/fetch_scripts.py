@@ -1,0 +1,96 @@
+"""The scripts that fetch Go, nats-server and Kubernetes, on a PATH with stand-ins for the installers. No network is used.
+
+Usage: fetch_scripts.py
+"""
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+SCRIPTS = pathlib.Path(__file__).resolve().parents[3] / "scripts"
+TOOLS = "awk bash chmod cp dirname find flock ln mkdir mktemp mv readlink rm sed sort tail timeout touch tr uname".split()
+KUBERNETES = "etcd kube-apiserver kube-controller-manager kube-scheduler kubectl helm"
+PINNED = re.search(r"pinned=\((.*)\)", (SCRIPTS / "servers").read_text())[1].split()
+# A Go whose proxy lists one release after the pinned ones, and whose nats-server prints the version that was asked for.
+GO = f"""
+case $1 in
+env) echo go1.26.3 ;;
+version) echo "go version go1.26.3" ;;
+list) test "$3" != -versions || echo "module v{PINNED[-1]} v2.99.1" ;;
+install)
+    mkdir -p "$GOBIN"
+    printf '#!/bin/sh\\necho nats-server: %s\\n' "${{2##*@}}" >"$GOBIN/nats-server"
+    chmod +x "$GOBIN/nats-server" ;;
+esac
+"""
+
+
+class Scripts(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="farshore-fetch-")))
+        for tool in TOOLS:
+            (self.folder / tool).symlink_to(shutil.which(tool))
+
+    def write_program(self, name, script):
+        (self.folder / name).write_text(f"#!/bin/sh\n{script}\n")
+        (self.folder / name).chmod(0o755)
+        return self.folder / name
+
+    def write_conda(self, programs, target):
+        self.write_program("conda", f'echo "$@" >>{self.folder}/arguments; mkdir -p "$5/bin"\n'
+                                    f'for name in {programs}; do ln -s {target} "$5/bin/$name"; done')
+
+    def run_script(self, name, *words):
+        return subprocess.run([SCRIPTS / name, *words], env={"PATH": str(self.folder), "XDG_CACHE_HOME": str(self.folder)},
+                              capture_output=True, text=True, timeout=60)
+
+    def assert_unavailable(self, done, advice):
+        self.assertEqual((done.returncode, done.stdout, len(done.stderr.splitlines())), (3, "", 1), done.stderr)
+        self.assertIn(advice, done.stderr)
+
+    def test_a_recent_go_on_the_path_is_used(self):
+        self.write_program("go", GO)
+        self.assertEqual(self.run_script("go", "version").stdout, "go version go1.26.3\n")
+
+    def test_an_old_go_is_replaced_once_by_that_of_conda_forge(self):
+        self.write_program("go", "echo go1.19.8")
+        self.write_conda("go", self.write_program("new-go", GO))
+        for _ in range(2):
+            self.assertEqual(self.run_script("go", "version").stdout, "go version go1.26.3\n")
+        [arguments] = (self.folder / "arguments").read_text().splitlines()
+        self.assertIn("--override-channels --channel conda-forge go-nocgo=1.26", arguments)
+
+    def test_a_server_that_cannot_be_built_says_what_to_install(self):
+        self.assert_unavailable(self.run_script("servers", "2.15"), "install Go 1.26 or later")
+
+    def test_a_version_is_its_pinned_release_and_newest_finds_a_later_one(self):
+        self.write_program("go", GO)
+        for wanted, version in (("lab", PINNED[-1]), *((pin.rpartition(".")[0], pin) for pin in PINNED), ("newest", "2.99.1"),
+                                ("2.99", "2.99.1")):
+            done = self.run_script("servers", wanted)
+            self.assertEqual(done.stdout, f"{self.folder}/farshore/servers/nats-server-{version}\n", done.stderr)
+
+    def test_kubernetes_is_unavailable_without_a_working_installer(self):
+        self.assert_unavailable(self.run_script("kubernetes"), "install micromamba")
+        self.write_program("conda", "exit 1")
+        self.assert_unavailable(self.run_script("kubernetes"), "conda failed")
+
+    def test_kubernetes_is_installed_again_if_it_did_not_run(self):
+        self.write_conda(KUBERNETES, shutil.which("false"))
+        self.assert_unavailable(self.run_script("kubernetes"), "etcd does not run")
+        self.write_conda(KUBERNETES, shutil.which("true"))
+        self.assertEqual(self.run_script("kubernetes").returncode, 0)
+        (self.folder / "conda").unlink()
+        self.assertEqual(self.run_script("kubernetes").stdout, f"{self.folder}/farshore/kubernetes/current/bin\n")
+
+    def test_a_system_without_apt_gets_the_list_and_may_build(self):
+        done = self.run_script("deps", "build")
+        self.assertEqual(done.returncode, 0)
+        self.assertIn("libnats-dev", done.stderr)
+        self.assertEqual(self.run_script("deps", "--check", "build").returncode, 3)
+
+
+if __name__ == "__main__":
+    unittest.main()
