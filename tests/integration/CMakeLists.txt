@@ -3,8 +3,8 @@
 # fs_lab_test(NAME SCRIPT …) is the CTest test integration_NAME.
 #   RUNS words…        the script's arguments; the name of a target stands for its file
 #   PARTS              the script calls parts.select(), and scripts/test runs each part by itself
-#   QUICK places…      where it runs in every tier. With --quick it gets the nats-server of `scripts/servers lab` and DNS servers.
-#   DEFAULT places…    where it runs in CI. That tier has 30 minutes: add only what no other test covers.
+#   QUICK places…      where it runs in every tier. With --quick it gets only the newest nats-server and DNS servers.
+#   DEFAULT places…    where it runs in CI. That tier has 45 minutes: add only what no other test covers.
 #   EXTENDED places…   where else it runs with --extended. That tier also runs each part that no place names for the newest server.
 #   FULL places…       where else it runs with --full
 #   FULL_ONLY          the parts that no place names belong to the checklist before a release, and run alone
@@ -13,6 +13,7 @@
 #
 # A place is BUILD[:PATTERN][@VERSION], such as asan:kill* or release:quick@2.12. The build is release, asan or tsan. The pattern
 # selects parts, and the version is one of NATS_SERVERS in tests/runner/tiers.py, by default the newest.
+# A new folder of tests needs a place in EXTENDED_PARTS there.
 add_custom_target(lab_programs) # all that these tests need
 set(FS_RUN ${CMAKE_CURRENT_SOURCE_DIR}/run CACHE INTERNAL "runs a Python test")
 
@@ -35,7 +36,9 @@ function(fs_lab_test name script)
     list(TRANSFORM T_DEFAULT PREPEND default=)
     list(TRANSFORM T_EXTENDED PREPEND extended=)
     list(TRANSFORM T_FULL PREPEND full=)
-    set(labels ${kind} ${T_QUICK} ${T_DEFAULT} ${T_EXTENDED} ${T_FULL})
+    get_filename_component(folder ${CMAKE_CURRENT_LIST_DIR} NAME)
+    get_filename_component(file ${CMAKE_CURRENT_LIST_FILE} NAME_WE)
+    set(labels ${kind} list=${folder}/${file} ${T_QUICK} ${T_DEFAULT} ${T_EXTENDED} ${T_FULL})
     if(T_FULL_ONLY)
         list(APPEND labels rest=full)
     else()

@@ -15,7 +15,7 @@ import threading
 import time
 from collections.abc import Callable
 
-from delays import Delays
+from usage import Meter
 
 PASS, FLAKY, FAIL, SKIP = "PASS", "FLAKY", "FAIL", "SKIP"
 EXIT_GRACE_S = 20  # how long after a job its processes may take to exit; a fence watchdog may first await a reply
@@ -25,7 +25,7 @@ SANITIZER_REPORT = re.compile(r"ERROR: [A-Z][a-z]+Sanitizer|WARNING: ThreadSanit
 SANITIZER_OPTIONS = ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")
 REAPER = [sys.executable, "-I", "-S", str(pathlib.Path(__file__).with_name("reaper.py"))]
 
-delays = Delays()
+meter = Meter()
 
 
 @dataclasses.dataclass
@@ -43,6 +43,7 @@ class Job:
     after: tuple[str, ...] = ()  # it starts when the jobs of these names have ended
     rank: tuple = (0,)  # of the jobs that fit, the lowest starts first
     is_quiet: bool = False  # print nothing when it passes
+    is_required: bool = False  # it installs something: its failure ends the run, and its last line says why
     then: Callable[[], list["Job"]] | None = None  # the jobs that can run once it has passed
 
 
@@ -54,6 +55,7 @@ class Result:
     log: pathlib.Path | None = None
     cpu_s: float = 0
     delay_s: float = 0  # its worst scheduling delay
+    peak_cores: float = 0
 
 
 def marked(prefix):
@@ -134,21 +136,22 @@ def judge(job, code, output, left):
         return Result(FAIL, "a sanitizer reported an error")
     if code is None:
         return Result(FAIL, f"timed out after {job.timeout_s:g} s")
+    last_line = output.strip().rpartition("\n")[2]
     if code not in (0, job.skip_code):
-        return Result(FAIL, f"exit code {code}")
+        return Result(FAIL, last_line if job.is_required and last_line else f"exit code {code}")
     if left:
         return Result(FAIL, "left running: " + "; ".join(left))
     if code == job.skip_code or (job.skip_pattern and re.search(job.skip_pattern, output, re.M)):
-        return Result(SKIP, output.strip().rpartition("\n")[2])
+        return Result(SKIP, last_line)
     return Result(PASS)
 
 
 def run(job, mark, log):
     """Run a job to its end. The mark must not be a prefix of another job's."""
     started, reports = time.monotonic(), log.with_suffix(".sanitizer")
-    delays.begin(mark)
+    meter.begin(mark)
     code, cpu_s = execute(job, environment(job, mark, reports), log)
-    delay_s = delays.end(mark)
+    usage = meter.end(mark)
     left = [describe(pid) for pid in wait_until_gone(mark, 0 if code is None else EXIT_GRACE_S)]
     if left:
         end_marked(mark)
@@ -157,4 +160,5 @@ def run(job, mark, log):
             out.write(report.read_bytes())
             report.unlink()
     result = judge(job, code, log.read_text(errors="replace"), left)
-    return dataclasses.replace(result, seconds=time.monotonic() - started, log=log, cpu_s=cpu_s, delay_s=delay_s)
+    return dataclasses.replace(result, seconds=time.monotonic() - started, log=log, cpu_s=cpu_s, delay_s=usage.delay_s,
+                               peak_cores=usage.peak_cores)

@@ -3,15 +3,15 @@
   --quick     the release build, its unit and golden tests, and the main journey with real servers: set-up, the loss of a
               region, the failover, the return and the failback. Under 10 minutes on 2 cores, from an empty cache.
   default     also the unit tests under ASan and UBSan, the linters, a whole incident on nats-server 2.15 and on 2.12, and a
-              selection of the other tests with servers. CI runs this tier: at most 30 minutes.
+              selection of the other tests with servers. CI runs this tier: at most 45 minutes.
   --extended  also every other test with nats-servers, DNS servers or an API server, incidents on each supported version of
-              nats-server, ThreadSanitizer, and 2 s of fuzzing for each target. At most 2 hours.
+              nats-server, ThreadSanitizer, and 2 s of fuzzing for each target. Takes hours; each --part takes at most one.
   --full      the checklist before a release. Also clang-tidy's analyzer on all files, the static programs, the image, real
               Kubernetes operators, bare Debian systems, and 60 s of fuzzing for each target. Takes hours.
 
-Jobs start as far as their CPU weights fit the cores. Each result has the job's CPU time and its worst scheduling delay.
-A failure is final. A test that fails, and passes with --resume on the same source, is FLAKY. A server that cannot be
-installed is a SKIP. With CI=true, both are failures. Logs and results.tsv are in build/test-logs/TIER.
+A lab starts only when the cores that it needs at its peak are free. Each result has the job's CPU time and its worst scheduling delay.
+A failure is final. A test that fails, and passes with --resume on the same source, is FLAKY, which with CI=true is a failure.
+A server that cannot be installed ends the run as a failure. Logs and results.tsv are in build/test-logs/TIER.
 """
 import argparse
 import hashlib
@@ -26,7 +26,7 @@ import costs
 from jobs import FAIL, SKIP, Result
 from results import Results
 from scheduler import Scheduler
-from tiers import CORES, DEFAULT, EXTENDED, FULL, LABELS, QUICK, ROOT, Tier, labels_of
+from tiers import CORES, DEFAULT, EXTENDED, EXTENDED_PARTS, FULL, LABELS, QUICK, ROOT, Tier, labels_of
 
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
@@ -36,6 +36,7 @@ def parse_options():
     tier = parser.add_mutually_exclusive_group()
     for name in (QUICK, EXTENDED, FULL):
         tier.add_argument(f"--{name}", dest="tier", action="store_const", const=name, default=DEFAULT, help="see above")
+    parser.add_argument("--part", choices=EXTENDED_PARTS, help="only this part of --extended")
     parser.add_argument("--resume", action="store_true", help="skip what passed in the last run of this tier")
     parser.add_argument("--jobs", type=float, default=CORES, metavar="CORES",
                         help="the cores that tests may fill, such as 0.5 on a busy machine (default: all)")
@@ -47,6 +48,8 @@ def parse_options():
     options = parser.parse_args()
     if options.jobs <= 0:
         parser.error("--jobs must be above 0")
+    if options.part and options.tier != EXTENDED:
+        parser.error("--part selects a part of --extended; add that option")
     if absent := sorted(set(options.label or ()) - set(labels_of(options.tier))):
         parser.error(f"the {options.tier} tier has no tests with the label {absent[0]}; remove --{options.tier}")
     return options
@@ -73,14 +76,15 @@ def main():
     if shutil.which("ccache"):
         os.environ.update(CMAKE_C_COMPILER_LAUNCHER="ccache", CCACHE_BASEDIR=str(ROOT), CCACHE_NOHASHDIR="true", CCACHE_DEPEND="true")
 
-    logs = ROOT / "build/test-logs" / options.tier
+    logs = ROOT / "build/test-logs" / "-".join(filter(None, (options.tier, options.part)))
     if not (options.resume or options.label or options.only):  # trying one test must not discard hours of results
         shutil.rmtree(logs, ignore_errors=True)
     logs.mkdir(parents=True, exist_ok=True)
+    slowness = costs.slowness()  # while no job runs
     started = time.monotonic()
     results = Results(logs, source_state(), options.resume)
     scheduler = Scheduler(results, logs, options.jobs)
-    tier = Tier(options.tier, options.label or LABELS, options.only, logs)
+    tier = Tier(options.tier, options.label or LABELS, options.only, logs, options.part)
     try:
         scheduler.run(tier.set_up() + tier.first_jobs())
     except KeyboardInterrupt:
@@ -90,9 +94,11 @@ def main():
         results.add("--only", Result(FAIL, f"no test of the {options.tier} tier matches"))
     results.repeat_failures()
     if options.save_costs:
-        is_whole = options.tier in (EXTENDED, FULL) and not any((options.resume, options.label, options.only, results.count(FAIL, SKIP)))
-        costs.save({name: (result.seconds, result.cpu_s) for name, result in results.passed.items() if name in tier.tests}, is_whole)
-    print(f"\n{options.tier} tier: {time.monotonic() - started:.0f} s, CPU {sum(os.times()[:4]):.0f} s")
+        is_partial = any((options.resume, options.part, options.label, options.only, results.count(FAIL, SKIP)))
+        costs.save({name: costs.Cost(result.seconds, result.cpu_s, result.peak_cores)
+                    for name, result in results.passed.items() if name in tier.tests}, options.tier in (EXTENDED, FULL) and not is_partial)
+    print(f"\n{options.tier} tier: {time.monotonic() - started:.0f} s, CPU {sum(os.times()[:4]):.0f} s, "
+          f"on a machine that needs {slowness:.2f} times the CPU time of the reference")
     return 0 if results.summarize() else 1
 
 

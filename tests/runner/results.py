@@ -20,7 +20,8 @@ def print_log(log, most=30):
 class Results:
     """results.tsv gets a line as each job ends, so an interruption loses only the jobs that were running.
 
-    Its columns are the verdict, the name, the seconds, the CPU seconds, the worst scheduling delay, the source and the reason.
+    Its columns are the verdict, the name, the seconds, the CPU seconds, the worst scheduling delay, the source, the reason
+    and the cores that the job used at its peak.
     `source` identifies the state of the source tree. It tells a fix from a test that passed on its second try.
     """
 
@@ -35,7 +36,7 @@ class Results:
     def read(self):
         """name: (verdict, source, reason) of each job's last line."""
         rows = (line.split("\t") for line in self.path.read_text(encoding="utf-8", errors="replace").splitlines())
-        return {row[1]: (row[0], row[5], row[6]) for row in rows if len(row) == 7}
+        return {row[1]: (row[0], row[5], row[6]) for row in rows if len(row) == 8}
 
     def reuse(self, name):
         """Count a job that passed in the run that is resumed. False if it has to run."""
@@ -58,11 +59,11 @@ class Results:
         self.earlier[name] = result.verdict, self.source, reason
         with self.path.open("a", encoding="utf-8") as file:
             file.write(f"{result.verdict}\t{name}\t{result.seconds:.1f}\t{result.cpu_s:.1f}\t{result.delay_s:.2f}\t"
-                       f"{self.source}\t{reason}\n")
+                       f"{self.source}\t{reason}\t{result.peak_cores:.2f}\n")
         if result.verdict != PASS or not is_quiet:
             figures = f"{result.seconds:.0f} s, CPU {result.cpu_s:.0f} s, delay {result.delay_s:.1f} s"
             print(f"{result.verdict:5} {name} ({figures}){': ' if reason else ''}{reason}", flush=True)
-        if result.verdict == FAIL and result.log:
+        if result.verdict == FAIL and result.log and result.log.read_text(errors="replace").strip() != result.reason:
             self.failed_logs[name] = result.log
             print_log(result.log)
 

@@ -13,7 +13,7 @@ from jobs import FAIL, FLAKY, PASS, Result
 
 LOOK_S = 0.5
 LAB_SPACING_S = 2  # a lab costs most while it starts
-MOST_QUEUED = 4  # threads of labs that wait for each core. With more, the weights were too low, as on a slower or busy machine.
+MOST_QUEUED = 1  # threads of labs that wait for each core. With more, the machine has other work, and no further lab starts.
 
 
 class Scheduler:
@@ -48,7 +48,7 @@ class Scheduler:
         return not others or sum(others) + job.weight <= self.cores + 1e-9
 
     def may_start_lab(self):
-        queued = sum(jobs.delays.queued.get(mark, 0) for mark, job in self.running.items() if job.is_lab)
+        queued = sum(jobs.meter.queued(mark) for mark, job in self.running.items() if job.is_lab)
         return time.monotonic() >= self.next_lab and queued <= MOST_QUEUED * self.cores
 
     def start_what_fits(self):
@@ -74,8 +74,18 @@ class Scheduler:
             result = Result(FAIL, f"the test runner failed: {error!r}")
         self.ended.put((mark, result))
 
+    def stop(self):
+        """End the running jobs without a verdict, and start no more."""
+        self.waiting.clear()
+        while self.running:
+            jobs.end_marked(self.mark)
+            with contextlib.suppress(queue.Empty):
+                del self.running[self.ended.get(timeout=LOOK_S)[0]]
+
     def finish(self, mark, result):
         job = self.running.pop(mark)
         self.results.add(job.name, result, job.is_quiet)
-        if result.verdict in (PASS, FLAKY) and job.then:
+        if result.verdict == FAIL and job.is_required:
+            self.stop()
+        elif result.verdict in (PASS, FLAKY) and job.then:
             self.add(job.then())

@@ -12,10 +12,12 @@ from unittest import mock
 
 import costs
 import jobs
+from costs import Cost
 from jobs import Job
 from results import Results
 from scheduler import Scheduler
-from tiers import DEFAULT, EXTENDED, FULL, LABELS, NATS_SERVERS, NEWEST, QUICK, ROOT, TIERS, Tier, runs_without_servers
+from tiers import DEFAULT, EXTENDED, EXTENDED_PARTS, FULL, LABELS, NATS_SERVERS, NEWEST, QUICK, ROOT, TIERS, Tier, runs_without_servers
+from usage import PEAK_LOOKS, Usage
 
 FAILS_ONCE = "test -e tried || { touch tried; exit 1; }"
 LEAVES_A_PROCESS = "setsid -f sh -c 'touch left; sleep 600; exit'; until test -e left; do sleep 0.05; done"
@@ -103,21 +105,44 @@ class Measurements(Case):
 
     def test_threads_that_share_a_core_have_a_delay(self):
         spin = f"taskset -c {min(os.sched_getaffinity(0))} {sys.executable} -c '{SPINS.format(0.7)}'"
-        queued, end = [], jobs.delays.end
-        with mock.patch.object(jobs.delays, "end", lambda mark: queued.append(jobs.delays.queued[mark]) or end(mark)):
+        queued, end = [], jobs.meter.end
+        with mock.patch.object(jobs.meter, "end", lambda mark: queued.append(jobs.meter.queued(mark)) or end(mark)):
             self.assertGreater(self.measure(f"{spin} & {spin} & {spin}; wait").delay_s, 0.1)
         self.assertGreater(queued[0], 0.05)
 
+    def test_a_peak_is_the_busiest_window_and_not_the_mean(self):
+        usage = Usage()
+        for second in range(100):
+            usage.add_total(second, 1.5 * min(max(second - 40, 0), PEAK_LOOKS))
+        self.assertAlmostEqual(usage.peak_cores, 1.5)
+
+    @mock.patch("usage.PEAK_LOOKS", 1)
+    def test_short_commands_with_a_clean_environment_count_towards_the_peak(self):
+        command = f"env -i {sys.executable} -I -S -c '{SPINS.format(0.1)}'"
+        self.assertGreater(self.measure(f"for _ in $(seq 30); do {command}; done").peak_cores, 0.05)
+
     def test_saved_costs_keep_other_jobs_unless_all_have_run(self):
         path = self.folder / "costs.tsv"
-        costs.save({"old": (60, 6), "short": (1, 1)}, True, path)
-        costs.save({"new": (100, 50)}, False, path)
-        self.assertEqual(costs.read(path), {"old": (60, 6), "new": (100, 50)})
-        costs.save({"new": (90, 40)}, True, path)
-        self.assertEqual(costs.read(path), {"new": (90, 40)})
+        with mock.patch("costs.slowness", return_value=1):
+            costs.save({"old": Cost(60, 6), "short": Cost(1, 1)}, True, path)
+            costs.save({"new": Cost(100, 50, 1.25)}, False, path)
+            self.assertEqual(costs.read(path), {"old": Cost(60, 6), "new": Cost(100, 50, 1.25)})
+            costs.save({"new": Cost(90, 40, 1)}, True, path)
+        self.assertEqual(costs.read(path), {"new": Cost(90, 40, 1)})
 
-    def test_a_weight_leaves_room_for_bursts(self):
-        self.assertEqual([costs.weight(100, cpu_s) for cpu_s in (1, 50, 95, 150)], [0.15, 0.65, 1, 1.5])
+    def test_a_slower_machine_saves_the_costs_of_the_reference(self):
+        with mock.patch("costs.slowness", return_value=2):
+            costs.save({"lab": Cost(100, 50, 1)}, True, self.folder / "costs.tsv")
+        self.assertEqual(costs.read(self.folder / "costs.tsv"), {"lab": Cost(100, 25, 0.5)})
+
+    def test_a_lab_is_booked_at_its_peak_on_this_machine(self):
+        for slowness, weights in ((1, [0.8, 0.75, 0.15]), (2, [1.6, 1.5, 0.3]), (0.5, [0.4, 0.375, 0.075])):
+            with mock.patch("costs.slowness", return_value=slowness):
+                self.assertEqual([costs.weight(cost, True) for cost in (Cost(100, 10, 0.8), Cost(100, 25), Cost(100, 1, 0.02))], weights)
+
+    def test_a_slower_machine_books_one_core_for_a_unit_test(self):
+        with mock.patch("costs.slowness", return_value=2):
+            self.assertEqual(costs.weight(Cost(10, 10, 1), False), 1)
 
 
 class Resume(Case):
@@ -185,8 +210,7 @@ class Admission(Case):
         self.assertEqual(self.started(), ["a", "b", "c"])
 
     def test_no_lab_joins_one_whose_threads_wait(self):
-        with mock.patch("jobs.delays") as delays:
-            delays.queued.get.return_value, delays.end.return_value = 10, 0
+        with mock.patch("jobs.meter.queued", return_value=1.5):
             self.summary(*(self.job(name, self.ALONE, is_lab=True, weight=0.1) for name in "ab"))
         self.assertTrue(self.succeeded)
 
@@ -232,14 +256,14 @@ class Tiers(Case):
 
     def test_the_manual_claims_the_versions_that_the_tiers_run(self):
         rows = re.findall(r"^\| (\d\.\d+) \| `scripts/test( --extended)?`", (ROOT / "docs/reference/servers.md").read_text(), re.M)
-        self.assertEqual({version: EXTENDED if option else DEFAULT for version, option in rows},
-                         {version: tier for tier, versions in NATS_SERVERS.items() for version in versions})
+        self.assertEqual({version: bool(option) for version, option in rows},
+                         {version: tier == EXTENDED for tier, versions in NATS_SERVERS.items() for version in versions})
 
     def test_the_program_knows_the_newest_version_that_the_tiers_run(self):
         self.assertIn(f'#define VERSION_TESTED "{NEWEST}"', (ROOT / "src/core/util/versions.h").read_text())
 
     def test_only_the_tests_of_the_static_programs_wait_for_their_build(self):
-        tests = [(name, ["true"], {"LABELS": ["integration", "rest=full", *more], "WORKING_DIRECTORY": "."})
+        tests = [(name, ["true"], {"LABELS": ["integration", "list=install/tests", "rest=full", *more], "WORKING_DIRECTORY": "."})
                  for name, more in (("plain", []), ("image", ["needs-static"]))]
         for arch in ("amd64", "arm64"):
             (self.folder / f"static-{arch}.path").write_text(f"out/{arch}\n")
@@ -251,16 +275,33 @@ class Tiers(Case):
         self.assertEqual([job.name for job in (plain, image, *selected)], ["release plain", "release image", "release plain"])
         self.assertEqual((image.env["FARSHORE_STATIC"], image.env["FARSHORE_STATIC_ARM64"]), ("out/amd64", "out/arm64"))
 
-    def test_a_missing_server_is_skipped_but_fails_in_ci(self):
-        for ci, line in (("", "0 passed, 0 failed, 1 skipped"), ("true", "0 passed, 1 failed, 0 skipped")):
-            with mock.patch.dict(os.environ, CI=ci):
-                job = Tier(DEFAULT, LABELS, None, self.folder).search("server", "2.15", ["sh", "-c", "exit 3"])
-            self.assertEqual(self.summary(job)[-1], line)
+    def test_a_missing_server_ends_the_run_with_the_reason(self):
+        search = Tier(DEFAULT, LABELS, None, self.folder).search("server", "2.15", ["sh", "-c", "echo install Go >&2; exit 3"])
+        lines = self.summary(self.job("packages"), search, self.job("build", "sleep 600", is_idle=True), self.job("lab", after=("server",)))
+        self.assertEqual((lines, self.succeeded), (["FAIL  server: install Go", "1 passed, 1 failed, 0 skipped"], False))
+        self.assertNotIn("lab", self.started())
+        self.assertEqual(jobs.marked(self.scheduler.mark), [])
+
+    def jobs_of_part(self, part, lists):
+        tests = [(name, ["true"], {"LABELS": ["integration", f"list={name}", "rest=extended"], "WORKING_DIRECTORY": "."}) for name in lists]
+        tests.append(("unit", ["true"], {"LABELS": ["unit"], "WORKING_DIRECTORY": "."}))
+        tier = Tier(EXTENDED, LABELS, None, self.folder, part)
+        with mock.patch("tiers.ctest_tests", return_value=tests):
+            return tier.lab_tests("release") + tier.other_tests("release")
+
+    def test_each_test_is_in_exactly_one_part_of_the_extended_tier(self):
+        lists = [f"{path.parent.name}/{path.stem}" for path in ROOT.glob("tests/integration/*/*.cmake")] + ["e2e/CMakeLists"]
+        found = [job.name for part in EXTENDED_PARTS for job in self.jobs_of_part(part, lists)]
+        self.assertEqual(sorted(found), sorted(f"release {name}" for name in (*lists, "unit")))
+
+    def test_a_lab_that_is_in_no_part_fails(self):
+        self.assertEqual(self.summary(*self.jobs_of_part(None, ["new/tests"]))[-1], "1 passed, 1 failed, 0 skipped")
 
 
 class Quick(Case):
-    CTESTS = {"unit": ["unit"], "golden": ["golden"], "lint": ["lint"], "journey": ["e2e", "quick=release", "rest=extended"],
-              "other": ["integration", "default=release", "default=asan"]}
+    CTESTS = {"unit": ["unit"], "golden": ["golden"], "lint": ["lint"],
+              "journey": ["e2e", "list=e2e/CMakeLists", "quick=release", "rest=extended"],
+              "other": ["integration", "list=dns/tests", "default=release", "default=asan"]}
 
     def planned(self, labels=LABELS, only=None):
         """The commands of the set-up, and the names of the jobs after it."""
@@ -274,7 +315,7 @@ class Quick(Case):
         return [" ".join(job.command[4:] or job.command) for job in tier.set_up()], names
 
     def test_it_has_one_build_one_nats_server_and_no_linter(self):
-        self.assertEqual(self.planned(), (["scripts/deps quick", "scripts/servers lab", "scripts/dns-servers"],
+        self.assertEqual(self.planned(), (["scripts/deps quick", "scripts/servers 2.15", "scripts/dns-servers"],
                                           ["build release lab_programs", "release journey", "build release all", "release unit",
                                            "release golden", "test runner"]))
 
@@ -286,7 +327,8 @@ class Quick(Case):
         self.assertEqual(self.planned(only=["asan*other"])[1], [])
 
     def test_options_that_contradict_it_are_refused(self):
-        for options, message in ((["--label", "static"], "no tests with the label static"), (["--full"], "not allowed with")):
+        for options, message in ((["--label", "static"], "no tests with the label static"), (["--full"], "not allowed with"),
+                                 (["--part", "code"], "a part of --extended")):
             command = [sys.executable, "-B", ROOT / "tests/runner/main.py", "--quick", *options]
             done = subprocess.run(command, capture_output=True, text=True)
             self.assertEqual(done.returncode, 2)

@@ -24,8 +24,9 @@ CTEST_PROPERTIES = {"ENVIRONMENT", "LABELS", "SKIP_REGULAR_EXPRESSION", "SKIP_RE
 NEWEST = "2.15"  # and VERSION_TESTED in src/core/util/versions.h
 OLDER = "2.12"  # for the tests that mix two versions
 # The versions of nats-server that each tier adds, and the argument of scripts/servers that fetches each.
-# docs/reference/servers.md names them.
-NATS_SERVERS = {DEFAULT: {NEWEST: NEWEST, OLDER: OLDER}, EXTENDED: {"2.14": "2.14", "2.11": "2.11", "2.10": "2.10", "2.9": "debian"}}
+# That script pins their releases, and docs/reference/servers.md names them.
+NATS_SERVERS = {QUICK: {NEWEST: NEWEST}, DEFAULT: {OLDER: OLDER},
+                EXTENDED: {"2.14": "2.14", "2.11": "2.11", "2.10": "2.10", "2.9": "debian"}}
 # The other programs that each tier adds: the variable that tests read, and the command that prints its value.
 PROGRAMS = {
     QUICK: {"FARSHORE_DNS_SERVERS": ["scripts/dns-servers"]},
@@ -33,6 +34,18 @@ PROGRAMS = {
     EXTENDED: {"FARSHORE_MOTO": ["scripts/moto"], "FARSHORE_PROMTOOL": ["scripts/promtool"], "FARSHORE_NSC": ["scripts/nsc"],
                "FARSHORE_CLIENTS": ["scripts/clients"]},
     FULL: {"FARSHORE_OPERATORS": ["scripts/operators", "all"]},
+}
+# The parts of --extended, each of at most an hour on 2 cores, and the CMake files that list their labs, as patterns.
+EXTENDED_PARTS = {
+    "code": (),  # all that needs no server
+    "incidents": ("incident/*",),
+    "names": ("keep_names/*",),
+    "failover": ("actions/*", "failover/*", "released/*", "transfer/*"),
+    "failback": ("failback/*", "domains/*"),
+    "providers": ("custom_steps/*", "dns/*", "dns_failover/*", "kubernetes/*"),
+    "setup": ("deployments/*", "install/*", "setup/*", "support/*"),
+    "console": ("e2e/*", "monitoring/*", "situations/*"),
+    "drills": ("drills/*", "lab/*"),
 }
 STATIC_PROGRAMS = {"FARSHORE_STATIC": "amd64", "FARSHORE_STATIC_ARM64": "arm64"}
 CORES = len(os.sched_getaffinity(0))
@@ -82,6 +95,12 @@ def up_to(tier):
     return TIERS[:TIERS.index(tier) + 1]
 
 
+def extended_part_of(labels):
+    """The part of --extended that has a lab with these labels, or None."""
+    files = [label.removeprefix("list=") for label in labels if label.startswith("list=")]
+    return next((part for part, patterns in EXTENDED_PARTS.items() if any(fnmatch.filter(files, pattern) for pattern in patterns)), None)
+
+
 def places(tier, labels):
     """(build, version, pattern of parts) of each label TIER=BUILD[:PATTERN][@VERSION] that applies to the tier."""
     found = []
@@ -105,8 +124,11 @@ def runs_without_servers(tier, preset, labels):
 class Tier:
     """Creates the jobs. Those that depend on a build are created when it has passed."""
 
-    def __init__(self, name, labels, only, logs):
+    def __init__(self, name, labels, only, logs, part=None):
         self.name, self.labels, self.only, self.logs = name, set(labels) & set(labels_of(name)), only, logs
+        self.part = part
+        if part:
+            self.labels = self.labels & SERVER_LABELS if EXTENDED_PARTS[part] else self.labels - SERVER_LABELS
         self.presets = {QUICK: PRESETS[:1], DEFAULT: PRESETS[:2]}.get(name, PRESETS)
         self.has_labs = bool(self.labels & SERVER_LABELS)
         self.paths = {}  # of what was found, by the version of a nats-server, or by a program's variable
@@ -135,21 +157,24 @@ class Tier:
         if self.has_labs:
             versions = {version: word for tier in up_to(self.name) for version, word in NATS_SERVERS.get(tier, {}).items()}
             found += [self.search(f"nats-server {version}", version, ["scripts/servers", word])
-                      for version, word in (versions or {NEWEST: "lab"}).items()]
+                      for version, word in versions.items()]
             found += [self.search(command[0].removeprefix("scripts/"), variable, command)
                       for tier in up_to(self.name) for variable, command in PROGRAMS[tier].items()]
+        if self.has_labs and self.name != QUICK:
+            found.append(self.search("Go applications", "applications", [sys.executable, "-B", "tests/integration/support/go_programs.py"]))
         self.searches = [job.name for job in found]
-        return [Job("packages", ["scripts/deps", self.name if self.name in (QUICK, FULL) else "test"], then=list), *found]
+        packages = self.name if self.name in (QUICK, FULL) else "test"
+        return [Job("packages", ["scripts/deps", packages], then=list, is_required=True), *found]
 
     def search(self, name, key, command):
-        """The command prints a path, or exits with 3 if the program cannot be had: a skip, but in CI a failure."""
+        """The command prints a path, or says in one line why it cannot. That ends the run, which could not have been complete."""
         path = self.logs / (name.replace(" ", "-") + ".path")
 
         def remember():
             self.paths[key] = path.read_text().strip()
             return []
         return Job(name, ["sh", "-c", '"$@" >"$0"', str(path), *command], after=("packages",), rank=(-1,), then=remember,
-                   timeout_s=4 * 3600, skip_code=None if os.environ.get("CI") == "true" else 3)
+                   timeout_s=4 * 3600, is_required=True)
 
     # --- builds ---
 
@@ -185,14 +210,14 @@ class Tier:
                "FARSHORE_OLDER_NATS_SERVER": self.paths.get(OLDER, ""),
                "FARSHORE_TEST_SLOWER": "1" if preset == "release" else "3",
                **dict(entry.split("=", 1) for entry in properties.get("ENVIRONMENT", []))}
-        seconds, cpu_s = self.costs.get(name, costs.NEW_LAB if version else (1, 1))
+        cost = self.costs.get(name, costs.NEW_LAB if version else costs.SHORT_JOB)
         # Real operators, emulators and builds on bare systems take the whole machine.
         is_alone = self.name == FULL and f"rest={FULL}" in properties.get("LABELS", [])
         self.tests.add(name)
         return Job(name, [*self.without_aslr, *command], properties["WORKING_DIRECTORY"], env, timeout_s=properties.get("TIMEOUT", 1500),
                    skip_code=properties.get("SKIP_RETURN_CODE"), skip_pattern="|".join(properties.get("SKIP_REGULAR_EXPRESSION", [])),
-                   weight=CORES if is_alone else costs.weight(seconds, cpu_s), is_lab=bool(version), is_quiet=not version,
-                   rank=(0 if version else 1, -seconds))
+                   weight=CORES if is_alone else costs.weight(cost, bool(version)), is_lab=bool(version), is_quiet=not version,
+                   rank=(0 if version else 1, -cost.seconds))
 
     def other_tests(self, preset):
         """A test without one of the known labels counts as a unit test, so that it cannot be left out."""
@@ -225,7 +250,11 @@ class Tier:
         found = []
         for name, command, properties in ctest_tests(preset):
             labels = properties.get("LABELS", [])
-            if set(labels) & self.labels & SERVER_LABELS and ("needs-static" in labels) == needs_static:
+            if not set(labels) & self.labels & SERVER_LABELS or ("needs-static" in labels) != needs_static:
+                continue
+            if not (part := extended_part_of(labels)):
+                found.append(failure(name, "EXTENDED_PARTS in tests/runner/tiers.py lacks the file that lists this test"))
+            elif self.part in (None, part):
                 found += self.parts(preset, name, command, properties)
         return [job for job in found if self.is_wanted(job.name)]
 
@@ -238,7 +267,7 @@ class Tier:
         has_rest = preset == "release" and any(f"rest={tier}" in labels for tier in up_to(self.name))
         for version in sorted({version for build, version, _ in named if build == preset} | ({NEWEST} if has_rest else set())):
             whole = self.test(preset, name, command, properties, version=version)
-            if version not in {known for tier in up_to(self.name) for known in NATS_SERVERS.get(tier, (NEWEST,))}:
+            if version not in {known for tier in up_to(self.name) for known in NATS_SERVERS.get(tier, ())}:
                 found.append(failure(whole.name, f"the {self.name} tier fetches no nats-server {version}"))
                 continue
             listed, complaint = list_parts(whole) if "parts" in labels else ([""], "")
