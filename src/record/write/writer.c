@@ -2,7 +2,8 @@
  * writer.c - the recorder's thread, which writes frames and index entries.
  *
  * How:   after a failure, messages are dropped and their events counted until a frame with a
- *        snapshot begins. The writer requests one every few seconds.
+ *        snapshot begins. The writer requests one every few seconds. Sync requests that have
+ *        queued up share one sync, so a slow disk does not fall further behind with each.
  * Rules: frame.last, frame.events and the hash cover only complete writes. After a failure nothing
  *        is written until writer_repair().
  * See:   docs/reference/formats.md "Recording"; tests/unit/record/write/test_recorder.c
@@ -71,6 +72,7 @@ static enum fs_status flush(struct writer *writer, bool is_end, struct err *err)
 /* Everything up to the last event on the disk. */
 static enum fs_status writer_sync(struct writer *writer, struct err *err)
 {
+    writer->is_sync_due = false;
     writer_set_busy(writer, true);
     enum fs_status status = outfile_sync(&writer->file, err);
     writer_set_busy(writer, false);
@@ -486,11 +488,21 @@ static enum fs_status handle(struct writer *writer, const struct message *messag
     case MESSAGE_END:
         return writer_end(writer, message->bytes > 0 ? bytes : NULL, message->bytes, err);
     case MESSAGE_SYNC:
-        return writer->file.fd >= 0 ? writer_sync(writer, err) : ST_OK;
+        writer->is_sync_due = writer->file.fd >= 0;
+        return ST_OK;
     case MESSAGE_STOP:
         return ST_OK;
     }
     return ST_OK;
+}
+
+/* Also after a failed write: the events before it were to be synced. */
+static void sync_if_due(struct writer *writer)
+{
+    struct err err = {.status = ST_OK};
+    if (writer->is_sync_due && writer_sync(writer, &err) != ST_OK) {
+        fail(writer, &err);
+    }
 }
 
 /* Handle one message. The events of a failed or dropped message are counted as lost. */
@@ -498,6 +510,9 @@ static void process_message(struct writer *writer, const struct message *message
 {
     struct err err = {.status = ST_OK};
     enum fs_status status = ST_OK;
+    if (message->kind == MESSAGE_BEGIN) {
+        sync_if_due(writer); /* the frame may be in another file */
+    }
     if (message->kind == MESSAGE_LINES) {
         pthread_mutex_lock(&writer->relay.mutex);
         writer->relay.line_bytes -= message->bytes;
@@ -540,6 +555,7 @@ static void *writer_main(void *context)
             process_message(writer, &message, bytes);
             is_stopped = is_stopped || message.kind == MESSAGE_STOP;
         }
+        sync_if_due(writer);
         offer_retry(writer);
     }
     outfile_close(&writer->file);

@@ -57,7 +57,8 @@ struct writer {
     char prev_sha256[SHA256_TEXT_BYTES];
     char prev_file[OUTFILE_NAME_BYTES]; /* the file before a rotation, or "" */
     char prev_file_sha256[SHA256_TEXT_BYTES];
-    uint64_t lost; /* lost events that the file does not note yet */
+    uint64_t lost;    /* lost events that the file does not note yet */
+    bool is_sync_due; /* requested by one of the taken messages */
     bool is_failing;
     int64_t retry_ns; /* CLOCK_MONOTONIC */
     uint64_t frames_since_retain;

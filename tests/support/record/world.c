@@ -115,16 +115,29 @@ void world_open(struct world *world, const struct recorder_options *options)
 
 void world_await_writer(struct world *world)
 {
-    struct recorder_state state = {.buffer_bytes = 1};
+    struct recorder_state state;
+    recorder_sync(world->recorder); /* hands over the lines that the loop's side still has */
     for (int i = 0; i < PATIENCE; i++) {
         recorder_state(world->recorder, &state);
         if (state.buffer_bytes == 0 || state.health == RECORDER_FAILING) {
             return;
         }
-        recorder_sync(world->recorder);
         (void)usleep(1000);
     }
     fail_msg("the writer does not come to an end");
+}
+
+void world_await_synced(struct world *world)
+{
+    struct recorder_state state;
+    for (int i = 0; i < PATIENCE; i++) {
+        recorder_state(world->recorder, &state);
+        if (state.synced_seq == world->reference.seq) {
+            return;
+        }
+        (void)usleep(1000);
+    }
+    fail_msg("the last event is not synced");
 }
 
 void world_play(struct world *world, int seconds)

@@ -42,6 +42,9 @@ void world_note(struct world *world, const char *text);
 /* Until the writer has nothing to do. */
 void world_await_writer(struct world *world);
 
+/* After recorder_sync(): wait until the last event is on the disk. */
+void world_await_synced(struct world *world);
+
 /* Close and expect a status. */
 void world_close(struct world *world, enum fs_status expected);
 

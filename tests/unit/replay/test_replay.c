@@ -287,14 +287,9 @@ static const char *top_line(struct stage *stage)
 /* Some seconds that reached the file. */
 static void record(struct stage *stage, int seconds)
 {
-    struct recorder_state state;
-
     world_play(&stage->world, seconds);
     recorder_sync(stage->world.recorder);
-    do {
-        world_await_writer(&stage->world);
-        recorder_state(stage->world.recorder, &state);
-    } while (state.synced_seq < stage->world.reference.seq);
+    world_await_synced(&stage->world);
 }
 
 static void a_file_that_does_not_grow_is_not_live(void **state)

@@ -32,13 +32,8 @@ static int end(void **state)
 /* Everything put so far is in the file. */
 static void settle(void)
 {
-    struct recorder_state state = {.synced_seq = 0};
     recorder_sync(world.recorder);
-    for (int i = 0; i < 20000 && state.synced_seq < world.reference.seq; i++) {
-        recorder_state(world.recorder, &state);
-        (void)usleep(1000);
-    }
-    assert_int_equal(state.synced_seq, world.reference.seq);
+    world_await_synced(&world);
 }
 
 static void a_follower_hears_every_event_once(void **state)

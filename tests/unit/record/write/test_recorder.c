@@ -1,16 +1,18 @@
 /*
  * test_recorder.c - what is recorded is what is read; files, frames, losses and failures of the
  * disk.
+ *
+ * The linker gives us the disk's sync (CMakeLists.txt), so that a test can hold the writer in it.
  */
 #include <dirent.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
@@ -22,6 +24,22 @@
 
 static struct world world;
 static struct received heard;
+static atomic_bool is_disk_held;
+static atomic_int syncs; /* that have begun */
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
+int __real_fdatasync(int fd);
+int __wrap_fdatasync(int fd);
+
+int __wrap_fdatasync(int fd)
+{
+    syncs++;
+    while (is_disk_held) {
+        (void)usleep(1000);
+    }
+    return __real_fdatasync(fd);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
 static int begin(void **state)
 {
@@ -34,6 +52,7 @@ static int begin(void **state)
 static int end(void **state)
 {
     (void)state;
+    is_disk_held = false;
     heard_end(&heard);
     world_end(&world);
     return 0;
@@ -379,15 +398,19 @@ static void a_device_that_is_full_loses_events_and_nothing_else(void **state)
 
 /* ---- a disk that takes nothing ---- */
 
-static int64_t now_ns(void)
+/* Returns once the writer is inside its first sync, where it stays while is_disk_held. */
+static void hold_disk(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * NS_PER_S + now.tv_nsec;
+    syncs = 0;
+    is_disk_held = true;
+    world_note(&world, "the disk hangs");
+    recorder_sync(world.recorder);
+    for (int i = 0; i < 20000 && syncs == 0; i++) {
+        (void)usleep(1000);
+    }
+    assert_int_equal(syncs, 1);
 }
 
-/* A disk that hangs cannot be had here; a writer that cannot come after fills the buffer as well.
- */
 static void a_writer_that_cannot_come_after_costs_events_and_a_new_snapshot(void **state)
 {
     (void)state;
@@ -396,11 +419,13 @@ static void a_writer_that_cannot_come_after_costs_events_and_a_new_snapshot(void
     struct recorder_state now;
     options.limits.buffer_bytes = 20000;
     world_open(&world, &options);
+    hold_disk();
     reference_begin(&world.reference);
     for (int i = 0; i < 200; i++) {
-        reference_second(&world.reference); /* far faster than it can be compressed */
+        reference_second(&world.reference);
     }
     recorder_state(world.recorder, &now);
+    is_disk_held = false;
     assert_true(now.failures > 0 && now.lost > 0);
     assert_true(now.buffer_bytes <= 20000 + 4096);
     await_health(RECORDER_ON, &now);
@@ -415,22 +440,21 @@ static void a_writer_that_cannot_come_after_costs_events_and_a_new_snapshot(void
     assert_null(strstr(heard.log.text, "damaged"));
 }
 
+/* If one did, this test would never end. */
 static void an_event_never_waits_for_the_disk(void **state)
 {
     (void)state;
     struct recorder_options options = world_options(&world);
-    int64_t worst_ns = INT64_MAX;
     world_open(&world, &options);
     reference_begin(&world.reference);
-    /* The best of some rounds: other work on the machine does not count. */
+    hold_disk();
     for (int round = 0; round < 5; round++) {
-        int64_t begin_ns = now_ns();
         reference_second(&world.reference);
         recorder_sync(world.recorder);
-        int64_t took_ns = now_ns() - begin_ns;
-        worst_ns = took_ns < worst_ns ? took_ns : worst_ns;
     }
-    assert_true(worst_ns < 100 * NS_PER_MS);
+    assert_int_equal(syncs, 1);
+    is_disk_held = false;
+    world_await_synced(&world);
     world_close(&world, ST_OK);
 }
 
@@ -480,20 +504,31 @@ static void what_was_synced_is_in_the_file(void **state)
     (void)state;
     char path[WORLD_PATH_BYTES];
     struct recorder_options options = world_options(&world);
-    struct recorder_state now = {.synced_seq = 0};
     world_open(&world, &options);
     world_play(&world, 5);
     world_note(&world, "a verdict");
     recorder_sync(world.recorder);
-    for (int i = 0; i < 20000 && now.synced_seq < world.reference.seq; i++) {
-        recorder_state(world.recorder, &now);
-        (void)usleep(1000);
-    }
-    assert_int_equal(now.synced_seq, world.reference.seq);
+    world_await_synced(&world);
     world_path(&world, 0, path);
     heard_all(&heard, path); /* while it is being written */
     assert_string_equal(heard.events.text, world.put.text);
     assert_intact(path, RECORDING_TORN);
+    world_close(&world, ST_OK);
+}
+
+static void syncs_that_wait_for_a_slow_disk_become_one(void **state)
+{
+    (void)state;
+    struct recorder_options options = world_options(&world);
+    world_open(&world, &options);
+    hold_disk();
+    for (int i = 0; i < 20; i++) {
+        world_note(&world, "a verdict");
+        recorder_sync(world.recorder);
+    }
+    is_disk_held = false;
+    world_await_synced(&world);
+    assert_int_equal(syncs, 2);
     world_close(&world, ST_OK);
 }
 
@@ -533,6 +568,7 @@ int main(void)
         ONE(a_writer_that_cannot_come_after_costs_events_and_a_new_snapshot),
         ONE(an_event_never_waits_for_the_disk),
         ONE(what_was_synced_is_in_the_file),
+        ONE(syncs_that_wait_for_a_slow_disk_become_one),
         ONE(a_crash_of_the_writer_reaches_the_handler),
         ONE(options_that_make_no_sense_are_refused),
     };
