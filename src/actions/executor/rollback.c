@@ -6,7 +6,8 @@
  * How:   each fence step holds its undo request. The servers refuse it if the promoted stream has
  *        taken the subjects meanwhile, so two streams never share them. After an undo, the fence
  *        and the drain count as not started, and the run can be resumed. Below 2.12 the mirror may
- *        be deleted and not yet restored; it is then recreated as a mirror.
+ *        be deleted and not yet restored; it is then recreated as a mirror. A fence that can still
+ *        arrive stays UNSURE instead, so that a resume goes on from it or undoes it again.
  * Rules: the fence stays if its region is dead or the promotion succeeded after all. It also stays
  *        if the origin has no leader: the region may have just died, and a failover starts with
  *        that fence. Across JetStream domains no server refuses a second writer, so it also stays
@@ -111,12 +112,13 @@ static size_t find_end(const struct run_options *options, size_t fence, size_t s
     return end;
 }
 
-/* Journal the stream's steps as undone. */
-static void mark_undone(struct executor *exec, size_t fence, size_t stopped)
+/* Journal the stream's steps as undone. A fence that can still arrive is not: a resume would find
+ * that the run has sent nothing, and would end it at the first refusal, with the stream fenced. */
+static void mark_undone(struct executor *exec, size_t fence, size_t stopped, bool can_arrive)
 {
     const struct run_options *options = exec->options;
     size_t end = find_end(options, fence, stopped);
-    for (size_t i = fence; i <= end && i < options->step_count; i++) {
+    for (size_t i = can_arrive ? fence + 1 : fence; i <= end && i < options->step_count; i++) {
         if (is_same_stream(&options->steps[i], &options->steps[fence])) {
             (void)journal_value(options->journal, options->steps[i].id, JOURNAL_UNDONE, "true",
                                 NULL);
@@ -356,6 +358,29 @@ static bool keeps_fence(struct executor *exec, size_t fence, size_t stopped, str
     return false;
 }
 
+/* True if the fence's only request was sent by an earlier process. */
+static bool was_sent_once(const struct executor *exec, size_t fence)
+{
+    const struct journal_state *logged = exec->options->logged;
+    return logged != NULL && !exec->lanes[exec->graph.nodes[fence].lane].has_sent &&
+           logged->steps[fence].sent - logged->steps[fence].refused == 1;
+}
+
+/* The origin has its subjects: restore the rest, and describe the result in note. */
+static enum run_rollback finish_rollback(struct executor *exec, size_t fence, size_t stopped,
+                                         bool can_arrive, char note[ERR_TEXT_BYTES])
+{
+    char mirror[288] = "";
+    recreate_mirror(exec, fence, stopped, mirror, sizeof(mirror));
+    mark_undone(exec, fence, stopped, can_arrive);
+    (void)snprintf(
+        note, ERR_TEXT_BYTES, "; %.100s accepts writes %s%s", exec->options->steps[fence].stream,
+        can_arrive ? "now, but the fence can still arrive: resume the run once the servers respond"
+                   : "again: its subjects are restored",
+        mirror);
+    return can_arrive ? ROLLBACK_UNSURE : ROLLBACK_DONE;
+}
+
 enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_sent,
                                 char note[ERR_TEXT_BYTES])
 {
@@ -392,6 +417,7 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
     bool has_state = step_begin(&ctx, &err) == ST_OK;
     text_copy(ctx.text, sizeof(ctx.text), err.text);
     enum step_check checked = has_state ? run_find(&ctx, ops, NS_PER_S, true) : STEP_CHECK_NO;
+    bool has_arrived = checked == STEP_CHECK_NO && was_sent_once(exec, fence);
     /* A fence without a reply may still be in flight, so send the unfence to override it. */
     if (has_state && (checked != STEP_CHECK_YES || fence == stopped)) {
         bool is_sent = false;
@@ -408,14 +434,6 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
                        back.stream, ctx.text);
         return ROLLBACK_FAILED;
     }
-    char mirror[288] = "";
-    recreate_mirror(exec, fence, stopped, mirror, sizeof(mirror));
-    mark_undone(exec, fence, stopped);
     /* A fence without a reply may wait in a stalled link, and overtake even a confirmed unfence. */
-    (void)snprintf(note, ERR_TEXT_BYTES, "; %.100s accepts writes %s%s", back.stream,
-                   fence == stopped
-                       ? "now, but the fence can still arrive: check `farshore status` later"
-                       : "again: its subjects are restored",
-                   mirror);
-    return fence == stopped ? ROLLBACK_UNSURE : ROLLBACK_DONE;
+    return finish_rollback(exec, fence, stopped, fence == stopped && !has_arrived, note);
 }

@@ -20,7 +20,7 @@ from failover_stops import killed
 from labs import PRODUCTION
 from shared import Cases
 
-STOPS = 16  # extra streams in that lab
+STOPS = 17  # extra streams in that lab
 
 
 def load(scene):
@@ -38,7 +38,7 @@ def stops(scene):
     for text, where in switchover_stops.ABORTS:
         switchover_stops.aborted(scene, streams, text, where)
     for play in (switchover_stops.terminate, final_state.killed_at_end, final_state.frozen, switchover_stops.written_meanwhile,
-                 switchover_stops.deleted_by_hand, switchover_stops.cut, switchover_stops.stall):
+                 switchover_stops.deleted_by_hand, switchover_stops.cut, switchover_stops.fenced_after_rollback, switchover_stops.stall):
         play(scene, streams)
 
 

@@ -139,5 +139,44 @@ def stall(scene, streams):
     scene.say.check(has_warned or "its subjects are restored" not in last["text"], "%s: the run does not call it undone: %s" % (title, last))
     scene.lab.fault("heal", "rg1-rg2")
     scene.lab.fault("heal", "rg2-rg3")
-    scene.say.wait("%s: the origin takes writes, or is fenced as the run has warned" % title,
-                   lambda: scene.owner(name.lower() + ".a") == name or (has_warned and scene.owner("_FENCED.%s.a" % name) == name), 10)
+    scene.say.wait("%s: the meta group responds" % title, lambda: scene.owner(name.lower() + ".a") or scene.owner("_FENCED.%s.a" % name), 30)
+    scene.say.wait("%s: a resume finishes the run" % title, lambda: is_resumed(scene, last["run"], title), 60)
+    streams.check(name, title)
+    streams.plans.clear()
+
+
+def is_resumed(scene, run, title):
+    code, last = Run(scene, "--resume", run, may_repeat=False).end()
+    scene.say("--", "%s: %s" % (title, last))
+    return code == 0
+
+
+def deliver_fence(scene, name, title):
+    """Does what a fence does that has waited in a link."""
+    config = scene.ask("STREAM.INFO." + name, region="rg1")["config"]
+    scene.ask("STREAM.UPDATE." + name, {**config, "subjects": ["_FENCED.%s.>" % name]}, "rg1")
+    scene.say.wait("%s: it is in place" % title, lambda: scene.owner("_FENCED.%s.a" % name, "rg1") == name, 10)
+
+
+def fenced_after_rollback(scene, streams):
+    """In stall(), an election decides whether the fence arrives. Here it does, before a resume that has to stop and before the next."""
+    name, title = streams.take(), "the fence arrives after its rollback"
+    code, _ = Run(scene, *streams.words(name), stop='"step":"fence.').end()
+    scene.say.check(code == -signal.SIGKILL, "%s: the run is dead" % title)
+    run = scene.runs()[-1]
+    _, last = Run(scene, "--resume", run, "--abort", may_repeat=False).end()
+    scene.say.check("the fence can still arrive: resume the run" in last["text"], "%s: the abort warns of it: %s" % (title, last))
+    deliver_fence(scene, name, title)
+    resumed = Run(scene, "--resume", run, stop='"kind":"resume"', hold=True, may_repeat=False)
+    let_go = resumed.wait_until_held()  # it has the lock
+    scene.lab.fault("cut", "rg1-rg2")
+    let_go()
+    code, early = resumed.end()
+    scene.say.check(code == 2 and early["result"] == "STOPPED", "%s: a resume that cannot go on leaves the run open: %s" % (title, early))
+    scene.say.check(scene.owner(name.lower() + ".a", "rg1") == name, "%s: and the origin takes writes" % title)
+    scene.lab.fault("heal", "rg1-rg2")
+    streams.plan(name)  # waits until the mirror follows again
+    deliver_fence(scene, name, title)
+    scene.say.check(is_resumed(scene, run, title), "%s: a resume finishes the run" % title)
+    streams.check(name, title)
+    streams.plans.clear()

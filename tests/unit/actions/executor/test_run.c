@@ -27,6 +27,7 @@ static struct world {
     bool is_led_on; /* the origins answer with the subjects that they have */
     int sent_max_age;
     int undone;                /* steps that the journal was told to forget */
+    bool is_fence_undone;      /* one of them is a fence */
     int undone_before_back;    /* of them, when the subjects went back */
     bool is_late;              /* fences are on their way for longer than anybody waits */
     int64_t led_again_ns;      /* until then nobody takes a fence back */
@@ -165,10 +166,12 @@ enum fs_status __wrap_journal_value(struct journal *journal, const char *step, c
                                     const char *json, struct err *err)
 {
     (void)journal;
-    (void)step;
     (void)json;
     (void)err;
-    world.undone += strcmp(name, JOURNAL_UNDONE) == 0;
+    if (strcmp(name, JOURNAL_UNDONE) == 0) {
+        world.undone++;
+        world.is_fence_undone = world.is_fence_undone || strstr(step, "fence.") != NULL;
+    }
     return ST_OK;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
@@ -535,9 +538,55 @@ static void every_fence_that_can_still_arrive_is_reported(void **state)
     assert_null(strstr(report.text, "writes again"));
 }
 
+/* Otherwise a resume finds that the run has sent nothing, and the first guard that refuses ends it. */
+static void a_fence_that_can_still_arrive_stays_in_the_journal(void **state)
+{
+    struct run_report report;
+    (void)state;
+    stop_behind_a_fence(true, NULL, &(struct world){.is_late = true, .is_led_on = true}, &report);
+    assert_false(world.is_fence_undone);
+    assert_non_null(strstr(report.text, "can still arrive: resume the run"));
+}
+
+/* Abort a run whose fence was sent that often without an outcome, and is now in place. */
+static void abort_after_fences(size_t sent, struct run_report *report)
+{
+    static struct plan_step steps[3];
+    const struct plan_step made[] = {
+        fence_of_a,
+        {.kind = DO_DRAIN, .id = "drain.A", .account = "APP", .stream = "A", .is_read = true},
+        {.kind = DO_PROMOTE, .id = "promote.A", .account = "APP", .stream = "M"},
+    };
+    struct journal_step known[3] = {{.state = STEP_UNSURE, .sent = sent}};
+    const struct journal_state logged = {.steps = known, .step_count = 3};
+    const struct run_options options = {
+        .steps = steps, .step_count = 3, .logged = &logged, .is_aborting = true};
+    memcpy(steps, made, sizeof(steps));
+    for (size_t i = 0; i < 3; i++) {
+        known[i].plan = steps[i];
+    }
+    world = (struct world){.now_ns = NS_PER_S, .is_fenced = {true}, .is_led_on = true};
+    run_steps(&options, report);
+    assert_false(world.is_fenced[0]);
+}
+
+static void a_fence_that_has_arrived_is_undone_unless_it_was_sent_twice(void **state)
+{
+    struct run_report report;
+    (void)state;
+    abort_after_fences(1, &report);
+    assert_true(world.is_fence_undone);
+    assert_non_null(strstr(report.text, "its subjects are restored"));
+    abort_after_fences(2, &report);
+    assert_false(world.is_fence_undone);
+    assert_non_null(strstr(report.text, "can still arrive"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_fence_that_can_still_arrive_stays_in_the_journal),
+        cmocka_unit_test(a_fence_that_has_arrived_is_undone_unless_it_was_sent_twice),
         cmocka_unit_test(every_fence_that_can_still_arrive_is_reported),
         cmocka_unit_test(a_server_is_no_stream),
         cmocka_unit_test(a_stream_that_no_write_can_be_tried_on_is_no_obstacle),
