@@ -214,13 +214,23 @@ static void finish_opening(struct plan_command *cmd)
     end_opening(cmd);
 }
 
-static void wait_for_facts(struct plan_command *cmd)
+/* Returns the exit code. */
+static int wait_and_plan(struct plan_command *cmd)
 {
     struct plan_wait wait;
+    struct err err = {0};
     atomic_store(&cmd->progress.phase, PHASE_WAITING);
     plan_wait_begin(&wait, cmd->options, cmd->config, &cmd->asked->request,
                     cmd->link != NULL ? operator_api(cmd->link) : NULL);
     plan_wait_on_loop(&wait, cmd->live.loop, cmd->live.session, &cmd->live.is_interrupted);
+    if (cmd->live.is_interrupted) {
+        return EXIT_NO_PLAN;
+    }
+    if (plan_wait_result(&wait, &err) != ST_OK) {
+        plan_progress_stop(&cmd->progress);
+        return command_fail(EXIT_NO_PLAN, "%s", err.text);
+    }
+    return print_plan(cmd);
 }
 
 static int observe(const struct options *options, const struct config *config,
@@ -246,8 +256,7 @@ static int observe(const struct options *options, const struct config *config,
     } else {
         ev_run(cmd.live.loop, 0);
         finish_opening(&cmd);
-        wait_for_facts(&cmd);
-        code = cmd.live.is_interrupted ? EXIT_NO_PLAN : print_plan(&cmd);
+        code = wait_and_plan(&cmd);
     }
     plan_progress_stop(&cmd.progress);
     end_opening(&cmd);

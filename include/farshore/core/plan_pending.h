@@ -8,9 +8,10 @@
 
 /* Only needs_streams and `unreported` are pending while the old region is alive. */
 struct plan_pending {
-    bool needs_streams;     /* the servers of the new region have not reported their streams yet */
-    const char *unreported; /* a region that responds, and whose reports are incomplete; or NULL */
-    bool needs_verdict;     /* no observer runs, and the old region is silent but not DOWN yet */
+    bool needs_streams;      /* the servers of the new region have not reported their streams yet */
+    const char *unreported;  /* a region that responds, and whose reports are incomplete; or NULL */
+    const char *slow_server; /* a surviving server that has only just fallen silent; or NULL */
+    bool needs_verdict;      /* no observer runs, and the old region is silent but not DOWN yet */
     bool needs_leader;    /* no observer runs, and the plan needs a meta leader that is not known */
     bool has_quorum;      /* of the meta group */
     uint32_t unlisted;    /* unseen origins whose configs or consumers the meta leader will list */

@@ -58,6 +58,10 @@ enum fs_status state_store_connect(struct state_store *store, const struct nats_
 /* True until a reader has reported the observer's heartbeat, or why it has none. store may be NULL. */
 bool state_store_awaits_heartbeat(const struct state_store *store);
 
+/* True if the model has some of the observer's state, and still lacks the streams, consumers, servers or
+ * workloads. Such a model looks complete, but is not. store may be NULL. */
+bool state_store_is_partly_read(const struct state_store *store);
+
 /* Every process passes its events: a run's end starts writes or reads, and an observer keeps verdicts. */
 void state_store_note(struct state_store *store, const struct event *event);
 

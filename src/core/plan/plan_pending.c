@@ -10,10 +10,12 @@
 #include "core/health/witness_impl.h"
 #include "core/model/wiring.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_account_api.h"
 #include "plan_unseen.h"
 
 #define SKEW_NS (60 * NS_PER_S)    /* between the journal's clock and the servers' */
 #define VERDICT_NS (15 * NS_PER_S) /* beyond the hold, for a verdict after a stall */
+#define RECENT_NS (25 * NS_PER_S) /* the observer saves the servers every 10 s; a plan waits 10 s */
 
 static bool is_silent(enum verdict verdict)
 {
@@ -99,6 +101,24 @@ static const char *find_unreported(const struct model *model, const struct plan 
     return NULL;
 }
 
+/* Counting such a server as lost would add a rescue and a waiver that the next plan does not have. */
+static const char *find_slow_server(const struct model *model, uint32_t from)
+{
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->name == NULL || !row->has_jetstream || row->region == from ||
+            !view_region_responds(model, row->region)) {
+            continue;
+        }
+        bool was_just_seen =
+            row->past_mono_ns != NEVER && model_age(model, row->past_mono_ns) < RECENT_NS;
+        if (row->state == SERVER_STALE || (row->state == SERVER_UNKNOWN && was_just_seen)) {
+            return row->name;
+        }
+    }
+    return NULL;
+}
+
 void plan_find_pending(const struct model *model, const struct plan *plan, struct plan_pending *out)
 {
     struct observer_view observer;
@@ -115,6 +135,7 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     if (is_refused || plan_is_past_origins(plan) || !is_silent(model->regions[region].verdict)) {
         return;
     }
+    out->slow_server = find_slow_server(model, region);
     view_observer(model, &observer);
     view_verdict(model, region, &verdict);
     view_meta(model, &meta);

@@ -2,7 +2,8 @@
  * plan_wait.c - wait for the hold-down time, a meta leader, and the configs of unseen origins.
  *
  * Facts: a server flags a peer offline 150 s after its last STATSZ, and checks every 90 s.
- * Rules: however the wait ends, the guards are evaluated as usual afterwards.
+ * Rules: however the wait ends, the guards are evaluated as usual afterwards. They cannot tell that a
+ *        part of the observer's state is missing, so plan_wait_result() checks that.
  * See:   plan_wait.h; docs/tasks/unprepared.md "Without an observer"
  */
 #include "plan_wait.h"
@@ -21,6 +22,7 @@
 #include "farshore/core/plan_kube_facts.h"
 #include "farshore/core/plan_pending.h"
 #include "farshore/core/plan_permissions.h"
+#include "farshore/feeds/state_store.h"
 #include "report/format/command_out.h"
 #include "session/run_history.h"
 #include "session/session_state.h"
@@ -28,6 +30,8 @@
 #define FLAGGED_NS (245 * NS_PER_S) /* longest time until a crashed peer is flagged offline */
 #define SETTLE_NS (15 * NS_PER_S)   /* wait for a verdict, or for one poll of stream configs */
 #define REPEAT_NS (30 * NS_PER_S)   /* interval for repeating a progress line */
+#define STATE_NS (30 * NS_PER_S)    /* for the rest of the observer's state */
+#define SERVER_NS (7 * NS_PER_S)    /* for a slow server; with the first look, until it is DOWN */
 
 enum reason {
     FOR_VERDICT = 1,
@@ -39,7 +43,8 @@ enum reason {
     FOR_KUBERNETES = 64,
     FOR_LOCK = 128,
     FOR_OFFLINE = 256, /* with FOR_CONFIGS: a meta leader is there to flag the servers */
-    FOR_SAMPLES = 512
+    FOR_SAMPLES = 512,
+    FOR_SERVER = 1024
 };
 
 void plan_wait_begin(struct plan_wait *wait, const struct options *options,
@@ -80,6 +85,9 @@ static unsigned reasons_of(const struct plan_wait *wait, const struct plan_pendi
     if (pending->unlisted > 0 && wait->api != NULL && (pending->has_quorum || is_electing) &&
         waited_ns < FLAGGED_NS) {
         reasons |= FOR_CONFIGS | (pending->has_quorum && wait->has_permissions ? FOR_OFFLINE : 0);
+    }
+    if (reasons == 0 && pending->slow_server != NULL && waited_ns < SERVER_NS) {
+        return FOR_SERVER;
     }
     return reasons == 0 && wait->is_flagging && waited_ns < FLAGGED_NS + SETTLE_NS ? FOR_LOCK
                                                                                    : reasons;
@@ -175,6 +183,9 @@ static void write_news(struct plan_wait *wait, const struct model *model,
     } else if ((reasons & FOR_LEADER) != 0) {
         print_seconds(time, WAIT_PLAN_LEADER.limit_ns - waited_ns);
         strbuf_printf(&text, "waiting at most %s for the meta group to elect a leader", time);
+    } else if ((reasons & FOR_SERVER) != 0) {
+        print_seconds(time, SERVER_NS - waited_ns);
+        strbuf_printf(&text, "waiting at most %s for %s to respond", time, pending->slow_server);
     } else if ((reasons & FOR_KUBERNETES) != 0) {
         strbuf_put(&text, "waiting for the Kubernetes API servers to list their objects");
     } else if ((reasons & FOR_LOCK) != 0) {
@@ -196,14 +207,56 @@ static void write_news(struct plan_wait *wait, const struct model *model,
     strbuf_destroy(&text);
 }
 
-void plan_wait_check(struct plan_wait *wait, const struct model *model)
+bool plan_wait_is_state_partial(struct session *session)
+{
+    return state_store_is_partly_read(session_store(session));
+}
+
+/* Other verbs get their streams and consumers from a region that responds. */
+static bool needs_whole_state(const struct plan_wait *wait)
+{
+    return wait->options->for_ns <= 0 &&
+           verb_has(wait->request->verb, VERB_NEEDS_DEATH | VERB_RECREATES_CONSUMERS);
+}
+
+/* True while the rest of the observer's state is waited for. */
+static bool awaits_state(struct plan_wait *wait, int64_t now_ns)
+{
+    wait->partial_ns = wait->partial_ns != 0 ? wait->partial_ns : now_ns;
+    int64_t left_ns = STATE_NS - (now_ns - wait->partial_ns);
+    if (left_ns > 0 && wait->state_polls == 1) {
+        char time[DURATION_TEXT_BYTES];
+        print_seconds(time, left_ns);
+        (void)snprintf(wait->news, sizeof(wait->news),
+                       "waiting at most %s for the rest of the observer's state", time);
+    } else if (left_ns <= 0 && !needs_whole_state(wait)) {
+        text_copy(wait->news, sizeof(wait->news),
+                  "only a part of the observer's state could be read, so the plan may lack streams "
+                  "or consumers");
+    }
+    return left_ns > 0;
+}
+
+enum fs_status plan_wait_result(const struct plan_wait *wait, struct err *err)
+{
+    if (!wait->is_state_partial || !needs_whole_state(wait)) {
+        return ST_OK;
+    }
+    return err_set(err, ST_REFUSED,
+                   "only a part of the observer's state could be read from bucket FARSHORE_STATE, "
+                   "so the plan could lack streams or consumers. Try again, or add --for 10s to "
+                   "go on with that part");
+}
+
+void plan_wait_check(struct plan_wait *wait, const struct model *model, bool is_state_partial)
 {
     struct plan_facts facts = {0};
     struct plan_pending pending;
     int64_t now_ns = clock_mono_ns();
     wait->news[0] = '\0';
-    wait->is_over = true;
-    if (wait->options->for_ns > 0) {
+    wait->is_state_partial = is_state_partial;
+    wait->is_over = !is_state_partial || !awaits_state(wait, now_ns);
+    if (is_state_partial || wait->options->for_ns > 0) {
         return;
     }
     if (wait->plan != NULL &&
@@ -252,6 +305,11 @@ static bool is_flagging(const struct plan_wait *wait)
 void plan_wait_poll(struct plan_wait *wait)
 {
     bool has_unseen = false;
+    if (wait->is_state_partial) {
+        wait->state_polls++;
+        wait_sleep(WAIT_PLAN_LEADER.pause_ns);
+        return;
+    }
     if (wait->polls++ > 0) {
         wait_sleep(WAIT_PLAN_LEADER.pause_ns);
     }
@@ -324,13 +382,13 @@ void plan_wait_on_loop(struct plan_wait *wait, struct ev_loop *loop, struct sess
     bool has_successors = publish_successors(session);
     ev_async_init(&poll_ctx.done, on_polled);
     ev_async_start(loop, &poll_ctx.done);
-    plan_wait_check(wait, session_model(session));
+    plan_wait_check(wait, session_model(session), plan_wait_is_state_partial(session));
     while (!wait->is_over && !*is_interrupted &&
            thread_start(&thread, poll_entry, &poll_ctx, NULL) == ST_OK) {
         ev_run(loop, 0);
         pthread_join(thread, NULL);
         has_successors = has_successors || publish_successors(session);
-        plan_wait_check(wait, session_model(session));
+        plan_wait_check(wait, session_model(session), plan_wait_is_state_partial(session));
         if (wait->news[0] != '\0') {
             fprintf(stderr, "farshore: %s\n", wait->news);
         }

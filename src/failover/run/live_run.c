@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "config/config.h"
+#include "failover/prepare/plan_wait.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
@@ -52,6 +53,7 @@ static void copy_model(struct live_run *live, void *context)
 {
     (void)context;
     live->model_copy = model_copy(session_model(live->order.session), alloc_heap());
+    live->is_copy_partial = plan_wait_is_state_partial(live->order.session);
 }
 
 enum fs_status live_run_on_copy(struct live_run *live,

@@ -289,7 +289,7 @@ static void publish_successors(struct live_run *live, void *context)
 static void check_wait(struct live_run *live, void *context)
 {
     struct plan_wait *wait = context;
-    plan_wait_check(wait, live_run_model(live));
+    plan_wait_check(wait, live_run_model(live), live->is_copy_partial);
     if (wait->news[0] != '\0') {
         live_run_say_waiting(live, wait->news);
     }
@@ -313,7 +313,7 @@ static enum fs_status wait_for_facts(struct live_run *live, struct err *err)
         status = err_set(err, ST_REFUSED, "the run was interrupted while it waited");
     }
     plan_wait_end(&wait);
-    return status;
+    return status == ST_OK ? plan_wait_result(&wait, err) : status;
 }
 
 struct samples_query {

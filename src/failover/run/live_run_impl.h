@@ -59,6 +59,7 @@ struct live_run {
 
     /* The remaining members belong to the run's thread. */
     const struct model *model_copy; /* during live_run_on_copy(); else NULL */
+    bool is_copy_partial;           /* that copy has only a part of the observer's state */
     char user[64], host[64];
     struct operator_link *link;
     struct api *api;

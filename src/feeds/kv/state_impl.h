@@ -121,6 +121,8 @@ struct state_store {
     /* reading */
     bool is_reading, is_known; /* the whole bucket was read */
     bool has_reported;         /* a heartbeat, or why there is none */
+    bool has_value;            /* some value was read */
+    bool was_read[STATE_KEYS]; /* completely, at least once */
     bool has_history;          /* the verdict history is read once, and then extended */
     bool has_read_again;       /* the streams were reread after the first seconds */
     int64_t run_ns,

@@ -132,6 +132,16 @@ bool state_store_awaits_heartbeat(const struct state_store *store)
     return store != NULL && store->model == NULL && !store->is_view && !store->has_reported;
 }
 
+bool state_store_is_partly_read(const struct state_store *store)
+{
+    if (store == NULL || store->is_known || !store->has_value) {
+        return false;
+    }
+    const bool *was_read = store->was_read;
+    return !was_read[STATE_STREAMS] || !was_read[STATE_CONSUMERS] || !was_read[STATE_SERVERS] ||
+           (store->has_kubernetes && !was_read[STATE_KUBERNETES]);
+}
+
 void state_read_tick(struct state_store *store, int64_t now_ns)
 {
     if (state_store_awaits_heartbeat(store) && now_ns - store->opened_ns >= OVERDUE_NS) {
@@ -169,6 +179,7 @@ static void take_part(struct state_store *store, const struct state_answer *answ
     struct state_want *want = &store->wants[answer->request.key];
     bool is_first = answer->request.part == 1;
     want->silences = 0;
+    store->has_value = true;
     store->has_reported = store->has_reported || answer->request.key == STATE_OBSERVER;
     if (!is_first && answer->at_ns != want->at_ns && ++want->tries < TRIES) {
         memset(want->had, 0, sizeof(want->had)); /* rewritten during the read */
@@ -213,6 +224,9 @@ void state_read_answered(struct state_store *store, const struct state_answer *a
             return;
         }
         break;
+    }
+    if (want->parts > 0 && memchr(want->had, 0, (size_t)want->parts) == NULL) {
+        store->was_read[answer->request.key] = true;
     }
     if (store->is_reading && request_missing(store)) {
         finish_read(store);

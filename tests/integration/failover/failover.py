@@ -5,6 +5,7 @@ usage: failover.py FARSHORE STOP_AT
 
 kill     A region dies under load, and every acknowledged message is accounted for. Operator mode, TLS and two accounts.
 refused  The region is alive or only cut off, and the servers confirm that nothing was sent.
+slow     Replies are late or missing after the loss, and the plan keeps its steps, its hash and its phrase.
 stops    Runs are killed, held or signalled. All share one outage, and each has streams of its own.
 faults   The same with faults of the surviving servers and of the disks.
 restore  The same on nats-server 2.9, which promotes a mirror by a snapshot and a restore.
@@ -18,6 +19,7 @@ import failover_loss
 import failover_parallel
 import failover_refused
 import failover_restore
+import failover_slow
 import failover_stops
 import failover_verbs
 import plays
@@ -82,4 +84,5 @@ def with_streams(play, count):
 if __name__ == "__main__":
     plays.run(plays.Row("kill", failover_loss.kill, [*PRODUCTION, "--rate", "0"]),
               plays.Row("refused", failover_refused.play, ["--rate", "20"], has_observer=False),
+              plays.Row("slow", failover_slow.play),
               with_streams(stops, STOPS), with_streams(faults, FAULTS), *([with_streams(restore, RESTORES)] if plays.is_2_9() else []))

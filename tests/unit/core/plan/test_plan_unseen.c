@@ -382,6 +382,39 @@ static void offline_leaves_the_fence_window_open_if_the_configs_are_known(void *
     assert_has(plan->lack, "nothing to do");
 }
 
+static void a_survivor_that_falls_silent_is_waited_for_until_it_is_down(void **state)
+{
+    (void)state;
+    plan_world_begin("2.15.2", 7);
+    plan_world_kill(false);
+    make_failover(&plan_world_told, NULL, 0);
+    assert_null(pending().slow_server);
+    world.is_alive[5] = false;
+    world_seconds(&world, 5);
+    assert_has(pending().slow_server, "rg2-n3");
+    world_seconds(&world, 6);
+    assert_null(pending().slow_server);
+}
+
+static void a_survivor_that_only_the_observer_has_just_seen_is_waited_for(void **state)
+{
+    (void)state;
+    struct event saved = {.type = EVT_PAST_SERVER,
+                          .u.past_server = {.server = "rg2-n4",
+                                            .cluster = "rg2",
+                                            .has_jetstream = true,
+                                            .age_ns = 60 * NS_PER_S,
+                                            .push_age_ns = -1}};
+    plan_world_begin("2.15.2", 7);
+    plan_world_kill(false);
+    world_post(&world, &saved);
+    make_failover(&plan_world_told, NULL, 0);
+    assert_null(pending().slow_server);
+    saved.u.past_server.age_ns = 5 * NS_PER_S;
+    world_post(&world, &saved);
+    assert_has(pending().slow_server, "rg2-n4");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -394,6 +427,9 @@ int main(void)
         cmocka_unit_test_teardown(a_stall_is_waited_out_until_the_verdict_is_back, end),
         cmocka_unit_test_teardown(every_verb_waits_for_the_reports_of_a_region_that_responds, end),
         cmocka_unit_test_teardown(the_meta_leader_serves_the_hold_only_of_a_region_without_urls,
+                                  end),
+        cmocka_unit_test_teardown(a_survivor_that_falls_silent_is_waited_for_until_it_is_down, end),
+        cmocka_unit_test_teardown(a_survivor_that_only_the_observer_has_just_seen_is_waited_for,
                                   end),
         cmocka_unit_test_teardown(a_healthy_region_is_not_waited_for, end),
         cmocka_unit_test_teardown(a_deleted_origin_is_not_waited_for, end),
