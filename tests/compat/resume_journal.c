@@ -18,11 +18,14 @@ static void put_step(struct strbuf *out, const struct journal_step *step)
 {
     const struct plan_step *plan = &step->plan;
     strbuf_printf(out, "{\"sent\":%zu,\"is_read\":%s", step->sent, plan->is_read ? "true" : "null");
+    strbuf_printf(out, ",\"messages\":%" PRId64 ",\"bytes\":%" PRId64 ",\"replicas\":%" PRId64,
+                  plan->copy.messages, plan->copy.bytes, plan->copy.replicas);
     put_text(out, "state", names_step_state.words[step->state]);
     put_text(out, "kind", names_plan_kind.words[plan->kind]);
     put_text(out, "id", plan->id);
     put_text(out, "title", plan->title);
     put_text(out, "account", plan->account);
+    put_text(out, "account_key", plan->account_key);
     put_text(out, "stream", plan->stream);
     put_text(out, "consumer", plan->consumer);
     put_text(out, "region", plan->region);
@@ -57,6 +60,9 @@ static void print_journal(const struct journal_state *journal)
     put_text(&out, "operator", head->operator_);
     put_text(&out, "host", head->host);
     put_text(&out, "cluster", head->cluster);
+    put_text(&out, "copy", head->copy);
+    put_text(&out, "planned_outcome", head->outcome);
+    put_text(&out, "accepted", head->accepted);
     strbuf_put(&out, "}\n");
     for (size_t i = 0; i < journal->step_count; i++) {
         put_step(&out, &journal->steps[i]);

@@ -1,7 +1,7 @@
 /*
- * test_formats.c - today's decoders read what 0.4.0 stored on the servers, and what its watchers send.
+ * test_formats.c - today's decoders read what 0.4.0 and 0.5.0 stored, and what 0.4.0's watchers send.
  *
- * tests/integration/released/make_fixtures_0_4_0.py says how each file of tests/fixtures/2a889339 came about.
+ * The make_fixtures scripts in tests/integration/released say how each file came about.
  */
 #include "support/cmocka_all.h"
 
@@ -9,16 +9,24 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/actions/orphan_snapshots.h"
 #include "farshore/actions/tail_import.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/auto_mark.h"
+#include "farshore/core/copy_compare.h"
 #include "farshore/core/lock_value.h"
+#include "farshore/core/orphan.h"
 #include "farshore/core/own_names.h"
 #include "farshore/core/promoted.h"
+#include "farshore/core/reduced_mirror.h"
 #include "farshore/core/replaced.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/watcher_fetch.h"
 #include "farshore/net/sealing.h"
 
+#define OF_0_4_0 FS_FIXTURES "/2a889339/"
+#define OF_0_5_0 FS_FIXTURES "/eee7351d/"
 #define FILE_BYTES (64 << 10)
 #define MIRRORED 10 /* messages of each stream */
 #define STRANDED 6  /* more messages of ORDERS, of which the stream later refuses the last */
@@ -29,12 +37,9 @@
 static const char *const regions[] = {"east", "west"};
 
 /* Valid until the next call. */
-static struct json_span read_fixture(const char *name)
+static struct json_span read_fixture(const char *path)
 {
     static char text[FILE_BYTES];
-    char path[512];
-
-    (void)snprintf(path, sizeof(path), "%s/2a889339/%s", FS_FIXTURES, name);
     FILE *file = fopen(path, "re");
     if (file == NULL) {
         fail_msg("cannot open %s", path);
@@ -75,7 +80,7 @@ static struct lock_value read_lock(struct json_span stream, const char *subject)
 
 static void each_region_has_the_lock_of_one_holder_and_its_copies(void **state)
 {
-    const struct json_span streams = read_fixture("locks.json");
+    const struct json_span streams = read_fixture(OF_0_4_0 "locks.json");
     const struct json_span bucket = json_member(streams, "KV_FARSHORE_LOCK");
     const struct lock_value shown = read_lock(bucket, "$KV.FARSHORE_LOCK.lock");
     const int64_t deployment_ns = own_read_deployment_time(json_get(bucket, "config"));
@@ -99,7 +104,7 @@ static void each_region_has_the_lock_of_one_holder_and_its_copies(void **state)
 
 static void the_record_of_replaced_origins_names_them_in_their_region(void **state)
 {
-    const struct json_span fixture = read_fixture("replaced.json");
+    const struct json_span fixture = read_fixture(OF_0_4_0 "replaced.json");
     const struct json_span entries = replaced_read(json_get(fixture, "config"));
     const char *account = text_of(fixture, "account_key");
     (void)state;
@@ -112,7 +117,7 @@ static void the_record_of_replaced_origins_names_them_in_their_region(void **sta
 
 static void the_pairs_have_the_reservations_and_the_promotions(void **state)
 {
-    const struct json_span fixture = read_fixture("domains.json");
+    const struct json_span fixture = read_fixture(OF_0_4_0 "domains.json");
     const struct json_span before = json_get(fixture, "pairs_after_setup.west");
     const struct json_span after = json_get(fixture, "pairs_after_failover");
     const struct json_span subjects = json_span_text("[\"orders.>\"]");
@@ -131,7 +136,7 @@ static void the_pairs_have_the_reservations_and_the_promotions(void **state)
 
 static void the_stream_of_refused_messages_has_its_name_and_record(void **state)
 {
-    const struct json_span config = json_get(read_fixture("refused.json"), "config");
+    const struct json_span config = json_get(read_fixture(OF_0_4_0 "refused.json"), "config");
     struct tail_record record;
     char name[STREAM_NAME_BYTES];
     (void)state;
@@ -143,7 +148,7 @@ static void the_stream_of_refused_messages_has_its_name_and_record(void **state)
 
 static void a_watchers_report_and_listing_are_read(void **state)
 {
-    const struct json_span fixture = read_fixture("watcher.json");
+    const struct json_span fixture = read_fixture(OF_0_4_0 "watcher.json");
     struct tail_imports listed = {0};
     struct watcher_report report;
     (void)state;
@@ -182,7 +187,7 @@ static void expect_stranded_messages(struct strbuf *export)
 
 static void a_watchers_chunk_is_decrypted(void **state)
 {
-    const struct json_span fixture = read_fixture("watcher.json");
+    const struct json_span fixture = read_fixture(OF_0_4_0 "watcher.json");
     struct strbuf key, label, chunk, plain;
     struct strbuf *const all[] = {&key, &label, &chunk, &plain};
     struct sealing sealing = {0};
@@ -206,6 +211,63 @@ static void a_watchers_chunk_is_decrypted(void **state)
     }
 }
 
+static void the_observers_copies_have_its_mark(void **state)
+{
+    const struct json_span streams = read_fixture(OF_0_5_0 "marks.json");
+    (void)state;
+
+    assert_true(auto_mark_is_set(json_get(streams, "KV_T_LIVE_MIRROR.config")));
+    assert_true(auto_mark_is_set(json_get(streams, "FARSHORE_TAIL_KV_T_LIVE.config")));
+    assert_false(auto_mark_is_set(json_get(streams, "KV_T_LIVE.config")));
+}
+
+static void the_copies_of_a_deleted_stream_are_kept_from_the_noted_time(void **state)
+{
+    static const char *const copies[] = {"KV_T_GONE_MIRROR", "FARSHORE_TAIL_KV_T_GONE"};
+    const struct json_span streams = read_fixture(OF_0_5_0 "marks.json");
+    (void)state;
+
+    for (size_t i = 0; i < 2; i++) {
+        struct orphan_evidence evidence = {.copy = json_member(streams, copies[i]),
+                                           .keep_ns = 60 * NS_PER_S};
+        assert_int_equal(orphan_judge(&evidence), ORPHAN_WAIT);
+        evidence.keep_ns = NS_PER_S; /* the streams were read some seconds after the deletion */
+        assert_int_equal(orphan_judge(&evidence), ORPHAN_EXPIRE);
+    }
+}
+
+static void the_observers_snapshots_are_counted(void **state)
+{
+    (void)state;
+    /* stream.tar.s2 and backup.json, of the mirror and of the tail mirror */
+    assert_int_equal(orphan_snapshots_bytes(OF_0_5_0 ORPHAN_SNAPSHOTS_FOLDER, "APP"),
+                     270 + 678 + 325 + 805);
+}
+
+static void the_record_of_a_comparison_counts_only_for_its_origin(void **state)
+{
+    const struct json_span streams = read_fixture(OF_0_5_0 "notes.json");
+    const int64_t compared_ns = copy_read_compared(json_get(streams, "SAME_MIRROR.config"));
+    struct copy_state origin;
+    (void)state;
+
+    assert_true(copy_state_read(json_member(streams, "SAME"), &origin));
+    assert_true(copy_is_compared(compared_ns, origin.created_ns));
+    assert_false(copy_is_compared(compared_ns, origin.created_ns + 60 * NS_PER_S));
+}
+
+static void a_mirror_with_a_lowered_limit_has_its_full_limit_and_its_record(void **state)
+{
+    const struct json_span streams = read_fixture(OF_0_5_0 "notes.json");
+    const struct json_span config = json_get(streams, "LARGE_MIRROR.config");
+    struct tail_record record;
+    (void)state;
+
+    assert_int_equal(reduced_read_full(config), 1400 << 20);
+    assert_true(tail_record_read_any(config, &record) && record.has_earlier);
+    assert_int_equal(record.after_seq, 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -215,6 +277,11 @@ int main(void)
         cmocka_unit_test(the_stream_of_refused_messages_has_its_name_and_record),
         cmocka_unit_test(a_watchers_report_and_listing_are_read),
         cmocka_unit_test(a_watchers_chunk_is_decrypted),
+        cmocka_unit_test(the_observers_copies_have_its_mark),
+        cmocka_unit_test(the_copies_of_a_deleted_stream_are_kept_from_the_noted_time),
+        cmocka_unit_test(the_observers_snapshots_are_counted),
+        cmocka_unit_test(the_record_of_a_comparison_counts_only_for_its_origin),
+        cmocka_unit_test(a_mirror_with_a_lowered_limit_has_its_full_limit_and_its_record),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,15 +18,16 @@ from released import FIXTURES, GOLDENS, TESTS, output_of, parse_documents, read_
 FARSHORE, PRINT_BUCKET, RESUME_JOURNAL = (Path(argument).resolve() for argument in sys.argv[1:4])
 RECORDING = FIXTURES / "failover.frec"
 FIXTURES_0_3_0, FIXTURES_0_4_0 = TESTS / "fixtures" / "7597419c", TESTS / "fixtures" / "2a889339"
+FIXTURES_0_5_0 = TESTS / "fixtures" / "eee7351d"
 
 
 class Case(unittest.TestCase):
     maxDiff = None
 
-    def copy_of(self, name):
+    def copy_of(self, name, folder=FIXTURES):
         """A fixture in a temporary folder, with mode 0600."""
         path = Path(self.enterContext(tempfile.TemporaryDirectory())) / name
-        shutil.copyfile(FIXTURES / name, path)
+        shutil.copyfile(folder / name, path)
         path.chmod(0o600)
         return path
 
@@ -91,6 +92,30 @@ class ConsoleRecording(Case):
             rest = rest.partition(text)[2]
 
 
+class ObserverRecordings(Case):
+    """In 0.5.0, one observer sees a deleted bucket and a queue without its consumer, and another one sees a failover."""
+
+    def test_they_are_intact(self):
+        for name in ("observer.frec", "failover.frec"):
+            self.assertIn("intact", output_of(FARSHORE, "verify", "--frames", FIXTURES_0_5_0 / name))
+
+    def test_the_review_has_the_kept_mirror_and_the_taken_jobs(self):
+        page = output_of(FARSHORE, "export", FIXTURES_0_5_0 / "observer.frec", "--format", "markdown")
+        for text in ("KV_T_GONE_MIRROR is kept for 7d", "JOBS has no consumer for jobs.>", "1,537 events"):
+            self.assertIn(text, page)
+
+    def test_the_export_of_the_failover_has_the_released_figures(self):
+        today = json.loads(output_of(FARSHORE, "export", FIXTURES_0_5_0 / "failover.frec", "--format", "json"))
+        old = json.loads((FIXTURES_0_5_0 / "failover.json").read_text())
+        keys = released.keys_of("export", [old]).keys()
+
+        def figures(document):
+            return [(path, value) for path, value in released.walk(document, "export")
+                    if path in keys and not isinstance(value, (dict, list, str))]
+        self.assertEqual(keys - released.keys_of("export", [today]).keys(), set())
+        self.assertEqual(figures(today), figures(old))
+
+
 class SetAside(Case):
     def assert_exports(self, store, export, ignored=None):
         today = output_of(FARSHORE, "gate", "export", "--store", store).splitlines()
@@ -147,6 +172,11 @@ class Journal(Case):
         self.assertEqual((left, process.returncode), ([], 1))
         self.assertEqual(path.read_bytes(), (FIXTURES / path.name).read_bytes())
 
+    def test_the_runs_of_version_0_5_0_are_read(self):
+        for name in ("failover.journal", "demote.journal"):
+            left, process = self.read_and_resume(self.copy_of(name, FIXTURES_0_5_0))
+            self.assertEqual((left, process.returncode), ([], 1))
+
 
 class Bucket(Case):
     # The model writes these lines of the event log itself: they are not stored in the bucket.
@@ -166,6 +196,14 @@ class Bucket(Case):
         today = parse_documents(output_of(PRINT_BUCKET, *sorted((FIXTURES / "bucket").iterdir())))
         for line, old_line in zip((line for line in today if (line["type"], line.get("of")) in tables), old, strict=True):
             self.assert_has(line, old_line)
+
+    def test_the_values_of_version_0_5_0_are_decoded_with_every_field(self):
+        for key in ("observer", "streams", "consumers", "servers", "verdicts"):
+            path = FIXTURES_0_5_0 / "bucket" / f"{key}.jsonl"
+            _, *stored = parse_documents(path.read_text())
+            _, *today = parse_documents(output_of(PRINT_BUCKET, path))
+            for line, old_line in zip(today[:len(stored)], stored, strict=True):  # the model follows
+                self.assert_has(line, old_line)
 
 
 class Files(Case):

@@ -1,18 +1,19 @@
-"""The deployment in which 0.3.0 and 0.4.0 made their folders in tests/fixtures, and which the tests build again.
+"""The deployment in which the releases from 0.3.0 on made their folders in tests/fixtures, and which the tests build again.
 
-Importing this module puts the folders domains and keep_names on the path.
+Importing this module puts the folders keep_names, setup and domains on the path.
 """
 import pathlib
 import sys
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(TESTS / "integration" / folder) for folder in ("keep_names", "domains")]
+sys.path += [str(TESTS / "integration" / folder) for folder in ("keep_names", "setup", "domains")]
 
 from deployment import ACCOUNT  # noqa: E402
 from matrix_client import Connection  # noqa: E402
 from on_call import STREAMS  # noqa: E402
 
 FIXTURES_0_3_0, FIXTURES_0_4_0 = TESTS / "fixtures" / "7597419c", TESTS / "fixtures" / "2a889339"
+FIXTURES_0_5_0 = TESTS / "fixtures" / "eee7351d"
 ORIGINS = {name: STREAMS[name] for name in ("ORDERS", "JOBS")}
 CONSUMERS = {"ORDERS": "worker", "JOBS": "runner"}
 SUBJECTS = {"ORDERS": "orders.new", "JOBS": "jobs.mail"}
