@@ -354,6 +354,21 @@ enum step_check step_is_copied(struct step_ctx *ctx, uint64_t last_seq)
     return compare_message(ctx, last_seq, &is_compared);
 }
 
+/* The number of deleted messages between the first and the last. */
+static int64_t holes(const struct stream_state *state)
+{
+    return state->messages == 0
+               ? 0
+               : (int64_t)(state->last_seq - state->first_seq + 1 - state->messages);
+}
+
+/* True if both streams have every sequence from their first to the same last one. */
+static bool are_dense(const struct stream_state *held, const struct stream_state *copied)
+{
+    return held->messages > 0 && copied->messages > 0 && held->last_seq == copied->last_seq &&
+           holes(held) == 0 && holes(copied) == 0;
+}
+
 /* True if the mirror has everything that its fenced origin still has. */
 static bool is_whole(struct step_ctx *ctx, const struct held *origin, const struct held *mirror,
                      struct err *err)
@@ -377,6 +392,10 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
     }
     if (held->first_seq == copied->first_seq || !origin->keeps_all || !mirror->keeps_all) {
         return held->messages == copied->messages;
+    }
+    /* A count is a later request, and fails whenever more messages have expired by then. */
+    if (are_dense(held, copied)) {
+        return held->first_seq > copied->first_seq || held->first_seq >= drain->mirror_first;
     }
     if (held->first_seq > copied->first_seq) {
         return has_count(ctx, MIRROR, held->first_seq, held, err);
@@ -435,14 +454,6 @@ static bool is_unchanged(struct step_ctx *ctx, const struct held *origin, int64_
                                                 &count) == STEP_CHECK_YES;
     note_end(drain, info, origin->received_ns);
     return is_still;
-}
-
-/* The number of deleted messages between the first and the last. */
-static int64_t holes(const struct stream_state *state)
-{
-    return state->messages == 0
-               ? 0
-               : (int64_t)(state->last_seq - state->first_seq + 1 - state->messages);
 }
 
 static void describe_difference(struct step_ctx *ctx, int64_t more)

@@ -22,6 +22,8 @@ static struct world {
     int64_t now_ns;
     int64_t late_ns[2]; /* the origin's turns, and the mirror's */
     uint64_t lost;      /* that the mirror never had */
+    int64_t count_ns;   /* until a count's request reaches the stream */
+    bool is_dense;      /* no message was deleted between the first and the last */
     uint64_t kept;      /* the mirror keeps that few */
     bool is_written; /* the origin gets messages all the while, ten a second, and its mirror, too */
     bool is_by_server;   /* they are markers */
@@ -44,7 +46,8 @@ static uint64_t last_now(void)
 static uint64_t count_from(int at, uint64_t first)
 {
     uint64_t begin = first > first_of(at) ? first : first_of(at);
-    uint64_t count = (LAST - LAST / 10) - ((begin - 1) - (begin - 1) / 10);
+    uint64_t deleted = world.is_dense ? 0 : LAST / 10 - (begin - 1) / 10;
+    uint64_t count = LAST - (begin - 1) - deleted;
     return count + last_now() - LAST - (at == 1 ? world.lost : 0);
 }
 
@@ -82,7 +85,7 @@ enum fs_status __wrap_stream_reader_count(struct api *api, const struct stream_r
                                           uint64_t *out, struct err *err)
 {
     (void)api;
-    world.now_ns += 2 * NS_PER_MS;
+    world.now_ns += 2 * NS_PER_MS + world.count_ns;
     *out = count_from(range->stream[0] == 'M' ? 1 : 0, range->first);
     return world.is_uncountable ? err_set(err, ST_REFUSED, "too many consumers") : ST_OK;
 }
@@ -136,6 +139,20 @@ static void one_that_lacks_a_message_is_not_whole(void **state)
     assert_false(is_drained(&(struct world){.lost = 1}));
     assert_false(is_drained(&(struct world){.lost = 1, .late_ns = {0, 120 * NS_PER_MS}}));
     assert_false(is_drained(&(struct world){.lost = 1, .late_ns = {120 * NS_PER_MS, 0}}));
+}
+
+/* By the time a slow count arrives, both streams have expired more. */
+static void streams_without_holes_are_compared_however_slow_a_count_is(void **state)
+{
+    (void)state;
+    for (int late = 0; late < 2; late++) {
+        struct world begin = {.is_dense = true, .count_ns = 3 * TURN_NS};
+        begin.late_ns[late] = TURN_NS;
+        assert_true(is_drained(&begin));
+        begin.lost = 1;
+        assert_false(is_drained(&begin));
+    }
+    assert_false(is_drained(&(struct world){.is_dense = true, .kept = 1000}));
 }
 
 static void one_that_keeps_less_is_not_whole(void **state)
@@ -217,6 +234,7 @@ int main(void)
         cmocka_unit_test(a_server_that_goes_on_writing_is_not_waited_for),
         cmocka_unit_test(only_what_was_there_at_the_fence_is_progress),
         cmocka_unit_test(one_that_lacks_a_message_is_not_whole),
+        cmocka_unit_test(streams_without_holes_are_compared_however_slow_a_count_is),
         cmocka_unit_test(one_that_keeps_less_is_not_whole),
         cmocka_unit_test(a_count_that_is_refused_says_why),
         cmocka_unit_test(what_can_never_be_equal_is_known_before_the_fence),
