@@ -39,13 +39,11 @@ PROGRAMS = {
 EXTENDED_PARTS = {
     "code": (),  # all that needs no server
     "incidents": ("incident/*",),
-    "names": ("keep_names/*",),
-    "failover": ("actions/*", "failover/*", "released/*", "transfer/*"),
-    "failback": ("failback/*", "domains/*"),
-    "providers": ("custom_steps/*", "dns/*", "dns_failover/*", "kubernetes/*"),
-    "setup": ("deployments/*", "install/*", "setup/*", "support/*"),
-    "console": ("e2e/*", "monitoring/*", "situations/*"),
-    "drills": ("drills/*", "lab/*"),
+    "applications": ("keep_names/applications", "keep_names/in_flight", "keep_names/returns", "keep_names/versions"),
+    "moves": ("keep_names/moves", "failback/*", "domains/*"),
+    "failover": ("keep_names/resumes", "actions/*", "failover/*", "released/*", "transfer/*"),
+    "setup": ("custom_steps/*", "deployments/*", "dns/*", "dns_failover/*", "install/*", "kubernetes/*", "setup/*", "support/*"),
+    "console": ("e2e/*", "drills/*", "lab/*", "monitoring/*", "situations/*"),
 }
 STATIC_PROGRAMS = {"FARSHORE_STATIC": "amd64", "FARSHORE_STATIC_ARM64": "arm64"}
 CORES = len(os.sched_getaffinity(0))
