@@ -163,7 +163,7 @@ def main():
     farshore, server, say = os.path.abspath(options.farshore), server_path(), Say("flip")
     with Lab(farshore, server, say, "--rate", "0", has_observer=True, has_dns=True) as lab, \
             Scene(farshore, None, None, lab, say) as scene:
-        scene.wait_observed()
+        scene.lab.wait_until_saved()
         bench = Bench(scene, options.providers)
         try:
             for number in range(options.rounds):

@@ -141,7 +141,7 @@ class Bench:
         self.run("switchover", "switchover", "--streams", STREAM)
         self.run("and back", "switchover", "--from", "rg2", "--to", "rg1", "--streams", HEIR)
         self.wait_mirrored()
-        self.scene.wait_observed()
+        self.scene.lab.wait_until_saved()
         self.lose(tail)
         self.run("failover", "failover", "--assert-death", "the bench killed it")
         self.measure("the region returns", lambda: come_back(self.scene))

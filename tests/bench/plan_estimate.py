@@ -84,7 +84,7 @@ def report_steps(steps, rtt):
 
 def measure(site, apps, verb, rtt):
     if verb == "failover":
-        site.wait_for_observed_consumers()
+        site.wait_until_saved()
         site.lose(site.region_of("ORDERS"))
         time.sleep(OUTAGE_S)
     estimate, began, steps = run(site, verb)
@@ -102,10 +102,6 @@ class Lab(Site):
         origins = {name: {"subjects": [name.lower() + ".>"]} for name in ("ORDERS", *others)}
         self.consumers = {(name, f"c{i}"): {} for name in others for i in range(options.consumers)}
         super().__init__(options.farshore, servers=options.replicas, origins=origins, consumers=self.consumers)
-
-    def wait_for_observed_consumers(self):
-        time.sleep(12)  # consumers are sampled every 10 s
-        self.wait_until_observed()
 
     def delete_journals(self):
         for journal in glob.glob(os.path.join(self.dir, "**", "runs", "*.jsonl"), recursive=True, include_hidden=True):

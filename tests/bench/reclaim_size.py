@@ -146,8 +146,7 @@ def measure(args):
         if not args.keys:
             command = [f"{libraries}/bin/python", "-IB", TESTS / "integration" / "keep_names" / "apps" / "apps.py"]
             python = site.start_clients("py", [LOOPS["nats.py fetch"]], command)
-            site.wait_for_ack_floors()
-        site.wait_until_observed()
+        site.wait_until_saved()
         time.sleep(3)
         lost_at = time.time()
         site.lose("east")

@@ -38,7 +38,7 @@ def measure(farshore, distance):
         site.kill("east")
         site.start("west")
         site.wait_for_meta_leader()
-        site.wait_until_saving()
+        site.wait_until_saved()
         if distance == "far":
             site.set_distance()
         waits = AFTER_LOSS + AFTER_RESTART

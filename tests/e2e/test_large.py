@@ -93,11 +93,7 @@ class Large(unittest.TestCase):
         for stream in STREAMS:
             retry(f"the mirror of {stream.name}", lambda stream=stream:
                   links[stream.account].api(f"STREAM.INFO.{stream.name}_MIRROR")["state"]["messages"] == MESSAGES)
-
-        def stored(key):
-            reply = links[ACCOUNTS[0]].api("STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
-            return base64.b64decode(reply["message"]["data"]).decode()
-        retry("the observer's copy of the consumers", lambda: stored("consumers").count("durable_name") == len(ACKED) * len(CONSUMED))
+        site.wait_until_saved()
 
     def fail_over(self, console):
         """Returns the times before and after the kill, at the verdict, and before and after the run."""

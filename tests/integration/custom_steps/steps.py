@@ -181,7 +181,7 @@ def failover(scene: Scene) -> None:
         configure(scene, failover=steps, failback=[command("back", phase="before-fence"), command("home")])
         (folder(scene) / "hang-db").touch()
         (folder(scene) / "hang-cache").touch()
-        scene.wait_observed()
+        scene.lab.wait_until_saved()
         scene.lab.fault("kill", "rg1")
         kill_during(scene, start(scene, "failover"), "db")
         kill_during(scene, resume(scene), "cache")

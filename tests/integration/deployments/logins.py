@@ -81,7 +81,7 @@ def probes_with_the_permissions_of_0_2_0(scenario):
             found = [line for line in metrics if line.startswith("farshore_write_rtt_seconds")]
             expect(f"{when} an observer, status has the round trip through each region", len(found) == 3, found)
         if when == "without":
-            scenario.observe("east")
+            scenario.observe()
 
 
 def restricted_logins(scenario):

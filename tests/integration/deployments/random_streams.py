@@ -62,7 +62,7 @@ def deployments(site):
     site.add_buckets(clients["APP"], "rg2")
     streams = {key: value for seed in SEEDS for key, value in build(clients, seed).items()}
     site.move_meta_leader("rg2")
-    site.observe("rg2")
+    site.observe()
     checks = retry("every mirror to be in contact", lambda: (found := site.checks())["fresh"]["result"] == "GO" and found, 180)
     site.kill("rg1")
     plan = site.plan_once_dead()

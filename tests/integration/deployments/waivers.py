@@ -2,7 +2,6 @@
 
 usage: waivers.py FARSHORE STOP_AT_LIBRARY
 """
-import base64
 import glob
 import json
 import os
@@ -26,9 +25,6 @@ def prepare(site):
         site.mirrored(name, mirror={"num_replicas": 3})
     site.move_meta_leader("arbiter")
     site.observe()
-    last = {"last_by_subj": "$KV.FARSHORE_STATE.streams"}
-    retry("the observer's copy of the config",
-          lambda: b'"raw"' in base64.b64decode(west.must("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", last)["message"]["data"]))
     site.kill("east")
 
 

@@ -189,7 +189,7 @@ def play(scene):
         names.lead_home()
         stale(scene, names)
         lost(scene, names)
-        scene.wait_observed()
+        scene.lab.wait_until_saved()
         scene.lab.fault("kill", "rg2")
         with Watch(scene.farshore, scene.config, scene.say) as watch:
             watch.wait("rg2 is DOWN", lambda line: verdict(line, "rg2") == "DOWN", 60)
@@ -217,7 +217,7 @@ def leads(scene, address, title):
 
 
 def play_home(scene):
-    scene.wait_observed()
+    scene.lab.wait_until_saved()
     leads(scene, "127.0.1.1", "before")
     scene.lab.fault("kill", "rg1")
     with Watch(scene.farshore, scene.config, scene.say) as watch:

@@ -49,7 +49,7 @@ def check_dns(scene: Any) -> dict[str, Any]:
 
 
 def there_and_back(scene: Any, cluster: Cluster) -> None:
-    scene.wait_observed()
+    scene.lab.wait_until_saved()
     found = json.dumps(check_dns(scene))
     scene.say.check("5 of 5 cluster endpoints" in found, f"check reads at every endpoint: {found}")
     cluster.states = dict.fromkeys(AT_HOME, "Off")

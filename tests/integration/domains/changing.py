@@ -244,5 +244,5 @@ if __name__ == "__main__":
             for origin in deployed.origins:
                 deployed.publish(origin.lower() + ".a", [1, 2], "east")
             deployed.wait_until_mirrored()
-            deployed.wait_until_observed()
+            deployed.wait_until_saved()
             scene(deployed)

@@ -81,8 +81,7 @@ def open_site(farshore):
     site.wait_until_mirrored()
     for stream, name in CONSUMERS:
         take(site, stream, name, 1, "east")
-    site.wait_for_ack_floors()
-    site.wait_until_observed()
+    site.wait_until_saved()
     return site
 
 

@@ -97,8 +97,7 @@ def demoted(farshore, _stop_at):
     with add_front_steps(Domains(farshore, hub="west")) as site:
         apps = site.start_apps("a")
         apps.wait_until_working()
-        site.wait_until_observed()
-        site.wait_for_ack_floors()
+        site.wait_until_saved()
 
         def write_tail():
             site.publish("$KV.PREFS.only-east", [1], "east")
@@ -142,7 +141,7 @@ def lost(farshore, _stop_at):
         site.publish("orders.x", [1, 2], "east")
         take(site, "ORDERS", "worker", 1, "east")
         site.wait_until_mirrored()
-        site.wait_until_observed('"ack_seq":1')
+        site.wait_until_saved('"ack_seq":1')
         site.finish("switchover")
         retry("the observer's copy of west's config", lambda: is_observed_in_west(site))
         site.lose("west")
@@ -174,7 +173,7 @@ def aborted(farshore, stop_at):
             site.publish(subject, [1], "east")
         retry("a gap that only the origin has",
               lambda: [site.info("NEWS", region)["state"]["messages"] for region in ("east", "west")] == [2, 3])
-        site.wait_until_observed()
+        site.wait_until_saved()
         before = config_of(site, "NEWS", "east")
 
         def kill_after_fence(folder):
@@ -203,15 +202,14 @@ def renamed(farshore, _stop_at):
         site.publish("orders.x", [1, 2], "east")
         take(site, "ORDERS", "worker", 1, "east")
         site.wait_until_mirrored()
-        site.wait_until_observed('"ack_seq":1')
+        site.wait_until_saved('"ack_seq":1')
         refusal = site.farshore("plan", "switchover")
         check("a switchover does not rename a stream unasked", refusal.returncode == 2 and "--no-keep-names" in refusal.stdout, refusal)
         for region in ("west", "east"):
             site.finish("switchover", "--no-keep-names", waive=["G13"])
             check_roles(site, region)
         take(site, "ORDERS", "worker", 1, "east")
-        site.wait_until_observed('"ack_seq":2')  # of the new consumer
-        site.wait_until_saving()  # the loss of the new origin is known only from its second sample
+        site.wait_until_saved('"ack_seq":2')  # of the new consumer
         fail_over_with_tail(site, lambda: site.publish("orders.x", [3], "east"))
         site.publish("orders.x", [4])
         bring_back_east(site)

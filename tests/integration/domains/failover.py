@@ -105,8 +105,7 @@ def renamed(farshore, stop_at):
     with Domains(farshore, suffix="_M", hub="third") as site:
         apps = site.start_apps("a")
         apps.wait_until_working()
-        site.wait_until_observed()
-        site.wait_for_ack_floors()
+        site.wait_until_saved()
         apps.stop()
         site.wait_until_mirrored()
         boundary = site.info("ORDERS", "east")["state"]["last_seq"]
@@ -134,7 +133,7 @@ def prepare_queues(site):
           lambda: site.info("MAIL" + site.suffix)["state"]["last_seq"] == 6 and site.info("NEWS" + site.suffix)["state"]["last_seq"] == 3)
     for stream, consumer, count in (("MAIL", "red", 2), ("MAIL", "blue", 1), ("NEWS", "reader", 2)):
         take(site, stream, consumer, count, "east")
-    site.wait_until_observed("late", '"ack_seq":2', '"ack_seq":3', '"ack_seq":5')
+    site.wait_until_saved("late", '"ack_seq":2', '"ack_seq":3', '"ack_seq":5')
 
 
 def check_queues(site):
@@ -181,9 +180,9 @@ def special_streams(farshore, _stop_at):
         site.wait_until_mirrored()
         site.add_consumer("FULL", "worker")  # earlier, a single server would refuse the mirror's own consumer
         take(site, "FULL", "worker", 2, "east")
-        site.wait_until_observed('"ack_seq":2')
+        site.wait_until_saved('"ack_seq":2')
         take(site, "TASKS", "worker", 2, "east")
-        site.wait_until_observed('"first_seq":3', "bare.", "bare_reader")
+        site.wait_until_saved('"first_seq":3', "bare.", "bare_reader")
         site.lose("east")
         plan = site.plan("failover", "--create-empty", "BARE", retry_on=AFTER_LOSS)
         check_origins_are_spared(plan)

@@ -53,7 +53,7 @@ def after_a_failover():
     with Domains(FARSHORE, origins=ORDERS) as site:
         site.publish("orders.a", [1], "east")
         site.wait_until_mirrored()
-        site.wait_until_observed()
+        site.wait_until_saved()
         site.kill("east")
         site.finish("failover", waive=["G60"], retry_on=guards.AFTER_LOSS)
         add(site, "TENANT", "west")

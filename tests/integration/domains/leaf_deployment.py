@@ -2,7 +2,7 @@
 
     with Domains(farshore, servers=1, hub="west") as site:   # streams, same-name mirrors, buckets and an observer
         apps = site.start_apps("a")                          # they connect through a front door, which stands for DNS
-        site.wait_until_observed()
+        site.wait_until_saved()
         site.lose("east")
         site.finish("failover", waive=["G23:JOBS", "G60"], retry_on=AFTER_LOSS)
         site.point_clients("west")

@@ -86,7 +86,7 @@ def killed(farshore, stop_at):
     with Domains(farshore, origins=ORDERS) as site:
         site.publish("orders.x", [1, 2], "east")
         site.wait_until_mirrored()
-        site.wait_until_observed()
+        site.wait_until_saved()
         site.lose("east")
         killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": '"kind":"outcome","step":"promote.ORDERS"', "FS_STOP_WHERE": "before"}
         result = site.act("failover", env={**state_folder(site, "first"), **killer}, waive=["G60"], retry_on=AFTER_LOSS)

@@ -99,7 +99,7 @@ def healthy(farshore):
             check(" ".join(words[:2]), done.returncode == 0, done.stdout + done.stderr)
         site.start_observer()
         site.publish("orders.x", [1, 2], "east")
-        site.wait_until_observed()
+        site.wait_until_saved()
         before = site.snapshot()
         checks = retry("every check to be GO", lambda: is_healthy(site))
         check("every check is GO, and none is about a super-cluster",
@@ -126,7 +126,7 @@ def open_link(farshore):
         check_links(site, LINKS)
         check_users(site)
         check_links(site, [OPEN])
-        site.wait_until_observed()
+        site.wait_until_saved()
         check_verdicts(site)
         check_g60(site, "in the outage, the open link is a risk that can be waived", "WARN", "was open")
 
@@ -134,7 +134,7 @@ def open_link(farshore):
 def closed_link(farshore, hub):
     with Site(farshore, hub=hub, origins=STREAMS) as site:
         check_links(site, [OPEN, *LINKS[:3], LINKS[-1]])
-        site.wait_until_observed()
+        site.wait_until_saved()
         check_verdicts(site)
         check_g60(site, "the latest test of the link counts", "GO", "was closed")
 
@@ -150,7 +150,7 @@ def check_users(site):
     row = site.checks()["updaters"]
     check("a user that may not update streams is GO", row["result"] == "GO" and len(row["items"]) == 1, row)
     clients += [connect("west", "web"), connect("east", "batch")]
-    site.wait_until_observed()
+    site.wait_until_saved()
     report = site.json("check")
     row = next(row for row in report["checks"] if row["id"] == "updaters")
     able = {item["name"] for item in row["items"] if item["result"] == "WARN"}

@@ -17,7 +17,7 @@ if __name__ == "__main__":
     with Domains(sys.argv[1], hub="west", suffix="_MIRROR", origins={"LARGE": {"subjects": ["large.>"], "max_bytes": MAX_BYTES}}) as site:
         site.publish("large.a", [1, 2], "east")
         site.wait_until_mirrored()
-        site.wait_until_observed()
+        site.wait_until_saved()
         site.lose("east")
         site.finish("failover", waive=["G60"], retry_on=AFTER_LOSS)
         check("the stream has its name, messages and max_bytes",

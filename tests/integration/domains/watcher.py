@@ -64,7 +64,7 @@ def fenced_in(site, region):
 
 def fail_over(site, region, *options, waive=()):
     """And then the operator's machine is switched off."""
-    site.wait_until_observed()
+    site.wait_until_saved()
     site.lose(region)
     site.finish("failover", *options, waive=["G60", *waive], retry_on=AFTER_LOSS)
     stop_watchdogs(site)

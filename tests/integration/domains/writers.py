@@ -39,7 +39,7 @@ def begin(site):
     site.publish("orders.x", [1, 2], "east")
     take(site, "ORDERS", "worker", 1, "east")
     site.wait_until_mirrored()
-    site.wait_until_observed()
+    site.wait_until_saved()
     status = wait_for_status(site, "by day there is nothing to do", lambda status: status["next"]["step"] == "nothing")
     check("the topology allows a failover", "cannot" not in json.dumps(status["topology"]) and status["returncode"] == 0, status)
 

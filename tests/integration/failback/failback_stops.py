@@ -67,7 +67,7 @@ def begin(scene):
     names = ["X%04d" % number for number in range(1, STREAMS + 1)]
     streams = Homes(scene, {})
     streams.prepare(names)
-    scene.wait_observed()
+    scene.lab.wait_until_saved()
     streams.before.update((stream, config_of(scene, stream)) for name in names for stream in (name, name + "_MIRROR"))
     for way in WAYS:
         scene.lab.fault("cut", way)

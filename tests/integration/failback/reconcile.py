@@ -77,7 +77,7 @@ def lose(scene):
     Writer(scene.port("rg1"), "app2").put(named("before", 10, family="app2"))
     scene.say.wait("all is mirrored", lambda: is_mirrored(scene, "AGENTESE") and is_mirrored(scene, "PLACES")
                    and is_mirrored(scene, "EVENTS", "app2"), 30)
-    scene.wait_observed()
+    scene.lab.wait_until_saved()
     cut(scene, "cut")
     writer.put(named("tail", TAIL) + ODD + [("places." + key, b"", b"1") for key in "ab"])
     Writer(scene.port("rg1"), "app2").put(named("tail", SECOND_TAIL, family="app2"))

@@ -25,7 +25,7 @@ import released
 from failover_scene import Run
 from guards import AFTER_LOSS, AFTER_RESTART
 from labs import PRODUCTION, Watch, moment
-from returns import FARSHORE, act, app, check_acked, count_since, farshore, is_kept, lose
+from returns import FARSHORE, act, app, check_acked, count_since, farshore, lose
 
 
 def fail_over(lab, say, streams):
@@ -206,7 +206,6 @@ def single(scene):
     lab, say = scene.lab, scene.say
     make_single(app(lab, "rg2"), say)
     with Watch(FARSHORE, lab.config, say) as watch:
-        say.wait("the observer keeps it", lambda: is_kept(app(lab, "rg2"), "streams", account="APP", stream="SOLO"), 40)
         lose(lab, say, watch)
     fail_over(lab, say, [("APP", "SOLO")])
     say.check(check_plan(lab, say, "READY", 1)["way"] == "without-meta", "each alone is no way for it")

@@ -3,7 +3,6 @@
 Its lock, what its observer knew of the dead, and the journal's copy must have moved with the mirrors. Who acts is a
 process that has seen nothing of it.
 """
-import base64
 
 from failover_loss import Load, account, wait_down
 from failover_scene import Run
@@ -33,16 +32,6 @@ def own(scene):
     return {name: (info["cluster"]["name"], info["created"]) for name, info in infos.items()}
 
 
-def is_observed(scene):
-    """Has an observer written down the streams that take the writes now, with their configs, and their consumers?"""
-    for key in ("streams", "consumers"):
-        told = scene.ask("STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key}, region="rg1")
-        lines = base64.b64decode(told["message"]["data"]).decode().splitlines()
-        if not all(any('"stream":"%s"' % name in line and '"raw":"{' in line for line in lines) for name in HEIRS):
-            return False
-    return True
-
-
 def is_behind(scene):
     """Do the mirrors lack some of what was acknowledged?"""
     had, have = scene.lab.leading("rg1"), scene.lab.leading("rg2")
@@ -58,7 +47,7 @@ def play(scene):
                     "its own streams have followed, and are the same: %s" % own(scene))
     scene.say.wait("all consumers are at work again", lambda: all(
         any(consumer.of(name) for name in HEIRS) for consumer in load.consumers.values()), 30)
-    scene.say.wait("an observer knows them", lambda: is_observed(scene), 30)
+    scene.lab.wait_until_saved()
     scene.lab.fault("cut", "rg1-rg2")
     scene.say.wait("the mirrors lack what comes now", lambda: is_behind(scene), 20)
     scene.lab.fault("kill", "rg2")

@@ -42,7 +42,7 @@ class Moves(Streams):
 def begin(scene, count):
     streams = Moves(scene)
     streams.prepare("X%04d" % number for number in range(1, count + 1))
-    scene.wait_observed()
+    scene.lab.wait_until_saved()
     return streams
 
 

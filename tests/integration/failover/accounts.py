@@ -6,7 +6,6 @@ the configuration. The operator's users may not publish to $SYS.REQ.USER.INFO.
 
 Usage: accounts.py FARSHORE
 """
-import base64
 import json
 import os
 import sys
@@ -102,12 +101,7 @@ def main():
         nats.fill()
         good, blind = nats.write_config("good", []), nats.write_config("blind", [CONNZ])
         nats.spawn("observe", config=good)
-
-        def has_configs():
-            reply = nats.api("first", "west", "STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.streams"})
-            return base64.b64decode(reply["message"]["data"]).count(b"max_consumers") == 3
-
-        retry("the observer's copy of all three configurations", has_configs)
+        nats.wait_until_saved()
         nats.lose("east")
         fail_over(nats, good, blind)
 

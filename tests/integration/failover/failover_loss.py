@@ -64,7 +64,7 @@ def wait_observed(scene, load):
     """Load for so long that the observer has written the consumers down while they were at work."""
     scene.say.wait("all consumers are at work", lambda: all(
         len(consumer.deliveries) > RATE for consumer in load.consumers.values()), 30)
-    scene.wait_observed()
+    scene.lab.wait_until_saved()
 
 
 def wait_down(scene, region="rg1"):

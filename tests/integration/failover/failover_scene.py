@@ -177,17 +177,6 @@ class Scene:
             time.sleep(0.1)
         return condition()
 
-    def wait_observed(self):
-        """Until the observer has asked for everything once more, and written it down: every 10 s."""
-        times = []
-
-        def is_written():
-            last = self.ask("STREAM.INFO.KV_FARSHORE_STATE")["state"]["last_seq"]
-            if not times or last > times[-1][1]:
-                times.append((time.monotonic(), last))
-            return len(times) > 2 and times[-1][0] - times[1][0] > 8
-        self.say.wait("the observer has written down what is there", is_written, 60)
-
     def plan(self, *words):
         done = subprocess.run([self.farshore, "--config", self.config, "plan", *words, "--json"], check=False,
                               env=self.environment, capture_output=True, text=True, timeout=60 * SLOWER)

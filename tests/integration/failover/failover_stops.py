@@ -171,7 +171,7 @@ def dead_streams(scene, count, *more):
     """The lab's extra streams, and more by name."""
     streams = Streams(scene)
     streams.prepare([*("X%04d" % number for number in range(1, count + 1)), *more])
-    scene.wait_observed()
+    scene.lab.wait_until_saved()
     scene.lab.fault("kill", "rg1")
     wait_down(scene)
     return streams

@@ -116,17 +116,6 @@ def streams(pairs):
     return [word for pair in pairs for word in pair.streams_option()]
 
 
-def wait_until_observed(deployment):
-    """The observer has stored what a plan needs once east is dead: it writes every 10 s."""
-    def last_seq():
-        return deployment.api(PAIRS[0], "STREAM.INFO.KV_FARSHORE_STATE")["state"]["last_seq"]
-    retry("the observer's first write", last_seq)
-    until = time.monotonic() + 12 * SLOWER
-    retry("12 s of the observer's writes", lambda: time.monotonic() > until)
-    seen = last_seq()
-    retry("one more write of the observer", lambda: last_seq() > seen)
-
-
 def check_refusals(deployment):
     done = deployment.cluster.farshore("plan", "switchover", "--streams", "R&D")
     expect("an ambiguous name lists its candidates", done.returncode == 3 and f"{RD}/R&D, {OPS}/R&D" in done.stdout,
@@ -205,7 +194,7 @@ def main():
             raise SystemExit(f"farshore setup failed:\n{done.stdout}{done.stderr}")
         cluster.spawn("observe")
         check_refusals(deployment)
-        wait_until_observed(deployment)
+        cluster.wait_until_saved()
         lose_east(deployment)
         fail_over(deployment)
         promote_by_sources(deployment)

@@ -43,7 +43,7 @@ def lose_east(site):
     for name in site.origins:
         site.publish(name.lower() + ".new", ["first"], "east")
     site.wait_until_mirrored()
-    site.wait_until_observed()
+    site.wait_until_saved()
     site.lose("east")
 
 

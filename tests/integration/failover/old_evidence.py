@@ -3,7 +3,6 @@
 
 usage: old_evidence.py FARSHORE
 """
-import base64
 import json
 import os
 import subprocess
@@ -38,10 +37,6 @@ class Site(Night):
             plan = self.farshore("plan", *words)
             return plan if plan.returncode in (0, 1) else print(plan.stdout[:600], flush=True)
         return self.paste(retry("a plan of " + words[0], planned))
-
-    def read_state(self, key):
-        reply = self.call("STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
-        return base64.b64decode(reply["message"].get("data", ""))
 
     def status(self):
         return json.loads(self.farshore("status", "--json").stdout)
@@ -100,7 +95,7 @@ def dead_observer():
         check("setup creates the buckets", nats.farshore("setup", "--yes").returncode == 0)
         with subprocess.Popen([FARSHORE, "--config", nats.config, "observe"], env=nats.env, stdout=subprocess.DEVNULL) as observer:
             try:
-                retry("the saved consumers", lambda: b"deleted" in nats.read_state("consumers"))
+                nats.wait_until_saved("deleted")
             finally:
                 observer.kill()
         nats.update("ORDERS", max_msgs=100, subjects=["orders.>", "refunds.>"])

@@ -112,11 +112,6 @@ def kept(client, key):
     return [json.loads(line) for line in base64.b64decode(answer["message"]["data"]).decode().splitlines()]
 
 
-def is_kept(client, key, **members):
-    """Does the observer's bucket hold a record with these members, and its raw JSON?"""
-    return any(line.get("raw") and members.items() <= line.items() for line in kept(client, key))
-
-
 def is_kept_end(client, account, stream):
     """Did a keeper say where it ended?"""
     return any(line["type"] == "stream_end" and (line["account"], line["stream"]) == (account, stream)
@@ -124,11 +119,7 @@ def is_kept_end(client, account, stream):
 
 
 def lose(lab, say, watch):
-    client = app(lab, "rg2")
-    say.wait("the observer keeps what rg1 holds", lambda: all(
-        is_kept(client, "streams", account=account, stream=stream) for account, stream in lab.origins()), 30)
-    # It saves its first sample at once, but only the second gives a write rate, and so a bound of the loss.
-    time.sleep(max(0, kept(client, "streams")[0]["started_ns"] / 10**9 + 4 - time.time()))
+    lab.wait_until_saved()
     watch.wait("it has seen the streams", lambda line: line["mirrors"] and all(
         row["origin_region"] == "rg1" and row["state"] == "CAUGHT UP" for row in line["mirrors"]), 30)
     lab.fault("kill", "rg1")

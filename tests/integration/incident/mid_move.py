@@ -89,7 +89,7 @@ def prepare(site, verb, written):
     site.publish(LARGE.lower() + ".large", ["x" * LARGE_BYTES] * LARGE_MESSAGES, "east")
     write_to_all(site, written, "east")
     site.wait_until_mirrored()
-    site.wait_until_observed()
+    site.wait_until_saved()
     if verb == "failback":
         site.lose("east")
         site.machine().follow_next(FAILED_OVER)

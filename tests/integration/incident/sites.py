@@ -2,7 +2,6 @@
 
 A site knows its topology: where applications connect, how replication is cut, and how a region returns.
 """
-import base64
 import contextlib
 import glob
 import json
@@ -162,14 +161,6 @@ class Site(Incident):
 
     def stores(self, region):
         return [os.path.join(self.dir, name) for name in self.regions[region]]
-
-    def wait_for_ack_floors(self, entries):
-        """Waits until the observer has stored a floor above 0 for each consumer that runs."""
-        def count():
-            message = self.read("STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.consumers"})["message"]
-            return len(re.findall(rb'"ack_seq":[1-9]', base64.b64decode(message["data"])))
-        wanted = sum(len(entry["consumers"]) - len(entry["offline"]) for entry in entries)
-        retry("the observer's copy of the ack floors", lambda: count() >= wanted)
 
     def find_stream(self, name, _region):
         return self.read("STREAM.INFO." + name)

@@ -168,11 +168,6 @@ class Story:
             sys.exit("\n".join([f"AUDIT FAILED {stage}:", *problems]))
         return evidence
 
-    def wait_until_observed(self):
-        entries = self.site.streams + self.tenants.in_state("live")
-        self.site.wait_until_observed(*(name for entry in entries for name in (entry["name"], *entry["consumers"])), *self.site.sourcing)
-        self.site.wait_for_ack_floors(entries)
-
     def begin(self):
         """The applications start, and have an ordinary day."""
         site = self.site
@@ -210,7 +205,7 @@ class Story:
         self.tenants.wait_until_mirrored("east")
         if self.schedule.topology == "gateways":
             site.move_meta_leader(self.schedule.meta_leader)
-        self.wait_until_observed()
+        site.wait_until_saved()
         if self.tenants.entries and self.schedule.topology == "domains":
             site.machine().farshore("check")  # the scheduled one, which verifies the link for the new subjects
         if self.schedule.large:

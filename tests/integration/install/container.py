@@ -64,7 +64,7 @@ def observer(folder):
         return image.command(None if words == ["observe"] else words, mounts=site.mounts)
 
     with ConfinedSite(command, image.config["User"], origins=ORDERS) as site:
-        site.wait_until_observed()
+        site.wait_until_saved()
         check("/healthz responds", retry("/healthz", lambda: get("/healthz")))
         retry("the mirror in /metrics", lambda: "ORDERS_MIRROR" in get("/metrics"))
         pid = main_pid(site.observer)
@@ -103,7 +103,7 @@ def console(folder):
     with ConfinedSite(lambda site, words: image.command(words, mounts=site.mounts, user=USER), origins=ORDERS) as site:
         site.publish("orders.old", range(10), "east")
         site.wait_until_mirrored()
-        site.wait_until_observed()
+        site.wait_until_saved()
         with Window(site.dir, "container", manuals_command(image, site)) as window:
             window.check_drawing("regions are OK for 00:(0[6-9]|[1-5])")  # enough samples to know the loss
             site.lose("east")

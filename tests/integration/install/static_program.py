@@ -163,8 +163,7 @@ def fail_over(arch, files, operator):
     with ConfinedSite(lambda site, words: alone(words, files, site.mounts, arch=arch)) as site:
         apps = site.start_apps("a")
         apps.wait_until_working()
-        site.wait_until_observed()
-        site.wait_for_ack_floors()
+        site.wait_until_saved()
         apps.process.send_signal(signal.SIGSTOP)  # the audit allows no unreplicated message
         site.wait_until_mirrored()
         site.lose("east")

@@ -204,7 +204,7 @@ def copy(program):
         bodies = [base64.b64encode(os.urandom(MESSAGE_BYTES)).decode() for _ in range(MESSAGES)]
         site.publish("orders.old", bodies, "east")
         site.wait_until_mirrored()
-        site.wait_until_observed()
+        site.wait_until_saved()
         site.lose("east")
         try:
             result = site.act("failover", waive=["G33:*"], retry_on=AFTER_LOSS)

@@ -100,7 +100,7 @@ def a_failover_that_renames(farshore):
     """East returns through its gate. The fenced origin keeps its messages, and the clients that still name it."""
     with Deployment(farshore, origins={name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS")}, has_tails=False, keeps_names=False) as site:
         site.add_consumer("ORDERS", "pusher", deliver_subject="deliver.pusher")
-        site.wait_until_observed("pusher")
+        site.wait_until_saved("pusher")
         strand(site)
         site.finish("failover", waive=["G4"], retry_on=AFTER_LOSS + AFTER_RESTART)
         line = wait_anew(site, "NEXT offers reclaim", lambda line: line["next"]["step"] == "reclaim")
@@ -155,7 +155,7 @@ def a_failover_that_keeps_names(farshore):
     with Deployment(farshore, origins=ORDERS) as site:
         site.publish("orders.new", range(20))
         site.wait_until_mirrored()
-        site.wait_until_observed()
+        site.wait_until_saved()
         watcher = Watcher(site)
         site.lose("east")
         site.finish("failover", retry_on=AFTER_LOSS)
@@ -196,7 +196,7 @@ def a_failover_that_keeps_names(farshore):
                      lambda line: not alarms(line) and not states(line) and line["mirrors"][0]["origin_region"] == "east")
         check("the failback did not raise MOVED", not any(row[0] == "MOVED" for line in watcher.lines() for row in alarms(line)))
         site.start_observer()
-        site.wait_until_observed()
+        site.wait_until_saved()
         watcher.wait("the new mirror catches up", is_healthy)
         check_moves(site, watcher)
 
@@ -243,7 +243,7 @@ def a_return_without_a_gate(farshore):
     with Deployment(farshore, servers=2, origins=origins) as site:
         site.publish("orders.new", range(20))
         site.wait_until_mirrored()
-        site.wait_until_observed()
+        site.wait_until_saved()
         site.lose("east")
         site.finish("failover", retry_on=AFTER_LOSS)
         watcher = Watcher(site)

@@ -11,7 +11,6 @@ import contextlib
 import itertools
 import json
 import pathlib
-import re
 import signal
 import ssl
 import sys
@@ -77,17 +76,14 @@ class Site(Incident):
 
     def __init__(self, farshore, stop_at, origins, consumers):
         super().__init__(farshore, stop_at, servers=2, origins=origins, consumers=consumers, has_tails=False)
-        self.pull_loops, self.floors = 0, 0  # the cases count the inboxes and the ack floors that the observer must store
+        self.pull_loops = 0  # the cases count the inboxes that the observer must store
 
     def fill_bulk(self, stream, subject):
         self.fill(subject, BULK, BULK_BYTES)
         retry(f"the mirror of {stream}", lambda: self.info(stream + "_MIRROR")["state"]["last_seq"] >= BULK)
 
     def lose_east(self):
-        def count_floors():
-            return len(re.findall(r'"ack_seq": [1-9]', json.dumps(self.stored_lines("consumers"))))
-        self.wait_until_observed()
-        retry("the observer's copy of the ack floors", lambda: count_floors() >= self.floors)
+        self.wait_until_saved()
         lost_ms = time.time() * 1000
         self.lose("east")
         wait_until_inboxes_are_stored(self, self.pull_loops, lost_ms)
@@ -103,11 +99,9 @@ class Shop:
         self.apps = site.start_apps(stream, ["publish:" + self.subject, self.worker, *more])
         self.apps.wait_until_working()
         site.pull_loops += 1
-        site.floors += 1 + len(more)
 
     def start_puller(self):
         self.site.pull_loops += 1
-        self.site.floors += 1
         return Puller(self.site, self.stream, "single")
 
     def written(self, since):
@@ -159,7 +153,6 @@ def consumers(site):
     site.children.append(python.process)
     python.wait_until_working()
     site.pull_loops += 1
-    site.floors += 1
     puller, others = shop.start_puller(), [(shop.apps, "bound-push:ORDERS:pushed"), (python, "consume:ORDERS:fetcher")]
     yield
     since = time.time()

@@ -96,7 +96,7 @@ def main():
         print("tail mirrors need nats-server 2.10: skipped")
         sys.exit(77)
     with Exporting(sys.argv[1], origins=ORIGINS, keeps_names=False) as site:
-        site.wait_until_observed()
+        site.wait_until_saved()
         with Cases(site, subscribers, exports, stuck_mirror, lame_duck) as cases:
             clients = [attach(site, "east") for _ in range(100)]  # in lame duck mode, the server closes one a second
             site.running["east-n1"].send_signal(signal.SIGUSR2)

@@ -136,8 +136,8 @@ def main(farshore, outage_s=0):
     with Deployment(farshore, servers=2, origins={name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS", "OBJ_FILES")}) as site:
         all_apps = start_all(site, libraries)
         wait_until_all_work(all_apps, "at the start")
-        site.wait_until_observed(*(client.rpartition(":")[2] for apps in all_apps.values() for client in apps.clients
-                                   if ":ORDERS:" in client))
+        site.wait_until_saved(*(client.rpartition(":")[2] for apps in all_apps.values() for client in apps.clients
+                                if ":ORDERS:" in client))
         lost = time.time()
         site.lose("east")
         dead = time.time()

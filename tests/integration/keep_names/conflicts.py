@@ -53,7 +53,7 @@ def texts(site, stream):
 @contextlib.contextmanager
 def unlinked(site):
     """As unreplicated(), across JetStream domains."""
-    site.wait_until_observed()
+    site.wait_until_saved()
     site.stall_link()
     yield
     site.lose("east")

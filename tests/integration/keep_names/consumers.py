@@ -3,13 +3,11 @@
 
 Usage: consumers.py FARSHORE
 """
-import base64
 import collections
 import datetime
 import sys
-import time
 
-from checks import check, retry
+from checks import check
 from deployment import ACCOUNT, Deployment
 from guards import AFTER_LOSS
 from matrix_client import Connection
@@ -121,14 +119,7 @@ def main():
     with Deployment(sys.argv[1], servers=2, origins={name: {"subjects": [name + ".>"]} for name in tables}) as site:
         before = {stream: prepare(site, stream, rows) for stream, rows in tables.items()}
         site.wait_until_mirrored()
-        time.sleep(1)
-        site.add_consumer("WHOLE", "sentinel")  # a sample that has it has the final positions
-
-        def is_sampled():
-            reply = site.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.consumers"})
-            return b"sentinel" in base64.b64decode(reply.get("message", {}).get("data", ""))
-        retry("the observer's copy of the positions", is_sampled)
-        site.wait_until_observed()
+        site.wait_until_saved()
         site.lose("east")
         guards = site.plan("failover", retry_on=AFTER_LOSS)["guards"]
         warnings = [guard["text"] for guard in guards if guard["id"] == "G25" and guard["state"] == "WARN"]

@@ -1,8 +1,7 @@
 """A deployment whose stream DEVICES has many consumers. Each has two messages of its own: dN has N + 1 and count + N + 1."""
-import base64
 import json
 
-from checks import check, retry
+from checks import check
 from deployment import ACCOUNT, Deployment
 
 WINDOW = 128  # requests in flight
@@ -39,7 +38,7 @@ class Crowd(Deployment):
     def __init__(self, farshore, count, has_acks=True, **options):
         self.count, self.has_acks = count, has_acks
         super().__init__(farshore, origins={"DEVICES": {"subjects": ["devices.>"], "max_consumers": 2 * count}}, **options)
-        retry("the observer's copy of the positions", self.is_sampled, 120)
+        self.wait_until_saved()
 
     def add_pair(self, name, config, _consumers):
         self.add_stream(ACCOUNT, "east", name, **config)
@@ -53,10 +52,6 @@ class Crowd(Deployment):
             pipeline(client, [(ack, None) for ack, _ in messages])
         client.close()
         self.wait_until_mirrored()
-
-    def is_sampled(self):
-        reply = self.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.consumers"})
-        return b"DEVICES" in base64.b64decode(reply.get("message", {}).get("data", ""))
 
     def check_positions(self, stream):
         client = self.client(ACCOUNT, "west")

@@ -187,7 +187,7 @@ def main():
         for name in WORKED:
             site.take(name, ACKED, "east")
         site.add_consumer("LIFTED", "sentinel")  # a sample that has it has the final positions
-        site.wait_until_observed("sentinel")
+        site.wait_until_saved("sentinel")
         site.lose("east")
         for situation in (lifted_fence, reserved_subjects, early_promotion, early_promotion_of_a_queue, consumer_during_the_copy,
                           consumer_created_first, newer_config, bucket_keeps_its_name, interest_before_the_consumer):

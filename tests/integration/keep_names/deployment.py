@@ -2,19 +2,17 @@
 
     with Deployment(farshore, servers=3) as site:       # streams, mirrors, tail mirrors, buckets and an observer
         apps = site.start_apps("a")
-        site.wait_until_observed()
+        site.wait_until_saved()
         site.lose("east")
         done = site.act("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS)
         apps.wait_until_working()
         site.audit(apps)
 """
 import base64
-import datetime
 import functools
 import glob
 import json
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -213,52 +211,10 @@ class Deployment(Testbed):
             last = self.info(name)["state"]["last_seq"]
             retry(f"the mirror of {name}", lambda name=name, last=last: self.info(name + "_MIRROR")["state"]["last_seq"] >= last)
 
-    def wait_until_observed(self, *texts):
-        """Waits until the observer has stored each origin's config, and all these texts."""
-        def stored():
-            text = ""
-            for key in ("streams", "consumers"):
-                reply = self.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
-                text += base64.b64decode(reply.get("message", {}).get("data", "")).decode()
-            durables = [client.rpartition(":")[2] for name in self.origins for client in CLIENTS.get(name, ()) if "consume:" in client]
-            subjects = [config["subjects"][0].rstrip(">") for config in self.origins.values()]
-            return all(wanted in text for wanted in (*subjects, *durables, *texts))
-        retry("the observer's copy of the configs", stored)
-        self.wait_for_write_rates()
-
-    def wait_for_write_rates(self):
-        """Only an origin's second sample gives a write rate, and so a bound of the loss.
-
-        The observer keeps an origin's samples once it has seen the mirror, and saves the first one at once."""
-        def first_samples():
-            lines = self.stored_lines("streams")
-            return late <= {line["stream"] for line in lines if line.get("samples")} and lines[0]
-
-        started_ns = retry("the observer's start time", lambda: self.stored_lines("streams"))[0]["started_ns"]
-        late = {row["config"]["mirror"]["name"] for row in self.request("$JS.API.STREAM.LIST").get("streams") or ()
-                if "mirror" in row["config"] and datetime.datetime.fromisoformat(row["created"]).timestamp() * 1e9 > started_ns}
-        late &= set(self.origins)
-        head = retry("the observer's samples of the origins with new mirrors", first_samples)
-        if late or head["at_ns"] - started_ns < 3 * 10**9:
-            time.sleep(max(0, head["at_ns"] / 10**9 + 2 - time.time()))
-
     def stored_lines(self, key):
         """The events that the observer has stored under this key."""
         reply = self.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
         return [json.loads(line) for line in base64.b64decode(reply.get("message", {}).get("data", "")).splitlines()]
-
-    def wait_until_saving(self):
-        """Waits until the observer writes again, after its bucket was down."""
-        saved = self.info("KV_FARSHORE_STATE")["state"]["last_seq"]
-        retry("the observer's next writes", lambda: self.info("KV_FARSHORE_STATE")["state"]["last_seq"] > saved + 2)
-
-    def wait_for_ack_floors(self):
-        """Waits until the observer has stored an ack floor above 0 for each consumer."""
-        def stored():
-            reply = self.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.consumers"})
-            text = base64.b64decode(reply.get("message", {}).get("data", "")).decode()
-            return 0 < len(re.findall(r'"ack_seq":[1-9]', text)) == text.count("durable_name")
-        retry("the observer's copy of the ack floors", stored)
 
     def forget_meta_state(self, region):
         """As `plan return` prescribes for one replica. Otherwise the old consumers can end the applications' Consume."""

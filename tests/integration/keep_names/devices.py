@@ -58,7 +58,7 @@ def check_leads_to_go(site):
             raise ApiError(done.stdout)
         return True
     retry("check to say GO after its fix", is_go, 40)
-    site.wait_until_observed("$MQTT.msgs.alerts", "$MQTT.msgs.late", "$MQTT_rmsgs_")
+    site.wait_until_saved("$MQTT.msgs.alerts", "$MQTT.msgs.late", "$MQTT_rmsgs_")
     yield
     yield
     check_devices(site, "west-n1", "failover")
@@ -86,7 +86,7 @@ def probes(farshore):
     """A subscriber to all topics comes between the observer's searches, behind a gateway, and stays for a switchover."""
     with Site(farshore, servers=1) as site:
         add_devices(site)
-        site.wait_until_observed("$MQTT_rmsgs_")
+        site.wait_until_saved("$MQTT_rmsgs_")
         with site.device("west-n1", "all") as device:
             device.subscribe("#")
             check("the observer sends no probe", not (found := find_probes(device, 12)), found)

@@ -64,7 +64,6 @@ def main(farshore):
         sys.exit(77)
     with FarDeployment(farshore, servers=3, origins={"ORDERS": ORIGINS["ORDERS"]}) as site:
         apps = start(site, [LOOP])
-        site.wait_for_ack_floors()
         site.set_distance(operator=ROUND_TRIP_S)
         lost_ms = time.time() * 1000
         site.lose("east")

@@ -154,7 +154,7 @@ def failover_and_failback(farshore):
         else:
             check("prepared edges need no waiver, but are not checked", (found["result"], found["check"]) == ("GO", "NOT_CHECKED"), found)
         site.wait_until_mirrored()
-        site.wait_until_observed()
+        site.wait_until_saved()
         site.lose("east")
         restart_observer(site)  # the new one never saw east
         plan = json.dumps(site.plan("failover", retry_on=AFTER_LOSS)["guards"])

@@ -58,17 +58,6 @@ def move_own_streams(site, region):
               and len(cluster["replicas"]) == 2)
 
 
-def wait_for_current_copy(site):
-    """A move interrupts the observer's writes and their mirror, and G7 trusts no state that is over about 10 s old."""
-    def last_copied():
-        """The copy sources the state, so it has sequences of its own."""
-        name = "FARSHORE_STATE_COPY_west"
-        message = site.ask("STREAM.MSG.GET." + name, {"seq": site.info(name)["state"]["last_seq"]})["message"]
-        return int(base64.b64decode(message["hdrs"]).partition(b"Nats-Stream-Source:")[2].split()[1])
-    moved_at = site.info("KV_FARSHORE_STATE")["state"]["last_seq"]
-    retry("a write after the move in the state's copy", lambda: last_copied() > moved_at)
-
-
 def lose_own_streams(site):
     """They die with the origins. The failover restores them, and the failback completes both regions again."""
     machine = site.machine()
@@ -77,9 +66,8 @@ def lose_own_streams(site):
     deployment, before = deployment_of(machine), journal(site)
     move_own_streams(site, "east")
     site.wait_until_mirrored()
-    site.wait_until_observed()
     check_buckets(site, "with a lock and copies in each region")
-    wait_for_current_copy(site)
+    site.wait_until_saved()  # G7 trusts no state that is over about 10 s old
     site.kill_observer()  # so the plan has only the state's copy
     site.kill("east")
     run = machine.begin("failover", retry_on=(*guards.AFTER_LOSS, "G6"))
@@ -135,7 +123,7 @@ def migrate(site):
 def brief_silence(site):
     """A region is silent for so long that a run deletes its lock stream, and returns before the run ends."""
     site.wait_until_mirrored()
-    site.wait_until_observed()
+    site.wait_until_saved()
     hold, before = Hold(site, "leader"), site.regional_names()
     run = move_leader(site, site.machine(), hold)
     site.kill("east")
@@ -150,7 +138,7 @@ def brief_silence(site):
 def exclude(site):
     """A holder outlives either lock stream, and one that was frozen cannot act again."""
     site.wait_until_mirrored()
-    site.wait_until_observed()
+    site.wait_until_saved()
     first, second, hold = site.machine(), site.machine(), Hold(site, "leader")
     run = move_leader(site, first, hold)
     site.kill("east")
@@ -172,7 +160,7 @@ def exclude(site):
 def late_server(site):
     """A server of the old region is silent for a few seconds of a switchover."""
     site.wait_until_mirrored()
-    site.wait_until_observed()
+    site.wait_until_saved()
     hold = Hold(site, "move-copy.ORDERS")
     run = site.machine().begin("switchover", hold=hold)
     meta_leader = site.wait_for_meta_leader()

@@ -84,7 +84,7 @@ def add_unmirrored(site, names):
     site.add_consumer("JOBS", "runner")
     if "NEWS" in names:
         site.add_consumer("NEWS", "late", deliver_policy="new", deliver_subject="late")
-    site.wait_until_observed("runner", "team", *(["late"] if "NEWS" in names else []))
+    site.wait_until_saved("runner", "team", *(["late"] if "NEWS" in names else []))
     return {name: site.definition(name) for name in names}
 
 
@@ -201,7 +201,7 @@ def mqtt(farshore, _stop_at):
         check("coverage is STOP until the loss is accepted", (found := site.coverage())["result"] == "STOP", found)
         site.add_settings(objectives={"accept_loss": [ACCOUNT + "/$MQTT_msgs"]})
         check("and then it is GO", (found := site.coverage())["result"] == "GO", found)
-        site.wait_until_observed("$MQTT.msgs.alerts", "$MQTT_rmsgs_")
+        site.wait_until_saved("$MQTT.msgs.alerts", "$MQTT_rmsgs_")
         site.observer.terminate()
         site.observer.wait()
         with site.device("east-n1", "latecomer") as latecomer:  # no sample has its consumer

@@ -113,8 +113,7 @@ def ledger(farshore):
         before = len(book.acknowledged)
         book.publish(("orders.new", "bills.open", "bills.paid", "logs.line"), "east")
         book.audit("without the origins' mirrors", holds={**HOLDS, **{name + "_MIRROR": HOLDS[name] for name in FAN_INS}})
-        site.wait_until_observed("reader")
-        time.sleep(3)  # for the observer's next sample
+        site.wait_until_saved("reader")
         site.kill("east")
         site.launch(CUT_OFF)
         site.wait_for_meta_leader()

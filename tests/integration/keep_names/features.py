@@ -99,7 +99,7 @@ def main(farshore):
     with Deployment(farshore, origins={"FEED": {"subjects": ["feed"]}}) as site, Cases(site, counters, announced) as cases:
         done = site.farshore("setup", "--mirrors", "--tail-mirrors", "--yes")
         check("setup mirrors the new streams", done.returncode == 0, done)
-        site.wait_until_observed("billing", "status")
+        site.wait_until_saved("billing", "status")
         cases.resume()
         with unreplicated(site):
             cases.resume()

@@ -76,18 +76,11 @@ def freeze_east(site):
     return servers
 
 
-def wait_for_saved_state(site):
-    """The observer could not save while its bucket was down. Until it has saved again, a plan calls the configs outdated."""
-    since_ns = time.time_ns()
-    for key in ("streams", "servers"):
-        retry(f"the observer's next copy of the {key}", lambda key=key: (lines := site.stored_lines(key)) and lines[0]["at_ns"] > since_ns)
-
-
 @contextlib.contextmanager
 def unreplicated(site):
     """West is down while the block writes to east. East is then killed, unless the block has frozen it."""
     site.wait_until_mirrored()
-    site.wait_until_observed()
+    site.wait_until_saved()
     site.lose("west")
     yield
     if EAST in site.running:
@@ -95,7 +88,7 @@ def unreplicated(site):
         site.kill("east")
     site.start("west")
     site.wait_for_meta_leader()
-    wait_for_saved_state(site)
+    site.wait_until_saved()
 
 
 def strand(site):
@@ -203,7 +196,7 @@ def check_cold_start(site):
           "has a mirror in another" in outputs["west-n1"] and "no stream of this server was superseded" in outputs[EAST], outputs)
     site.wait_for_meta_leader()
     check_tail(site)
-    wait_for_saved_state(site)
+    site.wait_until_saved()
 
 
 def store_unchanged(farshore):
@@ -258,7 +251,7 @@ def two_outages(farshore):
         site.start("east")
         site.wait_for_meta_leader()
         retry("two healthy regions", lambda: {row["verdict"] for row in site.json("status")["regions"]} == {"OK"})
-        site.wait_until_saving()
+        site.wait_until_saved()
         site.lose("east")
         fail_over_and_back(site)
 
@@ -351,8 +344,7 @@ def check_in_memory(site):
     site.add_pair("CACHE", {"subjects": ["cache.>"], "storage": "memory"}, {})
     site.publish("cache.a", ["first"], "east")
     retry("the mirror of CACHE", lambda: site.payloads("CACHE_MIRROR"))
-    site.wait_until_observed("cache.")
-    site.wait_until_saving()
+    site.wait_until_saved("cache.")
     site.lose("east")
     fail_over(site, "--streams", "CACHE")
     pass_gates(site)

@@ -73,7 +73,7 @@ class Site(Deployment):
 
     def strand(self, pod, number):
         """East alone stores a message, its server gets the signal, and west takes over."""
-        self.wait_until_observed()
+        self.wait_until_saved()
         self.lose("west")
         self.publish("orders.new", ["stranded"], "east")
         time.sleep(2)  # for the observer's next sample
@@ -81,7 +81,7 @@ class Site(Deployment):
         del self.running[NAME]
         self.start("west")
         self.wait_for_meta_leader()
-        self.wait_until_saving()
+        self.wait_until_saved()
         self.finish("failover", waive=["G4", "G33:ORDERS"], retry_on=[*AFTER_LOSS, *AFTER_RESTART])
 
     def check_return(self, pod):
@@ -172,7 +172,7 @@ def observer(farshore, image):
             wait_for_port(port)
             opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
             retry("the liveness probe", lambda: opener.open(f"http://127.0.0.1:{port}/healthz").status == 200)
-            site.wait_until_saving()
+            site.wait_until_saved()
             check("the observer saves the state, and records", any(path.is_file() for path in pod.volumes["recordings"].rglob("*")))
             check("and ends on SIGTERM", pod.stop("observer") == 0, pod.log("observer"))
 

@@ -125,7 +125,7 @@ def main():
         check("a tag alone replaces no tail mirror", checks["watchers"]["result"] == checks["tails"]["result"] == "WARN", checks["tails"])
         check("nor does it in setup", "is optional" not in (text := site.farshore("setup").stdout), text)
         check_watchers(site)
-        site.wait_until_observed()
+        site.wait_until_saved()
         site.lose("east")
 
         plan = site.plan("failover", retry_on=AFTER_LOSS)

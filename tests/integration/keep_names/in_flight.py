@@ -102,7 +102,7 @@ def a_repeating_schedule_makes_up_one_firing(site):
     retry("the mirror's start", lambda: site.info("TICK" + site.suffix)["state"]["messages"])
     schedule(site, "TICK", "before", time.time() + 3)
     retry("the first firing", lambda: read(site, "TICK", "tick.due", "east"))
-    site.wait_until_observed("tick.")
+    site.wait_until_saved("tick.")
     yield ["G33:TICK"]
     schedule(site, "TICK", "often", "@every 6s")
     retry("the schedule in the mirror", lambda: read(site, "TICK" + site.suffix, "tick.plan.*", "west") == ["before", "often"], 20)
@@ -124,7 +124,7 @@ def a_repeating_schedule_makes_up_one_firing(site):
 def a_queue_fires_its_delayed_jobs(site):
     site.add_pair("LATER", {"subjects": ["later.>"], "retention": "workqueue", **SCHEDULES},
                   {("LATER", "runner"): {"filter_subject": "later.due"}})
-    site.wait_until_observed("later.due")
+    site.wait_until_saved("later.due")
     yield ["G23:LATER", "G33:LATER"]
     names = [f"job{number}" for number in range(150)]
     due = time.time() + 12
@@ -179,8 +179,7 @@ def declared_consumers_get_their_open_messages(site):
     site.publish("feed.a", range(1, 31), "east")
     for name in (*POLICIES, "looping"):
         check(f"{name} finishes 20 messages", fetch(site, "FEED", name, "east", 20) == list(range(1, 21)))
-    retry("the observer's ack floors",
-          lambda: sum(line.get("ack_seq") == 20 for line in site.stored_lines("consumers")) == len(POLICIES) + 1)
+    site.wait_until_saved()
     yield
     yield
     yield

@@ -111,7 +111,7 @@ def dead_runs(farshore, stop_at):
         for name in origins:
             site.publish(name.lower() + ".new", ["first"], "east")
         site.wait_until_mirrored()
-        site.wait_until_observed("worker")
+        site.wait_until_saved("worker")
         site.lose("east")
         with Cases(site, stalled_copy, aborted_in_the_swap, name_taken_after_the_delete, name_taken_in_the_swap) as cases:
             cases.resume()

@@ -28,7 +28,7 @@ def deploy(farshore, stop_at, *names):
     for name in names:
         site.publish(name.lower() + ".old", range(20), "east")
     site.wait_until_mirrored()
-    site.wait_until_observed()
+    site.wait_until_saved()
     return site
 
 
@@ -90,7 +90,7 @@ def source_dies(farshore, stop_at):
         run = machine.begin("switchover", "--to", "west", waive=["G13", "G37:*"], retry_on=AFTER_MOVE)
         check("the new switchover is DONE", run.code == 0, run.text)
         site.check_goal(SWITCHED)
-        site.wait_until_saving()
+        site.wait_until_saved()
         kill_switchover(site, machine, "east", "TASKS", "move", "intent", retry_on=AFTER_MOVE)
         site.lose("west")
         run = fail_over(site, machine, "west", "east")

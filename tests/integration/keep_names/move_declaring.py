@@ -161,7 +161,7 @@ def check_tags_after_a_killed_run(site):
     mirror = site.info("ORDERS_MIRROR")["config"]
     site.ask("STREAM.UPDATE.ORDERS_MIRROR", {**mirror, "placement": {"cluster": "west", "tags": ["region:west"]}})
     configs = configs_of(site, [*site.origins, "ORDERS_MIRROR", "LOCAL_MIRROR"])
-    site.wait_until_observed()
+    site.wait_until_saved()
     process = start_switchover(site)
     wait_until_moving(site, process)
     process.kill()
@@ -202,7 +202,7 @@ def read_objects(farshore):
     with Deployment(farshore, servers=2, origins={name: ORIGINS[name] for name in ("ORDERS", "OBJ_FILES")}) as site:
         configs, apps = configs_of(site, site.origins), site.start_apps("a")
         apps.wait_until_working()
-        site.wait_until_observed()
+        site.wait_until_saved()
         process = start_switchover(site)
         # As nats.js reads an object: it leaves the ordered consumer to expire.
         reader = {"ack_policy": "none", "num_replicas": 1, "inactive_threshold": 300 * 10**9}

@@ -27,7 +27,7 @@ def in_a_snapshot(farshore, stop_at):
     with Incident(farshore, stop_at, servers=1, origins=streams("ORDERS")) as site:
         site.publish("orders.new", ["first"], "east")
         site.wait_until_mirrored()
-        site.wait_until_observed()
+        site.wait_until_saved()
         site.lose("east")
         first = site.machine()
         run = first.begin("failover", "--recipe", "restore", waive=["G4"], retry_on=AFTER_LOSS, stop=site.killed_at("delete.ORDERS"))
@@ -46,7 +46,7 @@ def refused_failback(farshore, stop_at):
     """A second mirror keeps a work queue from moving, so NEXT names the demote."""
     with Incident(farshore, stop_at, servers=1, origins=streams("JOBS"), has_tails=False) as site:
         machine = site.machine()
-        site.wait_until_observed()
+        site.wait_until_saved()
         site.lose("east")
         machine.follow_next(FAILED_OVER)
         site.add_stream(ACCOUNT, "west", "JOBS_AUDIT", mirror={"name": "JOBS"})
@@ -90,7 +90,7 @@ def deleted_streams(farshore, stop_at):
         machine = site.machine()
         site.publish("orders.new", ["first"], "east")
         site.wait_until_mirrored()
-        site.wait_until_observed()
+        site.wait_until_saved()
         deleted_origin(site, machine)
         deleted_copies(site, machine)
 

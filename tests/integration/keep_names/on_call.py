@@ -461,8 +461,7 @@ class Incident(Deployment):
             self.is_writing.set()
             self.writer = threading.Thread(target=self.write_keys, daemon=True)
             self.writer.start()
-        self.wait_until_observed()
-        self.wait_for_ack_floors()
+        self.wait_until_saved()
         self.remember_configs()
 
     def check_working(self):

@@ -30,7 +30,7 @@ def start(site, loops, regions=("east", "west")):
     apps = Apps(site, "a", [PUBLISHER, *loops], regions=regions)
     site.children.append(apps.process)
     apps.wait_until_working()
-    site.wait_until_observed(*(loop.rpartition(":")[2] for loop in loops))
+    site.wait_until_saved(*(loop.rpartition(":")[2] for loop in loops))
     return apps
 
 
@@ -120,7 +120,7 @@ def failovers(site):
     site.add_pair("LOGS", {"subjects": ["logs.>"]}, {("LOGS", "archiver"): {}})
     # Without a reconnect, the loops repeat their requests 30 s and 60 s after the loss, and the run comes between these.
     apps = start(site, LOOPS, ("west",))
-    site.wait_until_observed("archiver")
+    site.wait_until_saved("archiver")
     site.wait_until_mirrored()
     fail_over(site, LOOPS, "--streams", "ORDERS", waive=["G4"])
     # Consumers that come with the new stream are woken as soon as it exists, and others by the step wake-clients.

@@ -79,7 +79,7 @@ def importers(site):
     site.add_stream("BANK", "west", "MOVED_MIRROR", mirror={"name": "MOVED"})
     yield ["G33:*", "G35:SHOP/ORDERS"]  # from 2.15 on, FOREIGN stores all messages again
     retry("the copies", lambda: site.count("BANK", "MOVED_MIRROR") == site.count("BANK", "SURVIVOR") == 10)
-    site.wait_until_observed("moved")
+    site.wait_until_saved("moved")
     wait_until_in_use(site, *(f"{name}/source ORDERS" for _, _, name in copies))
     yield
     result = yield
@@ -141,7 +141,7 @@ def main(farshore):
     with Shared(farshore, origins=origins) as site, Cases(site, importers, refused, ordered) as cases:
         site.publish("orders.new", range(1, 11), "east")
         site.wait_until_mirrored()
-        site.wait_until_observed()
+        site.wait_until_saved()
         cases.resume()
         site.lose("east")
         cases.resume()

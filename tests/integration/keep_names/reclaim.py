@@ -51,8 +51,7 @@ def start(site):
     """Returns the applications, and the origins' configs."""
     apps = site.start_apps("a")
     apps.wait_until_working()
-    site.wait_until_observed()
-    site.wait_for_ack_floors()
+    site.wait_until_saved()
     return apps, {name: own_config(site, name) for name in site.origins}
 
 
@@ -60,7 +59,7 @@ def strand(site, count, logs=0):
     """Leaves messages in east alone, and kills it. West is down meanwhile, which its mirrors cannot tell from a partition."""
     site.publish("$KV.PREFS.both", ["first"], "east")
     site.wait_until_mirrored()
-    site.wait_until_observed()
+    site.wait_until_saved()
     site.lose("west")
     site.publish("orders.new", [f"tail-{n}" for n in range(count)], "east")
     site.publish("jobs.mail", [f"job-{n}" for n in range(20)], "east")
@@ -237,8 +236,7 @@ def kinds(farshore):
         taken = {key: fetch(site, *key, count) if count else [] for key, (_, count) in consumers.items()}
         taken["LOG_MIRROR", "reader"] = fetch(site, "LOG_MIRROR", "reader", 5)
         configs = {name: own_config(site, name) for name in origins}
-        time.sleep(22)  # two of the observer's samples of consumers
-        site.wait_until_observed('sealed\\":true')
+        site.wait_until_saved('sealed\\":true')
         site.kill("east", TERM)  # after a shutdown, servers refuse to update its streams
         site.wait_for_meta_leader()
         site.finish("failover", waive=["G23:EVENTS", "G23:TASKS", "G33:TASKS"], retry_on=AFTER_LOSS)

@@ -132,7 +132,7 @@ def main():
         site.publish("news.a", [{"n": n} for n in range(20)], "east")
         apps = site.start_apps("a")
         apps.wait_until_working()
-        site.wait_until_observed()
+        site.wait_until_saved()
         passes(site, apps)
         is_cleaned_after_a_kill(site)
         refuses_without_space(site)

@@ -41,7 +41,7 @@ def prepare_outage(site):
     fill(site)
     site.wait_until_mirrored()
     retry("the tail mirrors", lambda: all(site.info(TAIL + name)["state"]["messages"] == len(MESSAGES) for name in site.origins))
-    site.wait_until_observed()
+    site.wait_until_saved()
     site.lose_primary()
 
 

@@ -122,7 +122,7 @@ def erased_data_stays_erased(farshore):
         check_under_load(site)
         site.publish("orders.bob", ["later"], "east")
         await_copies(site)
-        site.wait_until_observed('max_msgs_per_subject\\":2', "AGED", "RING")
+        site.wait_until_saved('max_msgs_per_subject\\":2', "AGED", "RING")
         site.lose("east")
         check("a dead origin's mirror is left alone", site.json("plan", "repair")["returncode"] in (2, 3))
         site.finish("failover", retry_on=AFTER_LOSS)

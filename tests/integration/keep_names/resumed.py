@@ -121,7 +121,7 @@ def fill(site):
         site.publish(config["subjects"][0].replace(">", "key"), MESSAGES, "east")
     site.wait_until_mirrored()
     site.add_consumer("ORDERS00", "sentinel")  # a sample that has it has all the messages
-    site.wait_until_observed("sentinel")
+    site.wait_until_saved("sentinel")
     site.remember_configs()
 
 
@@ -241,7 +241,7 @@ def outage_by_plan(start):
     with start_numbered(start, plain=15, queues=15, buckets=3) as site:
         fill(site)
         site.lose_primary()
-        site.wait_until_saving()
+        site.wait_until_saved()
         stored = {subject: base64.b64decode(site.ask("STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": subject})["message"]["data"])
                   for subject in ("$KV.FARSHORE_STATE.streams", "$KV.FARSHORE_STATE.consumers")}
         kill_each_stream(site, killed := set())

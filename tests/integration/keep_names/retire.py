@@ -45,7 +45,7 @@ def fail_over(site):
     site.publish("scratch.a", ["only in east"], "east")
     site.publish("orders.new", BEFORE, "east")
     site.wait_until_mirrored()
-    site.wait_until_observed("region:east", "SCRATCH")
+    site.wait_until_saved("region:east", "SCRATCH")
     plan = site.json("plan", "retire")
     check("a living region cannot be retired", plan["returncode"] == 2 and "G1" in stops(plan), plan)
     site.lose("east")

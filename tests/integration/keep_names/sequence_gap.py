@@ -80,7 +80,7 @@ def start_readers(site, limit):
     site.children.append(apps.process)
     wait_for(apps, OLD[-1])
     site.wait_until_mirrored()
-    site.wait_until_observed("latecomer")
+    site.wait_until_saved("latecomer")
     wait_until_counted(site, ("KV_LIVE", "FEED"))
     return apps
 
@@ -180,7 +180,7 @@ def play(site, stop_at, lose, limit):
     check_streams(site, "after the failback", "east", len(IDLE) if isinstance(site, Domains) else idle_end)
     check_mirrors(site)
     idle_end = last_seq(site, "KV_IDLE", "east")
-    site.wait_until_observed("latecomer")
+    site.wait_until_saved("latecomer")
     site.lose("east")
     site.finish("failover", waive=WAIVE, retry_on=AFTER_LOSS + AFTER_RESTART)
     check_streams(site, "after a second failover", "west", idle_end)
@@ -214,8 +214,7 @@ def kinds(site):
     site.wait_until_mirrored()
     if "SEALED" in names:
         site.ask("STREAM.UPDATE.SEALED", {**site.info("SEALED", "east")["config"], "sealed": True, "description": "closed"}, "east")
-        site.wait_until_observed("closed")
-    site.wait_until_observed("worker")
+    site.wait_until_saved("worker")
     wait_until_counted(site, names)
     configs = {name: site.info(name, "east")["config"] for name in site.origins}
     yield ["G23:*"]
@@ -246,7 +245,7 @@ def start_time(site):
     for name, config in consumers.items():
         site.add_consumer("KV_SMALL", name, deliver_policy="by_start_time", opt_start_time="2020-01-01T00:00:00Z", **config)
     retry("the bucket's mirror", lambda: last_seq(site, "KV_SMALL") == len(TAIL))
-    site.wait_until_observed(*consumers, "$KV.SMALL.")
+    site.wait_until_saved(*consumers, "$KV.SMALL.")
     yield
     yield
     check("the bucket has a gap", last_seq(site, "KV_SMALL") > 1000, site.info("KV_SMALL"))

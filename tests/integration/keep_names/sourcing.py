@@ -80,7 +80,7 @@ def fail_over(site):
     site.add_importer("BANK", "west", "SURVIVOR")
     publish(site, "east", *["orders.new", "quiet.note"] * 3)
     site.expect_counts("at first", {("BANK", "SURVIVOR"): 3, **{(ACCOUNT, name + "_MIRROR"): 3 for name in (*MOVING, *ORIGINS)}})
-    site.wait_until_observed("purged", "declared")
+    site.wait_until_saved("purged", "declared")
     site.lose("east")
     site.finish("failover", waive=["G33:*"], retry_on=AFTER_LOSS)
     times = site.creation_times("ORDERS")

@@ -41,7 +41,7 @@ class Site(Incident):
         for name in self.origins:
             self.take(name, ACKED, "east")
         self.add_consumer(next(iter(self.origins)), "sentinel")  # a sample that has it has the final positions
-        self.wait_until_observed("sentinel")
+        self.wait_until_saved("sentinel")
         self.lose("east")
 
     def before_the_end(self, stream):

@@ -102,7 +102,7 @@ def fail_over(site, waive=()):
     for name in site.origins:
         site.wait_for_replicas(name + "_MIRROR", "west")
     site.wait_until_mirrored()
-    site.wait_until_observed()
+    site.wait_until_saved()
     versions = site.checks()["versions"]
     expect("check warns that no stream can move", versions["result"] == "WARN" and "cannot move" in str(versions), versions)
     expect_refusal(site, "switchover", site.older)

@@ -79,7 +79,7 @@ def check_serves(scene: Scene, region: str, version: int) -> None:
 def kill_primary(scene: Scene) -> None:
     scene.say.check(held_versions(scene, "--rotate", "rg1") == [2, 1], "the standby's secrets are stale")
     scene.say.check(ready_pods(scene, "rg2") == {"api": 1} and dns_regions(scene) == {"rg1"}, "the standby is idle")
-    scene.wait_observed()
+    scene.lab.wait_until_saved()
     scene.lab.fault("kill", "rg1")
 
 

@@ -141,7 +141,7 @@ def returns_with_primary(site: Site) -> None:
 def in_primary(site: Site) -> None:
     """In a switchover, the old region's NACK keeps running too."""
     set_up(site, PRIMARY)
-    site.wait_observed()
+    site.lab.wait_until_saved()
     site.run("switchover", "--keep-names")
     check_streams(site, STANDBY, 1)
     publish(site, STANDBY, 2)

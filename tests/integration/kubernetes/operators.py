@@ -245,7 +245,7 @@ def failover(scene: Scene) -> None:
     config = pathlib.Path(scene.config)
     config.write_text(config.read_text().replace("\nkubernetes:\n", "\nkubernetes:\n  steps: [freeze, restore, sync, scale, secrets]\n"))
     versions(scene, "--rotate", PRIMARY)
-    scene.wait_observed()
+    scene.lab.wait_until_saved()
     scene.lab.fault("kill", PRIMARY)
     with Watch(scene.farshore, scene.config, scene.say) as watch:
         watch.wait("the primary is DOWN", lambda line: verdict(line, PRIMARY) == "DOWN", 60)

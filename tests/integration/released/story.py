@@ -38,7 +38,7 @@ def fill(site):
     for name in ORIGINS:
         take(site, name, ACKED, "east")
     site.add_consumer("ORDERS", "sentinel")  # a sample that has it has the final positions
-    site.wait_until_observed("sentinel")
+    site.wait_until_saved("sentinel")
 
 
 def identities(site, regions):

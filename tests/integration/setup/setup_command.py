@@ -271,10 +271,10 @@ class Configured(Testbed):
             accounts = accounts.replace(head + tail, f"{head}{jetstream}{tail}      {{user: {user}, password: {user}}}\n")
         return super().server_config(region, name).replace(self.operator.server_config(), "system_account: SYS\n" + accounts)
 
-    def client(self, account, region):
+    def client(self, account, where):
         login = ([ACCOUNTS[account]] if account in ACCOUNTS else
                  ["farshore-operator-farshore", self.env["FARSHORE_OPERATOR_FARSHORE_PASSWORD"]])
-        return Client(self.ports[self.regions[region][0]]["client"], *login, headers=True)
+        return Client(self.ports[self.regions.get(where, [where])[0]]["client"], *login, headers=True)
 
 
 def run(nats, verb, waive=(), retry_on=()):
@@ -287,12 +287,6 @@ def run(nats, verb, waive=(), retry_on=()):
     expect(f"{verb} ends DONE", result["result"] == "DONE", result)
     if result["result"] != "DONE":
         sys.exit(1)
-
-
-def is_saved(nats, key, count):
-    """Has the observer stored that many configs under the key?"""
-    reply = nats.api("FARSHORE", "west", "STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
-    return base64.b64decode(reply["message"]["data"]).count(b'"raw":"{') >= count
 
 
 def stop_keepers(nats):
@@ -368,7 +362,7 @@ def users(keeps_names=False):
             observer = start(nats, "observe", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             wall = start(nats, "wall", "--plain", stdout=log, stderr=log)
             try:
-                retry("the observer's state", lambda: is_saved(nats, "streams", 2) and is_saved(nats, "consumers", 1))
+                nats.wait_until_saved("ORDERS", "IDEAS", "worker", who="FARSHORE")
                 code, out = farshore(nats, "status", "--verbose")
                 expect("status works", code <= 1 and "IDEAS_MIRROR" in out, code, out)
                 checks = {one["id"]: one for one in json.loads(farshore(nats, "check", "--json")[1])["checks"]}

@@ -201,7 +201,7 @@ class Site(Scene):
         self.say.check(last["result"] == "DONE", f"`run {' '.join(words)}` ends DONE: {last}")
 
     def kill_primary(self) -> None:
-        self.wait_observed()
+        self.lab.wait_until_saved()
         self.lab.fault("kill", PRIMARY)
 
     def start_primary(self, start_operator: Callable[[], None]) -> None:

@@ -4,6 +4,7 @@
         site.configure()                                    # writes site.config
         site.add_stream("ORDERS", "east", "ORDERS", subjects=["orders.>"])
         site.client("ORDERS", "east").request("orders.new", {})
+        site.wait_until_saved()                             # if an observer runs
         site.lose("east")
         site.finish("failover", retry_on=AFTER_LOSS)
         site.start("east")
@@ -30,7 +31,8 @@ import urllib.request
 
 import guards
 import parts
-from checks import check, finish, retry
+import saved_state
+from checks import ApiError, check, finish, retry
 from operator_mode import Certificates, Operator, write_context, write_private
 from servers import JetStream, die_with_parent, free_ports, server_path, server_version, wait_for_port
 
@@ -46,6 +48,7 @@ ACCOUNTS = """accounts {
 system_account: SYS
 """
 JOIN_S = 10  # for a server to respond to the meta leader, which sends a heartbeat every second
+IN_FLIGHT_NS = 500_000_000  # the observer dates a sample by its arrival, so an earlier one may have been taken before a call
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -384,13 +387,51 @@ class Testbed:
             east.publish(name.lower() + ".a", count)
             west.wait_for_sequence(name + "_MIRROR", count)
 
-    def observe(self, standby="west"):
-        """Starts an observer, and waits until it has stored what it knows."""
+    # ---- the observer ----
+
+    def observe(self):
+        """Starts an observer, and waits until it has saved the state."""
         child = self.spawn("observe")
-        with self.client("app", standby) as client:
-            retry("the observer's state", lambda: client.info("KV_FARSHORE_STATE")["state"]["messages"] >= 3)
-        time.sleep(3)
+        self.wait_until_saved()
         return child
+
+    def wait_until_saved(self, *texts, who=None):
+        """Waits until the state bucket, and its copy in each other region that responds, have only facts newer than this call.
+
+        These are the servers, applications and workloads, each stream's counts, each origin's config and write rate, and the positions
+        of the durable consumers. It takes up to 20 s: the observer samples every 10 s, and saves every 10 s.
+        The saved streams or consumers must also contain the texts. who reads the bucket: by default its account, or the user app.
+        """
+        since_ns, before = time.time_ns() + IN_FLIGHT_NS, saved_state.take_inventory(self, self.regions)
+        stores = before.stores()
+        if not stores:
+            sys.exit("no server that responds has the state bucket")
+        logins = {account.key: name for name, account in self.accounts.items()} if self.operator else {}
+        for store in stores:
+            self.wait_for_store(store, who or logins.get(store.account, "app"), before, since_ns, texts)
+
+    def wait_for_store(self, store, who, before, since_ns, texts):
+        """One bucket or copy. The servers are listed again only for a new state."""
+        client, known, gaps = None, None, []
+
+        def is_saved():
+            nonlocal client, known, gaps
+            try:
+                client = client or self.client(who, before.servers[store.region][0])
+                state = saved_state.read_state(client, store.name, since_ns)
+            except OSError:
+                client = None
+                raise
+            if state != known:
+                text = json.dumps([state["streams"], state["consumers"]], separators=(",", ":"), ensure_ascii=False)
+                known, gaps = state, [wanted for wanted in texts if wanted not in text]
+                gaps += saved_state.find_gaps(state, saved_state.take_inventory(self, before.servers).shared_with(before), since_ns)
+            if gaps:
+                raise ApiError(f"it lacks {'; '.join(gaps[:5])}")
+            return True
+
+        retry(f"the observer's state in {store.name} in {store.region}", is_saved)
+        client.close()
 
     # ---- farshore ----
 
