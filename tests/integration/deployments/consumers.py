@@ -6,7 +6,7 @@ import time
 import testbed
 from checks import expect, retry
 from guards import findings, state_of
-from servers import KILL
+from servers import KILL, server_version
 from shared import Cases
 from testbed import ACCOUNTS
 
@@ -196,7 +196,7 @@ def messages_are_counted_under_consumer_limits(lab):
 
 
 def resume_after_stalls(lab, result):
-    """While a busy server creates 300 consumers, its mirrors can stall. G27 then stops their streams, as it must."""
+    """While a busy nats-server 2.10 creates 300 consumers, its mirrors can stall. G27 then stops their streams, as it must."""
     for _ in range(10):
         if result["result"] != "STOPPED" or not all("is STALLED" in row["text"] for row in result["unfinished"]):
             break
@@ -210,8 +210,12 @@ def switchover(lab):
     lab.standard()
     with Cases(lab, a_changed_deliver_policy_is_announced, named_consumers_move_with_their_stream, a_long_list_has_every_consumer_once,
                messages_are_counted_under_consumer_limits) as cases:
-        plan = lab.plan("switchover", retry_on=["G27"])
-        result = resume_after_stalls(lab, lab.act("switchover", waive=WAIVE, retry_on=["G27"]))
+        may_stall = server_version()[:2] == (2, 10)
+        retry_on = ["G27"] if may_stall else []
+        plan = lab.plan("switchover", retry_on=retry_on)
+        result = lab.act("switchover", waive=WAIVE, retry_on=retry_on)
+        if may_stall:
+            result = resume_after_stalls(lab, result)
         expect("the switchover is done", result["result"] == "DONE", result)
         cases.resume(plan)
 
