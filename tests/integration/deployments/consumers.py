@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """Consumers that do not fit the promoted stream, that outlive their client without being durable, or that are many."""
-import base64
 import time
 
 import testbed
@@ -57,16 +56,8 @@ def items(report):
 
 
 def observe(lab):
-    """Starts an observer, and waits until it has stored the origins, which it does together with their consumers."""
-    def has_origins():
-        stored = west.must("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.streams"})
-        return b'"raw"' in base64.b64decode(stored["message"]["data"])
-
     lab.move_meta_leader("west")
     lab.observe()
-    west = lab.client("app", "west")
-    retry("the observer's origins", has_origins)
-    time.sleep(1)
 
 
 def lose_east(lab, before=lambda: None):
