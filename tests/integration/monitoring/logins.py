@@ -245,8 +245,9 @@ def saved_rows(place, plain):
                                         ("odd", "user: view, password_file", ODD + "\n", 0o644)):
         path = place.write("windows-" + server, "\ufeff" + content.replace("\n", "\r\n"), mode)
         yield "BOM and CRLF " + server, server, "{%s, view: {%s: %s}}" % (plain[server], keys, path), None
-        path = place.write("powershell-" + server, "", mode)
+        path = place.write("powershell-" + server, "")
         Path(path).write_text(content, "utf-16", newline="\r\n")
+        os.chmod(path, mode)
         yield "UTF-16 " + server, server, "{%s, view: {%s: %s}}" % (plain[server], keys, path), None
     for name in ("ca.pem", "client.pem", "client.key"):
         place.write("windows-" + name, "\ufeff" + Path(place.dir, name).read_text("utf-8").strip().replace("\n", " \r\n"))
