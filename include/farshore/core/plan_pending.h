@@ -12,6 +12,7 @@ struct plan_pending {
     const char *unreported;  /* a region that responds, and whose reports are incomplete; or NULL */
     const char *slow_server; /* a surviving server that has only just fallen silent; or NULL */
     bool needs_verdict;      /* no observer runs, and the old region is silent but not DOWN yet */
+    bool needs_handover;     /* an observer runs, but its last verdict was too old to take over */
     bool needs_leader;    /* no observer runs, and the plan needs a meta leader that is not known */
     bool has_quorum;      /* of the meta group */
     uint32_t unlisted;    /* unseen origins whose configs or consumers the meta leader will list */

@@ -76,6 +76,8 @@ int64_t judge_lag(const struct model *model, const struct mirror_row *row, int64
                   bool *is_at_least);
 int64_t judge_streams_interval(const struct model *model, uint32_t region);
 
+/* True if a handed-over verdict would be taken, and the observer's last one was too old for that. */
+bool judge_awaits_past(const struct model *model, uint32_t region);
 /* A verdict that another process handed over (EVT_PAST). */
 void apply_past(struct model *model, const struct event *any);
 

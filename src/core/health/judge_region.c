@@ -499,6 +499,13 @@ static bool is_judged(const struct region_row *row)
     return row->last_mono_ns != NEVER || (row->verdict != VERDICT_UNKNOWN && !is_only_silent);
 }
 
+bool judge_awaits_past(const struct model *model, uint32_t region)
+{
+    int64_t written_ns = model->observer.mono_ns;
+    return !is_judged(&model->regions[region]) &&
+           (written_ns == NEVER || model_age(model, written_ns) > PAST_FRESH_NS);
+}
+
 void apply_past(struct model *model, const struct event *any)
 {
     const struct evt_past *event = &any->u.past;

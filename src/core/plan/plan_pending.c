@@ -146,6 +146,8 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
         meta.has_quorum == TRI_YES && (meta.leader != NULL || !model_has_system_account(model));
     out->needs_verdict = is_alone && verb_has(plan->verb, VERB_NEEDS_DEATH) &&
                          model->regions[region].verdict != VERDICT_DOWN;
+    out->needs_handover =
+        !is_alone && verb_has(plan->verb, VERB_NEEDS_DEATH) && judge_awaits_past(model, region);
     out->needs_leader =
         is_alone && !out->has_quorum && meta.has_quorum != TRI_NO && !has_rescue(plan);
     out->hold_left_ns = verdict.hold_left_ns;

@@ -72,6 +72,9 @@ static unsigned reasons_of(const struct plan_wait *wait, const struct plan_pendi
     if ((pending->needs_streams || pending->unreported != NULL) && waited_ns < SETTLE_NS) {
         return pending->needs_streams ? FOR_STREAMS : FOR_REPORTS;
     }
+    if (pending->needs_handover && !is_asserted && waited_ns < SETTLE_NS) {
+        return FOR_VERDICT;
+    }
     if (pending->needs_verdict && !is_asserted) {
         bool is_holding = pending->hold_left_ns >= 0;
         int64_t most_ns = SETTLE_NS + (is_holding ? wait->config->verdict.hold_ns : 0);

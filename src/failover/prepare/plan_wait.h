@@ -4,6 +4,7 @@
  * `plan` and `run` wait before they make their plan, unless --for says how long to observe:
  *   - until the servers that answer have reported the streams that the plan needs;
  *   - for a surviving server that has only just fallen silent;
+ *   - for a fresh verdict, if the observer's last one was too old to take over;
  *   - without an observer, until the old region's verdict is settled and a meta leader is elected;
  *   - until the meta leader lists the origins whose configs farshore never saw, which a run of
  *     `offline` in another process brings about at once;

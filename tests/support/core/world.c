@@ -138,6 +138,21 @@ void world_begin(struct world *world, unsigned servers)
     assert_non_null(world->model);
 }
 
+void world_begin_unconnected(struct world *world)
+{
+    world_begin(world, 7);
+    model_destroy(world->model);
+    world->model = model_create(alloc_heap(), NULL);
+    assert_non_null(world->model);
+    world_settings(world, NS_PER_S, 10 * NS_PER_S);
+    for (unsigned i = 0; i < 3; i++) {
+        struct event event = {.type = EVT_REGION};
+        event.u.region.region = regions[i];
+        event.u.region.role = (enum region_role)i;
+        world_post(world, &event);
+    }
+}
+
 void world_end(struct world *world)
 {
     model_destroy(world->model);

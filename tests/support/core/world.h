@@ -54,6 +54,8 @@ struct world {
 
 void world_begin(struct world *world, unsigned servers);
 void world_begin_with(struct world *world, unsigned servers, const struct fs_alloc *alloc);
+/* Seven servers, in a process that has just started and has no connection yet. */
+void world_begin_unconnected(struct world *world);
 void world_end(struct world *world);
 
 /* Stamp and apply. */

@@ -336,22 +336,6 @@ static void a_start_in_the_middle_of_an_outage_holds_anew(void **state)
     world_end(&world);
 }
 
-/* Another process, just started: no connection stands yet. */
-static void begin_unconnected(void)
-{
-    world_begin(&world, 7);
-    model_destroy(world.model);
-    world.model = model_create(alloc_heap(), NULL);
-    assert_non_null(world.model);
-    world_settings(&world, NS_PER_S, 10 * NS_PER_S);
-    for (unsigned i = 0; i < 3; i++) {
-        struct event event = {.type = EVT_REGION};
-        event.u.region.region = world_region_name(i * 3);
-        event.u.region.role = (enum region_role)i;
-        world_post(&world, &event);
-    }
-}
-
 static void a_past_that_is_handed_on_spares_the_hold(void **state)
 {
     (void)state;
@@ -367,7 +351,7 @@ static void a_past_that_is_handed_on_spares_the_hold(void **state)
     past.u.past.age_ns = 2 * NS_PER_S;
     world_end(&world);
 
-    begin_unconnected();
+    world_begin_unconnected(&world);
     world_post(&world, &past);
     assert_int_equal(verdict_of("rg1"), VERDICT_DOWN);
     assert_true(world_region(&world, "rg1").for_ns >= 10 * NS_PER_S);
@@ -392,7 +376,7 @@ static void a_past_that_is_handed_on_spares_the_hold(void **state)
     assert_int_equal(verdict_of("rg1"), VERDICT_OK);
     world_end(&world);
 
-    begin_unconnected(); /* older than three seconds: for nothing */
+    world_begin_unconnected(&world); /* older than three seconds: for nothing */
     past.u.past.age_ns = 4 * NS_PER_S;
     world_post(&world, &past);
     assert_int_equal(verdict_of("rg1"), VERDICT_UNKNOWN);

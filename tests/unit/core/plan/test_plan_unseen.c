@@ -415,6 +415,43 @@ static void a_survivor_that_only_the_observer_has_just_seen_is_waited_for(void *
     assert_has(pending().slow_server, "rg2-n4");
 }
 
+static void a_late_verdict_of_the_observer_is_waited_for(void **state)
+{
+    struct event heartbeat = {.type = EVT_OBSERVER,
+                              .u.observer = {.host = "watch1", .age_ns = 5 * NS_PER_S}};
+    struct event verdict = {.type = EVT_PAST,
+                            .u.past = {.region = "rg1",
+                                       .verdict = VERDICT_DOWN,
+                                       .age_ns = 5 * NS_PER_S,
+                                       .for_ns = 60 * NS_PER_S,
+                                       .silent_ns = 120 * NS_PER_S,
+                                       .watched_ns = 120 * NS_PER_S,
+                                       .trouble_ns = -1}};
+    (void)state;
+    world_begin_unconnected(&world);
+    for (unsigned i = 0; i < 3; i++) {
+        world.is_alive[i] = false;
+        world.unheard_ns[i] = 120 * NS_PER_S;
+    }
+    world.leader = 6;
+    world_conn(&world, "rg1", CONN_LOST);
+    world_conn(&world, "rg2", CONN_UP);
+    world_conn(&world, "rg3", CONN_UP);
+    world_seconds(&world, 6);
+    unseen_world_mirror("APP", "ORDERS_MIRROR", "ORDERS");
+    world_post(&world, &heartbeat);
+    world_post(&world, &verdict);
+    make_failover(&(struct plan_facts){0}, NULL, 0);
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_SUSPECT);
+    assert_true(pending().needs_handover && !pending().needs_verdict);
+    heartbeat.u.observer.age_ns = 0;
+    verdict.u.past.age_ns = 0;
+    world_post(&world, &heartbeat);
+    world_post(&world, &verdict);
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_DOWN);
+    assert_false(pending().needs_handover);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -431,6 +468,7 @@ int main(void)
         cmocka_unit_test_teardown(a_survivor_that_falls_silent_is_waited_for_until_it_is_down, end),
         cmocka_unit_test_teardown(a_survivor_that_only_the_observer_has_just_seen_is_waited_for,
                                   end),
+        cmocka_unit_test_teardown(a_late_verdict_of_the_observer_is_waited_for, end),
         cmocka_unit_test_teardown(a_healthy_region_is_not_waited_for, end),
         cmocka_unit_test_teardown(a_deleted_origin_is_not_waited_for, end),
         cmocka_unit_test_teardown(a_file_stands_in_until_the_servers_list_the_config, end),
