@@ -9,6 +9,7 @@ import select
 import threading
 import time
 
+from checks import retry
 from labs import login_at
 from servers import connect
 
@@ -214,17 +215,25 @@ class Consumer(Roamer):
 def read_stream(port, stream, first=1, user="app"):
     """All that a stream holds from a sequence on: {seq: id}. What got lost on its way here is given out again."""
     wire, found = Wire(port, user), {}
-    info = wire.request("$JS.API.STREAM.INFO." + stream, wait_s=10)
-    if not info or "state" not in info:
-        raise OSError("%s was not told: %s" % (stream, info))
+
+    def ask(subject, body=None):
+        """Servers that have just returned drop requests, or refuse them with 503, while they elect leaders."""
+        def answer():
+            reply = wire.request(subject, body, wait_s=10)
+            return reply if reply and reply.get("error", {}).get("code") != 503 else None
+        return retry("a reply to " + subject, answer, 60)
+
+    info = ask("$JS.API.STREAM.INFO." + stream)
+    if "state" not in info:
+        raise OSError("%s cannot be read: %s" % (stream, info))
     last = info["state"]["last_seq"]
     if last < first or info["state"]["messages"] == 0:
         return found
     wanted = min(info["state"]["messages"], last - first + 1)
     config = {"ack_policy": "explicit", "ack_wait": 2000000000, "max_ack_pending": -1, "headers_only": True, "replay_policy": "instant",
               "deliver_policy": "by_start_sequence", "opt_start_seq": first, "num_replicas": 1}
-    made = wire.request("$JS.API.CONSUMER.CREATE." + stream, {"stream_name": stream, "config": config}, wait_s=10)
-    if not made or "error" in made:
+    made = ask("$JS.API.CONSUMER.CREATE." + stream, {"stream_name": stream, "config": config})
+    if "error" in made:
         raise OSError("%s cannot be read: %s" % (stream, made))
     grown, asked, heard = time.monotonic(), 0, 0
     while time.monotonic() - grown < 60 and len(found) < wanted:
