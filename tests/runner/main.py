@@ -90,7 +90,7 @@ def main():
     except KeyboardInterrupt:
         print("\ninterrupted; add --resume to continue")
         return 130
-    if options.only and not any(tier.is_wanted(name) for name in results.verdicts):
+    if options.only and not results.count(FAIL) and not any(tier.is_wanted(name) for name in results.verdicts):
         results.add("--only", Result(FAIL, f"no test of the {options.tier} tier matches"))
     results.repeat_failures()
     if options.save_costs:
