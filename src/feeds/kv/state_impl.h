@@ -128,6 +128,7 @@ struct state_store {
     int64_t run_ns,
         applications_ns; /* when a run was last seen to end; when to reread them; 0 never */
     struct state_want wants[STATE_KEYS];
+    int64_t beat_ns;                /* the last poll of the heartbeat alone */
     int64_t acknowledged_ns;        /* when that key was last polled */
     enum fs_status acknowledgement; /* of our own put; ST_AGAIN until it is answered */
     int64_t read_ns;                /* earliest next read, or the last poll of the heartbeat */

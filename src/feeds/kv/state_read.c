@@ -19,8 +19,9 @@
 #define OPEN_MOST 2 /* values of 256 KiB, each within 3 s: 1.4 Mbit/s are enough */
 #define TRIES 3
 #define BACKOFF 10 /* after a failed read, pause for this fraction of the time since the start */
-#define EARLY_NS (6 * NS_PER_S)   /* poll fast at first, in case of clock skew */
-#define OVERDUE_NS (5 * NS_PER_S) /* `status` waits up to 6 s for the first heartbeat */
+#define EARLY_NS (6 * NS_PER_S)     /* poll fast at first, in case of clock skew */
+#define PLANNING_NS (20 * NS_PER_S) /* a plan may wait so long for a fresh heartbeat */
+#define OVERDUE_NS (5 * NS_PER_S)   /* `status` waits up to 6 s for the first heartbeat */
 #define AFTER_RUN_NS (86400 * NS_PER_S)
 #define DENIED "the observe login may not read bucket FARSHORE_STATE"
 #define NO_OBSERVER "no observer has written to bucket FARSHORE_STATE yet"
@@ -171,6 +172,10 @@ void state_read_tick(struct state_store *store, int64_t now_ns)
         (void)state_get(store, STATE_OBSERVER, 1);
         read_streams_again(store, is_early);
         read_applications_again(store, now_ns);
+    } else if (store->model == NULL && !is_early && now_ns - store->opened_ns < PLANNING_NS &&
+               now_ns - store->beat_ns >= NS_PER_S) {
+        store->beat_ns = now_ns;
+        (void)state_get(store, STATE_OBSERVER, 1);
     }
 }
 

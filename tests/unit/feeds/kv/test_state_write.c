@@ -321,9 +321,25 @@ static void a_reader_reports_in_time_that_it_has_no_heartbeat(void **state)
     }
 }
 
+static void a_reader_polls_the_heartbeat_each_second_while_a_plan_may_wait(void **state)
+{
+    (void)state;
+    store->model = NULL;
+    store->has_reported = true;
+    store->has_read_again = true;
+    store->read_ns = store->opened_ns + 5 * NS_PER_S;
+    for (int64_t second = 6; second < 25; second++) {
+        nats_client_expire_all(store->route.client);
+        state_read_tick(store, store->opened_ns + second * NS_PER_S);
+    }
+    assert_int_equal(count_requests(GET), 20 - 6);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            a_reader_polls_the_heartbeat_each_second_while_a_plan_may_wait, begin, end),
         cmocka_unit_test_setup_teardown(a_reader_reports_in_time_that_it_has_no_heartbeat, begin,
                                         end),
         cmocka_unit_test_setup_teardown(a_new_connection_is_used_at_once, begin, end),
