@@ -31,7 +31,7 @@ static const struct {
     {"/one-node.frec", "served from rg1", "not served"},
     {"/partition.frec", "x DOWN x", "not served"},
     {"/two-nodes.frec", "not served: writes are failing on 2 streams", "served from rg2"},
-    {"/failover.frec", "Applications are served from rg2", "fenced, and no mirror"},
+    {"/0.1.0/failover.frec", "Applications are served from rg2", "fenced, and no mirror"},
 };
 
 static size_t frames_of[SEV_CRIT + 1]; /* by the console's severity */
