@@ -14,7 +14,7 @@ HEAD = "# job\tseconds\tCPU seconds\tcores at its peak (written by scripts/test 
 SHORT_S = 5  # shorter jobs are not listed
 REFERENCE_S = 0.075  # what the sample of slowness() takes on the reference machine, a Xeon at 2.0 GHz
 LEAST_WEIGHT = 0.15
-PEAK_TO_MEAN = 3  # assumed for a lab whose peak has not been measured
+PEAK_TO_MEAN = 3  # assumed for a lab whose peak has not been measured; nine measured labs in ten stay below it
 
 
 class Cost(NamedTuple):
@@ -36,7 +36,7 @@ def slowness() -> float:
         started = time.thread_time()
         zlib.compress(sample)
         return time.thread_time() - started
-    return sorted(measure() for _ in range(5))[2] / REFERENCE_S
+    return min(measure() for _ in range(9)) / REFERENCE_S
 
 
 def read(path: pathlib.Path = PATH) -> dict[str, Cost]:

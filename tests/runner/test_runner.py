@@ -245,6 +245,13 @@ class Tiers(Case):
         self.summary(*self.parts("default=release:kill@2.12"))
         self.assertEqual(self.started(), ["kill", "old"])
 
+    def test_only_a_long_test_without_a_clock_runs_on_the_time_that_labs_leave(self):
+        tier = Tier(DEFAULT, LABELS, None, self.folder)
+        tier.costs = {"asan long": Cost(30, 30)}
+        found = [tier.test("asan", name, ["true"], {"LABELS": labels, "WORKING_DIRECTORY": "."}).is_idle
+                 for name, labels in (("long", ["unit", "pure"]), ("long", ["unit"]), ("short", ["unit", "pure"]))]
+        self.assertEqual(found, [True, False, False])
+
     def test_the_checklist_runs_only_in_the_full_tier_and_alone(self):
         self.assertEqual(self.parts("rest=full", tier=EXTENDED), [])
         self.assertEqual({job.weight for job in self.parts("rest=full", tier=FULL)}, {len(os.sched_getaffinity(0))})

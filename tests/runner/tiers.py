@@ -46,6 +46,7 @@ EXTENDED_PARTS = {
     "console": ("e2e/*", "drills/*", "lab/*", "monitoring/*", "situations/*"),
 }
 STATIC_PROGRAMS = {"FARSHORE_STATIC": "amd64", "FARSHORE_STATIC_ARM64": "arm64"}
+IDLE_TIMEOUT_S = 1800  # of a test that gets only the time which the labs leave
 CORES = len(os.sched_getaffinity(0))
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -143,10 +144,10 @@ class Tier:
         others = tuple(set(PRESETS) - {preset})
         return not self.only or not all(pattern.startswith(others) for pattern in self.only)
 
-    def background(self, name, command, weight=CORES, **more):
-        """Labs must not wait for a compiler or a linter."""
+    def background(self, name, command, weight=CORES, timeout_s=4 * 3600, **more):
+        """Labs must not wait for a compiler, a linter, or a long test that only computes."""
         idle = [str(ROOT / "scripts/idle")] if self.has_labs else []
-        return Job(name, [*idle, *command], timeout_s=4 * 3600, weight=weight, is_idle=self.has_labs, after=("packages",), **more)
+        return Job(name, [*idle, *command], timeout_s=timeout_s, weight=weight, is_idle=self.has_labs, after=("packages",), **more)
 
     # --- beside the first build ---
 
@@ -196,7 +197,8 @@ class Tier:
     # --- tests that CMake lists ---
 
     def test(self, preset, name, command, properties, part="", version=None):
-        """A test with a version is a lab. Labs start first, and the longest jobs before the others."""
+        """A test with a version is a lab. Labs start first, the widest before the others, so that narrow ones fill the
+        gaps and cannot keep a wide one waiting. The other jobs start with the longest."""
         name = " ".join(filter(None, (preset, name, part, version not in (None, NEWEST) and f"on {version}")))
         if unknown := set(properties) - CTEST_PROPERTIES:
             return failure(name, f"tests/runner/tiers.py does not support the test properties {sorted(unknown)}")
@@ -211,11 +213,14 @@ class Tier:
         cost = self.costs.get(name, costs.NEW_LAB if version else costs.SHORT_JOB)
         # Real operators, emulators and builds on bare systems take the whole machine.
         is_alone = self.name == FULL and f"rest={FULL}" in properties.get("LABELS", [])
+        weight = CORES if is_alone else costs.weight(cost, bool(version))
         self.tests.add(name)
+        if "pure" in properties.get("LABELS", []) and name in self.costs:
+            return self.background(name, [*self.without_aslr, *command], weight, cwd=properties["WORKING_DIRECTORY"], env=env,
+                                   timeout_s=IDLE_TIMEOUT_S, is_quiet=True, rank=(1, -cost.seconds))
         return Job(name, [*self.without_aslr, *command], properties["WORKING_DIRECTORY"], env, timeout_s=properties.get("TIMEOUT", 1500),
                    skip_code=properties.get("SKIP_RETURN_CODE"), skip_pattern="|".join(properties.get("SKIP_REGULAR_EXPRESSION", [])),
-                   weight=CORES if is_alone else costs.weight(cost, bool(version)), is_lab=bool(version), is_quiet=not version,
-                   rank=(0 if version else 1, -cost.seconds))
+                   weight=weight, is_lab=bool(version), is_quiet=not version, rank=(0, -weight) if version else (1, -cost.seconds))
 
     def other_tests(self, preset):
         """A test without one of the known labels counts as a unit test, so that it cannot be left out."""
