@@ -7,7 +7,7 @@
  *        taken the subjects meanwhile, so two streams never share them. After an undo, the fence
  *        and the drain count as not started, and the run can be resumed. Below 2.12 the mirror may
  *        be deleted and not yet restored; it is then recreated as a mirror. A fence that can still
- *        arrive stays UNSURE instead, so that a resume goes on from it or undoes it again.
+ *        arrive stays UNSURE instead, so that a resume continues from it or undoes it again.
  * Rules: the fence stays if its region is dead or the promotion succeeded after all. It also stays
  *        if the origin has no leader: the region may have just died, and a failover starts with
  *        that fence. Across JetStream domains no server refuses a second writer, so it also stays

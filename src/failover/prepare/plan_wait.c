@@ -2,7 +2,7 @@
  * plan_wait.c - wait for the hold-down time, a meta leader, and the configs of unseen origins.
  *
  * Facts: a server flags a peer offline 150 s after its last STATSZ, and checks every 90 s.
- * Rules: however the wait ends, the guards are evaluated as usual afterwards. They cannot tell that a
+ * Rules: however the wait ends, the guards are evaluated as usual afterwards. They cannot see that a
  *        part of the observer's state is missing, so plan_wait_result() checks that.
  * See:   plan_wait.h; docs/tasks/unprepared.md "Without an observer"
  */
@@ -248,7 +248,7 @@ enum fs_status plan_wait_result(const struct plan_wait *wait, struct err *err)
     return err_set(err, ST_REFUSED,
                    "only a part of the observer's state could be read from bucket FARSHORE_STATE, "
                    "so the plan could lack streams or consumers. Try again, or add --for 10s to "
-                   "go on with that part");
+                   "continue with that part");
 }
 
 void plan_wait_check(struct plan_wait *wait, const struct model *model, bool is_state_partial)
