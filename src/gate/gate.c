@@ -1,8 +1,8 @@
 /*
  * gate.c - decide whether a server may start as it is, after a change to its store, or not yet.
  *
- * Rules: a server without its meta state depends on the others for it. So the store is changed only
- *        while the other regions have a meta quorum by themselves.
+ * Rules: the store is changed only on proof from most of the surviving region's servers, which need
+ *        no meta leader for that. With less evidence than that, the gate waits without a limit.
  * See:   gate.h; docs/tasks/gates.md; tests/integration/keep_names/gate.py
  */
 #include "gate.h"
@@ -22,6 +22,7 @@
 #include "gate_process.h"
 #include "gate_query.h"
 #include "gate_removed.h"
+#include "gate_votes.h"
 
 #define FIRST_ROUND_NS NS_PER_S
 #define LONGEST_ROUND_NS (16 * NS_PER_S) /* for servers with very many streams */
@@ -35,7 +36,7 @@ struct gate {
     const char *region;
     struct gate_store store;
     struct gate_query *query;
-    struct gate_replies replies; /* of the last round in which another region responded */
+    struct gate_replies replies; /* of the last round, or the last with evidence of a failover */
     bool is_stale;
     int64_t stale_mono_ns; /* since when that is known */
 };
@@ -52,6 +53,11 @@ static bool awaits_snapshot(const struct gate *gate)
            clock_mono_ns() - gate->stale_mono_ns < SNAPSHOT_NS;
 }
 
+static bool awaits_proof(const struct gate *gate)
+{
+    return gate->is_stale && !gate->store.is_proven;
+}
+
 /* What the gate is waiting for, as a clause; NULL if it can go ahead. */
 static const char *find_obstacle(const struct gate *gate)
 {
@@ -60,10 +66,13 @@ static const char *find_obstacle(const struct gate *gate)
                                                 "(a failover across domains needs no gate)"
                                               : "no other region responds";
     }
-    if (gate->is_stale && !gate_replies_have_quorum(&gate->replies)) {
-        return "this region was failed over, and the others have no meta quorum without it";
+    if (awaits_proof(gate)) {
+        return "a server of another region reports that this region was failed over, but too few "
+               "of that region's servers respond to confirm it; start the others";
     }
-    if (!gate_replies_are_complete(&gate->replies, true)) {
+    /* Only a meta leader shows which of the silent servers are worth waiting for. */
+    if (!gate_replies_are_complete(&gate->replies, true) &&
+        (!gate->is_stale || gate->replies.leader != NULL)) {
         return "some servers of the other regions have not listed their streams";
     }
     return gate->is_stale && awaits_snapshot(gate)
@@ -71,7 +80,7 @@ static const char *find_obstacle(const struct gate *gate)
                : NULL;
 }
 
-/* Returns true if another region responded. Otherwise what is known stays, but for the quorum. */
+/* Returns true if another region responded. Evidence of a failover outlasts its server's silence. */
 static bool query_once(struct gate *gate, int64_t round_ns)
 {
     struct gate_replies replies;
@@ -86,10 +95,9 @@ static bool query_once(struct gate *gate, int64_t round_ns)
     gate_replies_settle(&replies);
     replies.own_leader = NULL;
     bool has_news = gate_replies_count_others(&replies) > 0;
-    if (!has_news && gate->is_stale) {
-        gate->replies.leader = NULL;
+    if (gate->is_stale && !gate_replies_supersede(&gate->store, &replies, &gate->replies)) {
         gate_replies_end(&replies);
-        return false;
+        return has_news;
     }
     gate_replies_end(&gate->replies);
     gate->replies = replies;
@@ -107,6 +115,11 @@ int64_t gate_lease_ns(const struct config *config)
 static bool is_strict(const struct gate *gate)
 {
     return gate->options->is_strict || gate_lease_ns(gate->options->config) > 0;
+}
+
+static bool has_limit(const struct gate *gate)
+{
+    return !is_strict(gate) && !awaits_proof(gate);
 }
 
 /* Why waiting would only cost availability, as a clause; NULL if it may help. */
@@ -128,11 +141,12 @@ static void report_wait(const struct gate *gate, const char *obstacle, int64_t l
     char left[DURATION_TEXT_BYTES] = "";
     const char *problem = gate_query_problem(gate->query);
     bool has_problem = problem[0] != '\0' && gate_replies_count_others(&gate->replies) == 0;
-    if (!is_strict(gate)) {
+    if (has_limit(gate)) {
         (void)duration_print_clock(left, left_ns);
     }
     gate_print(gate->options->out, "waiting%s%s: %s%s%s%s",
                left[0] != '\0'            ? " at most "
+               : awaits_proof(gate)       ? " without a limit"
                : gate->options->is_strict ? ""
                                           : " without a limit (gate.self_fence)",
                left, obstacle, has_problem ? " (" : "", has_problem ? problem : "",
@@ -155,7 +169,7 @@ static const char *await_other_regions(struct gate *gate)
         const char *obstacle = find_obstacle(gate);
         int64_t now_ns = clock_mono_ns();
         if (obstacle == NULL || is_running(gate) || gate_query_lacks_login(gate->query) ||
-            find_reason_to_start(gate) != NULL || (now_ns >= end_ns && !is_strict(gate))) {
+            find_reason_to_start(gate) != NULL || (now_ns >= end_ns && has_limit(gate))) {
             return obstacle;
         }
         if (obstacle != reported || now_ns >= reminder_ns) {
@@ -238,8 +252,7 @@ static enum fs_status act(struct gate *gate, const char *obstacle, struct err *e
     if (!gate->is_stale && obstacle != NULL && reason == NULL) {
         return start_unchecked(gate, obstacle);
     }
-    tend_links(gate, !gate->is_stale ? obstacle == NULL
-                                     : !is_unsure && gate_replies_have_quorum(&gate->replies));
+    tend_links(gate, gate->is_stale ? !is_unsure : obstacle == NULL);
     if (!gate->is_stale && obstacle != NULL) {
         gate_print(gate->options->out, "%s, but the server may start, because %s", obstacle,
                    reason);
@@ -254,17 +267,7 @@ static enum fs_status act(struct gate *gate, const char *obstacle, struct err *e
         return ST_REFUSED;
     }
     gate_report_streams(&gate->store, &gate->replies, gate->options->out);
-    if (gate_replies_have_quorum(&gate->replies)) {
-        return set_aside(gate, err);
-    }
-    enum fs_status status = gate_link_aside(&gate->store, gate->options->key, err);
-    if (status == ST_OK) {
-        gate_print(gate->options->out,
-                   "WARNING: the server starts with its old streams, because %s. Keep clients away "
-                   "until `farshore status` shows no stale copy. Their messages are linked into %s",
-                   obstacle, gate->store.aside);
-    }
-    return status;
+    return set_aside(gate, err);
 }
 
 const char *gate_find_other_region(const struct gate_store *store,

@@ -36,7 +36,6 @@ struct mover {
     const struct gate_store *store;
     bool (*place)(const char *from, const char *to);
     bool wants_replaced, wants_unsure; /* unsure: fenced streams that may be deleted */
-    bool may_grow;                     /* the server will go on writing to what is linked */
     bool is_unidentified;              /* they go into GATE_UNIDENTIFIED */
     char **folders;                    /* of each wanted stream: where it goes; else NULL */
     enum fs_status status;
@@ -247,9 +246,6 @@ static void place_streams(struct mover *mover, const char *stamp)
             }
             place(mover, from, PATH(to, mover->folders[i], "stream"));
             link_fenced_config(store, &store->streams[i], to);
-            if (mover->may_grow) {
-                gate_mark_unattended(to);
-            }
         } else if (store->streams[i].fate == GATE_FENCED && !store->streams[i].may_be_deleted &&
                    stamp != NULL) {
             place(mover, PATH(from, store->root, account, "streams", name, "meta.inf"),
@@ -290,18 +286,6 @@ enum fs_status gate_set_aside(const struct gate_store *store, const char *key,
     print_stamp(stamp, clock_wall_ns());
     enum fs_status status = place_all(&linker, key, NULL, are_groups_known);
     return status == ST_OK ? place_all(&mover, key, stamp, are_groups_known) : status;
-}
-
-enum fs_status gate_link_aside(const struct gate_store *store, const char *key, struct err *err)
-{
-    bool are_groups_known = false;
-    struct mover mover = {.store = store,
-                          .place = link_tree,
-                          .wants_replaced = true,
-                          .wants_unsure = true,
-                          .may_grow = true,
-                          .err = err};
-    return place_all(&mover, key, NULL, &are_groups_known);
 }
 
 enum fs_status gate_move_aside(const struct gate_store *store, const char *key,

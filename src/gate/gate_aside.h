@@ -23,9 +23,6 @@
 enum fs_status gate_set_aside(const struct gate_store *store, const char *key,
                               bool *are_groups_known, struct err *err);
 
-/* Instead, only make hard links to the replaced streams' files, which the server will delete. */
-enum fs_status gate_link_aside(const struct gate_store *store, const char *key, struct err *err);
-
 /* Instead, only rename the replaced streams and their Raft groups: for a tree of links. */
 enum fs_status gate_move_aside(const struct gate_store *store, const char *key,
                                bool is_unidentified, struct err *err);

@@ -7,7 +7,7 @@
  *        older releases wrote. A failover that keeps no names deletes nothing; its trace is the origin's
  *        own mirror with the origin's subjects.
  * Rules: the list counts only from the lock's account (gate_record.h), and a mirror's metadata only for
- *        its own origin.
+ *        its own origin. What the other replicas of a stream outvote does not count (gate_votes.h).
  *        Creation times and Raft groups are only compared for equality, so no clock matters. A mismatch
  *        of times alone proves nothing: before 2.15, meta.inf may have the time of a restart.
  * See:   docs/tasks/gates.md; tests/unit/gate/test_gate.c
@@ -16,6 +16,8 @@
 
 #include <string.h>
 #include <unistd.h>
+
+#include "gate_votes.h"
 
 struct replicas {
     const struct gate_replica *rows;
@@ -38,24 +40,51 @@ static struct replicas find_assigned(const struct gate_store *store, struct gate
     return found;
 }
 
-static const struct gate_mirror *find_mirror(const struct gate_replies *replies,
-                                             struct gate_name origin)
+/* What one comparison believes. */
+struct gate_trust {
+    const struct gate_store *store;
+    enum gate_support least;            /* of a running replica that counts */
+    const struct gate_records *records; /* the journals */
+    const char *account;                /* NULL: that of any account */
+};
+
+static bool is_trusted(const struct gate_replies *replies, struct gate_trust trust,
+                       const struct gate_replica *replica)
 {
-    size_t count = 0;
-    return gate_find(replies->mirrors, replies->mirror_count, sizeof(*replies->mirrors), origin,
-                     &count);
+    return gate_count_votes(trust.store, replies, replica) >= trust.least;
 }
 
-/* The journals that one comparison believes. */
-struct gate_trust {
-    const struct gate_records *records;
-    const char *account; /* NULL: that of any account */
-};
+static const struct gate_mirror *find_mirror(const struct gate_replies *replies,
+                                             struct gate_trust trust, struct gate_name origin)
+{
+    size_t count = 0;
+    const struct gate_mirror *rows =
+        gate_find(replies->mirrors, replies->mirror_count, sizeof(*rows), origin, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (is_trusted(replies, trust, &rows[i].replica)) {
+            return &rows[i];
+        }
+    }
+    return NULL;
+}
+
+static bool runs_elsewhere(const struct gate_replies *replies, struct gate_trust trust,
+                           struct gate_name name, bool needs_subjects)
+{
+    struct replicas running = find_running(replies, name);
+    for (size_t i = 0; i < running.count; i++) {
+        if ((running.rows[i].has_subjects || !needs_subjects) &&
+            is_trusted(replies, trust, &running.rows[i])) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static bool is_recorded(const struct gate_replies *replies, struct gate_trust trust,
                         struct gate_name name)
 {
-    return find_mirror(replies, name) != NULL ||
+    return find_mirror(replies, trust, name) != NULL ||
            gate_records_list(trust.records, trust.account,
                              replaced_entry_of(name.account, name.stream, replies->region));
 }
@@ -160,8 +189,9 @@ static void compare_stream(const struct gate_store *store, const struct gate_rep
     (void)text_clean(clean, sizeof(clean), stream->name, strlen(stream->name));
     const struct gate_name name = {account, clean};
     const struct ready_stream *namesake = ready_find_stream(&replies->others, account, clean);
-    stream->mirror = find_mirror(replies, name);
-    if (namesake != NULL && is_recorded(replies, trust, name) &&
+    bool has_namesake = namesake != NULL && runs_elsewhere(replies, trust, name, false);
+    stream->mirror = find_mirror(replies, trust, name);
+    if (has_namesake && is_recorded(replies, trust, name) &&
         !may_be_replica(store, stream, find_running(replies, name))) {
         stream->fate = GATE_REPLACED;
         stream->successor = namesake;
@@ -169,9 +199,11 @@ static void compare_stream(const struct gate_store *store, const struct gate_rep
         return;
     }
     const struct ready_stream *owner = find_owner(stream, account, namesake, &replies->others);
+    bool has_owner = owner != NULL &&
+                     runs_elsewhere(replies, trust, (struct gate_name){account, owner->name}, true);
     stream->may_be_deleted =
-        namesake == NULL && stream->config != NULL && is_newly_listed(store, replies, trust, name);
-    stream->successor = owner != NULL && is_promoted(store, owner, name) ? owner : NULL;
+        !has_namesake && stream->config != NULL && is_newly_listed(store, replies, trust, name);
+    stream->successor = has_owner && is_promoted(store, owner, name) ? owner : NULL;
     stream->fate = stream->successor != NULL || stream->may_be_deleted ? GATE_FENCED : GATE_CURRENT;
 }
 
@@ -180,15 +212,14 @@ static bool is_outdated(const struct gate_store *store, const struct gate_replie
                         struct gate_trust trust, struct gate_name name)
 {
     struct replicas running = find_running(replies, name);
-    bool is_elsewhere = false;
     for (size_t i = 0; i < running.count; i++) {
         if (running.rows[i].is_elsewhere && is_assigned(store, &running.rows[i])) {
             return false;
         }
-        is_elsewhere = is_elsewhere || running.rows[i].is_elsewhere;
     }
-    return is_elsewhere ? is_recorded(replies, trust, name)
-                        : is_newly_listed(store, replies, trust, name);
+    return runs_elsewhere(replies, trust, name, false)
+               ? is_recorded(replies, trust, name)
+               : is_newly_listed(store, replies, trust, name);
 }
 
 /* Two deployments may have the same names for their servers, regions and streams. */
@@ -225,25 +256,46 @@ static size_t count_superseded(struct gate_store *store, const struct gate_repli
         const struct gate_name name = store->assigned[i].name;
         if (is_outdated(store, replies, trust, name)) {
             count++;
-            store->lacks_mirror = store->lacks_mirror || find_mirror(replies, name) == NULL;
+            store->lacks_mirror = store->lacks_mirror || find_mirror(replies, trust, name) == NULL;
         }
     }
     return count;
 }
 
-bool gate_compare(struct gate_store *store, const struct gate_replies *replies)
+/* The same, from the replicas that have at least this support. */
+static size_t count_supported(struct gate_store *store, const struct gate_replies *replies,
+                              enum gate_support least)
 {
     static const struct gate_records none;
+    struct gate_records journals = {0};
     struct gate_trust trust = {
-        &replies->records,
-        gate_record_account(store->lock_account, &store->records, &replies->records)};
+        .store = store,
+        .least = least,
+        .records = &journals,
+        .account = gate_record_account(store->lock_account, &store->records, &replies->records)};
+    for (size_t i = 0; i < replies->replica_count; i++) {
+        const struct gate_replica *replica = &replies->replicas[i];
+        if (replica->record != NULL && is_trusted(replies, trust, replica)) {
+            gate_records_add(&journals, replica->name.account, json_span_text(replica->record));
+        }
+    }
     size_t suspected = 0;
     if (trust.account == NULL) {
         suspected = count_superseded(store, replies, trust);
         trust.records = &none;
     }
-    size_t proved = count_superseded(store, replies, trust);
-    store->is_in_doubt = suspected > proved;
-    store->is_foreign = proved + suspected > 0 && !is_same_deployment(store, replies);
-    return proved > 0 && !store->is_foreign;
+    size_t found = count_superseded(store, replies, trust);
+    store->is_in_doubt = suspected > found || journals.has_failed;
+    store->is_foreign = found + suspected > 0 && !is_same_deployment(store, replies);
+    gate_records_end(&journals);
+    return store->is_foreign ? 0 : found;
+}
+
+bool gate_compare(struct gate_store *store, const struct gate_replies *replies)
+{
+    bool is_confirmed = count_supported(store, replies, GATE_CONFIRMED) > 0;
+    /* This comparison is the last, because its fates are the result. */
+    bool is_stale = count_supported(store, replies, GATE_UNCONFIRMED) > 0;
+    store->is_proven = is_stale && is_confirmed;
+    return is_stale;
 }

@@ -13,7 +13,8 @@
 
 /*
  * Set each stream's fate, from settled replies. Returns true if the meta state is out of date: a stream
- * is superseded, perhaps one that is in memory or on another server.
+ * is superseded, perhaps one that is in memory or on another server. Act on that only if the
+ * store `is_proven`; otherwise too few servers have replied to confirm or refute it.
  */
 bool gate_compare(struct gate_store *store, const struct gate_replies *replies);
 

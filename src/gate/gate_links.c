@@ -154,7 +154,8 @@ static void forget_changes(struct gate_links *links, const char *below)
     links->held_bytes = held_bytes;
 }
 
-void gate_mark_unattended(const char *folder)
+/* Note in a stream's folder of links that the server may have added blocks that it lacks. */
+static void mark_unattended(const char *folder)
 {
     char mark[FILE_PATH_BYTES];
     if (path_join(mark, sizeof(mark), folder, STORE_UNATTENDED, NULL) == ST_OK) {
@@ -173,7 +174,7 @@ static void note_missed_block(const struct unit *unit)
         (void)snprintf(path + length, sizeof(path) - length, "/%s/%s", entry->d_name, unit->path);
         if (entry->d_name[0] != '.' && access(path, F_OK) != 0) {
             path[strlen(path) - strlen(unit->path) + unit->length] = '\0';
-            gate_mark_unattended(path);
+            mark_unattended(path);
         }
     }
     if (dir != NULL) {
@@ -198,7 +199,7 @@ static bool retire_stream(const struct unit *unit)
         return false;
     }
     if (!links->is_attended || links->problem.status != ST_OK) {
-        gate_mark_unattended(to);
+        mark_unattended(to);
     }
     forget_changes(links, unit->path);
     links->has_removed = true;

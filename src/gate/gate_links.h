@@ -45,9 +45,6 @@ enum fs_status gate_links_open(struct gate_links *links, const struct gate_store
                                struct err *err);
 void gate_links_close(struct gate_links *links);
 
-/* Note in a stream's folder of links that the server may have added blocks that it lacks. */
-void gate_mark_unattended(const char *folder);
-
 /* False once the links' folder has been deleted. */
 bool gate_links_exist(const struct gate_links *links);
 

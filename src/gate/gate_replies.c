@@ -8,7 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/hash.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/tail_record.h"
@@ -50,10 +52,11 @@ static void *grow(struct gate_replies *replies, void *rows, size_t count, size_t
 
 struct reading {
     struct gate_replies *replies;
-    bool is_elsewhere;
+    const char *region;
+    int64_t most_replicas;
 };
 
-static void take_mirror(struct gate_replies *replies, const char *account,
+static void take_mirror(struct gate_replies *replies, const struct gate_replica *replica,
                         const struct jsz_stream *stream)
 {
     struct tail_record tail;
@@ -71,7 +74,8 @@ static void take_mirror(struct gate_replies *replies, const char *account,
         bool has_record = tail_record_read(stream->config, &tail);
         replies->mirrors = rows;
         rows[replies->mirror_count++] =
-            (struct gate_mirror){.name = {account, keep(replies, origin)},
+            (struct gate_mirror){.name = {replica->name.account, keep(replies, origin)},
+                                 .replica = *replica,
                                  .created_ns = stream->created_ns,
                                  .origin_created_ns = tail.origin_created_ns,
                                  .has_after_seq = has_record,
@@ -79,9 +83,30 @@ static void take_mirror(struct gate_replies *replies, const char *account,
     }
 }
 
+static uint64_t hash_version(struct json_span config)
+{
+    const struct json_span parts[] = {json_get(config, "subjects"), plan_find_home(config),
+                                      replaced_read(config)};
+    uint64_t hash = HASH_SEED;
+    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
+        hash = hash_bytes(hash_u64(hash, parts[i].length), parts[i].text, parts[i].length);
+    }
+    return hash;
+}
+
+static void take_journal(struct gate_replies *replies, struct gate_replica *replica,
+                         const struct jsz_stream *stream)
+{
+    struct gate_records *records = &replies->records;
+    gate_records_add(records, replica->name.account,
+                     replica->is_elsewhere ? replaced_read(stream->config) : (struct json_span){0});
+    replies->others.has_failed = replies->others.has_failed || records->has_failed;
+    replica->record = records->has_failed ? NULL : records->rows[records->count - 1].entries;
+}
+
 static void take_stream(void *context, const struct jsz_account *account, struct json_reader *in)
 {
-    const struct reading *reading = context;
+    struct reading *reading = context;
     struct gate_replies *replies = reading->replies;
     struct json_span text = json_read_span(in);
     struct json_reader again = json_reader(text);
@@ -97,19 +122,23 @@ static void take_stream(void *context, const struct jsz_account *account, struct
     const char *key = keep(replies, account->key[0] != '\0' ? account->key : account->name);
     (void)json_get_text(text, "stream_raft_group", group, sizeof(group));
     replies->replicas = rows;
-    rows[replies->replica_count++] =
-        (struct gate_replica){.name = {key, keep(replies, stream.name)},
-                              .group = keep(replies, group),
-                              .created_ns = stream.created_ns,
-                              .is_elsewhere = reading->is_elsewhere,
-                              .has_leader = stream.leader[0] != '\0'};
+    struct gate_replica *replica = &rows[replies->replica_count++];
+    *replica = (struct gate_replica){.name = {key, keep(replies, stream.name)},
+                                     .group = keep(replies, group),
+                                     .created_ns = stream.created_ns,
+                                     .region = reading->region,
+                                     .is_elsewhere = strcmp(reading->region, replies->region) != 0,
+                                     .has_leader = stream.leader[0] != '\0',
+                                     .has_subjects = json_has(stream.config, "subjects"),
+                                     .version = hash_version(stream.config)};
+    (void)json_get_i64(stream.config, "num_replicas", &replica->replicas);
+    if (replica->replicas > reading->most_replicas) {
+        reading->most_replicas = replica->replicas;
+    }
     if (strcmp(stream.name, REPLACED_STREAM) == 0) {
-        gate_records_add(&replies->records, key,
-                         reading->is_elsewhere ? replaced_read(stream.config)
-                                               : (struct json_span){0});
-        replies->others.has_failed = replies->others.has_failed || replies->records.has_failed;
-    } else if (reading->is_elsewhere) {
-        take_mirror(replies, key, &stream);
+        take_journal(replies, replica, &stream);
+    } else if (replica->is_elsewhere) {
+        take_mirror(replies, replica, &stream);
     }
 }
 
@@ -173,7 +202,7 @@ void gate_replies_take(struct gate_replies *replies, const char *text, size_t le
         return;
     }
     bool is_other = strcmp(reply.server.cluster, replies->region) != 0;
-    struct reading reading = {replies, is_other};
+    struct reading reading = {.replies = replies, .region = keep(replies, reply.server.cluster)};
     const struct jsz_visitor visitor = {
         .context = &reading, .on_account = wants_account, .on_stream = take_stream};
     if (!jsz_decode(reply.data, &visitor, &summary) || summary.is_disabled || !summary.has_meta ||
@@ -187,8 +216,8 @@ void gate_replies_take(struct gate_replies *replies, const char *text, size_t le
     }
     replies->servers = rows;
     rows[replies->server_count++] =
-        (struct gate_server){keep(replies, reply.server.name), keep(replies, reply.server.cluster),
-                             keep(replies, summary.meta.leader)};
+        (struct gate_server){keep(replies, reply.server.name), reading.region,
+                             keep(replies, summary.meta.leader), reading.most_replicas};
     replies->has_old_server =
         replies->has_old_server || strverscmp(reply.server.version, STAGES_CATCH_UP) < 0;
     if (summary.meta.size > replies->meta_size) {
@@ -288,20 +317,19 @@ bool gate_replies_are_complete(const struct gate_replies *replies, bool is_final
         return false;
     }
     bool is_running = gate_replies_find(replies, replies->name) != NULL;
-    if ((int64_t)replies->server_count >= replies->meta_size - (is_running ? 0 : 1)) {
+    /* A server that was removed from the meta group replies too, or is the gate's own. */
+    int64_t servers = replies->own_peers != NULL ? store_count_peers(replies->own_peers) : 0;
+    servers = servers > replies->meta_size ? servers : replies->meta_size;
+    if ((int64_t)replies->server_count >= servers - (is_running ? 0 : 1)) {
         return true;
     }
     if (replies->leader != NULL) {
-        return (int64_t)replies->server_count > replies->meta_size / 2 &&
+        /* During a rescue, half of the meta group has a leader. */
+        return ((int64_t)replies->server_count > replies->meta_size / 2 ||
+                others > (replies->meta_size - 1) / 2) &&
                have_live_peers_replied(replies);
     }
     return is_final && others >= replies->meta_size / 2;
-}
-
-bool gate_replies_have_quorum(const struct gate_replies *replies)
-{
-    return replies->leader != NULL &&
-           count_others(replies, replies->leader) > replies->meta_size / 2;
 }
 
 bool gate_replies_have_majority(const struct gate_replies *replies)

@@ -18,6 +18,7 @@
 
 struct gate_server {
     const char *name, *region, *leader; /* leader: the meta leader that it follows; "" if none */
+    int64_t most_replicas;              /* of any stream that it runs */
 };
 
 /* The first member of the rows that are sorted by it. */
@@ -28,12 +29,17 @@ struct gate_name {
 /* A stream as one server has it: a running server's replica, or an entry of the local meta state. */
 struct gate_replica {
     struct gate_name name;
-    const char *group;             /* its Raft group's random name; "" if unknown */
-    int64_t created_ns;            /* 0 if unknown */
-    bool is_elsewhere, has_leader; /* of a running one; elsewhere: not in the gate's region */
+    const char *group;  /* its Raft group's random name; "" if unknown */
+    int64_t created_ns; /* 0 if unknown */
+    const char *region; /* "" if unknown */
+    /* Of a running one: */
+    bool is_elsewhere; /* it is not in the gate's region */
+    bool has_leader, has_subjects;
+    int64_t replicas;   /* as configured */
+    uint64_t version;   /* a hash of the settings that a failover changes */
+    const char *record; /* a journal's record of replaced origins; NULL for other streams */
     /* Of a local entry: */
     const char *origin; /* the stream that it copies; "" if none */
-    const char *region; /* "" if unknown */
     size_t order;       /* of the meta state's entries */
     bool has_tail,
         is_tail_late; /* it is a mirror with a tail record; late: a failback has kept that */
@@ -43,7 +49,8 @@ struct gate_replica {
 
 /* The record that a failover from the gate's region left on a mirror, or on a home marker. */
 struct gate_mirror {
-    struct gate_name name; /* of the origin */
+    struct gate_name name;       /* of the origin */
+    struct gate_replica replica; /* that has the record */
     int64_t created_ns;
     int64_t origin_created_ns; /* 0 if unknown */
     bool has_after_seq;
@@ -105,8 +112,5 @@ bool gate_replies_have_majority(const struct gate_replies *replies);
 
 /* Does the own region run already, while the meta group lacks a leader that one more server allows? */
 bool gate_replies_await_server(const struct gate_replies *replies);
-
-/* Do the other regions follow one meta leader, and make up a quorum by themselves? */
-bool gate_replies_have_quorum(const struct gate_replies *replies);
 
 #endif

@@ -197,6 +197,39 @@ static const char *keep_clean(struct gate_store *store, const char *text)
     return copy != NULL ? copy : "";
 }
 
+static void add_host(struct gate_store *store, const char *id, const char *region)
+{
+    for (size_t i = 0; i < store->host_count; i++) {
+        if (strcmp(store->hosts[i].id, id) == 0) {
+            return;
+        }
+    }
+    struct gate_peer *rows = reallocarray(store->hosts, store->host_count + 1, sizeof(*rows));
+    if (rows == NULL) {
+        store->texts.has_failed = true;
+        return;
+    }
+    store->hosts = rows;
+    rows[store->host_count++] = (struct gate_peer){keep_clean(store, id), region};
+}
+
+/* A stream that is moving has peers in two regions, and more of them than replicas. */
+static void take_hosts(struct gate_store *store, struct json_span assignment, const char *region)
+{
+    char id[JSZ_NAME_BYTES];
+    int64_t replicas = 1, count = 0;
+    (void)json_get_i64(assignment, "stream.num_replicas", &replicas);
+    for (struct json_list peers = json_list(assignment, "group.peers"); json_list_string(&peers);) {
+        count++;
+    }
+    for (struct json_list peers = json_list(assignment, "group.peers");
+         count <= replicas && json_list_string(&peers);) {
+        if (json_get_text(peers.item, "", id, sizeof(id))) {
+            add_host(store, id, region);
+        }
+    }
+}
+
 static void take_assignment(void *context, const char *account, const char *stream,
                             struct json_span assignment)
 {
@@ -227,6 +260,7 @@ static void take_assignment(void *context, const char *account, const char *stre
     row->group = keep_clean(store, group);
     row->origin = keep_clean(store, origin);
     row->region = keep_clean(store, region);
+    take_hosts(store, assignment, row->region);
     row->has_tail = tail_record_read_any(json_get(assignment, "stream"), &tail);
     row->is_tail_late = tail.is_late;
     row->after_seq = tail.after_seq;
@@ -281,6 +315,7 @@ void gate_store_end(struct gate_store *store)
     free(store->streams);
     free(store->assigned);
     free(store->deleted);
+    free(store->hosts);
     gate_records_end(&store->records);
     strbuf_destroy(&store->peers);
     ready_facts_end(&store->texts);
@@ -295,6 +330,15 @@ enum tri gate_store_lists_replaced(const struct gate_store *store, struct gate_n
         return TRI_NO;
     }
     return store->record_account != NULL ? TRI_YES : TRI_UNKNOWN;
+}
+
+int64_t gate_store_count_servers(const struct gate_store *store, const char *region)
+{
+    int64_t count = 0;
+    for (size_t i = 0; i < store->host_count; i++) {
+        count += strcmp(store->hosts[i].region, region) == 0 ? 1 : 0;
+    }
+    return count;
 }
 
 bool gate_store_is_placed_in(const struct gate_store *store, const char *region)

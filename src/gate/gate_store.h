@@ -25,6 +25,11 @@ struct gate_stream {
     const struct gate_mirror *mirror; /* may be NULL; borrowed too */
 };
 
+/* A server that has a stream in the meta state. */
+struct gate_peer {
+    const char *id, *region;
+};
+
 struct gate_store {
     char root[FILE_PATH_BYTES];  /* STORE/jetstream */
     char meta[FILE_PATH_BYTES];  /* the meta group's folder; "" if there is none */
@@ -44,9 +49,12 @@ struct gate_store {
     size_t assigned_count;
     struct gate_replica *deleted; /* the name and order of each deletion that its log has, sorted */
     size_t deleted_count;
+    struct gate_peer *hosts; /* each once */
+    size_t host_count;
     struct gate_records records; /* the last version of each journal that it has not deleted */
     const char *record_account;  /* of the journal that counts; NULL if none, or in doubt */
     /* What gate_compare() found. */
+    bool is_proven;  /* enough servers agree on the failover to act on it (gate_votes.h) */
     bool is_foreign; /* the replies are another deployment's */
     bool
         is_in_doubt; /* a journal that may not be farshore's lists more than was found superseded */
@@ -75,6 +83,9 @@ void gate_store_end(struct gate_store *store);
  * a journal that may not be farshore's has it. */
 enum tri gate_store_lists_replaced(const struct gate_store *store, struct gate_name name,
                                    const char *region);
+
+/* How many servers of this region have a stream in the meta state. */
+int64_t gate_store_count_servers(const struct gate_store *store, const char *region);
 
 /* True if a stream's placement names this region, and none names another. */
 bool gate_store_is_placed_in(const struct gate_store *store, const char *region);

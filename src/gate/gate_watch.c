@@ -193,7 +193,8 @@ static void restart_server(struct watcher *watcher)
 {
     gate_set_mark(&watcher->store, GATE_MARK_STOPPING, true);
     bool is_paused = gate_pause_server(watcher->pid);
-    if (is_paused && read_store(watcher) && serves_old_streams(watcher)) {
+    if (is_paused && read_store(watcher) && serves_old_streams(watcher) &&
+        watcher->store.is_proven) {
         set_aside_and_kill(watcher);
         return;
     }
@@ -238,15 +239,14 @@ static void end_round(struct watcher *watcher, int64_t now_ns)
     bool is_complete = gate_replies_are_complete(replies, true);
     bool is_stale = serves_old_streams(watcher);
     if (watcher->finish_ns != 0) {
-        if (gate_replies_have_majority(replies)) {
-            finish_stop(watcher, gate_compare(&watcher->store, replies));
+        if (watcher->store.is_proven || gate_replies_have_majority(replies)) {
+            finish_stop(watcher, watcher->store.is_proven);
         }
     } else if (watcher->store.is_foreign) {
         text_copy(watcher->finding, sizeof(watcher->finding),
                   "the servers that respond share no stream with this store; check the gate's "
                   "configuration");
-    } else if (is_stale && gate_replies_have_majority(replies) && watcher->pid != 0 &&
-               !watcher->has_acted) {
+    } else if (is_stale && watcher->store.is_proven && watcher->pid != 0 && !watcher->has_acted) {
         /* The returning servers force an election, and erase their streams as soon as it ends. */
         restart_server(watcher);
     } else if (watcher->store.is_in_doubt) {

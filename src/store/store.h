@@ -42,4 +42,7 @@ enum fs_status store_read_streams(const char *meta_folder, const char *key,
 /* True if the bytes of a Raft group's peers.idx list the server of this name. */
 bool store_has_peer(const struct strbuf *peers, const char *name);
 
+/* The number of servers that those bytes list. */
+int64_t store_count_peers(const struct strbuf *peers);
+
 #endif

@@ -112,3 +112,10 @@ bool store_has_peer(const struct strbuf *peers, const char *name)
     }
     return memmem(peers->text, peers->length, id, sizeof(id)) != NULL;
 }
+
+/* encodePeerState() in raft.go writes the group's size, and then the number of ids that follow. */
+int64_t store_count_peers(const struct strbuf *peers)
+{
+    const size_t header = 8, id = 8;
+    return peers->length > header ? (int64_t)((peers->length - header) / id) : 0;
+}

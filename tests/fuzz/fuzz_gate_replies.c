@@ -25,7 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                             replaced_entry_of("SHOP", "ORDERS", "east"));
     bool has_news = gate_replies_count_others(&replies) > 0;
     FS_ASSERT(has_news || !gate_replies_are_complete(&replies, true));
-    FS_ASSERT(has_news || !gate_replies_have_quorum(&replies));
+    FS_ASSERT(has_news || !gate_replies_have_majority(&replies));
     gate_replies_end(&replies);
     return 0;
 }

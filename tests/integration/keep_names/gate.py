@@ -200,7 +200,7 @@ def check_cold_start(site):
 
 
 def store_unchanged(farshore):
-    """The gate moves nothing without a failover, under a frozen server, or without a meta quorum."""
+    """The gate moves nothing without a failover, or under a frozen server. It needs no meta quorum."""
     with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
         check_ordinary_restart(site)
         check_cold_start(site)
@@ -216,11 +216,7 @@ def store_unchanged(farshore):
 
         site.kill("arbiter")
         retry("the loss of the quorum", lambda: not site.monitor("west-n1", "jsz")["meta_cluster"].get("leader"))
-        before = files(site, "east-n1/jetstream")
-        done = gate(site, EAST, "--wait", "3s")
-        check("without a quorum of the others the store stays as it is, and the messages are linked",
-              done.returncode == 0 and "no meta quorum" in done.stdout and files(site, "east-n1/jetstream") == before
-              and glob.glob(os.path.join(site.dir, "east-n1/set-aside/streams/*/ORDERS/*/stream/msgs/*.blk")), done)
+        pass_gates(site)
 
 
 def record(site):

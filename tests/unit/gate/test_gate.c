@@ -16,6 +16,7 @@
 #include "gate/gate_aside.h"
 #include "gate/gate_compare.h"
 #include "gate/gate_process.h"
+#include "gate/gate_votes.h"
 
 #define OLD "2026-01-01T00:00:00Z"
 #define NEW "2026-02-01T00:00:00Z"
@@ -57,6 +58,7 @@ struct scene {
     struct gate_replies replies;
     struct gate_store store;
     const char *lock_account;
+    int meta_size;
     const char *guest_streams; /* what each server also runs in the account GUEST; NULL none */
 };
 
@@ -106,10 +108,10 @@ static void reply(struct scene *scene, const char *name, const char *leader, con
     int length =
         snprintf(text, sizeof(text),
                  "{\"server\":{\"name\":\"%s\",\"cluster\":\"%.*s\",\"ver\":\"2.12.15\"},\"data\":{"
-                 "\"meta_cluster\":{\"leader\":\"%s\",\"cluster_size\":5,\"replicas\":[%s]},"
+                 "\"meta_cluster\":{\"leader\":\"%s\",\"cluster_size\":%d,\"replicas\":[%s]},"
                  "\"account_details\":[{\"name\":\"SHOP\",\"id\":\"SHOP\",\"stream_detail\":[%s]},"
                  "{\"name\":\"GUEST\",\"id\":\"GUEST\",\"stream_detail\":[%s]}]}}",
-                 name, (int)strcspn(name, "-"), name, leader, peers, streams,
+                 name, (int)strcspn(name, "-"), name, leader, scene->meta_size, peers, streams,
                  scene->guest_streams != NULL ? scene->guest_streams : "");
     gate_replies_take(&scene->replies, text, (size_t)length);
 }
@@ -174,6 +176,7 @@ static int begin(void **state)
     text_copy(scene->dir, sizeof(scene->dir), "/tmp/farshore-gate-XXXXXX");
     assert_non_null(mkdtemp(scene->dir));
     gate_replies_begin(&scene->replies, "east", "east-1");
+    scene->meta_size = 5;
     fill_store(scene);
     meta_state = "[" OWN_STREAMS "]";
     *state = scene;
@@ -204,7 +207,6 @@ static void all_servers_but_one_are_enough_without_a_leader(void **state)
     assert_true(gate_replies_are_complete(&scene->replies, true));
     reply(scene, "judge-1", "", "", "");
     assert_true(gate_replies_are_complete(&scene->replies, false));
-    assert_false(gate_replies_have_quorum(&scene->replies));
 }
 
 static void a_peer_in_contact_with_the_leader_is_awaited(void **state)
@@ -214,10 +216,8 @@ static void a_peer_in_contact_with_the_leader_is_awaited(void **state)
     reply(scene, "judge-1", "west-1", "", "");
     reply(scene, "east-2", "west-1", "", "");
     assert_false(gate_replies_are_complete(&scene->replies, true));
-    assert_false(gate_replies_have_quorum(&scene->replies)); /* east-2 does not count */
     reply(scene, "west-2", "west-1", "", "");
     assert_true(gate_replies_are_complete(&scene->replies, false));
-    assert_true(gate_replies_have_quorum(&scene->replies));
 }
 
 static void a_running_server_does_not_stand_in_for_another(void **state)
@@ -501,11 +501,8 @@ static void a_fenced_origin_that_is_replaced_later_has_its_config(void **state)
         GATE_FENCED);
     assert_int_equal(set_aside(scene), ST_OK);
     assert_int_equal(fate_beside(scene, NEW_ORDERS "," JOURNAL(RECORD)), GATE_REPLACED);
-    assert_int_equal(gate_link_aside(&scene->store, NULL, NULL), ST_OK);
-    assert_true(has(scene, ASIDE "/stream/meta.inf"));
-    assert_false(has(scene, "jetstream/SHOP/streams/ORDERS/meta.inf"));
     assert_int_equal(set_aside(scene), ST_OK);
-    assert_true(has(scene, "set-aside/streams/SHOP/ORDERS/20260201T000000.000Z-2/stream/meta.inf"));
+    assert_true(has(scene, ASIDE "/stream/meta.inf"));
 }
 
 static void a_store_from_a_backup_overwrites_nothing(void **state)
@@ -513,9 +510,8 @@ static void a_store_from_a_backup_overwrites_nothing(void **state)
     struct scene *scene = *state;
     reply(scene, "west-1", "", "", NEW_ORDERS "," JOURNAL(RECORD));
     assert_true(compare(scene));
-    assert_int_equal(gate_link_aside(&scene->store, NULL, NULL), ST_OK);
-    assert_true(has(scene, "jetstream/SHOP/streams/ORDERS/msgs/1.blk"));
-    assert_true(has(scene, "jetstream/SYS/_js_/_meta_/msgs/1.blk"));
+    assert_int_equal(set_aside(scene), ST_OK);
+    fill_store(scene);
     assert_true(compare(scene));
     assert_int_equal(set_aside(scene), ST_OK);
     assert_true(has(scene, ASIDE "/stream/msgs/1.blk"));
@@ -613,6 +609,118 @@ static void servers_that_joined_since_are_known_by_their_leader(void **state)
     assert_int_equal(gate_replies_count_others(&scene->replies), 2);
 }
 
+#define R3 "\"num_replicas\":3"
+#define FAILED_OVER                                                                                \
+    STREAM("ORDERS", NEW, R3 ",\"subjects\":[\"orders.>\"]") "," JOURNAL(R3 "," RECORD)
+
+static void most_of_a_region_prove_a_failover_without_a_meta_leader(void **state)
+{
+    struct scene *scene = *state;
+    for (scene->meta_size = 5; scene->meta_size <= 7; scene->meta_size++) {
+        gate_replies_end(&scene->replies);
+        gate_replies_begin(&scene->replies, "east", "east-1");
+        reply(scene, "west-1", "", "", FAILED_OVER);
+        assert_true(compare(scene));
+        assert_false(scene->store.is_proven);
+        reply(scene, "west-2", "", "", FAILED_OVER);
+        assert_true(compare(scene));
+        assert_true(scene->store.is_proven);
+    }
+}
+
+static void the_meta_state_shows_the_size_of_the_surviving_region(void **state)
+{
+    struct scene *scene = *state;
+#define HOSTED(name, cluster, peers)                                                               \
+    ",{\"group\":{\"cluster\":\"" cluster "\",\"peers\":[" peers "]},"                             \
+    "\"stream\":{\"name\":\"" name "\"," R3 "}}"
+    meta_state = "[" OWN_STREAMS HOSTED("MOVING", "west", "\"e1\",\"e2\",\"e3\",\"w1\"")
+        HOSTED("A", "west", "\"w1\",\"w2\",\"w3\"") HOSTED("B", "west", "\"w2\",\"w3\",\"w4\"")
+            HOSTED("C", "east", "\"e1\",\"e2\",\"e3\"") "]";
+    reply(scene, "west-1", "", "", FAILED_OVER);
+    reply(scene, "west-2", "", "", FAILED_OVER);
+    assert_true(compare(scene));
+    assert_false(scene->store.is_proven);
+    reply(scene, "west-3", "", "", "");
+    assert_true(compare(scene));
+    assert_true(scene->store.is_proven);
+}
+
+static void a_server_that_missed_the_failback_is_outvoted(void **state)
+{
+    struct scene *scene = *state;
+    const char *current =
+        STREAM("JOBS_MIRROR", NEW, R3 ",\"mirror\":{\"name\":\"JOBS\"}") "," JOURNAL(R3);
+    reply(scene, "west-1", "", "",
+          FAILED_OVER "," BARE_MIRROR
+                      "," STREAM("JOBS_MIRROR", OLD, R3 ",\"subjects\":[\"jobs.*\"]"));
+    reply(scene, "west-2", "", "", current);
+    reply(scene, "east-2", "", "", "");
+    reply(scene, "judge-1", "", "", "");
+    assert_true(compare(scene));
+    assert_false(scene->store.is_proven);
+    reply(scene, "west-3", "", "", current);
+    assert_false(compare(scene));
+    assert_false(scene->store.is_in_doubt);
+}
+
+static void a_promoted_mirror_with_one_replica_needs_most_of_its_region(void **state)
+{
+    struct scene *scene = *state;
+    reply(scene, "west-1", "", "", PROMOTED_JOBS "," JOURNAL(R3));
+    assert_true(compare(scene));
+    assert_false(scene->store.is_proven);
+    reply(scene, "west-2", "", "", JOURNAL(R3));
+    assert_true(compare(scene));
+    assert_true(scene->store.is_proven);
+}
+
+static void evidence_outlasts_the_silence_of_its_server(void **state)
+{
+    struct scene *scene = *state;
+    reply(scene, "west-1", "", "", FAILED_OVER);
+    assert_true(compare(scene));
+    struct gate_replies earlier = scene->replies;
+    assert_true(gate_replies_supersede(&scene->store, &earlier, &earlier));
+    gate_replies_begin(&scene->replies, "east", "east-1");
+    reply(scene, "judge-1", "", "", "");
+    assert_false(gate_replies_supersede(&scene->store, &scene->replies, &earlier));
+    reply(scene, "west-2", "", "", JOURNAL(R3));
+    assert_false(gate_replies_supersede(&scene->store, &scene->replies, &earlier));
+    reply(scene, "west-3", "", "", JOURNAL(R3));
+    assert_true(gate_replies_supersede(&scene->store, &scene->replies, &earlier));
+    gate_replies_end(&earlier);
+}
+
+static void half_of_the_meta_group_is_complete_during_a_rescue(void **state)
+{
+    struct scene *scene = *state;
+    scene->meta_size = 6;
+    reply(scene, "west-1", "west-1", PEER("west-2", "1000") "," PEER("west-3", "1000"), "");
+    reply(scene, "west-2", "west-1", "", "");
+    assert_false(gate_replies_are_complete(&scene->replies, true));
+    reply(scene, "west-3", "west-1", "", "");
+    assert_true(gate_replies_are_complete(&scene->replies, false));
+}
+
+static void the_gate_of_a_removed_server_awaits_all_members(void **state)
+{
+    struct scene *scene = *state;
+    put(scene, "SYS/_js_/_meta_/peers.idx",
+        "sizesize" EAST_2_ID WEST_1_ID WEST_2_ID "east-1.."
+        "east-3.."
+        "west-3..");
+    (void)compare(scene);
+    scene->replies.own_peers = &scene->store.peers;
+    reply(scene, "west-1", "west-1", PEER("west-3", "1000"), "");
+    reply(scene, "west-2", "west-1", "", "");
+    reply(scene, "east-2", "west-1", "", "");
+    reply(scene, "east-3", "west-1", "", "");
+    assert_false(gate_replies_are_complete(&scene->replies, false));
+    reply(scene, "west-3", "west-1", "", "");
+    assert_true(gate_replies_are_complete(&scene->replies, false));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -623,6 +731,13 @@ int main(void)
         TEST(a_running_server_does_not_stand_in_for_another),
         TEST(dead_peers_are_not_awaited),
         TEST(a_running_region_without_a_meta_leader_awaits_the_server),
+        TEST(most_of_a_region_prove_a_failover_without_a_meta_leader),
+        TEST(the_meta_state_shows_the_size_of_the_surviving_region),
+        TEST(a_server_that_missed_the_failback_is_outvoted),
+        TEST(a_promoted_mirror_with_one_replica_needs_most_of_its_region),
+        TEST(evidence_outlasts_the_silence_of_its_server),
+        TEST(half_of_the_meta_group_is_complete_during_a_rescue),
+        TEST(the_gate_of_a_removed_server_awaits_all_members),
         TEST(another_domain_supersedes_nothing),
         TEST(a_super_cluster_may_have_a_domain),
         TEST(mirrors_moves_and_the_own_region_supersede_nothing),
