@@ -122,9 +122,7 @@ def comes_back(farshore, stop_at, step):
     with Incident(farshore, stop_at) as site:
         strand(site, 50)
         machine, hold = site.machine(), Hold(site, step)
-        # The state bucket was down with west. Until the observer has saved again, its configs and samples count as outdated.
-        run = machine.begin("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS + AFTER_RESTART + ("G4", "G5", "G7"), more=IN_ORDER,
-                            hold=hold)
+        run = machine.begin("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS + AFTER_RESTART, more=IN_ORDER, hold=hold)
         check(f"the run reaches {step}", run.code is None, run.text)
         site.publish("$KV.PREFS.both", ["newer"])
         site.start("east")

@@ -3,6 +3,8 @@
 
 Usage: reclaim.py FARSHORE
 """
+import csv
+import glob
 import json
 import sys
 import time
@@ -55,26 +57,48 @@ def start(site):
     return apps, {name: own_config(site, name) for name in site.origins}
 
 
+def sampled_ends(site):
+    """Each origin's last sequence as the observer has recorded it. Unlike the state bucket, the recording needs no server."""
+    recording = max(glob.glob(site.dir + "/home/**/*-observe*.frec", recursive=True))
+    rows = csv.DictReader(site.farshore("export", recording, "--format", "csv", "--from", "-3s").stdout.splitlines())
+    return {row["subject"].rpartition("/")[2].removesuffix(site.suffix): row["value"] for row in rows if row["field"] == "origin_last_seq"}
+
+
+def wait_for_tail_mirrors(site):
+    """Until each one has the newest message of its origin."""
+    def newest(stream):
+        return site.ask("STREAM.MSG.GET." + stream, {"last_by_subj": ">"}, "east")["message"]
+
+    names = site.ask("STREAM.NAMES", region="east")["streams"]
+    for name in site.origins:
+        if "FARSHORE_TAIL_" + name in names and site.info(name, "east")["state"]["messages"] > 0:
+            retry(f"the tail mirror of {name}", lambda name=name: all(
+                newest("FARSHORE_TAIL_" + name)[key] == newest(name)[key] for key in ("subject", "data")))
+
+
 def strand(site, count, logs=0):
-    """Leaves messages in east alone, and kills it. West is down meanwhile, which its mirrors cannot tell from a partition."""
+    """Leaves messages in east alone, and kills it. West is down meanwhile, which its mirrors cannot tell from a partition.
+
+    Returns once the saved state has these messages. The one from before them may be young enough for a plan to accept it.
+    """
     site.publish("$KV.PREFS.both", ["first"], "east")
     site.wait_until_mirrored()
     site.wait_until_saved()
     site.lose("west")
     site.publish("orders.new", [f"tail-{n}" for n in range(count)], "east")
     site.publish("jobs.mail", [f"job-{n}" for n in range(20)], "east")
+    site.publish("log.east", [f"tail-{n}" for n in range(logs)], "east")
+    wait_for_tail_mirrors(site)
+    # These come last, so that a sample which has them also has the other streams' complete tail mirrors.
     site.publish("$KV.PREFS.both", ["stranded"], "east")
     site.publish("$KV.PREFS.east", ["stranded"], "east")
-    if logs:
-        site.publish("log.east", [f"tail-{n}" for n in range(logs)], "east")
-        retry("the tail mirror of LOG", lambda: site.info("FARSHORE_TAIL_LOG", "east")["state"]["messages"] == logs)
-    retry("the tail mirrors", lambda: "FARSHORE_TAIL_ORDERS" not in site.ask("STREAM.NAMES", region="east")["streams"]
-          or (site.info("FARSHORE_TAIL_KV_PREFS", "east")["state"]["messages"] == 3
-              and site.info("FARSHORE_TAIL_JOBS", "east")["state"]["messages"] >= 20))
-    time.sleep(2)  # for the observer's next sample
+    wait_for_tail_mirrors(site)
+    ends = {name: str(site.info(name, "east")["state"]["last_seq"]) for name in site.origins}
+    retry("the observer's sample of the stranded messages", lambda: sampled_ends(site).items() >= ends.items())
     site.kill("east")
     site.start("west")
     site.wait_for_meta_leader()
+    site.wait_until_saved()
 
 
 def check_recovered(site, count):
@@ -93,12 +117,12 @@ def tails(farshore):
     with Deployment(farshore, servers=3, origins=origins) as site:
         configs = {name: own_config(site, name) for name in origins}
         strand(site, 1000, logs=4)
-        # The state bucket was down with west. Until the observer has saved again, its configs count as outdated.
-        plan = site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART + ("G5", "G7"))
+        plan = site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
         streams = {stream["stream"]: stream for stream in plan["streams"]}
         check("the phrase says what is destroyed", plan["confirm"].startswith("failover west 5 delete-origins"), plan["confirm"])
         check("the plan counts every tail as recoverable", streams["ORDERS"]["recoverable"] >= 1000
-              and all(stream["unrecoverable"] == 0 for stream in streams.values()), streams)
+              and all(stream["unrecoverable"] == 0 for stream in streams.values()),
+              {name: f"{stream['recoverable']} recoverable, {stream['unrecoverable']} not" for name, stream in streams.items()})
         site.finish("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS + AFTER_RESTART)
         check_names(site, configs, "west")
         retry("the end of the fence watchdog", lambda: not site.keepers())
