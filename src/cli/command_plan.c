@@ -321,6 +321,9 @@ static const struct option_spec plan_table[] = {
      "create this stream, which has no usable mirror, without its messages; may be "
      "repeated",
      SHARED(empties)},
+    {"--remove-server", "NAME",
+     "remove this dead server from the meta group, even if that can erase what only it has",
+     SHARED(remove_server)},
     {"--recipe", "NAME",
      "how mirrors are promoted: in-place, restore or sources (default: by server version)",
      SHARED(recipe)},

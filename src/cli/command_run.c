@@ -401,13 +401,10 @@ static int start(const struct options *options, const struct config *config,
 /* A run resumes as it was confirmed, so reject planning options rather than ignore them. */
 static int check_resume(const struct options *options)
 {
-    static const char *const planning[] = {"--from",          "--to",
-                                           "--streams",       "--recipe",
-                                           "--stream-config", "--unknown-floors",
-                                           "--without-dns",   "--keep-names",
-                                           "--no-keep-names", "--mirror",
-                                           "--create-empty",  "--backup",
-                                           "--import",        NULL};
+    static const char *const planning[] = {
+        "--from",           "--to",          "--streams",    "--recipe",        "--stream-config",
+        "--unknown-floors", "--without-dns", "--keep-names", "--no-keep-names", "--mirror",
+        "--create-empty",   "--backup",      "--import",     "--remove-server", NULL};
     bool is_any = options->confirm != NULL || options->hash != NULL ||
                   option_first_given(plan_options.table, options, planning) != NULL;
     return options->operand_count > 0 ? usage_error("--resume RUN takes no verb")
@@ -415,7 +412,7 @@ static int check_resume(const struct options *options)
                ? usage_error("--resume RUN continues the run as it was confirmed, and takes no "
                              "--confirm, --hash, --from, --to, --streams, --recipe, "
                              "--mirror, --create-empty, --backup, --import, --stream-config, "
-                             "--unknown-floors, "
+                             "--unknown-floors, --remove-server, "
                              "--keep-names or "
                              "--without-dns; --skip STREAM leaves a stream out")
                : 0;

@@ -34,6 +34,7 @@ static const struct verb_option table[] = {
      .verb = "nudge"},
     {"--mirror", .with = VERB_PROMOTES, .is_strict = true},
     {"--create-empty", .verb = "failover", .is_strict = true},
+    {"--remove-server", .with = VERB_RESCUES_QUORUM, .is_strict = true},
     {"--recipe", .with = VERB_PROMOTES | VERB_MOVES_LIVE},
     {"--assert-death", .with = VERB_NEEDS_DEATH},
     {"--stream-config", .with = VERB_TAKES_STREAM_CONFIG, .is_strict = true},

@@ -12,6 +12,7 @@
 #include <openssl/evp.h>
 
 #include "farshore/base/file.h"
+#include "farshore/core/meta_members.h"
 #include "store.h"
 #include "store_block.h"
 #include "store_checksum.h"
@@ -98,19 +99,15 @@ enum fs_status store_raft_visit(const char *folder, const char *group, const cha
                : status;
 }
 
-/* A peer's id is a hash of its name: getHash() in nats-server's events.go. */
 bool store_has_peer(const struct strbuf *peers, const char *name)
 {
-    static const char digits[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
     unsigned char digest[EVP_MAX_MD_SIZE];
-    char id[8];
+    char id[PEER_ID_LENGTH + 1];
     if (EVP_Digest(name, strlen(name), digest, NULL, EVP_sha256(), NULL) != 1) {
         return false;
     }
-    for (size_t i = 0; i < sizeof(id); i++) {
-        id[i] = digits[digest[i] % (sizeof(digits) - 1)];
-    }
-    return memmem(peers->text, peers->length, id, sizeof(id)) != NULL;
+    peer_id_of_digest(digest, id);
+    return memmem(peers->text, peers->length, id, PEER_ID_LENGTH) != NULL;
 }
 
 /* encodePeerState() in raft.go writes the group's size, and then the number of ids that follow. */

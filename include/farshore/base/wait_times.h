@@ -113,6 +113,10 @@ struct wait_time {
 #define WAIT_RECONFIGURING WAIT_UP_TO(30000, 500)
 /* The meta group changes one peer at a time. */
 #define WAIT_PEER_CHANGE WAIT_UP_TO(10000, 200)
+/* For the time at which a long run removes a dead server out of turn. The run's end gives the limit. */
+#define WAIT_SHRINK_DUE WAIT_EVERY(100)
+/* The meta leader admits a removed server again after 5 minutes, and a restarted leader counts them anew. */
+#define WAIT_READMITTED WAIT_UP_TO(420000, 1000)
 /* A deleted origin's name and reservation, and those of trials, last a moment. */
 #define WAIT_CREATE WAIT_UP_TO(15000, 250)
 /* The trials of other streams briefly hold reservations. */

@@ -26,6 +26,7 @@ struct evt_past_server {
     const char *raw;      /* that STATSZ, verbatim; NULL none */
     bool lacks_consumers; /* it never listed its consumers */
     enum tri has_gate;
+    const char *sole_durables; /* as in evt_streams */
 };
 
 /* A stream that is not a mirror. */
@@ -42,6 +43,7 @@ struct evt_past_stream {
     int64_t last_ts_ns;
     int64_t deleted;
     int64_t peak_per_s;      /* peak rate in the preceding 60 s */
+    const char *sole_server; /* the server of its only replica; NULL if it has several */
     const char *samples;     /* "9812@0 9714@1000 | 9600@9000": handover.h */
     int64_t config_age_ns;   /* since a server last reported the config; -1 never */
     const char *raw;         /* the config, byte for byte; NULL never seen */

@@ -35,6 +35,7 @@ struct evt_stream {
     const char *raft;
     const char *lost_leader; /* still named by a replica that has stopped; else NULL */
     const char *group;       /* the Raft group's name, which a move keeps; NULL if not reported */
+    bool is_sole;            /* this server has its only replica */
 };
 
 struct evt_mirror {
@@ -74,6 +75,7 @@ struct evt_stream_config {
     /* Its first message, from its leader; else 0. Not in evt_stream, where it would fill recordings. */
     uint64_t oldest_seq;
     int64_t oldest_ts_ns;
+    const char *removed; /* of farshore's journal: its record of a removed server; NULL none */
 };
 
 struct evt_streams {
@@ -82,10 +84,11 @@ struct evt_streams {
     int64_t streams; /* in the reply */
     bool is_leaders_only;
     bool has_config;
-    bool is_complete;   /* false: the reply broke off or a limit was reached */
-    bool is_disabled;   /* JetStream is off, as after a full disk: the reply is empty */
-    bool has_consumers; /* the reply included durable consumers */
-    const char *limits; /* with has_consumers: its JetStream limits, as JSON; NULL none */
+    bool is_complete;          /* false: the reply broke off or a limit was reached */
+    bool is_disabled;          /* JetStream is off, as after a full disk: the reply is empty */
+    bool has_consumers;        /* the reply included durable consumers */
+    const char *limits;        /* with has_consumers: its JetStream limits, as JSON; NULL none */
+    const char *sole_durables; /* with has_consumers: meta_members.h; NULL unknown */
 };
 
 struct evt_advisory {

@@ -68,8 +68,9 @@ struct plan_request {
     size_t mirror_count;
     const char *const *empties; /* --create-empty */
     size_t empty_count;
-    bool is_without_dns; /* do not change DNS records after moving the streams */
-    bool keeps_names;    /* set only if the verb has VERB_TAKES_KEEP_NAMES */
+    const char *removed_server; /* --remove-server, or NULL */
+    bool is_without_dns;        /* do not change DNS records after moving the streams */
+    bool keeps_names;           /* set only if the verb has VERB_TAKES_KEEP_NAMES */
     enum plan_recipe recipe;
     const struct plan_config_file *files; /* --stream-config */
     size_t file_count;
@@ -160,6 +161,14 @@ struct plan_drop {
     bool is_in_memory;
 };
 
+/* Whether a dead server is removed from the meta group. All zero in a plan without a rescue. */
+struct plan_shrink {
+    const char *obstacle; /* why no removal is possible, or NULL */
+    const char *server;   /* the requested one, or else the one with the least at risk */
+    const char *at_risk;  /* what its removal can erase; NULL if nothing */
+    bool is_planned;
+};
+
 struct plan {
     const struct fs_alloc *alloc;
     const struct strategy *strategy;
@@ -194,6 +203,7 @@ struct plan {
     struct custom_plan custom;
     struct accept_list accept; /* the only borrowed part: the configuration outlives each plan */
     struct plan_retirement retirement;
+    struct plan_shrink shrink;
     struct plan_repair repair;
     struct plan_rates rates;
     uint32_t parallel_moves; /* at most so many streams move at a time */

@@ -121,7 +121,9 @@
     STEP_KIND(DO_RESIZE, resize, "RESIZE")                                                         \
     STEP_KIND(DO_SCHEDULES, schedules, "SCHEDULES")                                                \
     STEP_KIND(DO_ADVANCE, advance, "ADVANCE")                                                      \
-    STEP_KIND(DO_RECONNECT, reconnect, "RECONNECT")
+    STEP_KIND(DO_RECONNECT, reconnect, "RECONNECT")                                                \
+    STEP_KIND(DO_SHRINK, shrink, "SHRINK")                                                         \
+    STEP_KIND(DO_REJOIN, rejoin, "REJOIN")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

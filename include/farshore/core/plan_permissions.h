@@ -32,6 +32,7 @@ struct need_search {
     size_t login_count;
     const char *lock_region; /* the lock bucket's region; NULL for any */
     bool has_lock_streams;
+    bool includes_optional; /* also the steps that a run can do without */
     /* Called for each subject that is denied, and each whose login's permissions are unknown. */
     void (*found)(void *context, const struct step_need *need);
     void *context;

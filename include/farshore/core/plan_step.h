@@ -48,6 +48,8 @@
  *   SESSIONS   each consumer exists that a recently stored MQTT session names
  *   DISCARD    STREAM.NAMES: `stream` is gone. Sent only while no running server has the stream
  *   REMOVE_PEER  the meta leader does not list the peer id `expect`. Sent only while it is silent
+ *   SHRINK     most members of the meta group are up. Removes `expect` only while exactly half are
+ *   REJOIN     the record of a removed server is gone. With `expect`, only once it is a member again
  *   REPAIR     `stream` and its tail mirror lack what `expect` has removed, and `stream` has the
  *              settings in `body`
  *   UNMIRROR   STREAM.INFO: `stream` is not a mirror, and has a leader
@@ -106,6 +108,10 @@ struct plan_value {
 #define PLAN_ALWAYS "always"         /* WAKE: run even if the mirror appears connected */
 #define PLAN_SOURCE "source"         /* MOVE: the region that the stream leaves */
 #define PLAN_PULLED "pulled"         /* LISTEN: the streams that have pull consumers */
+
+#define PLAN_REMOVED "removed" /* SHRINK: its record (meta_members.h) */
+/* SHRINK: an origin that the run deletes has something with its only replica on that server. */
+#define PLAN_NEEDS_DELETES "needs_deletes"
 
 /* Metadata key on a mirror: its origin's placement before a move, as JSON in a string. */
 #define PLAN_HOME "farshore.home"

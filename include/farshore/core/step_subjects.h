@@ -40,6 +40,7 @@ struct step_subjects {
     bool probes;                     /* it sends a write probe to the step's `subject` */
     bool republishes;                /* it publishes messages to the stream's own subjects */
     bool deletes_stream;
+    bool is_optional;            /* a run continues without the step, so no denial refuses it */
     const struct strategy *only; /* the logins of other strategies do not need it; or NULL */
 
     /* For `check`, which has no plan: the sets of subject_role that the step acts on. */

@@ -48,8 +48,9 @@ enum verb_trait {
     VERB_ONLY_KUBERNETES = 1 << 20, /* its operands and its phrase's count are Kubernetes objects */
     VERB_RETIRES = 1 << 21, /* it gives up the region `from`, with all that only that region has */
     VERB_REPAIRS = 1 << 22, /* it changes only the copies of living origins; takes --max-erase */
-    VERB_ONLY_FLAGS = 1 << 23,  /* it only flags servers offline; its phrase counts those */
-    VERB_ONLY_CLEARS = 1 << 24, /* it only deletes set-aside folders; its phrase counts those */
+    VERB_ONLY_FLAGS = 1 << 23,     /* it only flags servers offline; its phrase counts those */
+    VERB_ONLY_CLEARS = 1 << 24,    /* it only deletes set-aside folders; its phrase counts those */
+    VERB_RESCUES_QUORUM = 1 << 25, /* it may begin with a rescue; takes --remove-server */
 };
 
 /* The verbs that can leave a stream's move unfinished, finish one, or be misled by one (move.h). */

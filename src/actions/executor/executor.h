@@ -44,6 +44,16 @@ struct run_lane {
     char *reason, *note; /* failure and rollback messages; NULL if none */
 };
 
+/* The step that makes the quorum last, which a thread may run out of turn. */
+struct run_shrink {
+    size_t index; /* RUN_NONE if it is not to run */
+    pthread_t thread;
+    bool has_thread, has_run;
+    atomic_bool is_claimed;       /* by that thread, or by the plan's order */
+    size_t steps_left;            /* that it must follow; under exec->mutex, like `failure` */
+    char failure[ERR_TEXT_BYTES]; /* why it failed; else empty */
+};
+
 struct executor {
     const struct run_options *options;
     struct run_report *report;
@@ -67,6 +77,7 @@ struct executor {
     bool has_left_dns;   /* a flip was left out because a stream or a Kubernetes step failed */
     bool has_left_clients; /* a KICK was left out; written only between stages */
     struct run_kube kube;
+    struct run_shrink shrink;
     struct stream_bridges bridges;
     bool had_bridges; /* some were still open when the run stopped */
 
@@ -188,6 +199,18 @@ enum fs_status run_record_replaced(void *executor, struct err *err);
 void run_close_replaced(const struct executor *exec);
 /* Add to the report's text if the record was refused. */
 void run_report_replaced(const struct executor *exec);
+
+/* ---- run_shrink.c ---- */
+
+void run_shrink_begin(struct executor *exec);
+/* End the thread. Returns true if it has done the step. */
+bool run_shrink_join(struct executor *exec);
+/* Under exec->mutex: must the step be left out, because an origin on its server may stay? */
+bool run_shrink_is_unsafe(const struct executor *exec, size_t index);
+/* Under exec->mutex: any step has ended. */
+void run_shrink_note(struct executor *exec, const struct step_ctx *ctx, bool is_done);
+/* Add to the report's text if the step failed. */
+void run_report_shrink(const struct executor *exec);
 
 /* ---- run_identity.c ---- */
 

@@ -56,8 +56,11 @@ static void load_journal_state(struct executor *exec, const struct journal_state
 bool executor_begin(struct executor *exec, const struct run_options *options,
                     struct run_report *report)
 {
-    *exec = (struct executor){
-        .options = options, .report = report, .rescue = RUN_NONE, .halted = RUN_NONE};
+    *exec = (struct executor){.options = options,
+                              .report = report,
+                              .rescue = RUN_NONE,
+                              .halted = RUN_NONE,
+                              .shrink.index = RUN_NONE};
     exec->spare_threads = STEP_SPARE_THREADS;
     pthread_mutex_init(&exec->mutex, NULL);
     pthread_mutex_init(&exec->announce_mutex, NULL);
@@ -147,6 +150,7 @@ static void end(struct executor *exec)
         run_report_done(exec);
     }
     run_report_replaced(exec);
+    run_report_shrink(exec);
     if (!is_unfinished) {
         report->result = RESULT_DONE;
         (void)journal_end(journal, true, report->text, NULL);
@@ -171,7 +175,9 @@ void run_steps(const struct run_options *options, struct run_report *report)
         run_withdraw(&exec); /* announcements of an interrupted process */
         approval_journal_operators(options);
         api_together(options->api, 2, prepare, &exec);
+        run_shrink_begin(&exec);
         run_stages(&exec);
+        (void)run_shrink_join(&exec);
         exec.had_bridges = exec.bridges.first != NULL;
         stream_bridges_close(&exec.bridges);
         end(&exec);

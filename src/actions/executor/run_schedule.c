@@ -125,7 +125,7 @@ static bool is_passed_over(struct executor *exec, size_t index)
 {
     pthread_mutex_lock(&exec->mutex);
     bool is_it = lacks_streams(exec, index) || lacks_kubernetes(exec, index) ||
-                 run_is_postponed(exec, index);
+                 run_is_postponed(exec, index) || run_shrink_is_unsafe(exec, index);
     pthread_mutex_unlock(&exec->mutex);
     return is_it;
 }
@@ -152,7 +152,7 @@ static void note_left_out(struct executor *exec, size_t index)
 static bool admit_step(struct executor *exec, size_t index, bool is_halted)
 {
     const struct run_options *options = exec->options;
-    if (run_is_done(options, index)) {
+    if (run_is_done(options, index) || (index == exec->shrink.index && run_shrink_join(exec))) {
         return false;
     }
     if (run_is_skipped(options, index)) {

@@ -354,6 +354,18 @@ static void hold_quorum(struct executor *exec, size_t index, bool is_unsure)
     pthread_mutex_unlock(&exec->rescue_mutex);
 }
 
+/* After a SHRINK the rescue no longer expires, so no step must wait for that. */
+static void note_quorum(struct executor *exec, struct step_ctx *ctx,
+                        const struct journal_answer *outcome)
+{
+    bool is_rescued = ctx->step->kind == DO_RESCUE && ctx->was_sent;
+    if (is_rescued || (ctx->step->kind == DO_SHRINK && outcome->outcome == OUTCOME_OK)) {
+        pthread_mutex_lock(&exec->rescue_mutex);
+        exec->rescued_ns = is_rescued ? step_note_rescue(ctx) : 0;
+        pthread_mutex_unlock(&exec->rescue_mutex);
+    }
+}
+
 /* True while a step may be retried. Half a failover is worse than a slow one, so a run that has
  * changed something retries for max_wait_ns while there is no leader or the lock bucket does not
  * respond; such an attempt changes nothing. Before its first change, a run fails at once. */
@@ -408,9 +420,7 @@ static void try_step(struct attempt *attempt)
     } else {
         ctx->body = body.text;
         settle(exec, ctx, ops, outcome);
-        if (ctx->step->kind == DO_RESCUE && ctx->was_sent) {
-            exec->rescued_ns = step_note_rescue(ctx);
-        }
+        note_quorum(exec, ctx, outcome);
         if (ctx->step->kind == DO_KEEP && exec->options->hooks.keep != NULL) {
             exec->options->hooks.keep(exec->options->hooks.context, ctx->text, sizeof(ctx->text));
         }
@@ -512,8 +522,11 @@ static enum run_step_end classify(struct attempt *attempt)
     struct executor *exec = attempt->exec;
     enum run_step_end end = STEP_END_STREAM_REFUSED;
     pthread_mutex_lock(&exec->mutex);
+    run_shrink_note(exec, &attempt->ctx, attempt->outcome.outcome == OUTCOME_OK);
     if (attempt->outcome.outcome == OUTCOME_OK) {
         exec->timeouts = 0;
+        end = STEP_END_OK;
+    } else if (step_subjects_of(attempt->ctx.step->kind)->is_optional) {
         end = STEP_END_OK;
     } else if (was_interrupted(attempt)) {
         end = STEP_END_INTERRUPTED;

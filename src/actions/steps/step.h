@@ -464,6 +464,11 @@ uint64_t step_source_of(const char *headers, size_t length);
 
 /* ---- step_retire.c ---- */
 
+/* The meta leader's view of its group, which points into reply. Empty without a response. */
+struct json_span step_query_meta(struct step_ctx *ctx, struct api_reply *reply);
+/* Is the leader in contact with this element of its `replicas`? */
+bool step_is_peer_alive(struct json_span peer);
+
 /* Does a server's JSZ list the step's stream? servers, unless NULL, receives how many of the meta
  * group replied. */
 bool step_is_on_a_server(struct step_ctx *ctx, int64_t wait_ns, int64_t *servers);

@@ -20,8 +20,7 @@
 #define CHANGE_IN_PROGRESS 10202 /* err_code */
 #define NO_LEADER_TEXT "no meta leader reports its peers"
 
-/* The meta leader's view of its group, which points into reply. Empty without a response. */
-static struct json_span query_meta(struct step_ctx *ctx, struct api_reply *reply)
+struct json_span step_query_meta(struct step_ctx *ctx, struct api_reply *reply)
 {
     const struct api_request request = {.region = ctx->step->region,
                                         .is_system = true,
@@ -35,7 +34,7 @@ static struct json_span query_meta(struct step_ctx *ctx, struct api_reply *reply
                                                                              : json_span(NULL, 0);
 }
 
-static bool is_alive(struct json_span peer)
+bool step_is_peer_alive(struct json_span peer)
 {
     uint64_t active_ns = json_u64(peer, "active");
     return active_ns > 0 && active_ns < (uint64_t)ALIVE_NS;
@@ -89,10 +88,10 @@ bool step_is_on_a_server(struct step_ctx *ctx, int64_t wait_ns, int64_t *servers
 static enum fs_status prove_dead(struct step_ctx *ctx, struct err *err)
 {
     struct api_reply reply = {0};
-    struct json_span meta = query_meta(ctx, &reply);
+    struct json_span meta = step_query_meta(ctx, &reply);
     int64_t alive = 1;
     for (struct json_list peers = json_list(meta, "replicas"); json_list_object(&peers);) {
-        alive += is_alive(peers.item) ? 1 : 0;
+        alive += step_is_peer_alive(peers.item) ? 1 : 0;
     }
     bool has_quorum = meta.length > 0 && 2 * (uint64_t)alive > json_u64(meta, "cluster_size");
     api_reply_end(&reply);
@@ -145,7 +144,7 @@ enum peer_state {
 static enum peer_state query_peer(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    struct json_span meta = query_meta(ctx, &reply);
+    struct json_span meta = step_query_meta(ctx, &reply);
     if (meta.length == 0) {
         api_reply_end(&reply);
         step_note(ctx, NO_LEADER_TEXT);
@@ -155,7 +154,7 @@ static enum peer_state query_peer(struct step_ctx *ctx)
     enum peer_state state = is_leader ? PEER_ALIVE : PEER_ABSENT;
     for (struct json_list peers = json_list(meta, "replicas"); json_list_object(&peers);) {
         if (json_is_text(peers.item, "peer", ctx->step->expect)) {
-            state = is_alive(peers.item) ? PEER_ALIVE : PEER_SILENT;
+            state = step_is_peer_alive(peers.item) ? PEER_ALIVE : PEER_SILENT;
         }
     }
     step_note(ctx, "the meta group has %llu peers, %s this server",

@@ -95,6 +95,7 @@ static void free_stream(struct model *model, uint32_t stream)
     model_set_raw(model, &row->sources, NULL);
     model_free_text(model, &row->peers);
     model_free_text(model, &row->raft);
+    model_free_text(model, &row->sole_server);
     model_free_text(model, &row->stuck_server);
     model_free_text(model, &row->taken.uncovered);
     subject_forget(model, row);
@@ -364,6 +365,7 @@ static void forget_server(struct model *model, uint32_t at)
     unname_server(model, server);
     subjects_forget_server(model, server);
     model_set_raw(model, &row->raw_stats, NULL);
+    model_set_raw(model, &row->sole_durables, NULL);
     char **texts[] = {&row->name,   &row->id,          &row->version,     &row->host,
                       &row->bye_id, &row->meta_leader, &row->stale_stream};
     for (size_t t = 0; t < ARRAY_COUNT(texts); t++) {
@@ -376,12 +378,15 @@ static void forget_server(struct model *model, uint32_t at)
     model->free_server = server;
 }
 
-/* True if the server was removed from the meta group. One that is still a peer, or has no
- * JetStream, may be expected back, and stays. */
+/* True if the server was removed from the meta group. One that is still a peer, has no JetStream,
+ * or was removed by a failover may be expected back, and stays. */
 static bool has_left(const struct model *model, uint32_t server)
 {
     const struct server_row *row = &model->servers[server];
     bool is_away = row->state == SERVER_GONE || row->state == SERVER_DOWN;
+    if (row->removed_in != NULL) {
+        return false;
+    }
     if (model->regions[row->region].is_retired && row->state != SERVER_UP) {
         return judge_lists_peer(model, server) == TRI_NO;
     }

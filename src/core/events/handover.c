@@ -175,6 +175,7 @@ static void emit_streams(const struct model *model, const struct event_sink *out
                               .peak_per_s = row->history.count > 0
                                                 ? row->peak_per_s
                                                 : wide_later(row->peak_per_s, row->bare_peak_per_s),
+                              .sole_server = row->sole_server,
                               .samples = samples[0] != '\0' ? samples : NULL,
                               .config_age_ns = model_age_or_none(model, row->config_mono_ns),
                               .raw = row->raw_config,
@@ -263,6 +264,7 @@ static void emit_servers(const struct model *model, const struct event_sink *out
                               .age_ns = model_age_or_none(model, contact_ns),
                               .push_age_ns = model_age_or_none(model, row->push_mono_ns),
                               .raw = row->raw_stats,
+                              .sole_durables = row->sole_durables,
                               .lacks_consumers = row->consumers_mono_ns == 0}};
         emit(model, out, &event);
     }

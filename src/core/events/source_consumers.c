@@ -171,6 +171,7 @@ void consumers_note_list(struct model *model, uint32_t server, const struct evt_
     lister->max_batch = wide_signed(json_u64(limits, "max_request_batch"));
     lister->max_consumers = wide_signed(json_u64(limits, "default_max_consumers"));
     lister->consumers_mono_ns = model->mono_ns;
+    model_set_raw(model, &lister->sole_durables, event->sole_durables);
     applications_note_server(model, lister->name);
     applications_note_list(model, lister->region, APPLICATION_CONSUMER, false);
     int64_t all_listed_ns = oldest_list_ns(model, lister->region);

@@ -53,6 +53,7 @@ static void apply_past_server(struct model *model, const struct event *any)
         row->has_jetstream = event->has_jetstream;
         row->has_gate = event->has_gate;
         row->past_mono_ns = contact_ns;
+        model_set_raw(model, &row->sole_durables, event->sole_durables);
         if (event->has_shut_down && !row->has_shut_down) {
             row->has_shut_down = true;
             row->bye_mono_ns = contact_ns;
@@ -171,6 +172,7 @@ static void take_numbers(struct model *model, struct stream_row *row,
     row->last_ts_ns = event->last_ts_ns;
     row->gone_mono_ns = event->is_gone ? model->mono_ns : NEVER;
     row->deleted = wide_count(event->deleted);
+    model_set_text(model, &row->sole_server, event->sole_server);
     take_samples(model, row, event->samples);
     row->peak_per_s = wide_count(event->peak_per_s);
 }
@@ -260,6 +262,7 @@ static const struct event_field past_server_fields[] = {
     TEXT("raw", past_server.raw),
     BOOL("lacks_consumers", past_server.lacks_consumers),
     ENUM("has_gate", past_server.has_gate, names_tri),
+    TEXT("sole_durables", past_server.sole_durables),
 };
 
 static const struct event_field past_stream_fields[] = {
@@ -297,6 +300,7 @@ static const struct event_field past_stream_fields[] = {
     I64("mirrored_at_ns", past_stream.mirrored_at_ns, UNIT_UTC_NS),
     I64("taken_at_ns", past_stream.taken_at_ns, UNIT_UTC_NS),
     U64("taken_after_seq", past_stream.taken_after_seq),
+    TEXT("sole_server", past_stream.sole_server),
 };
 
 static const struct event_info events[] = {

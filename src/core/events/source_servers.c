@@ -464,6 +464,8 @@ static const struct state_field server_columns[] = {
     COLUMN_ADDED("links_taken", wiring.links_taken, STATE_I64),
     COLUMN_ADDED("unknown_taken", wiring.unknown_taken, STATE_I64),
     COLUMN_OF("has_gate", has_gate, STATE_WORD, .count = 1, .names = &names_tri, .is_added = true),
+    COLUMN_ADDED("sole_durables", sole_durables, STATE_RAW),
+    COLUMN_ADDED("removed_in", removed_in, STATE_TEXT),
 };
 #undef ROW
 

@@ -28,6 +28,7 @@
 #include "farshore/core/mqtt.h"
 #include "farshore/core/own_names.h"
 #include "farshore/core/plan_step.h"
+#include "farshore/core/replaced.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/view_coverage.h"
@@ -134,6 +135,7 @@ static void note_members(struct model *model, struct stream_row *row,
                          const struct evt_stream *event)
 {
     model_set_text(model, &row->peers, event->peers != NULL ? event->peers : row->peers);
+    model_set_text(model, &row->sole_server, event->is_sole ? event->server : NULL);
     if (event->lost_leader != NULL) {
         model_set_text(model, &row->stuck_server, event->server);
         row->stuck_mono_ns = model->mono_ns;
@@ -553,6 +555,9 @@ static void apply_stream_config(struct model *model, const struct event *any)
         identity_is_foreign(model, event->server, event->account, event->stream)) {
         return;
     }
+    if (strcmp(event->stream, REPLACED_STREAM) == 0) {
+        server_note_removed(model, event->account, event->removed);
+    }
     subjects_apply(model, stream, event);
     model_set_raw(model, &model->streams[stream].sources, event->sources);
     config_read_traits(&model->streams[stream], event->raw);
@@ -677,6 +682,7 @@ static const struct event_field stream_fields[] = {
     TEXT("raft", stream.raft),
     TEXT("lost_leader", stream.lost_leader),
     TEXT("group", stream.group),
+    BOOL("is_sole", stream.is_sole),
 };
 
 static const struct event_field mirror_fields[] = {
@@ -708,6 +714,7 @@ static const struct event_field stream_config_fields[] = {
     TEXT("account_key", stream_config.account_key),
     U64("oldest_seq", stream_config.oldest_seq),
     I64("oldest_ts_ns", stream_config.oldest_ts_ns, UNIT_UTC_NS),
+    TEXT("removed", stream_config.removed),
 };
 
 static const struct event_field streams_fields[] = {
@@ -720,6 +727,7 @@ static const struct event_field streams_fields[] = {
     BOOL("is_disabled", streams.is_disabled),
     BOOL("has_consumers", streams.has_consumers),
     TEXT("limits", streams.limits),
+    TEXT("sole_durables", streams.sole_durables),
 };
 
 static const struct event_field advisory_fields[] = {
@@ -931,6 +939,7 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("taken_is_suspect", taken.is_suspect, STATE_BOOL),
     COLUMN_ADDED("split_mono_ns", split_mono_ns, STATE_TIME),
     COLUMN_ADDED("compared_ns", traits.compared_ns, STATE_I64),
+    COLUMN_ADDED("sole_server", sole_server, STATE_TEXT),
 };
 #undef ROW
 

@@ -129,6 +129,14 @@ DECLARE(discard,
 DECLARE(drop_origin, LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"), PROVES(REQUIRED)),
         .deletes_stream = true);
 DECLARE(remove_peer, LIST(SYS(REQUIRED, JS_SERVER_REMOVE), JSZ(REQUIRED)), .is_never_urgent = true);
+#define UPDATES_JOURNAL                                                                            \
+    OWN(REQUIRED, JS_STREAM_INFO "FARSHORE_JOURNAL"),                                              \
+        OWN(REQUIRED, JS_STREAM_UPDATE "FARSHORE_JOURNAL")
+DECLARE(shrink,
+        LIST(SYS(REQUIRED, JS_SERVER_REMOVE), SYS(REQUIRED, SYS_SERVER_EVENT "*.SHUTDOWN"),
+             JSZ(REQUIRED), UPDATES_JOURNAL),
+        .is_optional = true, .is_never_urgent = true);
+DECLARE(rejoin, LIST(JSZ(REQUIRED), UPDATES_JOURNAL), .is_never_urgent = true);
 DECLARE(repair,
         LIST(READS_BOTH, JSZ(SOMETIMES), FETCHES("{stream}"), FETCHES("{expect}"),
              FETCHES("{tail}"), STREAM(SOMETIMES, "INFO.{tail}"),
@@ -254,9 +262,7 @@ DECLARE(detach, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE
 
 DECLARE(clear,
         LIST(SYS(REQUIRED, WATCHER_FOLDERS_SUBJECT ".*"),
-             SYS(REQUIRED, WATCHER_DELETE_SUBJECT ".*"),
-             OWN(REQUIRED, JS_STREAM_INFO "FARSHORE_JOURNAL"),
-             OWN(REQUIRED, JS_STREAM_UPDATE "FARSHORE_JOURNAL"),
+             SYS(REQUIRED, WATCHER_DELETE_SUBJECT ".*"), UPDATES_JOURNAL,
              STREAM(SOMETIMES, "INFO.{stream}")),
         .is_never_urgent = true);
 

@@ -129,7 +129,8 @@ struct guard {
     GUARD(waiting)                                                                                 \
     GUARD(disks)                                                                                   \
     GUARD(unrecovered_folders)                                                                     \
-    GUARD(versions)
+    GUARD(versions)                                                                                \
+    GUARD(lasting_quorum)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

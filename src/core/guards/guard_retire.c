@@ -193,8 +193,17 @@ static void check_joined(struct guard_ctx *ctx)
 
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
-        if (row->name != NULL && row->region == ctx->from && row->state == SERVER_UP &&
-            row->has_jetstream && is_outside(model, i)) {
+        if (row->name == NULL || row->region != ctx->from || row->state != SERVER_UP ||
+            !row->has_jetstream || !is_outside(model, i)) {
+            continue;
+        }
+        if (row->removed_in != NULL) {
+            FIND_REASON(ctx, "awaited", NULL, row->name, GUARD_GO, 0, "the run first waits until ",
+                        row->name, " is a member of the meta group again");
+            guard_set_note(ctx);
+            SET_REMEDY(ctx, "It joins by itself, 5 minutes after the failover has removed it. If ",
+                       "it does not, restart it.");
+        } else {
             FIND_REASON(ctx, "not-a-peer", NULL, row->name, GUARD_WARN, 0, "the server ", row->name,
                         " is not a peer of the meta group yet, so it can hold no stream");
         }
@@ -220,5 +229,6 @@ const struct guard guard_joined = {
     .console_remedy = "The servers ignore a removed name for 5 minutes (2.10: for good). Wait, or"
                       " restart the arbiter and type :leader ARBITER.",
     .go = "Every running JetStream server of the region is a peer of the meta group.",
+    .note = "The server that a failover removed has not joined yet, and the plan waits for it.",
     .warn = "A server of the region runs, but the meta leader does not list it.",
 };

@@ -88,7 +88,9 @@ struct server_row {
     uint32_t stale, stale_taken; /* deleted streams in its last list; in the one that comes in */
     char *stale_stream;          /* one of those; NULL none */
     uint64_t foreign_hash; /* of the row whose name it is reporting another stream under; 0 none */
-    int64_t consumers_mono_ns;          /* last complete list of its consumers; 0 never */
+    int64_t consumers_mono_ns; /* last complete list of its consumers; 0 never */
+    char *sole_durables;       /* of that list (meta_members.h); NULL unknown */
+    char *removed_in; /* the account whose record says that a failover removed it; NULL none */
     int64_t max_ack_pending, max_batch; /* its limits for each consumer; 0 none */
     int64_t max_consumers;              /* of a stream that sets no limit; 0 none */
     enum server_state state;
@@ -165,6 +167,11 @@ struct meta_state {
 /* The server of that name, preferably the one in the current event's JetStream domain; ROW_NONE. */
 uint32_t model_find_server(const struct model *model, const char *name);
 uint32_t server_find_in(const struct model *model, uint32_t domain, const char *name);
+
+/* The server that a failover removed from the meta group, until its record is deleted; ROW_NONE. */
+uint32_t server_find_removed(const struct model *model);
+/* Apply an account's record of that (meta_members.h), which may be NULL. */
+void server_note_removed(struct model *model, const char *account, const char *record);
 
 /* The row of a server's connections to a region, added when new; NULL without memory. */
 struct gateway_row *server_take_gateway(struct model *model, struct server_row *row,

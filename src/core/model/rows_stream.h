@@ -179,6 +179,7 @@ struct stream_row {
     uint32_t domain;      /* see wiring.h */
     char *peers; /* in a stretch cluster: its replicas' servers, joined by blanks; NULL none */
     char *raft;  /* as in evt_stream; NULL none */
+    char *sole_server; /* the server of its only replica; NULL if it has several */
     struct stream_traits traits;
     uint64_t oldest_seq;  /* its first message when its config was last read; 0 unknown */
     int64_t oldest_ts_ns; /* UTC of that message */

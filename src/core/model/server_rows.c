@@ -8,6 +8,8 @@
 #include "core/util/line.h"
 #include "core/util/versions.h"
 #include "farshore/base/hash.h"
+#include "farshore/core/meta_members.h"
+#include "farshore/core/replaced.h"
 #include "model_impl.h"
 
 struct server_key {
@@ -330,6 +332,48 @@ void versions_range(const struct model *model, const char **lowest, const char *
         if (*highest == NULL || version_compare(&version, &high) > 0) {
             high = version;
             *highest = row->version;
+        }
+    }
+}
+
+uint32_t server_find_removed(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        if (model->servers[i].removed_in != NULL) {
+            return i;
+        }
+    }
+    return ROW_NONE;
+}
+
+static bool has_other_journal(const struct model *model, const char *account)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (text_equal(row->stream, REPLACED_STREAM) && !text_equal(row->account, account)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Any account can create a stream of the journal's name, so a doubtful record adds no server. */
+void server_note_removed(struct model *model, const char *account, const char *record)
+{
+    struct removed_server removed;
+    bool is_valid = removed_server_read(record, &removed) &&
+                    model_find_region(model, removed.region) != ROW_NONE;
+    uint32_t server = !is_valid ? ROW_NONE
+                      : has_other_journal(model, account)
+                          ? model_find_server(model, removed.server)
+                          : server_take(model, removed.server, removed.region);
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        struct server_row *row = &model->servers[i];
+        if (i == server) {
+            model_set_text(model, &row->removed_in, account);
+            row->has_jetstream = true;
+        } else if (text_equal(row->removed_in, account)) {
+            model_free_text(model, &row->removed_in);
         }
     }
 }

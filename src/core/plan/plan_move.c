@@ -552,6 +552,7 @@ void plan_add_unfinished_swaps(struct plan_ctx *ctx, enum swap_part parts)
 
 static void add_switchover_steps(struct plan_ctx *ctx)
 {
+    plan_add_rejoin(ctx);
     plan_add_listen(ctx);
     plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
@@ -608,6 +609,7 @@ const struct verb verb_reconcile = {
 
 static void add_demote_steps(struct plan_ctx *ctx)
 {
+    plan_add_rejoin(ctx);
     plan_add_demotions(ctx);
     plan_add_unfinished_swaps(ctx, SWAP_ALL);
     plan_add_relocations(ctx);
@@ -628,6 +630,7 @@ const struct verb verb_demote = {
 
 static void add_failback_steps(struct plan_ctx *ctx)
 {
+    plan_add_rejoin(ctx);
     plan_add_listen(ctx);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     plan_add_demotions(ctx);

@@ -427,12 +427,13 @@ void plan_add_failover(struct plan_ctx *ctx)
     plan_add_schedule_starts(ctx);
     plan_add_reclaims(ctx);
     plan_add_after_emptied(ctx);
+    plan_add_shrink(ctx);
 }
 
 const struct verb verb_failover = {
     .traits = VERB_NEEDS_DEATH | VERB_PROMOTES | VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS |
               VERB_CHANGES_DNS | VERB_MOVES_WORKLOADS | VERB_TAKES_STREAM_CONFIG |
-              VERB_TAKES_KEEP_NAMES,
+              VERB_TAKES_KEEP_NAMES | VERB_RESCUES_QUORUM,
     .select = plan_take_streams,
     .add_steps = plan_add_failover,
     .help = "move the streams and DNS from a dead region to the standby",

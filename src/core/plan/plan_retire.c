@@ -457,6 +457,7 @@ static void add_retire_steps(struct plan_ctx *ctx)
         }
         find_foreign_streams(ctx);
         add_peer_removals(ctx);
+        plan_add_rejoin(ctx);
     }
     for (uint32_t i = 0; i < plan->stream_count && is_complete; i++) {
         add_marks(ctx, &plan->streams[i]);

@@ -41,6 +41,9 @@ void plan_canonical(const struct plan *plan, struct strbuf *out)
     uint32_t steps = plan->verb != VERB_NUDGE ? plan->step_count : 0;
     for (uint32_t i = 0; i < steps; i++) {
         const struct plan_step *step = &plan->steps[i];
+        if (step->kind == DO_SHRINK) { /* it comes and goes with the observer's state */
+            continue;
+        }
         strbuf_put(out, "\nstep");
         put_part(out, step->id);
         put_part(out, step->subject);

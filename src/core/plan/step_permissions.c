@@ -116,6 +116,9 @@ void plan_search_needs(const struct need_search *search, const struct plan_step 
     }
     for (const struct plan_step *step = steps; step < steps + count; step++) {
         const struct step_subjects *declared = step_subjects_of(step->kind);
+        if (declared->is_optional && !search->includes_optional) {
+            continue;
+        }
         for (enum subject_login by = 0; by < LOGIN_KINDS; by++) {
             const struct login_permissions *login =
                 find_login(search, by, step->region, plan_step_key(step));

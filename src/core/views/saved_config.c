@@ -72,6 +72,13 @@ int64_t saved_config_outdated_ns(const struct model *model, uint32_t stream)
     return was_watched && outlived_ns <= polls_ns + slack_ns ? 0 : outlived_ns;
 }
 
+bool saved_state_is_current(const struct model *model, uint32_t region)
+{
+    return !judge_is_dying(&model->regions[region]) ||
+           watched_until_ns(model, region) >=
+               alive_until_ns(model, region) - SAVE_NS - MISSES * model->interval_ns;
+}
+
 bool saved_config_counts(const struct model *model, uint32_t stream)
 {
     return stream != ROW_NONE && model->streams[stream].raw_config != NULL &&

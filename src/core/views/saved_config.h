@@ -24,4 +24,7 @@ bool saved_config_counts(const struct model *model, uint32_t stream);
 /* True if a failover can get a dead stream's config from the meta leader instead. */
 bool saved_config_is_replaceable(const struct model *model);
 
+/* Did this process, or the one that saved its state, watch the region until it died? */
+bool saved_state_is_current(const struct model *model, uint32_t region);
+
 #endif

@@ -212,6 +212,7 @@ enum fs_status plan_ask(const struct options *options, struct plan_asked *out, s
     out->request.verb = (enum plan_verb)verb;
     out->request.recipe = (enum plan_recipe)recipe;
     out->request.is_without_dns = options->without_dns;
+    out->request.removed_server = options->remove_server;
     out->request.from = options->from;
     out->request.to = options->to;
     out->request.streams = out->streams;

@@ -20,8 +20,10 @@
 #include "farshore/core/home_marker.h"
 #include "farshore/core/lifted_limits.h"
 #include "farshore/core/listed.h"
+#include "farshore/core/meta_members.h"
 #include "farshore/core/mqtt.h"
 #include "farshore/core/promoted.h"
+#include "farshore/core/replaced.h"
 
 #define SETTLED_NS (15 * NS_PER_S)
 #define SORTED_STREAMS 256 /* together; a longer list is sorted by parts */
@@ -42,6 +44,7 @@ struct jsz {
     size_t replica_count;
     struct unsorted unsorted[SORTED_STREAMS];
     size_t unsorted_count;
+    char sole_durables[SOLE_DURABLES_BYTES];
 };
 
 /* ---- the meta group ---- */
@@ -155,6 +158,12 @@ static const char *join_peers(const struct jsz *jsz, const struct jsz_stream *st
     return out;
 }
 
+static bool has_one_replica(const struct jsz_stream *stream)
+{
+    struct json_list others = json_list(stream->replicas, "");
+    return !json_list_object(&others);
+}
+
 static void put_state(const struct jsz *jsz, const struct jsz_stream *stream, bool is_leader)
 {
     char peers[DECODE_SUBJECTS_BYTES];
@@ -183,6 +192,7 @@ static void put_state(const struct jsz *jsz, const struct jsz_stream *stream, bo
                                    .raft = decode_raft_members(stream, jsz->server, raft),
                                    .lost_leader = decode_raft_lost_leader(stream, jsz->server),
                                    .group = decode_text_or_null(stream->group),
+                                   .is_sole = has_one_replica(stream),
                                }});
 }
 
@@ -245,11 +255,14 @@ static void put_config(const struct jsz *jsz, const struct jsz_stream *stream, s
 {
     char subjects[DECODE_SUBJECTS_BYTES];
     char sources[DECODE_SUBJECTS_BYTES];
+    char removed[REMOVED_RECORD_BYTES];
     struct jsz_config config;
     if (raw.length == 0 || !jsz_decode_config(raw, &config)) {
         return;
     }
     bool has_oldest = stream->state.messages > 0 && jsz_is_leader(stream, jsz->server);
+    bool has_removed =
+        strcmp(stream->name, REPLACED_STREAM) == 0 && removed_server_find(raw, removed);
     bool has_raw = config.mirror.name[0] != '\0' || is_origin_wanted(jsz, stream);
     const struct event event = {
         .type = EVT_STREAM_CONFIG,
@@ -269,6 +282,7 @@ static void put_config(const struct jsz *jsz, const struct jsz_stream *stream, s
             .oldest_ts_ns = has_oldest ? stream->state.first_ns : 0,
             .sources = join_names(json_list(config.sources, ""), json_list_object, "name", sources),
             .raw = has_raw ? decode_raw(jsz->decode, raw) : NULL,
+            .removed = has_removed ? removed : NULL,
         }};
     decode_put(jsz->decode, &event);
 }
@@ -357,8 +371,26 @@ static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream
     decode_put_lost(jsz->decode, "consumers of a stream", count - DECODE_CONSUMERS);
 }
 
+/* Only the server that has a consumer lists it. */
+static void note_sole_durables(struct jsz *jsz, const struct jsz_stream *stream)
+{
+    if (has_one_replica(stream)) {
+        return;
+    }
+    for (struct json_list list = json_list(stream->consumers, ""); json_list_object(&list);) {
+        struct json_span config = json_get(list.item, "config");
+        if (json_u64(config, "num_replicas") == 1 && json_has(config, "durable_name")) {
+            sole_durables_add(jsz->sole_durables,
+                              jsz->account_key != NULL ? jsz->account_key : jsz->account,
+                              stream->name);
+            return;
+        }
+    }
+}
+
 static void report_stream(struct jsz *jsz, const struct jsz_stream *stream)
 {
+    note_sole_durables(jsz, stream);
     bool is_leader = jsz_is_leader(stream, jsz->server);
     const struct decode_context *context = jsz->decode->context;
     bool wants_consumers = !stream->has_mirror && is_origin_wanted(jsz, stream);
@@ -467,6 +499,7 @@ void decode_jsz(struct decode *decode, struct json_reader *in)
 {
     const struct decode_context *context = decode->context;
     struct jsz jsz = {.decode = decode,
+                      .sole_durables = SOLE_DURABLES_NONE,
                       .server = decode->result->server.name,
                       .cluster = decode_text_or_null(decode->result->server.cluster)};
     const struct jsz_visitor visitor = {.context = &jsz,
@@ -496,6 +529,7 @@ void decode_jsz(struct decode *decode, struct json_reader *in)
                            summary.accounts >= summary.accounts_total,
             .is_disabled = summary.is_disabled,
             .has_consumers = context->asked_consumers,
+            .sole_durables = context->asked_consumers ? jsz.sole_durables : NULL,
             .limits = context->asked_consumers && summary.limits.length > strlen("{}")
                           ? decode_raw(decode, summary.limits)
                           : NULL,

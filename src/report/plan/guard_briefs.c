@@ -72,6 +72,9 @@ static const struct brief notes[] = {
     {"G37", "detached", "a failover during the move loses the newer messages"},
     {"G66", "raises-limits", "declaring the old limits again removes the oldest messages"},
     {"G66", "restore-gap", "an application that declares a stream during the run can stop it"},
+    {"G53", "awaited", "the run first waits up to 5 minutes for a server to join"},
+    {"G71", "erases", "removing that server can erase what only it has"},
+    {"G71", NULL, "the meta quorum ends after 5 minutes, and then no consumer can be created"},
 };
 
 /* Of these guards, only the notes above can lose messages. */

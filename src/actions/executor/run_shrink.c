@@ -1,0 +1,107 @@
+/*
+ * run_shrink.c - run the step that makes the quorum last before the rescue ends, however long the run is.
+ *
+ * Why:   the step is planned last, where it delays no application and the dead origins are already deleted.
+ *        A large copy, or a workload that does not start, can take longer than a rescue lasts.
+ * How:   a thread runs the step out of turn, once the rescue is old and every dead origin is fenced.
+ * Rules: its failure does not stop the run. The result says that the quorum will end.
+ * See:   step_shrink.c; tests/integration/keep_names/lasting_quorum.py
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "executor.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/text.h"
+#include "farshore/base/thread.h"
+
+#define DUE_NS (200 * NS_PER_S) /* of the rescue's 300 s; the rest is for retries */
+
+static bool is_dead_fence(const struct plan_step *step)
+{
+    return step->kind == DO_FENCE && plan_step_value(step, PLAN_INTERIM) == NULL;
+}
+
+/* A resumed run does not know when the rescue began. */
+static bool is_due(struct executor *exec)
+{
+    pthread_mutex_lock(&exec->rescue_mutex);
+    bool is_old = exec->rescued_ns == 0 || clock_mono_ns() - exec->rescued_ns >= DUE_NS;
+    pthread_mutex_unlock(&exec->rescue_mutex);
+    pthread_mutex_lock(&exec->mutex);
+    bool is_it = is_old && exec->shrink.steps_left == 0 && exec->halted == RUN_NONE &&
+                 !run_shrink_is_unsafe(exec, exec->shrink.index);
+    pthread_mutex_unlock(&exec->mutex);
+    return is_it;
+}
+
+static void *watch(void *context)
+{
+    struct executor *exec = context;
+    struct run_step_result result;
+    struct wait wait = wait_begin(WAIT_SHRINK_DUE);
+    while (!atomic_load(&exec->shrink.is_claimed) && !run_is_stopping(exec)) {
+        if (!is_due(exec)) {
+            (void)wait_pause(&wait);
+        } else if (!atomic_exchange(&exec->shrink.is_claimed, true)) {
+            run_step(exec, exec->shrink.index, &result);
+            exec->shrink.has_run = true;
+        }
+    }
+    return NULL;
+}
+
+void run_shrink_begin(struct executor *exec)
+{
+    const struct run_options *options = exec->options;
+    struct run_shrink *shrink = &exec->shrink;
+    for (size_t i = 0; i < options->step_count; i++) {
+        const struct plan_step *step = &options->steps[i];
+        if (!run_is_done(options, i) && !run_is_skipped(options, i)) {
+            shrink->index = step->kind == DO_SHRINK ? i : shrink->index;
+            shrink->steps_left += step->kind == DO_RESCUE || is_dead_fence(step) ? 1 : 0;
+        }
+    }
+    shrink->has_thread = shrink->index != RUN_NONE && !options->is_aborting &&
+                         thread_start(&shrink->thread, watch, exec, NULL) == ST_OK;
+}
+
+bool run_shrink_join(struct executor *exec)
+{
+    atomic_store(&exec->shrink.is_claimed, true);
+    if (exec->shrink.has_thread) {
+        pthread_join(exec->shrink.thread, NULL);
+        exec->shrink.has_thread = false;
+    }
+    return exec->shrink.has_run && exec->shrink.failure[0] == '\0';
+}
+
+bool run_shrink_is_unsafe(const struct executor *exec, size_t index)
+{
+    const struct run_options *options = exec->options;
+    return plan_step_value(&options->steps[index], PLAN_NEEDS_DELETES) != NULL &&
+           (exec->failed_lanes > 0 || options->skip_count > 0);
+}
+
+void run_shrink_note(struct executor *exec, const struct step_ctx *ctx, bool is_done)
+{
+    struct run_shrink *shrink = &exec->shrink;
+    if (ctx->step->kind == DO_SHRINK) {
+        text_copy(shrink->failure, sizeof(shrink->failure), is_done ? "" : ctx->text);
+    } else if ((ctx->step->kind == DO_RESCUE || is_dead_fence(ctx->step)) &&
+               shrink->steps_left > 0) {
+        shrink->steps_left--;
+    }
+}
+
+void run_report_shrink(const struct executor *exec)
+{
+    char *text = exec->report->text;
+    size_t length = strlen(text);
+    if (exec->shrink.failure[0] != '\0') {
+        (void)snprintf(text + length, sizeof(exec->report->text) - length,
+                       "; THE META QUORUM ENDS WITH THE RESCUE, so follow NEXT: no dead server was "
+                       "removed (%.200s)",
+                       exec->shrink.failure);
+    }
+}
