@@ -1,0 +1,149 @@
+#!/usr/bin/env python3
+"""In two regions of three servers, a failover removes one dead server from the meta group, and the failback waits for it.
+
+usage: lasting_quorum.py FARSHORE
+"""
+import json
+import os
+import sys
+import time
+
+import parts
+from checks import check, retry
+from deployment import ACCOUNT, ORIGINS, Deployment
+from guards import AFTER_LOSS, AFTER_RESTART
+from operator_mode import write_private
+from servers import server_version
+
+RESCUE_S = 300
+
+
+class TwoRegions(Deployment):
+    def __init__(self, farshore):
+        super().__init__(farshore, servers=3, origins={"ORDERS": {**ORIGINS["ORDERS"], "num_replicas": 3}}, has_tails=False)
+
+    def super_cluster(self, sizes=None, *options):
+        super().super_cluster({region: size for region, size in sizes.items() if region != "arbiter"}, *options)
+
+    def change_settings(self, change):
+        with open(self.config, encoding="utf-8") as file:
+            settings = json.load(file)
+        change(settings)
+        os.unlink(self.config)
+        write_private(self.config, json.dumps(settings))
+
+    def members(self):
+        """The names of the meta group's members, as its leader reports them."""
+        leader = retry("a meta leader in west", lambda: self.monitor("west-n1", "jsz")["meta_cluster"].get("leader"))
+        return {leader, *(peer["name"] for peer in self.monitor(leader, "jsz")["meta_cluster"]["replicas"])}
+
+    def crash(self, *saved):
+        self.publish("orders.new", ["before"], "east")
+        self.wait_until_mirrored()
+        self.wait_until_saved(*saved)
+        self.kill("east")
+
+
+def finding(plan, guard):
+    return next(row for row in plan["guards"] if row["id"] == guard)
+
+
+def removal(plan):
+    return next((step for step in plan["steps"] if step["id"] == "remove-peer"), None)
+
+
+def leave_on_two_servers(site):
+    """One server gets a stream with one replica, and another a durable with one replica. Returns the third server."""
+    site.add_stream(ACCOUNT, "east", "SCRATCH", subjects=["scratch"], num_replicas=1)
+    site.add_stream(ACCOUNT, "east", "SHARED", subjects=["shared"], num_replicas=3)
+    site.publish("scratch", ["kept"], "east")
+    site.publish("shared", ["kept"], "east")
+    first = site.info("SCRATCH")["cluster"]["leader"]
+
+    def place_durable():
+        site.request("$JS.API.CONSUMER.DELETE.SHARED.reader")
+        site.add_consumer("SHARED", "reader", num_replicas=1)
+        second = site.ask("CONSUMER.INFO.SHARED.reader")["cluster"]["leader"]
+        return second != first and second
+
+    (third,) = set(site.regions["east"]) - {first, retry("a durable on another server", place_durable)}
+    retry("the observer's list of that durable",
+          lambda: any(len(line.get("sole_durables") or "") > 1 for line in site.stored_lines("servers")))
+    return third
+
+
+def round_trip(farshore):
+    with TwoRegions(farshore) as site:
+        free = leave_on_two_servers(site)
+        site.crash("SCRATCH")
+        plan = site.plan("failover", "--waive", "G4", retry_on=AFTER_LOSS)
+        check("the plan removes the server that has nothing of its own", free in removal(plan)["title"], finding(plan, "G71"))
+        site.finish("failover", "--waive", "G4", waive=["G4", "G33:*"], retry_on=AFTER_LOSS)
+        check("the meta group has the five others", site.members() == set(site.ports) - {free}, site.members())
+        site.stop("west-n3")
+        site.launch("west-n3")
+        site.wait_until_listening("west-n3")
+        retry("a meta leader after a restart, which would end a rescue", lambda: site.find_leader(site.regions["west"]))
+        site.ask("CONSUMER.CREATE.ORDERS", {"stream_name": "ORDERS", "config": {"ack_policy": "none"}})
+
+        site.forget_meta_state("east")
+        for name in set(site.regions["east"]) - {free}:
+            site.launch(name)
+        site.wait_for_meta_leader()
+        site.observer.kill()
+        site.ask("STREAM.PURGE.KV_FARSHORE_STATE")
+        other = {key: os.path.join(site.dir, "other", key) for key in ("XDG_STATE_HOME", "XDG_DATA_HOME", "XDG_CACHE_HOME")}
+        servers = {server["name"] for server in site.json("status", env=other)["servers"]}
+        check("a machine that knows nothing expects the removed server", free in servers, servers)
+        site.launch(free)
+        site.start_observer()
+        retry("the verdict OK", lambda: all(region["verdict"] == "OK" for region in site.json("status")["regions"]))
+        plan = site.plan("failback", retry_on=AFTER_RESTART)
+        check("the server is no member yet", free not in site.members())
+        check("the failback begins with the wait for it", plan["steps"][0]["id"] == "rejoin" and finding(plan, "G53")["state"] == "GO", plan)
+        site.finish("failback", waive=["G13"], retry_on=AFTER_RESTART)
+        check("the meta group has all six", site.members() == set(site.ports), site.members())
+        check("the record is gone", "farshore.removed" not in site.info("FARSHORE_JOURNAL")["config"].get("metadata", {}))
+        check("ORDERS is back", site.region_of("ORDERS") == "east" and site.payloads("ORDERS") == ['"before"'])
+        for name in ("SCRATCH", "SHARED"):
+            check(f"{name} has its message", retry(name, lambda name=name: site.payloads(name)) == ['"kept"'])
+
+
+def denied(farshore):
+    with TwoRegions(farshore) as site:
+        user = site.accounts["SYS"].user("operator", [">"], ["$JS.API.SERVER.REMOVE"], [">"])
+        site.change_settings(lambda settings: settings["nats"]["operator"].update(sys={"creds_file": user}))
+        logins = site.checks()["logins"]
+        check("`check` names the permission", logins["result"] == "WARN" and "$JS.API.SERVER.REMOVE" in json.dumps(logins), logins)
+        site.crash()
+        result = site.finish("failover", waive=["G33:*"], retry_on=AFTER_LOSS)
+        check("the run exits with 0, and says that the quorum ends", result["returncode"] == 0 and "QUORUM ENDS" in result["text"], result)
+        check("the meta group has all six", len(site.members()) == 6)
+        site.publish("orders.new", ["after"])
+
+
+def long_run(farshore):
+    with TwoRegions(farshore) as site:
+        released = os.path.join(site.dir, "released")
+        step = {"name": "slow", "timeout": "10m", "command": ["sh", "-c", f"until [ -e {released} ]; do sleep 1; done"]}
+        site.change_settings(lambda settings: settings["failover"].update(steps=[step]))
+        site.crash()
+        plan = site.plan("failover", retry_on=AFTER_LOSS)
+        run = site.spawn(*site.run_words("failover", plan, waive=["G33:*"]))
+        end = time.monotonic() + RESCUE_S
+        retry("the promotion", lambda: "mirror" not in site.info("ORDERS_MIRROR")["config"])
+        check("the removal does not delay the promotion", len(site.members()) == 6)
+        while len(site.members()) == 6 and time.monotonic() < end:
+            time.sleep(2)
+        check("a server is removed during the rescue, while an earlier step still runs", len(site.members()) == 5 and run.poll() is None)
+        write_private(released, "")
+        check("the run ends well", run.wait() == 0)
+        check("ORDERS has its name", site.region_of("ORDERS") == "west" and site.payloads("ORDERS") == ['"before"'])
+
+
+if __name__ == "__main__":
+    for part in parts.select([round_trip, denied, long_run]):
+        if server_version() < (2, 15):
+            print("a rescue needs nats-server 2.15: skipped")
+            sys.exit(77)
+        part(sys.argv[1])
