@@ -80,6 +80,9 @@ struct lock_options {
     bool is_regional;        /* a read has just shown that the regions have lock streams */
     bool
         works_without_meta; /* while no meta leader responds, the lock streams that respond are enough */
+    /* With works_without_meta: nothing is listed or deleted until lock_note_rescue(), because a leader
+     * that has lost its quorum still responds for a while, and commits nothing. */
+    bool awaits_rescue;
     bool acknowledges_split; /* erase the marks of two runs that each held one lock */
     /* Called when the wait for a holder that may be dead begins. May be NULL. */
     void (*on_wait)(void *context, const char *run);
@@ -155,6 +158,9 @@ bool lock_is_regional(const struct lock *lock);
 
 /* The region whose lock stream this holder has deleted for its silence, except dead_region; or NULL. */
 const char *lock_dropped_region(struct lock *lock);
+
+/* Call it once the meta group has a quorum, if the lock was taken with awaits_rescue. */
+void lock_note_rescue(struct lock *lock);
 
 /* Query whether a meta leader responds, which a lock that works_without_meta does not prove. */
 bool lock_has_meta_leader(struct lock *lock);

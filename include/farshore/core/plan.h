@@ -214,7 +214,10 @@ struct plan {
     bool has_gates;  /* every JetStream server of `from` starts through a gate */
     bool is_virtual; /* a failover of virtual streams; `streams` are the writable ones in `to` */
     bool has_offline_peer; /* a server is flagged offline, so unseen origins may be listed now */
-    bool has_failed;       /* out of memory; the plan must not be run */
+    /* Only its rescue makes a meta quorum. A leader without one answers for a few more seconds, and is
+     * not queried, so that the plan is the same before and after that leader steps down. */
+    bool awaits_rescue;
+    bool has_failed; /* out of memory; the plan must not be run */
 };
 
 /* Build a plan. Returns NULL if not even an empty plan can be allocated. */

@@ -167,6 +167,7 @@ struct plan_facts {
     size_t record_count;
     struct plan_logins logins;
     struct plan_room room;
+    bool is_after_rescue; /* for the first change after a rescue: room has only the accounts */
     struct plan_moves moves;
     struct plan_watched watched;
     const char *link_result;              /* the stored test of the link (leaf_link.h), or NULL */

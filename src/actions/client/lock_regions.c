@@ -42,7 +42,7 @@ struct lock_regions {
     char
         dead_stream[OWN_NAME_BYTES]; /* of the region that the caller knows to be dead; may be "" */
     const char *dropped_region;      /* see lock_dropped_region() */
-    bool works_without_meta;
+    bool works_without_meta, awaits_rescue;
     bool must_list, is_growing, was_held;
     size_t count;
     struct member members[LOCK_STREAMS_MOST];
@@ -157,7 +157,8 @@ static const char *choose_route(const struct lock *whole)
 static enum fs_status list_members(struct lock *whole, struct err *err)
 {
     struct lock_streams list;
-    if (lock_list(whole->api, choose_route(whole), &list) == LAYOUT_UNKNOWN) {
+    if (whole->regions->awaits_rescue ||
+        lock_list(whole->api, choose_route(whole), &list) == LAYOUT_UNKNOWN) {
         return err_set(err, ST_TIMEOUT, "no meta leader lists the regions' lock streams");
     }
     whole->regions->must_list = whole->regions->is_growing;
@@ -312,6 +313,17 @@ static enum fs_status settle_silence(struct lock *whole, struct err *err)
 
 /* ---- the whole lock ---- */
 
+/* The side with the meta quorum may have deleted such a stream, and taken the lock. */
+static bool has_lost_contact(const struct lock_regions *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        if (set->members[i].hold == HOLD_SILENT && set->members[i].was_taken) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum fs_status renew(struct lock *whole, struct err *err)
 {
     struct lock_regions *set = whole->regions;
@@ -329,7 +341,7 @@ static enum fs_status renew(struct lock *whole, struct err *err)
     if (status == ST_REFUSED || listed == ST_OK) {
         return status == ST_OK ? ST_OK : err_set(err, status, "%s", why.text);
     }
-    bool lacks_meta_leader = listed == ST_TIMEOUT && set->must_list;
+    bool lacks_meta_leader = listed == ST_TIMEOUT && (set->must_list || !has_lost_contact(set));
     bool is_excused = lacks_meta_leader && set->works_without_meta && has_all_that_respond(set);
     return is_excused ? ST_OK : err_set(err, listed, "%s", unlisted.text);
 }
@@ -392,6 +404,7 @@ enum fs_status lock_regions_take(struct lock *whole, const struct lock_options *
     }
     *set = (struct lock_regions){.permit = options->permit,
                                  .works_without_meta = options->works_without_meta,
+                                 .awaits_rescue = options->awaits_rescue,
                                  .must_list = !streams->is_listed};
     if (options->dead_region != NULL) {
         (void)own_name(set->dead_stream, OWN_LOCK_STREAM, options->dead_region);
@@ -422,6 +435,15 @@ void lock_regions_free(struct lock_regions *set)
         lock_leave(set->members[i].lock);
     }
     free(set);
+}
+
+void lock_note_rescue(struct lock *lock)
+{
+    pthread_mutex_lock(&lock->mutex);
+    if (lock->regions != NULL) {
+        lock->regions->awaits_rescue = false;
+    }
+    pthread_mutex_unlock(&lock->mutex);
 }
 
 void lock_expect_stream(struct lock *whole)

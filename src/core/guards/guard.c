@@ -325,6 +325,9 @@ static bool is_due(const struct guard_ctx *ctx)
         verb_has(ctx->plan->verb, VERB_NEEDS_DEATH) && plan_is_past_origins(ctx->plan)) {
         return false;
     }
+    if (ctx->guard->needs_usage && ctx->facts->is_after_rescue && !ctx->needs_death) {
+        return true;
+    }
     return ctx->needs_death
                ? (ctx->guard->before & (STEP_ASSUMES_DEATH | STEP_DELETES_ORIGIN)) != 0
                : ctx->step == GUARD_ALL || step_has(ctx, ctx->step, ctx->guard->before);

@@ -52,6 +52,7 @@ struct guard {
     bool has_plain_findings; /* with WAIVE_STOP: some are waived without a stream name */
     enum guard_retry retry;
     bool is_about_origins; /* skipped once the origin is deleted (steps with PLAN_INTERIM) */
+    bool needs_usage;      /* also evaluated once the rescue lets a run read the accounts' usage */
     bool is_root_cause;    /* reported before other findings of the same state */
     /* Default advice, shorter than GUARD_REMEDY_BYTES. SET_REMEDY() overrides it. */
     const char *remedy;

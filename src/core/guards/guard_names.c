@@ -277,6 +277,46 @@ static bool is_first_of_account(const struct plan *plan, uint32_t index)
     return true;
 }
 
+static bool has_all_limits(const struct guard_ctx *ctx)
+{
+    for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        const struct plan_stream *stream = &ctx->plan->streams[i];
+        if (plan_naming_recreates(&stream->naming) &&
+            find_usage(&ctx->facts->room, stream->account) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A plan without the limits may count on removing a mirror's max_bytes. */
+static void find_required_limits(struct guard_ctx *ctx)
+{
+    for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        const struct plan_stream *stream = &ctx->plan->streams[i];
+        const struct plan_inheritance *from = &stream->naming.inheritance;
+        const char *usage = from->bytes > 0 ? find_usage(&ctx->facts->room, stream->account) : NULL;
+        if (usage != NULL &&
+            account_tier_of(json_span_text(usage), from->replicas).needs_max_bytes) {
+            FIND_REASON(ctx, "no-room", NULL, stream->account, GUARD_STOP, 0, "account ",
+                        stream->account, " requires max_bytes, and ", ctx->plan->to,
+                        " has no space to reserve that of ", stream->origin, " twice");
+            return;
+        }
+    }
+}
+
+static void check_after_rescue(struct guard_ctx *ctx)
+{
+    find_full_accounts(ctx);
+    find_required_limits(ctx);
+    if (!guard_has_found(ctx) && has_all_limits(ctx)) {
+        FIND(ctx, GUARD_GO, 0, "the second copies fit the accounts' limits");
+    } else if (!guard_has_found(ctx)) {
+        NOT_CHECKED(ctx, "the limits of an account are unknown: no response to $JS.API.INFO");
+    }
+}
+
 static void find_unknown_limits(struct guard_ctx *ctx)
 {
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
@@ -309,6 +349,10 @@ static void check_second_copy(struct guard_ctx *ctx)
     if (count_reclaimed(plan) == 0) {
         return;
     }
+    if (ctx->facts->is_after_rescue) {
+        check_after_rescue(ctx);
+        return;
+    }
     if (ctx->facts->room.servers.rows == NULL) {
         FIND_REASON(ctx, "room-unknown", NULL, NULL, GUARD_WARN, -1, "the free space in ", plan->to,
                     " was not queried");
@@ -322,8 +366,16 @@ static void check_second_copy(struct guard_ctx *ctx)
         find_full_servers(ctx, false);
         find_unplaceable(ctx, (int64_t)ctx->facts->room.servers.count);
     }
-    find_unknown_limits(ctx);
+    bool is_deferred = !plan->assumes_death && plan_find_step(plan, "rescue") != SIZE_MAX;
+    if (!is_deferred) {
+        find_unknown_limits(ctx);
+    }
     if (guard_has_found(ctx)) {
+        return;
+    }
+    if (!has_all_limits(ctx)) {
+        UNCHECKABLE(ctx, "the servers have space for the second copies; the run checks the ",
+                    "accounts' limits after its rescue, because that needs a meta leader");
         return;
     }
     if (!sees_servers) {
@@ -347,6 +399,7 @@ const struct guard guard_second_copy = {
             .remedy = "raise the storage limits of the standby's servers or of the account, or "
                       "lower the origins' max_bytes"},
     .verbs = VERB_LOSES_MESSAGES,
+    .needs_usage = true,
     .waiver = WAIVE_WARN,
     .accepts = "that space for the second copy may run out",
     .remedy = "Fail over with --no-keep-names now. Then raise the limit or free space, and run "
@@ -357,6 +410,8 @@ const struct guard guard_second_copy = {
           "stream that keeps its name. Its `max_bytes` is reserved "
           "[only once](../tasks/fail-over.md#space-for-the-second-copy), unless the account "
           "requires that limit.",
+    .not_checked = "The plan begins with a rescue. The run checks the accounts' limits after that, "
+                   "before it changes a stream.",
     .warn = "The free space is unknown.",
     .stop = "There is less space than that, the account lacks the tier, or fewer servers respond "
             "than a stream has replicas.",

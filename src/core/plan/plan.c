@@ -248,6 +248,8 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan_add_account_keys(&ctx);
     plan_take_sizes(&ctx);
     plan_index_streams(plan);
+    plan->awaits_rescue =
+        model->meta.has_quorum != TRI_YES && plan_find_step(plan, "rescue") != SIZE_MAX;
     return plan;
 }
 

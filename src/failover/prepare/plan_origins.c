@@ -355,8 +355,8 @@ void plan_fetch_origins(struct api *api, const struct plan *plan, struct plan_li
 {
     struct rows rows = {.received = received};
     /* Across domains, the standby's meta leader knows nothing about the origins. */
-    for (uint32_t i = 0; i < plan->stream_count && strategy_has_verb(plan->strategy, VERB_OFFLINE);
-         i++) {
+    bool can_list = strategy_has_verb(plan->strategy, VERB_OFFLINE) && !plan->awaits_rescue;
+    for (uint32_t i = 0; i < plan->stream_count && can_list; i++) {
         if (is_first_asked(plan, i) && plan_live_facts_has_login(received, &plan->streams[i])) {
             query_account(api, plan, i, &rows);
         }

@@ -243,7 +243,7 @@ static void fetch_for_plan(struct fetch *fetch)
     plan_fetch_copies(api, plan, out);
     plan_fetch_link(api, plan, out);
     plan_fetch_watched(api, plan, out);
-    if (guard_plan_needs_owners(plan)) {
+    if (guard_plan_needs_owners(plan) && !plan->awaits_rescue) {
         query_all_owners(api, plan, out);
     }
 }
@@ -366,6 +366,7 @@ void plan_take_live_facts(const struct plan_live_facts *received, struct plan_fa
     facts->owner_count = received->owner_count;
     facts->logins = received->logins;
     facts->room = received->room;
+    facts->is_after_rescue = received->is_after_rescue;
     facts->link_result = received->link_result;
     facts->watched = (struct plan_watched){received->watched.rows, received->watched.count,
                                            received->watcher_notes, received->deletable,

@@ -25,6 +25,7 @@ struct plan_live_facts {
     struct plan_origin *origins; /* origins that the model never saw; replan */
     size_t origin_count;
     struct plan_room room;
+    bool is_after_rescue; /* as in struct plan_facts */
     const char *link_result;
     struct tail_imports watched; /* the watchers' folders; replan */
     const char *watcher_notes;
@@ -83,6 +84,11 @@ void plan_fetch_origins(struct api *api, const struct plan *plan, struct plan_li
 /* Fetch the standby's free capacity, if the plan keeps stream names. Part of plan_fetch(). */
 void plan_fetch_capacity(struct api *api, const struct plan *plan,
                          struct plan_live_facts *received);
+
+/* Fetch the accounts' limits and usage for the step that follows a rescue. planned has the logins. */
+void plan_fetch_usage_after_rescue(struct api *api, const struct plan *plan,
+                                   const struct plan_live_facts *planned,
+                                   struct plan_live_facts *received);
 
 /* Fetch the stored test of the link, for a failover across domains. Part of plan_fetch(). */
 void plan_fetch_link(struct api *api, const struct plan *plan, struct plan_live_facts *received);

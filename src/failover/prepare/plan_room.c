@@ -117,28 +117,50 @@ static bool has_usage(const struct plan_live_facts *received, const char *accoun
     return false;
 }
 
-void plan_fetch_capacity(struct api *api, const struct plan *plan, struct plan_live_facts *received)
+static void query_usages(struct api *api, const struct plan *plan, const char *region,
+                         const struct plan_live_facts *logins, struct plan_live_facts *received)
 {
     const char *account = NULL;
-    bool is_reclaim = plan->keeps_names && verb_has(plan->verb, VERB_LOSES_MESSAGES);
+    received->room.usages = received->usages =
+        calloc(plan->stream_count + 1, sizeof(*received->usages));
+    for (uint32_t i = 0; received->usages != NULL && i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (!text_equal(account, stream->account) && !has_usage(received, stream->account) &&
+            plan_live_facts_has_login(logins, stream)) {
+            query_account_usage(api, region, stream, received);
+        }
+        account = stream->account;
+    }
+}
+
+static bool makes_second_copies(const struct plan *plan)
+{
+    return plan->keeps_names && verb_has(plan->verb, VERB_LOSES_MESSAGES);
+}
+
+void plan_fetch_usage_after_rescue(struct api *api, const struct plan *plan,
+                                   const struct plan_live_facts *planned,
+                                   struct plan_live_facts *received)
+{
+    if (makes_second_copies(plan)) {
+        query_usages(api, plan, plan_route_to(plan, plan->to), planned, received);
+        received->is_after_rescue = true;
+    }
+}
+
+void plan_fetch_capacity(struct api *api, const struct plan *plan, struct plan_live_facts *received)
+{
     bool is_move = verb_has(plan->verb, VERB_MOVES_LIVE) && plan_count_relocated(plan) > 0;
     const char *region =
         plan_route_to(plan, verb_has(plan->verb, VERB_DEMOTES) ? plan->from : plan->to);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         is_move = is_move || plan->streams[i].is_unpaired;
     }
-    if ((!is_reclaim && !is_move) || plan->lack != NULL) {
+    if ((!makes_second_copies(plan) && !is_move) || plan->lack != NULL) {
         return;
     }
-    received->room.usages = received->usages =
-        calloc(plan->stream_count + 1, sizeof(*received->usages));
-    for (uint32_t i = 0; received->usages != NULL && i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        if (!text_equal(account, stream->account) && !has_usage(received, stream->account) &&
-            plan_live_facts_has_login(received, stream)) {
-            query_account_usage(api, region, stream, received);
-        }
-        account = stream->account;
+    if (!plan->awaits_rescue) {
+        query_usages(api, plan, region, received, received);
     }
     /* A planned move may put its copies into both regions. */
     query_server_capacity(api, region, is_move ? NULL : api_strategy(api)->cluster(plan->to),

@@ -452,6 +452,31 @@ static void fetch_step_facts(const struct live_run *live, const struct plan_stre
     }
 }
 
+static bool has_changed_streams(const struct journal_state *logged)
+{
+    for (size_t i = 0; logged != NULL && i < logged->step_count; i++) {
+        if (logged->steps[i].state != STEP_NOT_STARTED &&
+            step_kind_has(logged->steps[i].plan.kind, STEP_CHANGES_META)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only a meta leader reports an account's limits, so the first change after a rescue checks them. */
+static bool needs_usage(struct live_run *live, const struct guard_ctx *guard_ctx)
+{
+    if (live->has_checked_usage || guard_ctx->needs_death ||
+        !step_kind_has(live->judged.steps[guard_ctx->step].kind, STEP_CHANGES_META)) {
+        return false;
+    }
+    size_t rescue = plan_find_step(&live->judged, "rescue");
+    if (rescue == SIZE_MAX || has_changed_streams(live->logged)) {
+        live->has_checked_usage = true;
+    }
+    return !live->has_checked_usage && guard_ctx->step > rescue;
+}
+
 static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx *guard_ctx)
 {
     const struct plan_step *step = &live->judged.steps[guard_ctx->step];
@@ -466,8 +491,18 @@ static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx
     do {
         fetch_step_facts(live, stream, &received);
     } while (received.lock.state == LOCK_FREE && wait_retry(&wait));
+    if (needs_usage(live, guard_ctx)) {
+        if (stream == NULL) {
+            ready_facts_begin(&received.texts, alloc_heap());
+        }
+        plan_fetch_usage_after_rescue(live->api, live->plan, &live->received, &received);
+        received.is_after_rescue &= !live->has_checked_usage; /* a copy may have begun */
+    }
     guard_ctx->received = &received;
     live_run_on_loop(live, evaluate_step, guard_ctx);
+    if (received.is_after_rescue && guard_ctx->status == ST_OK) {
+        live->has_checked_usage = true;
+    }
     guard_ctx->received = NULL;
     plan_live_facts_end(&received);
     return guard_ctx->status;
@@ -476,7 +511,7 @@ static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx
 enum fs_status live_run_evaluate(void *context, size_t step, bool *is_of_stream, struct err *err)
 {
     struct guard_ctx guard_ctx = {.step = step, .err = err};
-    live_run_own_restore(context);
+    live_run_own_prepare(context, step);
     enum fs_status status = fetch_and_evaluate(context, &guard_ctx);
     if (status == ST_TIMEOUT && await_samples(context)) {
         err_reset(err);

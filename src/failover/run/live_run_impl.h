@@ -29,7 +29,7 @@ struct live_run_own {
     const struct permit *permit;
     struct lock *lock;
     struct journal *journal;
-    bool is_restore_due;
+    bool is_restore_due, awaits_rescue;
     char note[ERR_TEXT_BYTES]; /* for the run's result; "" none */
 };
 
@@ -55,7 +55,8 @@ struct live_run {
     /* A stop may cancel the DNS reads for the plan, but never a step's requests. live_run_stop()
      * cancels only if it sets is_dns_settled before the run's thread does, after those reads. */
     atomic_bool is_dns_settled;
-    atomic_bool is_dns_cancelled; /* the providers' stop flag */
+    atomic_bool is_dns_cancelled;  /* the providers' stop flag */
+    atomic_bool has_checked_usage; /* of the accounts, after a rescue */
 
     /* The remaining members belong to the run's thread. */
     const struct model *model_copy; /* during live_run_on_copy(); else NULL */
@@ -198,8 +199,8 @@ void live_run_prepare_lock(const struct live_run *live, struct lock_options *opt
 void live_run_own_begin(struct live_run *live, const struct permit *permit, struct lock *lock,
                         struct journal *journal);
 
-/* Before each step, on its thread: a restore has to wait until a rescue has made a meta leader. */
-void live_run_own_restore(struct live_run *live);
+/* Before each step, on its thread: do what had to wait until a rescue has made a meta leader. */
+void live_run_own_prepare(struct live_run *live, size_t step);
 
 /* Add what happened to the run's result. */
 void live_run_own_end(struct live_run *live);

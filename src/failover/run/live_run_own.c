@@ -28,6 +28,7 @@ void live_run_prepare_lock(const struct live_run *live, struct lock_options *opt
     options->dead_region = verb_has(verb, VERB_NEEDS_DEATH) ? live->plan->from : NULL;
     options->works_without_meta =
         begins_with_rescue(live) || verb_has(verb, VERB_ONLY_RESCUES | VERB_ONLY_KUBERNETES);
+    options->awaits_rescue = begins_with_rescue(live);
     options->is_regional = live->received.lock.is_regional && !options->works_without_meta;
 }
 
@@ -83,7 +84,10 @@ void live_run_own_begin(struct live_run *live, const struct permit *permit, stru
 {
     struct live_run_own *own = &live->own;
     enum plan_verb verb = live->plan->verb;
-    *own = (struct live_run_own){.permit = permit, .lock = lock, .journal = journal};
+    *own = (struct live_run_own){.permit = permit,
+                                 .lock = lock,
+                                 .journal = journal,
+                                 .awaits_rescue = begins_with_rescue(live)};
     if (!lock_is_regional(lock) || live->order.canary != NULL) {
         return;
     }
@@ -95,16 +99,21 @@ void live_run_own_begin(struct live_run *live, const struct permit *permit, stru
                own_needs_restore(
                    &(struct own_streams_options){.api = live->api, .region = live->plan->to})) {
         own->is_restore_due = true;
-        live_run_own_restore(live);
+        live_run_own_prepare(live, 0);
     }
 }
 
-void live_run_own_restore(struct live_run *live)
+void live_run_own_prepare(struct live_run *live, size_t step)
 {
     static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* the other steps wait for it */
+    struct live_run_own *own = &live->own;
     pthread_mutex_lock(&mutex);
-    if (live->own.is_restore_due && lock_has_meta_leader(live->own.lock)) {
-        live->own.is_restore_due = false;
+    if (own->awaits_rescue && step > plan_find_step(&live->judged, "rescue")) {
+        own->awaits_rescue = false;
+        lock_note_rescue(own->lock);
+    }
+    if (own->is_restore_due && !own->awaits_rescue && lock_has_meta_leader(own->lock)) {
+        own->is_restore_due = false;
         restore(live);
     }
     pthread_mutex_unlock(&mutex);

@@ -2,6 +2,7 @@
 fs_lab_program(hold_lock fs_connect)
 fs_lab_test(keep_names_either_region either_region.py RUNS farshore stop_at PARTS DEFAULT release:outage)
 fs_lab_test(partitioned_lock partitioned_lock.py RUNS farshore hold_lock PARTS DEFAULT release:island)
+fs_lab_test(keep_names_step_down step_down.py RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_gate gate.py RUNS farshore stop_at PARTS DEFAULT asan:two_outages)
 fs_lab_test(keep_names_retire retire.py RUNS farshore PARTS)
 fs_lab_test(keep_names_repair repair.py RUNS farshore PARTS)

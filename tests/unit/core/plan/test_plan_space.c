@@ -70,12 +70,8 @@ static void make(enum plan_verb verb)
     guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
 }
 
-static void fail_over(enum guard_state state, const char *words)
+static void expect_space(enum guard_state state, const char *words)
 {
-    world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = false;
-    world_conn(&world, "rg1", CONN_LOST);
-    world_seconds(&world, 20);
-    make(VERB_FAILOVER);
     for (uint32_t i = 0; i < report.count; i++) {
         if (strcmp(report.rows[i].id, "G34") == 0) {
             if (report.rows[i].state != state || strstr(report.rows[i].text, words) == NULL) {
@@ -85,6 +81,15 @@ static void fail_over(enum guard_state state, const char *words)
         }
     }
     fail_msg("G34 has no finding");
+}
+
+static void fail_over(enum guard_state state, const char *words)
+{
+    world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = false;
+    world_conn(&world, "rg1", CONN_LOST);
+    world_seconds(&world, 20);
+    make(VERB_FAILOVER);
+    expect_space(state, words);
 }
 
 static int64_t value_of(const char *id, const char *name)
@@ -113,6 +118,45 @@ static int end(void **state)
     plan = NULL;
     guard_report_end(&report);
     return plan_world_end(state);
+}
+
+static int begin_without_arbiter(void **state)
+{
+    (void)state;
+    world_begin(&world, 6);
+    world.version = "2.15.3";
+    world.leader = 3;
+    world_seconds(&world, 5);
+    facts = (struct plan_facts){.is_dry = true};
+    usage = (struct plan_usage){.account = "APP"};
+    return 0;
+}
+
+/* info is the account's reply to $JS.API.INFO, or NULL for none. */
+static void expect_before_fence(const char *info, enum guard_state state, const char *words)
+{
+    usage.raw = info;
+    facts.room = (struct plan_room){.usages = &usage, .usage_count = info != NULL ? 1 : 0};
+    facts.is_after_rescue = true;
+    guard_report_end(&report);
+    guard_evaluate(world.model, &facts, plan, plan_find_step(plan, "fence.X"), alloc_heap(),
+                   &report);
+    expect_space(state, words);
+}
+
+static void account_limits_are_checked_after_the_rescue(void **state)
+{
+    (void)state;
+    put_pair("X", 0, 700, 3, "");
+    put_servers(10, 700, 700, 700);
+    facts.room.usage_count = 0;
+    fail_over(GUARD_GO, "after its rescue");
+    assert_true(plan->awaits_rescue);
+    expect_before_fence("{}", GUARD_GO, "fit the accounts' limits");
+    expect_before_fence(NULL, GUARD_GO, "unknown");
+    expect_before_fence("{\"limits\":{\"max_storage\":1000}}", GUARD_STOP, "account APP has");
+    expect_before_fence("{\"limits\":{\"max_storage\":-1,\"max_bytes_required\":true}}", GUARD_STOP,
+                        "requires max_bytes");
 }
 
 static void reservations_that_fit_twice_are_left_alone(void **state)
@@ -213,6 +257,8 @@ static void a_mirror_that_is_reduced_twice_gets_its_first_limit_back(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(account_limits_are_checked_after_the_rescue,
+                                        begin_without_arbiter, end),
         TEST(reservations_that_fit_twice_are_left_alone),
         TEST(the_new_stream_takes_over_the_reservation_of_its_mirror),
         TEST(one_empty_server_is_not_enough_for_two_replicas),

@@ -1,0 +1,92 @@
+"""Two regions of three servers: the command that a plan prints runs, whatever the old meta leader does meanwhile.
+
+A meta leader in the standby still responds for about 17 s after the primary's crash, although it has no quorum.
+
+usage: step_down.py FARSHORE STOP_AT
+"""
+import sys
+
+import guards
+import parts
+from checks import check, retry
+from on_call import DONE, OWN_STREAMS, STOPPED, STREAMS, Incident
+from servers import server_version
+
+
+def claims_to_lead(site):
+    return any(site.monitor(name, "jsz")["meta_cluster"].get("leader") == name for name in site.regions["west"])
+
+
+def crash(site):
+    """Returns a machine, and the first command that a plan prints there."""
+    site.publish("orders.old", range(20), "east")
+    site.move_meta_leader("west")
+    site.wait_until_mirrored()
+    site.wait_until_saved()
+    site.kill("east")
+    machine = site.machine()
+    return machine, retry("a plan that can run", lambda: machine.printed_run(machine.farshore("plan", "failover")))
+
+
+def check_done(site, run):
+    check("the printed command is DONE", run.wait().code == DONE, run.text)
+    check("ORDERS accepts writes", site.publish("orders.new", [20])["seq"] == 21)
+    check("the dead region's lock stream is deleted", "FARSHORE_LOCK_east" not in site.regional_names())
+
+
+def run_at_once(site):
+    """The leader steps down while the run holds the lock, or takes it."""
+    machine, line = crash(site)
+    site.note(f"the old leader claims to lead: {claims_to_lead(site)}")
+    check_done(site, machine.paste(line))
+
+
+def restore_own_streams(site):
+    """They die with the primary, and only the rescued meta group can restore them."""
+    for name in OWN_STREAMS:
+        site.ask("STREAM.UPDATE." + name, {**site.info(name)["config"], "placement": {"cluster": "east"}})
+    for name in OWN_STREAMS:
+        retry(f"{name} in east", lambda name=name: (cluster := site.info(name)["cluster"]).get("leader", "").startswith("east")
+              and len(cluster["replicas"]) == 2)
+    machine, line = crash(site)
+    run = machine.paste(line)
+    check_done(site, run)
+    check("farshore's own streams are restored", "own streams are now in west" in run.text, run.text)
+
+
+def run_later(site):
+    """The plan is made before the step-down, and runs after it."""
+    machine, line = crash(site)
+    before = machine.plan("failover")
+    site.note(f"the old leader claims to lead: {claims_to_lead(site)}")
+    retry("the step-down", lambda: not claims_to_lead(site))
+    after = machine.plan("failover")
+    check("the waivers are the same", guards.warnings(before).keys() == guards.warnings(after).keys(), guards.warnings(after))
+    check("so are the phrase and the hash", (before["confirm"], before["hash"]) == (after["confirm"], after["hash"]), after)
+    check_done(site, machine.paste(f"{line} --hash {before['hash']}"))
+
+
+def stop_for_space(site):
+    """The plan cannot know that the account is full, so the run stops after its rescue."""
+    site.fill("orders.large", 30, 100_000)
+    machine, line = crash(site)
+    for start in (lambda: machine.paste(line).wait(), lambda: machine.resume(machine.last_run())):
+        run = start()
+        check("the run stops for the account's limit", run.code == STOPPED and "G34" in run.text, run.text)
+        check("ORDERS is not fenced", site.ask("STREAM.NAMES", {"subject": "orders.new"})["streams"] == ["ORDERS"])
+    run = machine.paste(machine.printed_run(machine.farshore("plan", "failover", "--no-keep-names")) or "false").wait()
+    check("a failover without the names is DONE", run.code == DONE, run.text)
+
+
+# For each part, its test and the options of its deployment.
+PARTS = {"at_once": (run_at_once, {}), "own_streams": (restore_own_streams, {}), "later": (run_later, {}),
+         "full_account": (stop_for_space, {"has_tails": False, "limits": {"disk_storage": 24_000_000}})}
+
+if __name__ == "__main__":
+    if server_version() < (2, 15):
+        print("a rescue needs nats-server 2.15: skipped")
+        sys.exit(77)
+    for part in parts.select(PARTS):
+        test, options = PARTS[part]
+        with Incident(*sys.argv[1:], origins={name: STREAMS[name] for name in ("ORDERS", "JOBS")}, has_arbiter=False, **options) as incident:
+            test(incident)
