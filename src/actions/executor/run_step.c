@@ -385,6 +385,7 @@ static enum fs_status check_guards(struct attempt *attempt, struct err *err)
         if (status != ST_TIMEOUT || !may_wait(attempt)) {
             return status;
         }
+        err_reset(err); /* another guard may object next */
         (void)wait_pause(&attempt->wait);
     }
 }
