@@ -19,6 +19,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "commands.h"
@@ -27,11 +28,13 @@
 #include "connect/operator.h"
 #include "failover/run/keep.h"
 #include "failover/run/kube_watchdog.h"
+#include "failover/run/live_run.h"
 #include "failover/run/watchdogs.h"
 #include "farshore/actions/domain_keeper.h"
 #include "farshore/actions/journal_state.h"
 #include "farshore/actions/keeper.h"
 #include "farshore/actions/lock.h"
+#include "farshore/actions/run.h"
 #include "farshore/actions/shared_value.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -41,6 +44,7 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/step_kind.h"
 #include "farshore/feeds/run_watch.h"
+#include "farshore/net/nats_lib.h"
 #include "session/session_state.h"
 
 #define EXIT_NONE_RUNNING 1
@@ -115,6 +119,22 @@ static bool make_path(const char *folder_name, const char *run, const char *endi
     return is_good;
 }
 
+/* Download the journal of a run from another machine. A child process does that, because the threads
+ * of nats.c would not survive the fork of --detach. */
+static void fetch_journal(const struct keep *keep, const char *run)
+{
+    struct err err = {0};
+    pid_t child = fork();
+    if (child == 0) {
+        if (nats_lib_open(&err) != ST_OK || live_run_fetch(&keep->config, run, &err) != ST_OK) {
+            fprintf(stderr, "farshore: %s\n", err.text);
+        }
+        _exit(0);
+    }
+    while (child > 0 && waitpid(child, NULL, 0) < 0 && errno == EINTR) {
+    }
+}
+
 static enum fs_status read_run_journal(struct keep *keep, struct journal_state **out,
                                        struct err *err)
 {
@@ -124,6 +144,9 @@ static enum fs_status read_run_journal(struct keep *keep, struct journal_state *
     struct stat file;
     if (!make_path("runs", run, ".jsonl", folder, path)) {
         return err_set(err, ST_NOT_FOUND, "there is no run %s", run);
+    }
+    if (keep->logged == NULL && access(path, F_OK) != 0) {
+        fetch_journal(keep, run);
     }
     if (stat(path, &file) != 0) {
         return err_set(err, ST_NOT_FOUND, "there is no run %s", run);
@@ -229,7 +252,7 @@ static enum fs_status read_run(struct keep *keep, struct err *err)
     keep->fence_count =
         keep->fences != NULL ? keep_copy_fences(keep->logged, STEP_UNSURE, keep->fences) : 0;
     return keep->fence_count > 0 && keep->logged->head.from != NULL
-               ? ST_OK
+               ? run_check_steps(keep->fences, keep->fence_count, err)
                : err_set(err, ST_NOT_FOUND, "run %s has no fence to watch",
                          keep->options->operands[0]);
 }
@@ -660,7 +683,9 @@ const struct command cmd_keep = {
                "region's first\n"
                "sign of life, and resends the run's fences until every server shows them. It also "
                "exits when\n"
-               "all streams were unfenced. Exit codes:\n"
+               "all streams were unfenced. On another machine it reads the run's journal from the "
+               "servers.\n"
+               "Exit codes:\n"
                "  0  every server shows the fence\n"
                "  2  the watchdog stopped early, and printed the reason\n"
                "  3  the watchdog could not start\n"
