@@ -45,9 +45,15 @@ struct jsz_reply {
 bool jsz_decode_reply(struct json_span text, struct jsz_reply *out);
 
 /* The meta group as this server sees it. */
+/* How the name of a peer begins that the server does not know yet (nats-server jetstream_cluster.go). */
+#define JSZ_NAMELESS "Server name unknown at this time"
+
 struct jsz_meta {
     char leader[JSZ_NAME_BYTES];
     int64_t size, quorum_needed, pending;
+    bool is_rescued;        /* a rescue has lowered quorum_needed */
+    int64_t log_entries;    /* in the meta log after its snapshot; -1 not reported */
+    int64_t log_bytes;      /* of the meta log */
     struct json_span peers; /* array, for jsz_read_peer() */
 };
 

@@ -17,11 +17,11 @@
 #include "farshore/core/js_api.h"
 #include "farshore/core/json_lines.h"
 #include "farshore/core/stream_info.h"
+#include "farshore/core/view_rescue.h"
 #include "step.h"
 
 #define GATHER_NS (400 * NS_PER_MS) /* for all servers' replies */
 #define ALIVE_NS (3 * NS_PER_S)     /* peers contact the leader every second */
-#define RESCUED_NS (300 * NS_PER_S) /* lifetime of a rescue */
 #define LAPSE_NS (20 * NS_PER_S)    /* no step starts this close to the end of a rescue */
 
 #define HAS_QUORUM_TEXT "the meta group has a leader with a quorum"
@@ -150,7 +150,7 @@ const struct step_ops step_ops_rescue = {
 /* Near the expiry, wait for it: a request in flight at that moment could apply much later. */
 bool step_has_lapsed(struct step_ctx *ctx, int64_t rescued_ns, bool is_unsure)
 {
-    int64_t end_ns = rescued_ns + RESCUED_NS;
+    int64_t end_ns = rescued_ns + RESCUE_NS;
     bool is_near = rescued_ns != 0 && clock_mono_ns() >= end_ns - LAPSE_NS;
     if (rescued_ns != 0 && !is_near && !is_unsure) {
         return false;
@@ -166,7 +166,7 @@ bool step_has_lapsed(struct step_ctx *ctx, int64_t rescued_ns, bool is_unsure)
 int64_t step_note_rescue(struct step_ctx *ctx)
 {
     char end[DURATION_TEXT_BYTES];
-    (void)time_print_clock(end, clock_wall_ns() + RESCUED_NS);
+    (void)time_print_clock(end, clock_wall_ns() + RESCUE_NS);
     step_note(ctx, "the remaining servers form a quorum until %s", end);
     return clock_mono_ns();
 }

@@ -1,15 +1,21 @@
 /*
  * source_meta.c - the servers' reports of the JetStream meta group.
  *
- * Rules: only a server that claims to be the leader is trusted, also for the peers. From 2.15 on
- *        followers list peers too, and any follower may name a leader that is dead.
+ * Rules: only a server that claims to be the leader is trusted, also for the peers' health. Any
+ *        follower may name a leader that is dead. From 2.15 on followers list peers too, which
+ *        shows who is a member until a leader has reported that.
  */
 #include <string.h>
 
+#include "core/health/death.h"
 #include "core/health/judge.h"
 #include "farshore/base/text.h"
+#include "farshore/core/jsz.h"
+#include "farshore/core/view_rescue.h"
 #include "farshore/core/view_topology.h"
 #include "source.h"
+
+#define LATE_REPORT_NS (2 * NS_PER_S) /* a reply may arrive so long after the rescue has ended */
 
 /* The claim of a server: its own, a free one, or the oldest. */
 static struct claim *take_claim(struct model *model, uint32_t server)
@@ -102,6 +108,68 @@ static bool take_peers(struct model *model, struct claim *claim, uint32_t server
     return true;
 }
 
+static bool has_peer(const struct peer_row *peers, uint32_t count, const char *name)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (text_equal(peers[i].name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A peer without a name may be any server, so then a missing server stays what it was. */
+static bool are_all_named(const struct peer_row *peers, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (peers[i].name == NULL ||
+            strncmp(peers[i].name, JSZ_NAMELESS, sizeof(JSZ_NAMELESS) - 1) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A server that responds is known by name to the servers that it is connected to. */
+static void note_members(struct model *model, uint32_t reporter, const struct peer_row *peers,
+                         uint32_t count, const struct evt_meta *event)
+{
+    bool is_whole = (int64_t)count + (event->is_leader ? 1 : 0) == event->size;
+    bool is_named = are_all_named(peers, count);
+    if (was_recorded_before(model, (struct version){0, 6, 0})) {
+        return; /* its screens counted every server */
+    }
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        struct server_row *row = &model->servers[i];
+        if (row->name == NULL || row->domain != model->servers[reporter].domain ||
+            (!event->is_leader && (i == reporter || row->meta.is_member != TRI_UNKNOWN))) {
+            continue;
+        }
+        if (i == reporter || has_peer(peers, count, row->name)) {
+            row->meta.is_member = TRI_YES;
+        } else if (is_whole && (is_named || row->state == SERVER_UP)) {
+            row->meta.is_member = TRI_NO;
+        }
+    }
+}
+
+/* A run renews a rescue so quickly that no poll may see the gap. */
+static void note_rescue(struct model *model, struct server_row *row, bool is_rescued)
+{
+    struct server_meta *meta = &row->meta;
+    if (!is_rescued) {
+        meta->is_rescue_timed = false;
+        meta->rescue_mono_ns = 0;
+    } else if (!meta->is_rescued ||
+               model_age(model, meta->rescue_mono_ns) > RESCUE_NS + LATE_REPORT_NS) {
+        meta->is_rescue_timed = row->meta_mono_ns != NEVER &&
+                                model_age(model, row->meta_mono_ns) <= MISSES * model->interval_ns;
+        meta->rescue_mono_ns = model->mono_ns;
+        model->meta.was_rescued = true;
+    }
+    meta->is_rescued = is_rescued;
+}
+
 static void take_leader(struct model *model, uint32_t server, const struct evt_meta *event)
 {
     struct claim *claim = take_claim(model, server);
@@ -114,6 +182,7 @@ static void take_leader(struct model *model, uint32_t server, const struct evt_m
     claim->mono_ns = model->mono_ns;
     claim->size = event->size;
     claim->quorum = event->quorum_needed > 0 ? event->quorum_needed : event->size / 2 + 1;
+    note_members(model, server, claim->peers, claim->peer_count, event);
 }
 
 static void apply_meta(struct model *model, const struct event *any)
@@ -124,6 +193,9 @@ static void apply_meta(struct model *model, const struct event *any)
         return;
     }
     struct server_row *row = &model->servers[server];
+    struct filling *filling = &model->meta.filling;
+    note_rescue(model, row, event->is_rescued);
+    row->meta.has_empty_log = event->has_empty_log;
     row->meta_mono_ns = model->mono_ns;
     model_set_text(model, &row->meta_leader, event->leader);
     struct claim *claim = find_claim(model, server);
@@ -133,8 +205,11 @@ static void apply_meta(struct model *model, const struct event *any)
     } else if (claim != NULL) {
         claim->server = ROW_NONE; /* it no longer claims to lead */
     }
-    if (model->meta.filling.server == server) {
-        model->meta.filling.server = ROW_NONE; /* a follower's peers are not believed */
+    if (filling->server == server) { /* a follower's peers */
+        if (!event->is_leader && !event->has_empty_log && event->peers == filling->peer_count) {
+            note_members(model, server, filling->peers, filling->peer_count, event);
+        }
+        filling->server = ROW_NONE;
     }
     judge_meta(model);
 }
@@ -160,6 +235,8 @@ static const struct event_field meta_fields[] = {
     I64("quorum_needed", meta.quorum_needed, UNIT_COUNT),
     I64("pending", meta.pending, UNIT_COUNT),
     I64("peers", meta.peers, UNIT_COUNT),
+    BOOL("is_rescued", meta.is_rescued),
+    BOOL("has_empty_log", meta.has_empty_log),
 };
 
 static const struct event_info events[] = {

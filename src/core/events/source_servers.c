@@ -466,6 +466,12 @@ static const struct state_field server_columns[] = {
     COLUMN_OF("has_gate", has_gate, STATE_WORD, .count = 1, .names = &names_tri, .is_added = true),
     COLUMN_ADDED("sole_durables", sole_durables, STATE_RAW),
     COLUMN_ADDED("removed_in", removed_in, STATE_TEXT),
+    COLUMN_OF("is_member", meta.is_member, STATE_WORD, .count = 1, .names = &names_tri,
+              .is_added = true),
+    COLUMN_ADDED("has_empty_log", meta.has_empty_log, STATE_BOOL),
+    COLUMN_ADDED("is_rescued", meta.is_rescued, STATE_BOOL),
+    COLUMN_ADDED("is_rescue_timed", meta.is_rescue_timed, STATE_BOOL),
+    COLUMN_ADDED("rescue_mono_ns", meta.rescue_mono_ns, STATE_TIME),
 };
 #undef ROW
 

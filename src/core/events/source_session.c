@@ -307,6 +307,8 @@ static const struct state_field model_columns[] = {
     COLUMN_ADDED("observer_work_queue", observer.warnings[WARNING_WORK_QUEUE], STATE_TEXT),
     COLUMN_ADDED("observer_over_budget", observer.warnings[WARNING_OVER_BUDGET], STATE_TEXT),
     COLUMN_ADDED("observer_has_seen_watcher", observer.has_seen_watcher, STATE_BOOL),
+    COLUMN_ADDED("meta_is_size_guessed", meta.is_size_guessed, STATE_BOOL),
+    COLUMN_ADDED("meta_was_rescued", meta.was_rescued, STATE_BOOL),
 };
 #undef ROW
 

@@ -322,7 +322,8 @@ static bool is_due(const struct guard_ctx *ctx)
         return false;
     }
     if (ctx->step == GUARD_ALL && ctx->guard->is_about_origins &&
-        verb_has(ctx->plan->verb, VERB_NEEDS_DEATH) && plan_is_past_origins(ctx->plan)) {
+        verb_has(ctx->plan->verb, VERB_NEEDS_DEATH) &&
+        !verb_has(ctx->plan->verb, VERB_ONLY_RESCUES) && plan_is_past_origins(ctx->plan)) {
         return false;
     }
     if (ctx->guard->needs_usage && ctx->facts->is_after_rescue && !ctx->needs_death) {

@@ -19,6 +19,7 @@
 #include "guard_impl.h"
 
 #define FRESH_NS (5 * NS_PER_S)
+#define PAUSE_NS (20 * NS_PER_S) /* a server that is silent for longer is not merely paused */
 
 static const char *from_name(const struct guard_ctx *ctx)
 {
@@ -43,8 +44,22 @@ static bool ends_split_brain(const struct guard_ctx *ctx)
     return is_all;
 }
 
+/* A server with an empty meta log refuses a rescue, so it cannot become a second meta leader. */
+static bool report_empty_logs(struct guard_ctx *ctx)
+{
+    if (!judge_has_only_empty_logs(ctx->model, ctx->from)) {
+        return false;
+    }
+    FIND(ctx, GUARD_GO, 0, "every server of ", from_name(ctx),
+         " that responds has an empty meta log, so it cannot elect a second meta leader");
+    return true;
+}
+
 static bool report_needless_death(struct guard_ctx *ctx)
 {
+    if (verb_has(ctx->plan->verb, VERB_ONLY_RESCUES)) {
+        return report_empty_logs(ctx);
+    }
     if (plan_promotes_only_orphans(ctx->plan)) {
         FIND(ctx, GUARD_GO, 0, "the origins were deleted, so ", from_name(ctx), " may be up");
         return true;
@@ -229,7 +244,8 @@ const struct guard guard_death = {
                       "{from} is dead, press ESC and type :{verb} dead REASON.",
     .go = "The verdict is DOWN; or it is SUSPECT and the meta leader has had no contact for the "
           "hold (G2); or death is asserted; or the region is fenced again after its streams were "
-          "failed over; or `--streams` names only deleted origins.",
+          "failed over; or `--streams` names only deleted origins; or, for a rescue, every server "
+          "of the region that responds has an empty meta log.",
     .stop = "Any other verdict. `--assert-death REASON` overrides SUSPECT, FLAPPING, BLIND and "
             "UNKNOWN. Nothing overrides PARTITION and UNREACHABLE-FROM-HERE.",
 };
@@ -540,6 +556,26 @@ static void check_domain_quorums(struct guard_ctx *ctx)
     }
 }
 
+/* A standby server that has only just gone silent may be paused, so a rescue is not advised yet. */
+static bool report_silent_member(struct guard_ctx *ctx, const struct meta_view *meta)
+{
+    const struct model *model = ctx->model;
+    for (uint32_t i = 0; i < model->server_count && judge_answers(model, ctx->to); i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->name == NULL || row->region != ctx->to || !row->has_jetstream ||
+            row->state == SERVER_UP || row->has_shut_down || judge_is_member(model, i) == TRI_NO ||
+            model_age(model, row->since.mono_ns) > PAUSE_NS) {
+            continue;
+        }
+        FIND(ctx, GUARD_STOP, meta->leader_age_ns, "no meta quorum while ", row->name,
+             " does not respond; a request sent now may be executed much later");
+        SET_REMEDY(ctx, "Try again in 20 s: ", row->name, " may only be paused. If it stays ",
+                   "silent, start it; from nats-server 2.15 on, a rescue also restores a quorum.");
+        return true;
+    }
+    return false;
+}
+
 static void check_quorum(struct guard_ctx *ctx)
 {
     struct meta_view meta;
@@ -564,6 +600,9 @@ static void check_quorum(struct guard_ctx *ctx)
         FIND(ctx, GUARD_GO, meta.leader_age_ns, "no meta quorum without ", from_name(ctx),
              ": the plan begins with a rescue");
         guard_set_check(ctx, GUARD_NOT_CHECKED);
+        return;
+    }
+    if (report_silent_member(ctx, &meta)) {
         return;
     }
     struct quorum_advice advice;

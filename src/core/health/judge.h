@@ -37,6 +37,15 @@ bool judge_has_reported(const struct model *model, uint32_t region);
 /* Does the true leader list this server as a peer of the meta group? */
 enum tri judge_lists_peer(const struct model *model, uint32_t server);
 
+/*
+ * Is the server a member of the meta group? The last leader's report counts, also while there is no
+ * leader. Before any, that of another server does, from nats-server 2.15 on.
+ */
+enum tri judge_is_member(const struct model *model, uint32_t server);
+
+/* True if servers of the region respond, and each has an empty meta log, as after its gate. */
+bool judge_has_only_empty_logs(const struct model *model, uint32_t region);
+
 /* True if the meta leader lists a peer of this name and has no contact with it. */
 bool judge_is_peer_silent(const struct model *model, const char *name);
 

@@ -102,6 +102,30 @@ enum tri judge_lists_peer(const struct model *model, uint32_t server)
     return claim->server == server ? TRI_YES : has_unknown_peer || !is_whole ? TRI_UNKNOWN : TRI_NO;
 }
 
+enum tri judge_is_member(const struct model *model, uint32_t server)
+{
+    return model->servers[server].meta.is_member;
+}
+
+bool judge_has_only_empty_logs(const struct model *model, uint32_t region)
+{
+    bool is_any = false;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        bool responds = row->state == SERVER_UP || row->state == SERVER_STALE;
+        if (row->name == NULL || row->region != region || !row->has_jetstream || !responds) {
+            continue;
+        }
+        /* A server that has just come back may have given its last report in an earlier life. */
+        if (!row->meta.has_empty_log ||
+            row->meta_mono_ns < row->since.mono_ns - model->interval_ns) {
+            return false;
+        }
+        is_any = true;
+    }
+    return is_any;
+}
+
 enum tri judge_is_current(const struct model *model, uint32_t server)
 {
     const struct claim *claim = best_claim(model, model->servers[server].domain);
@@ -162,6 +186,8 @@ static bool is_out_of_sight(const struct region_row *region)
 
 struct peers_seen {
     int64_t answering, out_of_sight;
+    int64_t empty;   /* of those that answer: their meta log is empty */
+    bool is_rescued; /* one that answers is */
 };
 
 /*
@@ -172,7 +198,8 @@ static struct peers_seen count_seen(const struct model *model, uint32_t domain)
     struct peers_seen seen = {0};
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
-        if (row->name == NULL || !row->has_jetstream || row->domain != domain) {
+        if (row->name == NULL || !row->has_jetstream || row->domain != domain ||
+            judge_is_member(model, i) == TRI_NO) {
             continue;
         }
         bool is_there = row->state == SERVER_UP && !judge_is_dying(&model->regions[row->region]);
@@ -180,6 +207,8 @@ static struct peers_seen count_seen(const struct model *model, uint32_t domain)
                       is_out_of_sight(&model->regions[row->region]);
         seen.answering += is_there ? 1 : 0;
         seen.out_of_sight += may_be ? 1 : 0;
+        seen.empty += is_there && row->meta.has_empty_log ? 1 : 0;
+        seen.is_rescued = seen.is_rescued || (is_there && row->meta.is_rescued);
     }
     return seen;
 }
@@ -195,8 +224,13 @@ static enum tri quorum_without_leader(const struct model *model, const struct do
     if (model_age(model, known->sized_mono_ns) <= MISSES * model->interval_ns) {
         return TRI_UNKNOWN; /* not all could have answered yet */
     }
+    /* The vote of a server with an empty log counts only in a rescue, when all servers vote, or in a new group. */
+    int64_t voters = seen->answering + seen->out_of_sight;
+    if (!seen->is_rescued && voters < known->size && seen->empty < seen->answering) {
+        voters -= seen->empty;
+    }
     /* With enough possible peers, an election may be running, or the leader is unreachable. */
-    return seen->answering + seen->out_of_sight < known->quorum ? TRI_NO : TRI_UNKNOWN;
+    return voters < known->quorum ? TRI_NO : TRI_UNKNOWN;
 }
 
 /* A meta group as it is now. */
@@ -214,7 +248,10 @@ static struct group read_group(const struct model *model, uint32_t domain, struc
     if (claim == NULL) {
         struct peers_seen seen = count_seen(model, domain);
         group.alive = seen.answering;
-        group.known.has_quorum = quorum_without_leader(model, &known, &seen);
+        if (model->meta.was_rescued && !seen.is_rescued && known.size > 0) {
+            group.known.quorum = known.size / 2 + 1;
+        }
+        group.known.has_quorum = quorum_without_leader(model, &group.known, &seen);
         return group;
     }
     group.known.size = claim->size;
@@ -430,7 +467,8 @@ void judge_meta_size(struct model *model, uint32_t server, const struct evt_meta
         if (meta->size == 0) {
             *meta = (struct domain_meta){event->size, quorum, model->mono_ns, TRI_UNKNOWN};
         }
-    } else if (model->meta.size == 0) {
+    } else if (model->meta.size == 0 || (model->meta.is_size_guessed && !event->has_empty_log)) {
+        model->meta.is_size_guessed = event->has_empty_log;
         model->meta.sized_mono_ns = model->mono_ns;
         model->meta.size = event->size;
         model->meta.quorum = quorum;

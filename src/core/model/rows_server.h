@@ -53,6 +53,15 @@ struct moved_words {
     uint32_t unserved; /* of the fenced ones: nothing was promoted in their place */
 };
 
+/* A server's part in the meta group. */
+struct server_meta {
+    enum tri is_member;     /* see judge_is_member() */
+    bool has_empty_log;     /* as in evt_meta */
+    bool is_rescued;        /* as in evt_meta */
+    bool is_rescue_timed;   /* the report before rescue_mono_ns was recent, and had no rescue */
+    int64_t rescue_mono_ns; /* the first report of the present rescue */
+};
+
 /* A row whose name is NULL is free: its region is ROW_NONE. */
 struct server_row {
     uint32_t next_free;
@@ -82,6 +91,7 @@ struct server_row {
     int64_t leads_prev_mono_ns;
     int64_t meta_mono_ns; /* last view of the meta group */
     char *meta_leader;    /* according to this server */
+    struct server_meta meta;
     struct moved_words moved,
         moved_taken;             /* of its last list of configs; of the one that comes in */
     int64_t moved_mono_ns;       /* of that list; NEVER */
@@ -161,6 +171,8 @@ struct meta_state {
     int64_t sized_mono_ns;       /* when a size was first reported */
     int64_t judged_mono_ns;
     bool is_alive_counted; /* alive is our own count, not a confirmed leader's */
+    bool is_size_guessed;  /* only a server with an empty log has reported it */
+    bool was_rescued;      /* a server has reported a rescue, so `quorum` may be a lowered one */
     enum tri survives[16]; /* by region, for change lines; see judge_meta.c */
 };
 

@@ -13,8 +13,11 @@
  */
 #include <string.h>
 
+#include "core/health/judge.h"
 #include "core/util/versions.h"
 #include "farshore/core/view_account_api.h"
+#include "farshore/core/view_moved.h"
+#include "farshore/core/view_rescue.h"
 #include "farshore/core/view_subjects.h"
 #include "farshore/core/wide.h"
 #include "plan_impl.h"
@@ -22,6 +25,7 @@
 
 /* ---- rescue ---- */
 
+/* Members of the meta group. A server whose membership is unknown counts as one. */
 struct peers {
     int64_t all, elsewhere, answering; /* elsewhere: outside the dead region, and not down */
 };
@@ -32,7 +36,7 @@ static struct peers count_peers(const struct plan_ctx *ctx)
     struct peers peers = {0};
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
-        if (row->name == NULL || !row->has_jetstream) {
+        if (row->name == NULL || !row->has_jetstream || judge_is_member(model, i) == TRI_NO) {
             continue;
         }
         peers.all++;
@@ -42,7 +46,7 @@ static struct peers count_peers(const struct plan_ctx *ctx)
         peers.elsewhere += row->region != ctx->from && !is_lost ? 1 : 0;
         peers.answering += row->region != ctx->from && row->state == SERVER_UP ? 1 : 0;
     }
-    peers.all = model->meta.size > peers.all ? model->meta.size : peers.all;
+    peers.all = model->meta.size > 0 && !model->meta.is_size_guessed ? model->meta.size : peers.all;
     return peers;
 }
 
@@ -438,18 +442,42 @@ const struct verb verb_reopen = {
     .undo = "the announcement is withdrawn at the end; unfence restores the subjects",
 };
 
+/*
+ * A rescue changes no stream, but its phrase counts those that a failover would take. Without any,
+ * `from` must be the primary or have been failed over: to a primary that is cut off, and was failed
+ * over meanwhile, its standby looks dead too.
+ */
+static void select_for_rescue(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    const struct model *model = ctx->model;
+    plan_take_streams(ctx);
+    if (view_has_failed_over(model, ctx->to)) {
+        plan->lack = JOIN(plan, plan->to, " was failed over, so a rescue there could elect a ",
+                          "second meta leader: start the servers of ", plan->from);
+    } else if (view_has_failed_over(model, ctx->from) ||
+               (plan->stream_count == 0 && ctx->from == model_roles(model).primary)) {
+        plan->lack = NULL;
+    }
+}
+
 static void add_rescue_steps(struct plan_ctx *ctx)
 {
-    if (model_has_system_account(ctx->model)) {
-        plan_add_rescue(ctx);
+    struct plan *plan = ctx->plan;
+    struct rescue_view rescue;
+    view_rescue(ctx->model, &rescue);
+    if (!model_has_system_account(ctx->model)) {
+        plan->lack = "a rescue needs the system account, and no_system_account is set";
+    } else if (rescue.is_active == TRI_YES) {
+        plan->lack = "a rescue is active, and the servers refuse another until it has ended";
     } else {
-        ctx->plan->lack = "a rescue needs the system account, and no_system_account is set";
+        plan_add_rescue(ctx);
     }
 }
 
 const struct verb verb_rescue = {
     .traits = VERB_NEEDS_DEATH | VERB_ONLY_RESCUES,
-    .select = plan_take_streams,
+    .select = select_for_rescue,
     .add_steps = add_rescue_steps,
     .help = "restore a lost meta quorum (nats-server 2.15 or later)",
     .form_help = "form: restore the meta quorum without a dead region",

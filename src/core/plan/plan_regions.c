@@ -16,6 +16,7 @@
 #include "core/model/wiring.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_moved.h"
 #include "farshore/core/view_topology.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
@@ -110,6 +111,10 @@ static struct role_pair default_direction(const struct plan_ctx *ctx, struct rol
         bool has_standby_failed =
             !has_gone_to(ctx, primary, standby) && has_gone_to(ctx, standby, primary);
         return turned_if(has_standby_failed, configured);
+    }
+    if (verb_has(verb, VERB_ONLY_RESCUES) && primary != ROW_NONE && standby != ROW_NONE &&
+        view_has_failed_over(model, primary) != view_has_failed_over(model, standby)) {
+        return turned_if(view_has_failed_over(model, standby), configured);
     }
     const struct role_pair roles = model_roles(model);
     if (verb == VERB_SWITCHOVER) { /* an unfinished move is finished first */

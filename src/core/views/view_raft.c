@@ -99,7 +99,8 @@ static void visit_meta(const struct model *model, uint32_t id, raft_member_visit
         uint32_t server = model->server_order[i];
         const struct server_row *row = &model->servers[server];
         if (claim != NULL ? server == claim->server
-                          : row->has_jetstream && row->domain == domain_number(model, &meta)) {
+                          : row->has_jetstream && row->domain == domain_number(model, &meta) &&
+                                judge_is_member(model, server) != TRI_NO) {
             member = (struct raft_member){.region = region_of(model, server)};
             member.state = claim != NULL ? MEMBER_LEADER : polled_state(model, server);
             text_copy(member.name, sizeof(member.name), row->name);

@@ -73,11 +73,21 @@ static int64_t put_peers(const struct jsz *jsz, struct json_span peers)
     return count < DECODE_PEERS ? count : DECODE_PEERS;
 }
 
+/*
+ * JSZ omits the log's index, and a log that ends with a snapshot has no entries either. But a server
+ * with a snapshot knows all its peers, whereas one that started empty knows only their number.
+ */
+static bool has_empty_log(const struct jsz_meta *meta, int64_t peers)
+{
+    return meta->leader[0] == '\0' && meta->quorum_needed > 0 && meta->log_entries == 0 &&
+           meta->log_bytes == 0 && peers < meta->size;
+}
+
 static void on_meta(void *context, const struct jsz_meta *meta)
 {
     const struct jsz *jsz = context;
     bool is_leader = strcmp(meta->leader, jsz->server) == 0;
-    int64_t peers = is_leader ? put_peers(jsz, meta->peers) : 0;
+    int64_t peers = is_leader || meta->leader[0] == '\0' ? put_peers(jsz, meta->peers) : 0;
     decode_put(jsz->decode, &(struct event){.type = EVT_META,
                                             .u.meta = {
                                                 .server = jsz->server,
@@ -88,6 +98,8 @@ static void on_meta(void *context, const struct jsz_meta *meta)
                                                 .quorum_needed = meta->quorum_needed,
                                                 .pending = meta->pending,
                                                 .peers = peers,
+                                                .is_rescued = meta->is_rescued,
+                                                .has_empty_log = has_empty_log(meta, peers),
                                             }});
 }
 
@@ -96,10 +108,9 @@ static void on_meta(void *context, const struct jsz_meta *meta)
 /* Report another server of this cluster, once for each reply. */
 static void put_replica(struct jsz *jsz, const char *peer)
 {
-    /* A peer whose name the server does not know yet (nats-server jetstream_cluster.go). */
-    static const char nameless[] = "Server name unknown at this time";
     uint64_t hash = hash_finish(hash_text(HASH_SEED, peer));
-    if (strcmp(peer, jsz->server) == 0 || strncmp(peer, nameless, sizeof(nameless) - 1) == 0 ||
+    if (strcmp(peer, jsz->server) == 0 ||
+        strncmp(peer, JSZ_NAMELESS, sizeof(JSZ_NAMELESS) - 1) == 0 ||
         jsz->replica_count == DECODE_REPLICAS) {
         return;
     }

@@ -228,9 +228,13 @@ void world_meta(struct world *world, unsigned server)
                                      .cluster = world_region_name(server),
                                      .leader = world->leader >= 0 ? names[world->leader] : NULL,
                                      .is_leader = is_leader,
-                                     .size = world->servers};
-    for (unsigned i = 0; is_leader && i < world->servers; i++) {
-        if (i == server || world->is_removed[i]) {
+                                     .size = world->servers,
+                                     .is_rescued = world->is_rescued && server >= 3,
+                                     .has_empty_log = world->has_empty_log[server]};
+    event.u.meta.quorum_needed = event.u.meta.is_rescued ? 3 : 0;
+    bool lists_peers = is_leader || (world->followers_list_peers && world->leader < 0);
+    for (unsigned i = 0; lists_peers && i < world->servers; i++) {
+        if ((is_leader && i == server) || world->is_removed[i]) {
             continue;
         }
         struct event peer = {.type = EVT_META_PEER};
@@ -242,7 +246,7 @@ void world_meta(struct world *world, unsigned server)
         world_post(world, &peer);
         event.u.meta.peers++;
     }
-    event.u.meta.size = is_leader ? event.u.meta.peers + 1 : event.u.meta.size;
+    event.u.meta.size = lists_peers ? event.u.meta.peers + (is_leader ? 1 : 0) : event.u.meta.size;
     event.u.meta.size += world->unnamed;
     world_post(world, &event);
 }

@@ -42,6 +42,9 @@ struct world {
     int64_t unheard_ns[WORLD_SERVERS];   /* active of a peer as the leader sees it */
     bool is_peer_stopped[WORLD_SERVERS]; /* it responds, but not to the meta leader */
     bool is_removed[WORLD_SERVERS];      /* no peer of the meta group */
+    bool has_empty_log[WORLD_SERVERS];   /* its meta state was set aside */
+    bool is_rescued;                     /* the servers outside rg1 need a quorum of 3 */
+    bool followers_list_peers;           /* while there is no leader, as from 2.15 on */
     unsigned unnamed;                    /* peers of the meta group that nobody names */
     int64_t gateways_up_ns;              /* uptime that servers say; 0: by when we began */
     int64_t inbound_msgs[3][3];          /* that came in from, to, so far; 0: none are listed */

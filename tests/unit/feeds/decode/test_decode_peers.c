@@ -90,6 +90,20 @@ static void a_leader_names_its_region_and_its_replicas(void **state)
     assert_true(decodes_to(ASK_STREAMS, reply, "\"peers\":\"n1 n2 ?\""));
 }
 
+static void a_server_without_a_leader_reports_its_rescue_and_an_empty_log(void **state)
+{
+#define META(more, entries)                                                                        \
+    REPLY("{\"meta_cluster\":{\"cluster_size\":2,\"quorum_needed\":2," more                        \
+          "\"snapshot\":{\"pending_entries\":" entries ",\"pending_size\":0}}}")
+#define BOTH "\"replicas\":[{\"name\":\"n1\"},{\"name\":\"n2\"}],"
+    (void)state;
+    assert_true(decodes_to(ASK_META, META("\"rescue\":true,", "1"), "\"is_rescued\":true"));
+    assert_true(decodes_to(ASK_META, META("", "0"), "\"has_empty_log\":true"));
+    assert_false(decodes_to(ASK_META, META("", "1"), "\"has_empty_log\":true"));
+    assert_false(decodes_to(ASK_META, META(BOTH, "0"), "\"has_empty_log\":true"));
+    assert_true(decodes_to(ASK_META, META(BOTH, "0"), "\"peer\":\"n2\""));
+}
+
 static void only_an_outbound_gateway_with_tls_reports_its_version(void **state)
 {
     static const char secure[] =
@@ -121,6 +135,7 @@ int main(void)
         cmocka_unit_test(a_reply_that_breaks_off_takes_no_link_down),
         cmocka_unit_test(varz_says_what_a_server_is_configured_to_join),
         cmocka_unit_test(a_leader_names_its_region_and_its_replicas),
+        cmocka_unit_test(a_server_without_a_leader_reports_its_rescue_and_an_empty_log),
         cmocka_unit_test(only_an_outbound_gateway_with_tls_reports_its_version),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

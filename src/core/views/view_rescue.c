@@ -1,0 +1,85 @@
+/*
+ * view_rescue.c - how long the meta leader's rescue lasts, and whether its end is an alarm.
+ *
+ * How:   a rescue began no later than its first report, and than the step of a run that sent it. The
+ *        step's time reaches every machine through the run's reports.
+ * See:   source_meta.c; tests/unit/core/advice/test_rescue.c
+ */
+#include "farshore/core/view_rescue.h"
+
+#include "core/model/model_impl.h"
+#include "core/util/line.h"
+#include "farshore/base/text.h"
+#include "farshore/core/view_run.h"
+#include "farshore/core/wide.h"
+
+static const struct run_step_row *find_rescue_step(const struct run_row *run)
+{
+    for (uint32_t i = 0; i < run->step_count; i++) {
+        if (text_equal(run->steps[i].id, "rescue")) {
+            return &run->steps[i];
+        }
+    }
+    return NULL;
+}
+
+/* The age of the newest rescue that a run sent, if it may still be active; else -1. */
+static int64_t sent_age_ns(const struct model *model)
+{
+    int64_t newest_ns = -1;
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        const struct run_step_row *step = find_rescue_step(&model->runs[i]);
+        if (step != NULL && step->state == ACT_STEP_DONE && step->since.mono_ns != NEVER) {
+            int64_t age_ns = model_age(model, step->since.mono_ns);
+            bool is_newer = age_ns < RESCUE_NS && (newest_ns < 0 || age_ns < newest_ns);
+            newest_ns = is_newer ? age_ns : newest_ns;
+        }
+    }
+    return newest_ns;
+}
+
+/* A failover renews its rescue while it needs one, and tries to leave a quorum that lasts. */
+static bool is_failing_over(const struct model *model)
+{
+    struct acting_view acting;
+    view_acting(model, &acting);
+    for (uint32_t i = 0; acting.is_acting && i < model->run_count; i++) {
+        const struct run_row *run = &model->runs[i];
+        if (run->state == ACT_RUNNING && text_equal(run->verb, "failover") &&
+            !run_is_overdue(model, run)) {
+            return acting.severity < SEV_WARN; /* one that waits for an approval renews nothing */
+        }
+    }
+    return false;
+}
+
+void view_rescue(const struct model *model, struct rescue_view *out)
+{
+    const struct meta_state *meta = &model->meta;
+    *out = (struct rescue_view){.is_active = meta->has_quorum == TRI_NO ? TRI_NO : TRI_UNKNOWN,
+                                .left_ns = -1};
+    if (meta->leader == ROW_NONE) {
+        return;
+    }
+    const struct server_row *leader = &model->servers[meta->leader];
+    out->is_active = leader->meta.is_rescued ? TRI_YES : TRI_NO;
+    if (!leader->meta.is_rescued) {
+        return;
+    }
+    int64_t seen_ns = model_age(model, leader->meta.rescue_mono_ns);
+    int64_t sent_ns = leader->meta.is_rescue_timed ? -1 : sent_age_ns(model);
+    out->is_timed = leader->meta.is_rescue_timed || sent_ns >= 0;
+    out->left_ns = wide_count(RESCUE_NS - (sent_ns > seen_ns ? sent_ns : seen_ns));
+    out->region = model->regions[leader->region].name;
+    out->is_needed = meta->alive <= meta->size / 2;
+    out->is_alarm = out->is_needed && !is_failing_over(model);
+}
+
+const char *rescue_print_end(char out[RESCUE_TIME_BYTES], const struct rescue_view *rescue)
+{
+    char clock[DURATION_TEXT_BYTES];
+    (void)duration_print_clock(clock, rescue->left_ns);
+    line_set(out, RESCUE_TIME_BYTES, rescue->is_timed ? "in " : "within ");
+    line_add(out, RESCUE_TIME_BYTES, clock);
+    return out;
+}
