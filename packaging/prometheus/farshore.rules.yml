@@ -100,6 +100,15 @@ groups:
           description: 'Streams and consumers cannot be created or changed, so no mirror can be promoted.'
           runbook: docs/on-call/symptoms.md#the-meta-group-has-no-quorum
 
+      - alert: FarshoreMetaQuorumEnding
+        expr: farshore_meta_rescue_alarm == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The JetStream meta quorum ends with its rescue, within 5 minutes.'
+          description: 'Start one more JetStream server in the standby now. Afterwards no client can declare a stream or consumer.'
+          runbook: docs/on-call/symptoms.md#the-quorum-ends
+
       - alert: FarshoreMetaQuorumAtRisk
         expr: |
           farshore_meta_survives_loss == 0

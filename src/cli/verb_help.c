@@ -78,7 +78,8 @@ static const struct verb_page pages[] = {
      .heading = "Single steps of a failover"},
     {"rescue",
      "Lets the remaining servers elect a meta leader without the dead region. A failover does this "
-     "by itself when it is needed.",
+     "by itself when it is needed. A rescue lasts 5 minutes, so use this verb when a failover's "
+     "has ended, and start another server meanwhile.",
      .docs = "tasks/fail-over.md"},
     {"fence",
      "Replaces the subjects of each origin, so that it accepts no writes when its region returns. "

@@ -7,6 +7,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/view_moved.h"
 #include "farshore/feeds/state_store.h"
 #include "session/session_state.h"
 #include "webhooks/tracker.h"
@@ -45,12 +46,16 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     struct approval_view approval;
     struct alarms_view alarms;
     struct dns_alarm_view dns;
+    struct rescue_view rescue;
+    struct meta_view meta;
     struct state_store *store = session_store(self->session);
     const struct state_role role = store != NULL ? state_store_role(store) : (struct state_role){0};
     (void)loop;
     (void)events;
     view_alarms(model, &alarms);
     view_dns_alarm(model, &dns);
+    view_rescue(model, &rescue);
+    view_meta(model, &meta);
     struct tracker_input input = {
         .mono_ns = clock_mono_ns(),
         .at_ns = clock_wall_ns(),
@@ -59,11 +64,14 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
         .approval = view_approval(model, &approval) ? &approval.step : NULL,
         .alarms = &alarms,
         .dns = &dns,
+        .rescue = &rescue,
+        .has_quorum = meta.has_quorum,
         .is_acting = view_run_redirects_clients(model),
         .has_bucket = store != NULL,
         .is_standing_by = role.is_standing_by,
         .confirmed_at_ns = role.confirmed_at_ns};
     for (size_t i = 0; i < view_regions(model) && input.region_count < CONFIG_MAX_REGIONS; i++) {
+        input.has_failed_over = input.has_failed_over || view_has_failed_over(model, i);
         view_region(model, i, &regions[input.region_count]);
         input.region_count += regions[input.region_count].is_configured ? 1 : 0;
     }

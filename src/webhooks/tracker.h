@@ -14,6 +14,7 @@
 #include "farshore/core/view.h"
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_dns.h"
+#include "farshore/core/view_rescue.h"
 #include "farshore/core/view_run.h"
 #include "notice.h"
 
@@ -26,6 +27,9 @@
 /* How long DNS may be wrong before a notice. The model may learn of a flip one poll late. */
 #define TRACKER_DNS_NS (12 * INT64_C(1000000000))
 
+/* How long the meta quorum may be lost before a notice. A restarted server is back by then. */
+#define TRACKER_QUORUM_NS (10 * INT64_C(1000000000))
+
 /* The present. Everything is borrowed for one call. */
 struct tracker_input {
     int64_t mono_ns, at_ns;
@@ -35,6 +39,9 @@ struct tracker_input {
     const struct run_step_view *approval; /* the one that this run waits for; NULL none */
     const struct alarms_view *alarms;     /* NULL none */
     const struct dns_alarm_view *dns;     /* NULL none */
+    const struct rescue_view *rescue;     /* NULL none */
+    enum tri has_quorum;                  /* of the meta group */
+    bool has_failed_over;                 /* view_has_failed_over() of any region */
     bool is_acting;                       /* view_run_redirects_clients() */
     bool has_bucket;                      /* without it, observers do not know of each other */
     bool is_standing_by;                  /* another observer is active, and was seen lately */

@@ -54,6 +54,10 @@ struct tracker {
     bool is_dns_wrong;
     int64_t dns_wrong_mono_ns;
 
+    struct topic quorum;
+    const char *quorum_state;    /* reported last; NULL: no incident is open */
+    int64_t quorum_held_mono_ns; /* when the quorum was last not known to be lost */
+
     struct topic runs;
     struct notice run; /* the last state of the newest run, whether or not it was posted */
     char approval[NOTICE_TEXT_BYTES]; /* the instruction of the approval that was reported last */
@@ -79,6 +83,10 @@ bool tracker_owns(const struct tracker_input *input, struct topic *topic);
 /* ---- tracker_dns.c ---- */
 
 void tracker_update_dns(struct tracker *tracker, const struct tracker_input *input);
+
+/* ---- tracker_quorum.c ---- */
+
+void tracker_update_quorum(struct tracker *tracker, const struct tracker_input *input);
 
 /* ---- tracker_runs.c ---- */
 

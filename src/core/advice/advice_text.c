@@ -203,45 +203,6 @@ void step_text_no_target(const struct step_region *region, struct step_view *out
         ": no other region can take over from ", region->name);
 }
 
-static void text_peers(const struct situation *now, struct step_view *out)
-{
-    line_count(out->text, sizeof(out->text), now->alive);
-    SAY(out, " of ");
-    line_count(out->text, sizeof(out->text), now->size);
-    SAY(out, " peers up, ");
-    line_count(out->text, sizeof(out->text), now->quorum);
-    SAY(out, " needed");
-}
-
-void step_text_rescue(const struct step_region *region, struct step_view *out)
-{
-    SAY(out, "rescue the JetStream quorum, then fail over from ", region->name, ": ");
-    text_peers(region->now, out);
-    COST(out, "servers refuse a rescue until the old leader times out, about 17s; never rescue "
-              "during a partition");
-}
-
-void step_text_no_quorum(const struct step_region *region, struct step_view *out)
-{
-    const struct situation *now = region->now;
-    if (now->is_account_only) {
-        SAY(out, "contact the operator of the servers: JetStream has no meta leader");
-        COST(out, "no fence or failover is possible; a rescue needs the system account");
-        return;
-    }
-    SAY(out, "restore JetStream servers: the meta group has no quorum, ");
-    text_peers(now, out);
-    COST(out, now->has_rescue == TRI_NO && strategy_has_verb(now->strategy, VERB_RESCUE)
-                  ? "no fence or failover is possible; a rescue needs nats-server 2.15"
-                  : "until then no stream can be created, changed or failed over");
-}
-
-void step_text_no_leader(const struct step_region *region, struct step_view *out)
-{
-    (void)region;
-    SAY(out, "wait for a JetStream meta leader: the quorum is still unknown");
-}
-
 void step_text_fence(const struct step_region *region, struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);

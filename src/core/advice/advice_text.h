@@ -28,9 +28,6 @@ void step_text_unreachable(const struct step_region *region, struct step_view *o
 void step_text_flapping(const struct step_region *region, struct step_view *out);
 void step_text_suspect(const struct step_region *region, struct step_view *out);
 void step_text_no_target(const struct step_region *region, struct step_view *out);
-void step_text_rescue(const struct step_region *region, struct step_view *out);
-void step_text_no_quorum(const struct step_region *region, struct step_view *out);
-void step_text_no_leader(const struct step_region *region, struct step_view *out);
 void step_text_unconfigured(const struct step_region *region, struct step_view *out);
 void step_text_fence(const struct step_region *region, struct step_view *out);
 void step_text_unknown_loss(const struct step_region *region, struct step_view *out);
@@ -58,6 +55,14 @@ void step_text_move(const struct step_region *region, struct step_view *out);
 void step_text_healthy(const struct step_region *region, struct step_view *out);
 
 void step_say_names(struct step_view *out, const char *first, uint32_t count);
+
+/* advice_text_quorum.c */
+void step_text_rescue(const struct step_region *region, struct step_view *out);
+void step_text_no_quorum(const struct step_region *region, struct step_view *out);
+void step_text_no_leader(const struct step_region *region, struct step_view *out);
+void step_text_rescue_ending(const struct step_region *region, struct step_view *out);
+void step_text_rescue_again(const struct step_region *region, struct step_view *out);
+void step_text_empty_logs(const struct step_region *region, struct step_view *out);
 
 /* advice_text_stuck.c */
 void step_text_obstacle(const struct step_region *region, struct step_view *out);

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "advice_text.h"
+#include "core/health/death.h"
 #include "core/health/judge.h"
 #include "core/health/unrecovered.h"
 #include "farshore/base/array.h"
@@ -336,6 +337,33 @@ static bool fits_away(const struct step_region *region)
            (region->verdict == VERDICT_SUSPECT && has_nothing_left(region));
 }
 
+/* ---- the quorum after a failover ---- */
+
+static bool needs_rescue(const struct step_region *region)
+{
+    const struct situation *now = region->now;
+    if (now->model != NULL && was_recorded_before(now->model, (struct version){0, 6, 0})) {
+        return false; /* those versions had no rescue after a failover */
+    }
+    return now->has_quorum == TRI_NO && now->has_rescue == TRI_YES && region->has_failed_over &&
+           strategy_has_verb(now->strategy, VERB_RESCUE) && step_region_is_up(region->successor);
+}
+
+static bool fits_empty_logs(const struct step_region *region)
+{
+    return needs_rescue(region) && region->has_only_empty_logs;
+}
+
+static bool fits_rescue_again(const struct step_region *region)
+{
+    return needs_rescue(region) && fits_away(region);
+}
+
+static bool fits_rescue_ending(const struct step_region *region)
+{
+    return region->now->rescue.is_alarm && text_equal(region->now->rescue.region, region->name);
+}
+
 static bool fits_reclaim(const struct step_region *region)
 {
     return fits_away(region) && region->renamed.count + region->buckets.count > 0 &&
@@ -626,6 +654,7 @@ static const struct rule rules[] = {
     {STEP_UNFENCE, SEV_CRIT, fits_in_snapshot, step_text_in_snapshot, 0},
     {STEP_WATCH, SEV_CRIT, fits_leaderless_obstacle, step_text_leaderless, 0},
     {STEP_FINISH, SEV_CRIT, fits_unfinished, step_text_unfinished, 0},
+    {STEP_RESCUE, SEV_CRIT, fits_empty_logs, step_text_empty_logs, 0},
     {STEP_WAIT, SEV_CRIT, fits_stale, step_text_stale, 0},
     {STEP_WAIT, SEV_CRIT, fits_back, step_text_back, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_CRIT, fits_unserved_no_lock, step_text_no_lock, 0},
@@ -651,7 +680,9 @@ static const struct rule rules[] = {
     {STEP_PROMOTE, SEV_CRIT, fits_cancel, step_text_cancel, 0},
     {STEP_WATCH, SEV_CRIT, fits_misplaced, step_text_misplaced, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_CRIT, fits_served, step_text_served, 0},
+    {STEP_RESCUE, SEV_CRIT, fits_rescue_again, step_text_rescue_again, 0},
     {STEP_FLIP, SEV_CRIT, fits_flip_of_dead, step_text_flip, 0},
+    {STEP_WATCH, SEV_CRIT, fits_rescue_ending, step_text_rescue_ending, 0},
     {STEP_WATCH, SEV_CRIT, fits_blocked_of_dead, step_text_flip_blocked, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_CRIT, fits_nowhere, step_text_nowhere, OF_DEPLOYMENT},
     {STEP_WATCH, SEV_CRIT, fits_no_quorum, step_text_no_quorum, OF_DEPLOYMENT},

@@ -12,6 +12,7 @@
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_moved.h"
+#include "farshore/core/view_rescue.h"
 #include "farshore/core/witness.h"
 
 #define SITUATION_REGIONS 16
@@ -46,6 +47,7 @@ struct step_region {
     bool has_failed_over;                /* view_has_failed_over() */
     bool is_fenced;                      /* by a run, since it fell silent */
     bool is_gated;                       /* moved_is_gated() */
+    bool has_only_empty_logs;            /* judge_has_only_empty_logs() */
     bool is_draining;                    /* its servers seem to be in lame duck mode */
     bool has_origins;                    /* streams of it are mirrored elsewhere */
     bool is_target;                      /* it has mirrors of another region's streams */
@@ -116,6 +118,7 @@ struct situation {
     bool is_unobserved;        /* no observer reports now, for whatever reason */
     const char *dead_observer; /* the host of an observer that has stopped saving; NULL none */
     enum tri has_quorum, has_rescue;
+    struct rescue_view rescue;
     bool is_account_only; /* no system account: no servers are known, and nothing can reopen them */
     int64_t alive, size, quorum;
     int64_t silent_peers;      /* as the meta leader reports them */

@@ -903,6 +903,7 @@ static void read_quorum(const struct model *model, struct role_pair roles, struc
     out->is_account_only = !model_has_system_account(model);
     out->has_rescue = out->is_account_only ? TRI_UNKNOWN : advice.has_rescue;
     out->has_quorum = model->meta.has_quorum;
+    view_rescue(model, &out->rescue);
     out->has_lock = has_lock(model, &out->lock_home);
     out->alive = model->meta.alive;
     out->size = model->meta.size;
@@ -940,6 +941,7 @@ void situation_read(const struct model *model, struct situation *out)
 
         read_region(model, i, roles, &out->regions[i]);
         out->regions[i].is_gated = moved_is_gated(model, i);
+        out->regions[i].has_only_empty_logs = judge_has_only_empty_logs(model, i);
         out->is_blind = out->is_blind || out->regions[i].verdict == VERDICT_BLIND;
     }
     read_successors(model, out);

@@ -17,6 +17,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/advice.h"
 #include "farshore/core/view_account_api.h"
+#include "farshore/core/view_rescue.h"
 
 static const char *rescue_text(enum tri has_rescue)
 {
@@ -36,7 +37,10 @@ static uint32_t peers_in(const struct model *model, uint32_t region)
     uint32_t count = 0;
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
-        count += row->name != NULL && row->region == region && row->has_jetstream ? 1 : 0;
+        count += row->name != NULL && row->region == region && row->has_jetstream &&
+                         judge_is_member(model, i) != TRI_NO
+                     ? 1
+                     : 0;
     }
     return count;
 }
@@ -80,7 +84,26 @@ static void report_lost(const struct model *model, struct quorum_advice *out)
     line_add(out->text, sizeof(out->text), " peers up, ");
     line_count(out->text, sizeof(out->text), meta->quorum);
     line_add(out->text, sizeof(out->text), " needed; ");
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        if (judge_has_only_empty_logs(model, i)) {
+            LINE_ADD(out->text, sizeof(out->text), "those in ", model->regions[i].name,
+                     " cannot vote with an empty meta log; ");
+        }
+    }
     line_add(out->text, sizeof(out->text), rescue_text(out->has_rescue));
+}
+
+static bool report_rescue(const struct model *model, struct quorum_advice *out)
+{
+    struct rescue_view rescue;
+    char end[RESCUE_TIME_BYTES];
+    view_rescue(model, &rescue);
+    if (rescue.is_needed) {
+        out->severity = rescue.is_alarm ? SEV_CRIT : SEV_INFO;
+        LINE_ADD(out->text, sizeof(out->text), "the quorum depends on a rescue, which ends ",
+                 rescue_print_end(end, &rescue));
+    }
+    return rescue.is_needed;
 }
 
 /* Report regions whose loss would break the quorum. True if there are any, or it is unknown. */
@@ -159,7 +182,7 @@ void view_quorum_advice(const struct model *model, struct quorum_advice *out)
         }
         return;
     }
-    if (report_fragile(model, out)) {
+    if (report_rescue(model, out) || report_fragile(model, out)) {
         return;
     }
     uint32_t primary = model_roles(model).primary;

@@ -2,11 +2,13 @@
  * status_servers.c - servers, the links between regions, and the meta group, in `status`.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/advice.h"
 #include "farshore/core/view_account_api.h"
+#include "farshore/core/view_rescue.h"
 #include "farshore/core/view_topology.h"
 #include "section.h"
 
@@ -230,6 +232,18 @@ static void put_advice(struct json_out *out, const struct model *model)
     json_tri(out, "has_rescue", advice.has_rescue);
 }
 
+static void put_rescue(struct json_out *out, const struct model *model)
+{
+    struct rescue_view rescue;
+    view_rescue(model, &rescue);
+    json_open(out, "rescue", '{');
+    json_tri(out, "is_active", rescue.is_active);
+    json_bool(out, "is_alarm", rescue.is_alarm);
+    json_age(out, "left_ms", rescue.left_ns);
+    json_bool(out, "is_timed", rescue.is_timed);
+    json_close(out, '}');
+}
+
 static void json_meta(const struct status_input *in, struct json_out *out)
 {
     const struct model *model = in->model;
@@ -252,6 +266,7 @@ static void json_meta(const struct status_input *in, struct json_out *out)
     json_text(out, "last_leader", meta.last_leader);
     json_age(out, "leader_age_ms", meta.leader_age_ns);
     put_advice(out, model);
+    put_rescue(out, model);
     json_close(out, '}');
 }
 
@@ -307,7 +322,9 @@ static void metrics_meta(const struct status_input *in, struct strbuf *out)
 {
     const struct model *model = in->model;
     struct meta_view meta;
+    struct rescue_view rescue;
     view_meta(model, &meta);
+    view_rescue(model, &rescue);
     prom_single(out, "farshore_meta_size", "Peers of the JetStream meta group",
                 prom_value(meta.size, false));
     prom_single(out, "farshore_meta_alive", "Meta group peers that are up",
@@ -316,6 +333,13 @@ static void metrics_meta(const struct status_input *in, struct strbuf *out)
                 prom_value(meta.quorum, false));
     prom_single(out, "farshore_meta_has_quorum", "1 if the meta group has a quorum",
                 prom_tri(meta.has_quorum));
+    prom_single(
+        out, "farshore_meta_rescue_alarm",
+        "1 if the quorum will end with its rescue, and no failover is in progress",
+        (struct prom_sample){rescue.is_active != TRI_UNKNOWN, false, rescue.is_alarm ? 1 : 0});
+    prom_single(out, "farshore_meta_rescue_left_seconds",
+                "The longest that the active rescue of the meta quorum can still last",
+                prom_age(rescue.left_ns));
     prom_head(out, "farshore_meta_survives_loss",
               "1 if the quorum would survive the loss of the region", NULL);
     for (size_t i = 0; i < view_regions(model); i++) {
@@ -340,13 +364,29 @@ static bool has_jetstream(const struct model *model)
     return false;
 }
 
+/* The dead region is critical too and comes first, but must not hide the countdown. */
+static void raise_rescue_alarm(const struct rescue_view *rescue, struct judgement *out)
+{
+    char end[RESCUE_TIME_BYTES];
+    size_t length = strlen(out->why);
+    (void)rescue_print_end(end, rescue);
+    if (out->code == STATUS_CRITICAL) {
+        snprintf(out->why + length, sizeof(out->why) - length, "; JetStream quorum ends %s", end);
+    }
+    status_raise(out, STATUS_CRITICAL, "JetStream quorum ends", end);
+}
+
 static void evaluate_meta(const struct model *model, struct judgement *out)
 {
     struct meta_view meta;
     char what[VIEW_REASON_BYTES];
+    struct rescue_view rescue;
     view_meta(model, &meta);
+    view_rescue(model, &rescue);
     if (meta.has_quorum == TRI_NO) {
         status_raise(out, STATUS_CRITICAL, "JetStream quorum lost", "");
+    } else if (rescue.is_alarm) {
+        raise_rescue_alarm(&rescue, out);
     } else if (meta.has_quorum == TRI_UNKNOWN && has_jetstream(model) && !meta.is_absent) {
         status_raise(out, STATUS_UNKNOWN, "JetStream quorum unknown", "");
     }

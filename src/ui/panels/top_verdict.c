@@ -304,6 +304,10 @@ static void add_impact(const struct top_facts *facts, struct headline *out)
     if (facts->meta.has_quorum == TRI_NO) {
         segment_set_brief(add(out, SEV_CRIT, RANK_URGENT, "JetStream has NO QUORUM"), RANK_BRIEF,
                           "NO QUORUM");
+    } else if (facts->rescue.is_alarm) {
+        char end[RESCUE_TIME_BYTES];
+        (void)add(out, SEV_CRIT, RANK_URGENT, "QUORUM ENDS %s",
+                  rescue_print_end(end, &facts->rescue));
     }
     add_harm(facts, out);
     uint32_t unfinished = facts->alarms.counts[ALARM_UNFINISHED];

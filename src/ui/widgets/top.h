@@ -15,6 +15,7 @@
 #include "farshore/core/view_incident.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/view_outage.h"
+#include "farshore/core/view_rescue.h"
 #include "farshore/core/view_run.h"
 #include "farshore/core/view_topology.h"
 #include "farshore/core/view_watchers.h"
@@ -68,6 +69,7 @@ struct top_facts {
     bool has_loss;                 /* a region with mirrored data is suspect */
     struct total_loss_view loss;
     struct quorum_advice advice;
+    struct rescue_view rescue;
     char fatal[64];         /* regions that the quorum would not survive: "rg2, rg3"; "" none */
     bool is_survival_known; /* of every region */
 };

@@ -142,6 +142,7 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
     view_acting(model, &out->acting);
     view_situation(model, &out->step, &out->alarms, &out->outage);
     view_quorum_advice(model, &out->advice);
+    view_rescue(model, &out->rescue);
     (void)view_incident(model, &out->incident);
     if (out->topology == TOPOLOGY_VIRTUAL_STREAMS) {
         out->outage.failing = 0; /* the other region's stream accepts the same writes */

@@ -55,6 +55,11 @@ static void outlook_segment(const struct top_facts *facts, struct segment *out)
                     facts->can_fail_over ? "joined by leaf nodes" : "leaf nodes: no failover");
     } else if (meta->has_quorum != TRI_YES) {
         return;
+    } else if (facts->rescue.is_needed) {
+        char end[RESCUE_TIME_BYTES];
+        (void)snprintf(text, sizeof(text), "its rescue ends %s",
+                       rescue_print_end(end, &facts->rescue));
+        segment_set(out, facts->rescue.is_alarm ? ROLE_CRIT : ROLE_TEXT, 1, text);
     } else if (has_counts && meta->alive.number == meta->quorum.number) {
         segment_set(out, ROLE_WARN, 1, "no further server may fail");
     } else if (facts->fatal[0] != '\0') {

@@ -354,12 +354,35 @@ static void misdirected_clients_page_until_that_is_known_to_have_ended(void **st
     EXPECT(scene, 10, "no-writes=ENDED ", "-no-writes ");
 }
 
+static void the_end_of_a_rescue_pages_until_the_quorum_lasts(void **state)
+{
+    struct scene *scene = settled(state);
+    struct rescue_view rescue = {.is_timed = true, .left_ns = 290 * NS_PER_S, .region = "rg2"};
+    scene->input.rescue = &rescue;
+    scene->input.has_quorum = TRI_NO; /* before the failover */
+    EXPECT(scene, 60, "", "");
+    scene->input.has_quorum = TRI_YES;
+    scene->input.has_failed_over = rescue.is_needed = true;
+    EXPECT(scene, 60, "", "");
+    rescue.is_alarm = true;
+    EXPECT(scene, 60, "meta=QUORUM ENDING ", "+meta ");
+    assert_non_null(strstr(scene->last.summary, "ends in 04:50"));
+    rescue = (struct rescue_view){0};
+    scene->input.has_quorum = TRI_UNKNOWN;
+    EXPECT(scene, 60, "", "");
+    scene->input.has_quorum = TRI_NO;
+    EXPECT(scene, 60, "meta=NO QUORUM ", "+meta ");
+    scene->input.has_quorum = TRI_YES;
+    EXPECT(scene, 10, "meta=ENDED ", "-meta ");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(an_outage_pages_once_and_only_ok_resolves_it),
+        TEST(the_end_of_a_rescue_pages_until_the_quorum_lasts),
         TEST(a_degraded_that_a_run_intends_is_posted_only_once_it_is_news),
         TEST(each_harm_of_a_return_is_posted_once_and_two_writers_page),
         TEST(misdirected_clients_page_until_that_is_known_to_have_ended),
