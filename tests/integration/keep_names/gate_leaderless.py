@@ -10,12 +10,14 @@ import subprocess
 import sys
 
 from checks import check, retry
-from deployment import ACCOUNT, Deployment
+from deployment import Deployment
 from gate import EAST, ORDERS, check_tail, export, fail_over, files, gate, gate_command, record, strand
 from guards import AFTER_RESTART
 from servers import TERM, die_with_parent
 
-STALE = "west-n3"
+# After a failback, the gate recognizes ORDERS as the stream that has moved home. But a server that still has the record of the failover,
+# and no replica of SINGLE, makes SINGLE look deleted.
+ORIGINS = {**ORDERS, "SINGLE": {"subjects": ["single"], "num_replicas": 1}}
 
 
 def start(site, *names):
@@ -27,7 +29,6 @@ def start(site, *names):
 
 
 def stop_all(site):
-    """A graceful stop replaces the meta log by a snapshot."""
     for name in list(site.running):
         site.stop(name, TERM)
 
@@ -43,7 +44,10 @@ def start_waiting_gate(site):
     process = subprocess.Popen(gate_command(site, EAST, "--wait", "5s"), env=site.env, stdout=subprocess.PIPE, text=True,
                                preexec_fn=die_with_parent)
     site.children.append(process)
-    check("the gate reports evidence that is no proof", any("waiting without a limit" in line for line in process.stdout))
+    lines = []
+    while (line := process.stdout.readline()) and "waiting without a limit" not in line:
+        lines.append(line)
+    check("the gate reports evidence that is no proof", line, lines)
     try:
         process.wait(12)
     except subprocess.TimeoutExpired:
@@ -57,10 +61,10 @@ def is_set_aside(site, name):
         os.path.join(site.dir, name, "jetstream/*/streams/ORDERS"))
 
 
-def check_return(site):
-    start(site, "west-n1")
+def check_return(site, current, stale):
+    start(site, current[0])
     waiting = start_waiting_gate(site)
-    start(site, "west-n2")
+    start(site, current[1])
     check("two of three servers are proof for the gate", waiting.wait(120) == 0 and is_set_aside(site, EAST))
     done = gate(site, "east-n2", "--strict")
     check("they are for a strict gate too", done.returncode == 0 and is_set_aside(site, "east-n2"), done)
@@ -73,42 +77,40 @@ def check_return(site):
     check("they are for a watcher too", server.wait(120) == -signal.SIGKILL and is_set_aside(site, "east-n3"))
     watcher.kill()
 
-    start(site, STALE, *site.regions["arbiter"], *site.regions["east"])
+    start(site, stale, *site.regions["arbiter"], *site.regions["east"])
     site.wait_for_meta_leader()
 
 
-def check_missed_failback(site, old_store):
-    """The gate recognizes a stream that has only moved home. One that was created again since looks like the old origin."""
-    site.ask("STREAM.DELETE.ORDERS")
-    site.add_stream(ACCOUNT, "east", "ORDERS", subjects=["orders.>"])
-    site.publish("orders.new", ["live"], "east")
+def check_missed_failback(site, current, stale, old_store):
     stop_all(site)
-    shutil.rmtree(os.path.join(site.dir, STALE))
-    os.rename(old_store, os.path.join(site.dir, STALE))
-    start(site, STALE)
+    shutil.rmtree(os.path.join(site.dir, stale))
+    os.rename(old_store, os.path.join(site.dir, stale))
+    start(site, stale)
     before = files(site, EAST)
     waiting = start_waiting_gate(site)
-    start(site, "west-n1", "west-n2")
+    start(site, *current)
     check_leaderless(site)
     check("the other two outvote the server that missed the failback",
           waiting.wait(120) == 0 and "no stream of this server was superseded" in waiting.stdout.read() and files(site, EAST) == before)
     start(site, *site.regions["arbiter"], *site.regions["east"])
     site.wait_for_meta_leader()
-    check("the stream at home has its message", retry("ORDERS", lambda: site.payloads("ORDERS")) == ['"live"'])
+    retry("the stream at home", lambda: site.payloads("ORDERS"))
+    check_tail(site)
 
 
 def main(farshore):
-    with Deployment(farshore, origins=ORDERS, has_tails=False, servers=3) as site:
+    with Deployment(farshore, origins=ORIGINS, has_tails=False, servers=3) as site:
         strand(site)
         fail_over(site)
-        site.stop(STALE, TERM)
-        old_store = shutil.copytree(os.path.join(site.dir, STALE), os.path.join(site.dir, "failed-over"))
+        host = site.info("SINGLE")["cluster"]["leader"]
+        *current, stale = sorted(site.regions["west"], key=lambda name: name != host)
+        site.stop(stale, TERM)
+        old_store = shutil.copytree(os.path.join(site.dir, stale), os.path.join(site.dir, "failed-over"))
         stop_all(site)
-        check_return(site)
+        check_return(site, current, stale)
         site.finish("failback", *export(site), retry_on=AFTER_RESTART)
         check("the failback removes the record", record(site) is None)
-        check_tail(site)
-        check_missed_failback(site, old_store)
+        check_missed_failback(site, current, stale, old_store)
 
 
 if __name__ == "__main__":
