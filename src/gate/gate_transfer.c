@@ -3,7 +3,8 @@
  *
  * Why:   any user of the system account may be able to send the requests and to read the replies.
  * Rules: the export is encrypted only to a key that the server's own meta state shows in the metadata
- *        of a mirror of that stream. A login that may put it there can read the stream anyway.
+ *        of that stream's mirror or home marker. A login that may put it there can mirror the stream,
+ *        and so read it anyway.
  * See:   gate_folders.h; tests/unit/gate/test_gate_folders.c
  */
 #include <stdio.h>

@@ -29,7 +29,8 @@ const char *watcher_subject(const char *subject, const char *server,
 
 void watcher_key_print(const uint8_t key[WATCHER_KEY_BYTES], char out[2 * WATCHER_KEY_BYTES + 1]);
 
-/* True if this is the config of a mirror of the stream, in the same account, and names the key. */
+/* True if this config names the key, and is that of the stream's home marker (home_marker.h) or of a
+ * mirror of it in the same account. */
 bool watcher_key_is_granted(struct json_span config, const char *stream,
                             const uint8_t key[WATCHER_KEY_BYTES]);
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/home_marker.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/small_json.h"
 #include "farshore/core/stream_info.h"
@@ -63,9 +64,12 @@ bool watcher_key_is_granted(struct json_span config, const char *stream,
                             const uint8_t key[WATCHER_KEY_BYTES])
 {
     uint8_t stored[WATCHER_KEY_BYTES];
-    const struct stream_config mirror = stream_config_of(config);
-    return stream_config_mirrors(&mirror, stream) && !mirror.mirror.is_external &&
-           read_key(json_member(mirror.metadata, WATCHER_FETCH_KEY), stored) &&
+    char marker[STREAM_NAME_BYTES];
+    const struct stream_config holder = stream_config_of(config);
+    bool is_mirror = stream_config_mirrors(&holder, stream) && !holder.mirror.is_external;
+    bool is_marker = home_marker_name(stream, marker) && json_is_text(holder.name, "", marker);
+    return (is_mirror || is_marker) &&
+           read_key(json_member(holder.metadata, WATCHER_FETCH_KEY), stored) &&
            memcmp(stored, key, sizeof(stored)) == 0;
 }
 

@@ -23,6 +23,8 @@
     "{\"stream\":{\"name\":\"" name "\",\"mirror\":{" mirror "},\"metadata\":{" metadata "}}}"
 #define OF_ORDERS "\"name\":\"ORDERS\""
 #define WITH_KEY "\"farshore.fetch\":\"KEY\""
+#define MARKER(name)                                                                               \
+    "{\"stream\":{\"name\":\"FARSHORE_HOME_" name "\",\"metadata\":{" WITH_KEY "}}}"
 #define GRANT MIRROR("COPY", OF_ORDERS, WITH_KEY)
 
 static struct {
@@ -237,6 +239,7 @@ static void only_a_key_on_a_mirror_of_the_stream_gets_messages(void **state)
         MIRROR("COPY", OF_ORDERS ",\"external\":{\"api\":\"a\"}", WITH_KEY),
         "{\"stream\":{\"name\":\"OWN\",\"metadata\":{" WITH_KEY "}}}",
         GRANT "," MIRROR("COPY", OF_ORDERS, ""),
+        MARKER("JOBS"),
     };
     (void)state;
     expect_refusal();
@@ -250,6 +253,14 @@ static void only_a_key_on_a_mirror_of_the_stream_gets_messages(void **state)
     scene.fetch.key[0] ^= 1;
     text_copy(scene.fetch.account_key, sizeof(scene.fetch.account_key), "BANK");
     expect_refusal();
+}
+
+static void a_key_on_the_home_marker_gets_the_messages_of_an_emptied_stream(void **state)
+{
+    (void)state;
+    assign(MARKER("ORDERS"));
+    assert_false(json_has(ask_for_chunk(0), "problem"));
+    assert_int_equal(exports, 1);
 }
 
 static void a_request_cannot_leave_its_folder(void **state)
@@ -432,6 +443,7 @@ int main(void)
         TEST(a_folder_that_cannot_be_read_is_listed_with_its_problem),
         TEST(a_transfer_is_whole_although_its_requests_are_repeated),
         TEST(only_a_key_on_a_mirror_of_the_stream_gets_messages),
+        TEST(a_key_on_the_home_marker_gets_the_messages_of_an_emptied_stream),
         TEST(a_request_cannot_leave_its_folder),
         TEST(transfers_beyond_the_limit_have_to_wait),
         TEST(only_the_request_that_the_locks_account_has_confirmed_deletes),
