@@ -13,6 +13,7 @@
 #include "farshore/core/mqtt.h"
 #include "farshore/core/pair_notes.h"
 #include "farshore/core/scaling.h"
+#include "farshore/core/stream_info.h"
 #include "farshore/core/wide.h"
 #include "setup_tail.h"
 
@@ -424,6 +425,12 @@ bool setup_may_be_empty(const struct setup_state *state, const struct setup_mirr
     return false;
 }
 
+static bool can_be_created_empty(const struct ready_stream *origin)
+{
+    const struct stream_config config = stream_config_of_text(origin->config);
+    return setup_is_origin(origin) && !config.has_sources && !config.sealed;
+}
+
 /* The entries of failover.accept for the queues that have no safe mirror. */
 static void put_way_out(const struct setup_state *state, struct strbuf *out)
 {
@@ -438,7 +445,7 @@ static void put_way_out(const struct setup_state *state, struct strbuf *out)
         if (row->state != SETUP_MIRROR_SKIPPED ||
             setup_mirror_obstacle(row->facts, row->origin) == NULL ||
             !(setup_is_queue(row->origin) || mqtt_is_handshake(row->origin->name)) ||
-            !setup_is_origin(row->origin) || setup_may_be_empty(state, row)) {
+            !can_be_created_empty(row->origin) || setup_may_be_empty(state, row)) {
             continue;
         }
         (void)snprintf(name, sizeof(name), "%s/%s", row->account->name, row->origin->name);

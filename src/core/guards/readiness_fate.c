@@ -3,6 +3,8 @@
  *
  * See: include/farshore/core/fate.h; readiness_advice.c
  */
+#include "core/health/fate_impl.h"
+#include "core/plan/plan_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/lifecycle.h"
 #include "farshore/core/mqtt.h"
@@ -50,10 +52,27 @@ static void explain_mqtt(struct ready_ctx *ctx, const struct stream_fate *fate)
     strbuf_put_json(&ctx->entry, ready_stream_name(name, fate->account, MQTT_MESSAGES));
 }
 
+static bool can_be_created_empty(const struct model *model, const struct stream_fate *fate)
+{
+    uint32_t row = plan_find_row(model, fate->region, fate->account, fate->stream);
+    bool is_sealed = row != ROW_NONE && model->streams[row].traits.is_sealed;
+    return !is_sealed && fate_obstacle_of_emptying(fate, NULL) == NULL;
+}
+
 /* `setup` creates no mirror that would endanger its queue. */
 static void explain_queue(struct ready_ctx *ctx, const struct stream_fate *fate)
 {
     char name[READY_NAME_BYTES];
+    if (!can_be_created_empty(ctx->model, fate)) {
+        ctx->cause = (struct ready_cause){
+            .consequence =
+                "If {primary} fails, {queues} will stop working, because no safe mirror is "
+                "possible, and a stream that is sealed or has sources is never created empty.",
+            .fix = "accept that each queue is down until {primary} returns:",
+            .section = ACCEPT_LOSS};
+        strbuf_put_json(&ctx->entry, ready_stream_name(name, fate->account, fate->stream));
+        return;
+    }
     ctx->cause = (struct ready_cause){
         .consequence =
             "If {primary} fails, {queues} will stop working, because no safe mirror is possible.",

@@ -620,6 +620,17 @@ static void an_accepted_queue_is_not_offered_again(void **state)
     assert_null(strstr(out.text, "risk: empty"));
 }
 
+static void a_queue_that_cannot_be_created_empty_is_not_offered(void **state)
+{
+    (void)state;
+    add_stream("east", "`name`:`FED`,`retention`:`interest`,`sources`:[{`name`:`A`}]");
+    add_stream("east", "`name`:`SHUT`,`retention`:`interest`,`sealed`:true");
+    find_mirrors();
+    setup_report_next(&setup, NULL, &out);
+    expect_text("skipped  R&D's/FED");
+    assert_null(strstr(out.text, "risk: empty"));
+}
+
 static void mqtts_unfinished_exchanges_are_offered_as_empty(void **state)
 {
     (void)state;
@@ -1079,6 +1090,7 @@ int main(void)
         TEST(a_queue_gets_a_mirror_only_where_that_is_safe),
         TEST(the_mirror_of_a_queue_keeps_finished_messages_within_a_limit),
         TEST(an_accepted_queue_is_not_offered_again),
+        TEST(a_queue_that_cannot_be_created_empty_is_not_offered),
         TEST(mqtts_unfinished_exchanges_are_offered_as_empty),
         TEST(a_lock_in_the_wrong_region_is_a_warning),
         TEST(a_lock_in_an_account_without_a_login_is_found),
