@@ -13,6 +13,7 @@
  *        compared at once: no reader is sure to see a key that a client keeps replacing.
  *        The copy of a conditional message has a condition too, so that no write since the comparison
  *        is overlooked. Its successors wait for its ack, and a rejection ends this pass.
+ *        With a no_ack successor, a pass ends where it would wait for an ack (copying_no_ack.h).
  * See:   copying.h; docs/tasks/reconcile.md "Reconcile"
  */
 #include <inttypes.h>
@@ -26,6 +27,7 @@
 #include "actions/streams/stored_message.h"
 #include "copy_message.h"
 #include "copying_impl.h"
+#include "copying_no_ack.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -65,7 +67,9 @@ struct sender {
     struct copy_reader reader;
     struct strbuf subject, headers, original; /* of the message that is being sent */
     bool is_verified;                         /* the successor has replied */
-    bool is_overtaken; /* a condition has failed, so the streams must be compared again */
+    bool must_compare; /* before more is sent: a condition has failed, or no ack will come */
+    bool has_acks;
+    struct no_ack_batch unconfirmed; /* without them */
     bool allows_ttl, stops_republish, has_counters;
     struct flight flights[IN_FLIGHT_MOST];
     uint64_t number, oldest; /* the next number, and the oldest that may be unacknowledged */
@@ -157,7 +161,7 @@ static enum fs_status take_reply(struct sender *sender, struct flight *flight,
         status = handle_ack(sender, part, flight->seq, flight->key, err);
     }
     if (status == ST_AGAIN && flight->key != NULL) {
-        sender->is_overtaken = sender->is_overtaken || scope != NULL;
+        sender->must_compare = sender->must_compare || scope != NULL;
         status = bulk_get_last(sender->writer, sender->copying->options.successor,
                                scope != NULL ? scope : flight->key, flight->number, err);
         flight->is_overtaken = true;
@@ -378,16 +382,31 @@ static enum fs_status check_size(struct sender *sender, uint64_t seq, size_t pay
                    seq, bytes, copying->options.successor, copying->most_bytes);
 }
 
+/* Without acks it gets no reply subject, to which a service on the same subjects would respond. */
+static enum fs_status send_copy(struct sender *sender, const struct stream_message *message,
+                                const struct nats_outgoing *copy, struct err *err)
+{
+    enum fs_status status = check_size(sender, message->seq, copy->body_bytes, err);
+    if (status == ST_OK && !sender->has_acks) {
+        status = no_ack_admit(sender->copying, &sender->unconfirmed, message,
+                              copy_wire_bytes(&sender->headers, copy->body_bytes), err);
+    }
+    uint64_t number = sender->has_acks ? sender->number : NATS_UNNUMBERED;
+    return status == ST_OK ? bulk_publish(sender->writer, copy, number, err) : status;
+}
+
 static enum fs_status publish(struct sender *sender, const struct stream_message *message,
                               struct err *err)
 {
     const struct copying *copying = sender->copying;
     enum fs_status status = ST_OK;
-    while (status == ST_OK && !has_room(sender, message)) {
+    sender->must_compare =
+        sender->must_compare || (!sender->has_acks && !has_room(sender, message));
+    while (status == ST_OK && sender->has_acks && !has_room(sender, message)) {
         status = take_answer(sender, err);
     }
     /* A reply may have shown a newer value, whose sequence the copy would now expect. */
-    if (status != ST_OK || sender->is_overtaken ||
+    if (status != ST_OK || sender->must_compare ||
         copy_index_fate(copying->index, message->seq) != COPY_MISSING) {
         return status;
     }
@@ -420,9 +439,7 @@ static enum fs_status publish(struct sender *sender, const struct stream_message
                                            .body_bytes = sender->has_counters ? 0 : message->length,
                                            .packed = sender->headers.text,
                                            .packed_bytes = sender->headers.length};
-    status = check_size(sender, message->seq, outgoing.body_bytes, err);
-    status =
-        status == ST_OK ? bulk_publish(sender->writer, &outgoing, sender->number, err) : status;
+    status = send_copy(sender, message, &outgoing, err);
     if (status == ST_OK) {
         sender->flights[sender->number % IN_FLIGHT_MOST] = (struct flight){.number = sender->number,
                                                                            .seq = message->seq,
@@ -447,7 +464,7 @@ static enum fs_status send_batch(struct sender *sender, struct err *err)
     bool is_stopped = false;
     for (uint64_t count = 0; status == ST_OK && !is_stopped && count < BATCH_MOST;) {
         is_stopped = copying_is_stopping(sender->copying);
-        status = sender->is_overtaken ? ST_END : copy_reader_next(&sender->reader, &message, err);
+        status = sender->must_compare ? ST_END : copy_reader_next(&sender->reader, &message, err);
         if (status == ST_OK &&
             copy_index_fate(sender->copying->index, message.seq) == COPY_MISSING) {
             status = publish(sender, &message, err);
@@ -455,14 +472,14 @@ static enum fs_status send_batch(struct sender *sender, struct err *err)
         }
     }
     /* Those in flight are stored although a later one was refused, and must not be saved too. */
-    for (bool is_heard = status == ST_REFUSED; is_heard && sender->out > 0;) {
+    for (bool is_heard = status == ST_REFUSED && sender->has_acks; is_heard && sender->out > 0;) {
         size_t before = sender->out;
         bool is_lasting = sender->copying->is_refused_by_config;
         is_heard = take_answer(sender, NULL) == ST_OK || sender->out < before;
         sender->copying->is_refused_by_config = is_lasting;
     }
     bool is_end = status == ST_END;
-    while ((status == ST_OK || is_end) && sender->out > 0) {
+    while ((status == ST_OK || is_end) && sender->has_acks && sender->out > 0) {
         status = take_answer(sender, err);
         is_end = is_end && status == ST_OK;
     }
@@ -515,8 +532,9 @@ static enum fs_status change(struct sender *sender, uint64_t first, struct err *
     api_reach(right, "sent");
     bool is_done = status == ST_OK || status == ST_END;
     if (is_done) {
-        (void)snprintf(reported.text, sizeof(reported.text),
-                       "%" PRIu64 " messages were acknowledged", sender->copied - copied);
+        (void)snprintf(reported.text, sizeof(reported.text), "%" PRIu64 " messages were %s",
+                       sender->has_acks ? sender->copied - copied : sender->out,
+                       sender->has_acks ? "acknowledged" : "sent to a stream with no_ack");
     }
     const struct journal_answer answer = {.outcome = is_done           ? OUTCOME_OK
                                                      : sender->out > 0 ? OUTCOME_UNKNOWN
@@ -525,6 +543,25 @@ static enum fs_status change(struct sender *sender, uint64_t first, struct err *
                                           .took_ns = clock_mono_ns() - begin_ns};
     (void)journal_answer(right->journal, number, &answer, NULL);
     return is_done ? status : err_set(err, status, "%s", reported.text);
+}
+
+/* Also after a refusal, because the messages before it are stored, and must not be saved too. */
+static enum fs_status read_back(struct sender *sender, enum fs_status status, struct err *err)
+{
+    struct err why = {0};
+    struct nats_event *part = NULL;
+    copy_reader_close(&sender->reader);
+    sender->reader = (struct copy_reader){0};
+    enum fs_status stored = no_ack_confirm(sender->copying, &sender->unconfirmed, &why);
+    if (stored == ST_OK) {
+        return status;
+    }
+    sender->copying->is_refused_by_config = false;
+    struct err denial = {0};
+    bool is_denied = bulk_take(sender->writer, 0, &part, &denial) == ST_REFUSED;
+    free(part);
+    *err = is_denied ? denial : why;
+    return is_denied ? ST_REFUSED : stored;
 }
 
 static void free_sender(struct sender *sender)
@@ -564,6 +601,8 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
     sender->right = right;
     sender->all = counts.missing;
     const struct stream_config config = stream_config_of(json_span_buf(&copying->config));
+    sender->has_acks = !config.no_ack;
+    sender->is_verified = config.no_ack && copying->copied > 0;
     sender->allows_ttl = config.allow_msg_ttl;
     sender->has_counters = config.allow_msg_counter; /* which refuse Nats-Expected-Stream */
     sender->stops_republish = !sender->has_counters && can_stop_republish(&config);
@@ -575,10 +614,11 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
     status = status == ST_OK ? bulk_open_writer(options->api, options->successor_region,
                                                 counts.missing, &sender->writer, err)
                              : status;
-    while (status == ST_OK && first != 0 && !sender->is_overtaken) {
+    while (status == ST_OK && first != 0 && !sender->must_compare) {
         status = change(sender, first, err);
         first = copy_index_next(copying->index, first);
     }
+    status = sender->unconfirmed.count > 0 ? read_back(sender, status, err) : status;
     free_sender(sender);
     copying_release_held(copying);
     return status == ST_END ? ST_OK : status;
