@@ -68,7 +68,7 @@
  * {"state":{state}}. The value is read when the step runs, or taken from `values`, and is
  * journaled. The hash and the confirmation cover the template, so they do not change with ages and
  * sequences. Stream configs are templates too: a promoted mirror or a live origin keeps the limits
- * that it has when the step runs (plan_renew()).
+ * that it has when the step runs (plan_renew()), unless the step has PLAN_CORRECTS and they are lower.
  */
 #ifndef FARSHORE_CORE_PLAN_STEP_H
 #define FARSHORE_CORE_PLAN_STEP_H
@@ -97,6 +97,8 @@ struct plan_value {
 #define PLAN_BEFORE "before" /* DRAIN: "true" if it runs before the fence */
 #define PLAN_RESTORED "_RESTORED." /* subject prefix of a restored stream; its name follows */
 
+#define PLAN_CORRECTS                                                                              \
+    "corrects"               /* a promotion: loosen the mirror's settings to those of the body */
 #define PLAN_NO_ACK "no_ack" /* VERIFY: read the config, because the stream sends no acks */
 /* UTC time of a failover's config change */
 #define PLAN_CONFIGURED_NS "configured_ns"

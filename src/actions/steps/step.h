@@ -334,6 +334,9 @@ bool step_is_left_by_restore(struct step_ctx *ctx, const struct stream_info *inf
 /* The config of the step's stream as its leader reports it now; out points into reply. */
 enum fs_status step_query_config(struct step_ctx *ctx, struct api_reply *reply,
                                  struct json_span *out, struct err *err);
+/* A stream's present config, loosened to the planned one if the step has PLAN_CORRECTS. As mirror_correct(). */
+struct json_span step_correct(const struct step_ctx *ctx, struct json_span planned,
+                              struct json_span config, struct strbuf *room);
 /* Send the step's request with that config, except for the members that renew (plan_renew(), ...) takes from the plan. */
 enum fs_status step_send_renewed(struct step_ctx *ctx,
                                  enum fs_status (*renew)(const char *, size_t, const char *, size_t,

@@ -186,8 +186,13 @@ static enum fs_status configure(struct fill *fill, const struct stream_config *c
 static enum fs_status open_stream(struct fill *fill, const struct stream_info *info,
                                   const struct surplus *surplus)
 {
-    const struct stream_config *config = &info->config;
-    enum fs_status status = configure(fill, config, true, true);
+    struct strbuf room;
+    strbuf_init(&room, alloc_heap());
+    const struct stream_config corrected =
+        stream_config_of(step_correct(fill->ctx, fill->planned.raw, info->config.raw, &room));
+    const struct stream_config *config = &corrected;
+    enum fs_status status = room.has_failed ? err_set(fill->err, ST_NO_MEMORY, "out of memory")
+                                            : configure(fill, config, true, true);
     bool has_bytes = status != ST_REFUSED;
     if (!has_bytes) {
         err_reset(fill->err);
@@ -200,6 +205,7 @@ static enum fs_status open_stream(struct fill *fill, const struct stream_info *i
     fit_space(fill, limits.msgs, info->state.messages, 1);
     fit_space(fill, limits.per_subject, 0, 1);
     fit_space(fill, limits.bytes, held_bytes, marker_bytes(fill));
+    strbuf_destroy(&room);
     return status;
 }
 

@@ -2,8 +2,10 @@
  * step_promote.c - promote a mirror to a stream, and verify which stream accepts the writes.
  *
  * Rules: the request is the stream's current config with only the plan's changes applied. A config
- *        from hours ago could undo limits that were raised to save messages. The same holds for a
- *        fence or unfence of an origin that is up. Across JetStream domains a promotion sends the
+ *        from hours ago could undo limits that were raised to save messages. So a correction of a
+ *        mirror's settings (core/mirror_faults.h) only applies where they are still too strict. The
+ *        same holds for a fence or unfence of an origin that is up.
+ *        Across JetStream domains a promotion sends the
  *        owner's whole config, except for limits that would remove a message. Until then the subjects
  *        are reserved (core/pair_notes.h), so that no application promotes the stream first.
  * See:   core/plan_step.h
@@ -23,6 +25,7 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/lifted_limits.h"
+#include "farshore/core/mirror_faults.h"
 #include "farshore/core/move.h"
 #include "farshore/core/promoted.h"
 #include "farshore/core/stream_info.h"
@@ -121,7 +124,11 @@ static enum step_check evaluate_info(struct step_ctx *ctx, const struct stream_i
     if (ctx->step->kind == DO_RESTORE && !has_content(ctx, info)) {
         return step_report(ctx, STEP_CHECK_NO, "the stream's contents differ from its snapshot");
     }
-    return step_report(ctx, STEP_CHECK_YES, PROMOTED_TEXT);
+    uint64_t planned = json_u64(step_body(ctx), "max_bytes"), has = info->config.max_bytes;
+    bool is_small = ctx->step->kind != DO_RESTORE && step_has_planned(ctx, PLAN_CORRECTS) &&
+                    has > 0 && (planned == 0 || has < planned);
+    return step_report(ctx, STEP_CHECK_YES, PROMOTED_TEXT "%s",
+                       is_small ? ", but ITS max_bytes IS STILL BELOW THE ORIGIN'S" : "");
 }
 
 enum step_check step_evaluate_info(struct step_ctx *ctx, struct json_span info)
@@ -185,6 +192,30 @@ enum fs_status step_update(struct step_ctx *ctx,
     enum fs_status status = step_query_config(ctx, &info, &config, err);
     status = status == ST_OK ? step_send_renewed(ctx, renew, config, reply, err) : status;
     api_reply_end(&info);
+    return status;
+}
+
+/* Promote with `config`. The standby may lack the space for its max_bytes, and writes matter more. */
+static enum fs_status send_with_space(struct step_ctx *ctx, struct json_span config,
+                                      struct json_span present, struct api_reply *reply,
+                                      struct err *err)
+{
+    uint64_t max_bytes = stream_config_of(present).max_bytes;
+    enum fs_status status = step_send_renewed(ctx, plan_renew, config, reply, err);
+    if (status != ST_OK || reply->outcome != OUTCOME_REFUSED ||
+        max_bytes == stream_config_of(config).max_bytes) {
+        return status;
+    }
+    char number[NUMBER_TEXT_BYTES];
+    struct strbuf smaller;
+    number_print_u64(number, max_bytes);
+    strbuf_init(&smaller, alloc_heap());
+    status = edit_object(config.text, config.length, &(struct edit){"max_bytes", number}, 1,
+                         &smaller, err);
+    status = status == ST_OK
+                 ? step_send_renewed(ctx, plan_renew, json_span_buf(&smaller), reply, err)
+                 : status;
+    strbuf_destroy(&smaller);
     return status;
 }
 
@@ -336,20 +367,8 @@ static enum fs_status send_settings(struct step_ctx *ctx, struct api_reply *repl
                              : status;
     status = status == ST_OK ? promoted_strip(json_span_buf(&renewed), &stripped, err) : status;
     status = status == ST_OK
-                 ? step_send_renewed(ctx, plan_renew, json_span_buf(&stripped), reply, err)
+                 ? send_with_space(ctx, json_span_buf(&stripped), config.raw, reply, err)
                  : status;
-    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED &&
-        config.max_bytes != stream_config_of(json_span_buf(&stripped)).max_bytes) {
-        /* The standby may lack the space for the origin's limit. Writes matter more. */
-        char number[NUMBER_TEXT_BYTES];
-        number_print_u64(number, config.max_bytes);
-        strbuf_reset(&renewed);
-        status = edit_object(stripped.text, stripped.length, &(struct edit){"max_bytes", number}, 1,
-                             &renewed, err);
-        status = status == ST_OK
-                     ? step_send_renewed(ctx, plan_renew, json_span_buf(&renewed), reply, err)
-                     : status;
-    }
     strbuf_destroy(&stripped);
     strbuf_destroy(&renewed);
     strbuf_destroy(&wanted);
@@ -469,6 +488,24 @@ enum fs_status step_send_reserving(struct step_ctx *ctx,
 
 /* ---- the promotion ---- */
 
+struct json_span step_correct(const struct step_ctx *ctx, struct json_span planned,
+                              struct json_span config, struct strbuf *room)
+{
+    return step_has_planned(ctx, PLAN_CORRECTS) ? mirror_correct(planned, config, room) : config;
+}
+
+static enum fs_status send_corrected(struct step_ctx *ctx, struct json_span config,
+                                     struct api_reply *reply, struct err *err)
+{
+    struct strbuf room;
+    strbuf_init(&room, alloc_heap());
+    struct json_span corrected = step_correct(ctx, step_body(ctx), config, &room);
+    enum fs_status status = room.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                            : send_with_space(ctx, corrected, config, reply, err);
+    strbuf_destroy(&room);
+    return status;
+}
+
 static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span config = config_of(ctx).raw;
@@ -479,8 +516,11 @@ static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *rep
     if (step_has_planned(ctx, PLAN_INTERIM)) {
         return step_send_fitted(ctx, json_span_buf(&ctx->info.body), reply, err);
     }
-    return config.length > 0 ? step_send_renewed(ctx, plan_renew, config, reply, err)
-                             : step_update(ctx, plan_renew, reply, err);
+    struct api_reply info = {0};
+    enum fs_status status = config.length > 0 ? ST_OK : step_query_config(ctx, &info, &config, err);
+    status = status == ST_OK ? send_corrected(ctx, config, reply, err) : status;
+    api_reply_end(&info);
+    return status;
 }
 
 /* The servers' refusal names neither the other stream nor the subject. False if none is listed. */

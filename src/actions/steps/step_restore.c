@@ -135,25 +135,30 @@ static enum fs_status fill_restore(struct step_ctx *ctx, struct strbuf *out, str
 {
     const char *fresh = step_own_value(ctx, LEFTOVER);
     fresh = fresh != NULL ? fresh : step_value(ctx, STEP_CONFIG);
-    struct strbuf body, config;
+    struct strbuf body, config, room;
     /* Use the plan's config if the mirror is not deleted yet, or for a reclaimed stream. */
     if (fresh == NULL || step_has_planned(ctx, PLAN_INTERIM)) {
         return step_fill(ctx, out, err);
     }
     strbuf_init(&body, alloc_heap());
     strbuf_init(&config, alloc_heap());
+    strbuf_init(&room, alloc_heap());
     enum fs_status status = step_fill(ctx, &body, err);
     struct json_span planned = json_get(json_span_buf(&body), "config");
     if (status == ST_OK && planned.length == 0) {
         status = err_set(err, ST_INVALID, "the restore has no config");
     }
     if (status == ST_OK) {
-        status = plan_renew(fresh, strlen(fresh), planned.text, planned.length, &config, err);
+        struct json_span own = step_correct(ctx, planned, json_span_text(fresh), &room);
+        status = room.has_failed
+                     ? err_set(err, ST_NO_MEMORY, "out of memory")
+                     : plan_renew(own.text, own.length, planned.text, planned.length, &config, err);
     }
     if (status == ST_OK) {
         const struct edit edit = {"config", config.text};
         status = edit_object(body.text, body.length, &edit, 1, out, err);
     }
+    strbuf_destroy(&room);
     strbuf_destroy(&config);
     strbuf_destroy(&body);
     return status;

@@ -9,6 +9,8 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/mirror_faults.h"
+#include "farshore/core/readiness_settings.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_topology.h"
 #include "readiness_impl.h"
@@ -203,13 +205,27 @@ static struct ready_limits fit_limits(const struct ready_stream *mirror,
     return limits;
 }
 
-static int64_t count_servers(const struct ready_facts *facts, const char *region)
+/* The limits of a mirror that keeps its own config, once a failover has corrected that. */
+static struct ready_limits correct_limits(struct ready_ctx *ctx, const struct ready_stream *origin,
+                                          const struct ready_stream *mirror)
 {
-    int64_t count = 0;
-    for (uint32_t i = 0; i < facts->server_count; i++) {
-        count += facts->servers[i].has_jetstream && text_equal(facts->servers[i].region, region);
+    struct ready_limits limits = mirror->limits;
+    struct strbuf room;
+    strbuf_init(&room, ctx->report->alloc);
+    struct json_span config = mirror_correct(ready_stream_config(ctx->facts, origin),
+                                             ready_stream_config(ctx->facts, mirror), &room);
+    if (room.length > 0 && !strategy_is_across_domains(ctx->strategy)) {
+        limits = (struct ready_limits){.msgs = stream_limit_read(config, "max_msgs"),
+                                       .bytes = stream_limit_read(config, "max_bytes"),
+                                       .age_ns = stream_limit_read(config, "max_age"),
+                                       .msgs_per_subject =
+                                           stream_limit_read(config, "max_msgs_per_subject"),
+                                       .msg_bytes = stream_limit_read(config, "max_msg_size"),
+                                       .discards_new = json_is_text(config, "discard", "new")};
     }
-    return count;
+    ctx->report->has_failed = ctx->report->has_failed || room.has_failed;
+    strbuf_destroy(&room);
+    return limits;
 }
 
 /* Does the origin's config replace the mirror's? A mirror of the same name is promoted as it is. */
@@ -239,14 +255,14 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
         !text_equal(origin->region, mirror->region)) {
         bool has_name = text_equal(origin->name, mirror->name);
         const struct ready_limits limits =
-            has_name ? fit_limits(mirror, &origin->limits) : mirror->limits;
+            has_name ? fit_limits(mirror, &origin->limits) : correct_limits(ctx, origin, mirror);
         put_other_limits(&limits, &origin->limits, &other);
         has_other_limits = other.length > 0;
         outgrows = has_name && limits.bytes != origin->limits.bytes &&
                    text_equal(origin->retention, "limits");
         has_other_replicas =
             strategy_is_across_domains(ctx->strategy) && mirror->replicas != origin->replicas &&
-            (!has_name || count_servers(ctx->facts, mirror->region) < origin->replicas);
+            (!has_name || ready_count_jetstream(ctx->facts, mirror->region) < origin->replicas);
         if (has_other_replicas) {
             ready_add_effect(ctx, "other-replicas", -1);
             put_limit(&other, "num_replicas", mirror->replicas, origin->replicas, ready_print);
@@ -320,13 +336,16 @@ static const char *find_other_retention(const struct ready_ctx *ctx,
                                         const struct ready_stream *origin,
                                         const struct ready_stream *mirror)
 {
-    if (is_recreated(ctx, origin, mirror) || text_equal(mirror->retention, origin->retention)) {
+    bool is_corrected =
+        text_equal(mirror->retention, "interest") && !strategy_is_across_domains(ctx->strategy);
+    const char *retention = is_corrected ? "limits" : mirror->retention;
+    if (is_recreated(ctx, origin, mirror) || text_equal(retention, origin->retention)) {
         return NULL;
     }
     /* Across domains, a run makes this one change by an update. */
     bool can_update =
         text_equal(origin->retention, "interest") && text_equal(mirror->retention, "limits");
-    return can_update && strategy_is_across_domains(ctx->strategy) ? NULL : mirror->retention;
+    return can_update && strategy_is_across_domains(ctx->strategy) ? NULL : retention;
 }
 
 /* An origin that deletes acknowledged messages has the result of G23. */

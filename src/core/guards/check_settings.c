@@ -3,11 +3,13 @@
  *
  * How:   servers of one region may differ on purpose. So each server of the primary needs one in the standby
  *        that is as good, and each server of the standby must be as good as some server of the primary.
- * Rules: an account that nothing uses in the primary is not compared. A stream is compared only if its mirror
- *        takes over with its own config; the check `copies` has what every mirror must share.
+ * Rules: an account that nothing uses in the primary is not compared. Every mirror is checked for
+ *        faults (core/mirror_faults.h) and replicas, and for the rest only if it takes over with its own config.
  * See:   core/setting_rules.h; docs/reference/settings.md; tests/unit/core/readiness/test_readiness_settings.c
  */
 #include "farshore/base/text.h"
+#include "farshore/core/copy_compare.h"
+#include "farshore/core/mirror_faults.h"
 #include "farshore/core/readiness_settings.h"
 #include "farshore/core/setting_compare.h"
 #include "farshore/core/stream_limits.h"
@@ -208,18 +210,112 @@ static void compare_reports(struct ready_ctx *ctx, struct tally *tally)
 
 /* ---- streams ---- */
 
+struct mirrored {
+    const struct ready_stream *origin, *mirror;
+    struct json_span wanted, own; /* their configs */
+};
+
+/* `copies` names these with the remedy `repair`, unless it does not compare the mirror. */
+static bool is_left_to_copies(const struct ready_ctx *ctx, const struct mirrored *pair,
+                              const struct mirror_fault *fault)
+{
+    return fault->is_editable && copy_is_comparable(pair->wanted, pair->own) &&
+           !priority_lists(ctx->model, &ctx->facts->archives,
+                           ready_account_name(ctx, pair->mirror->account), pair->mirror->name);
+}
+
+static void put_fault(struct ready_ctx *ctx, const struct mirrored *pair,
+                      const struct mirror_fault *fault)
+{
+    char name[READY_NAME_BYTES];
+    struct strbuf text;
+    strbuf_init(&text, ctx->report->alloc);
+    mirror_put_fault(fault, pair->wanted, pair->own, &text);
+    ctx->cause = (struct ready_cause){
+        .consequence = "If {primary} fails, {mirrors} may lack messages that the origin has kept.",
+        .fix = fault->is_editable
+                   ? "give the mirror its origin's value with `nats stream edit MIRROR`"
+                   : "save what only the mirror has (`nats stream backup MIRROR`), delete the "
+                     "mirror, and run `farshore setup --mirrors`"};
+    ready_add_remedy_once(ctx, ctx->cause.fix);
+    ready_add_effect(ctx, "other-settings", -1);
+    ITEM(ctx, READY_WARN, ready_name_item(ctx, name, pair->mirror->account, pair->mirror->name),
+         text.text, ", so the mirror ", fault->effect,
+         fault->is_corrected ? "; a failover corrects that for new messages only"
+                             : "; a failover cannot change that in the mirror");
+    ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
+    strbuf_destroy(&text);
+}
+
+/* A standby with fewer servers cannot do better. */
+static bool lacks_replicas(const struct ready_ctx *ctx, const struct mirrored *pair)
+{
+    return pair->mirror->replicas < pair->origin->replicas &&
+           pair->mirror->replicas < ready_count_jetstream(ctx->facts, pair->mirror->region);
+}
+
+static void put_replicas(struct ready_ctx *ctx, const struct mirrored *pair)
+{
+    char name[READY_NAME_BYTES];
+    struct ready_number has, wanted;
+    ctx->cause = (struct ready_cause){
+        .consequence = "If {primary} fails while a server of {standby} is down, {mirrors} may be "
+                       "unable to take over.",
+        .fix = "run `nats stream edit MIRROR --replicas N`, with the origin's number, or with "
+               "that of the servers in the mirror's region if it is lower"};
+    ready_add_remedy_once(ctx, ctx->cause.fix);
+    ready_add_effect(ctx, "other-replicas", -1);
+    ITEM(ctx, READY_WARN, ready_name_item(ctx, name, pair->mirror->account, pair->mirror->name),
+         "has ", ready_print(&has, pair->mirror->replicas),
+         pair->mirror->replicas == 1 ? " replica, and " : " replicas, and ", pair->origin->name,
+         " has ", ready_print(&wanted, pair->origin->replicas));
+}
+
+/* What makes the mirror a poor copy, whichever name it takes over with. */
+static void put_faults(struct ready_ctx *ctx, const struct mirrored *pair)
+{
+    size_t at = 0;
+    for (const struct mirror_fault *fault;
+         (fault = mirror_next_fault(pair->wanted, pair->own, &at)) != NULL;) {
+        if (!is_left_to_copies(ctx, pair, fault)) {
+            put_fault(ctx, pair, fault);
+        }
+    }
+    if (lacks_replicas(ctx, pair)) {
+        put_replicas(ctx, pair);
+    }
+}
+
+static bool is_among_faults(const struct ready_ctx *ctx, const struct mirrored *pair,
+                            const char *field)
+{
+    size_t at = 0;
+    const struct mirror_fault *fault = NULL;
+    do {
+        fault = mirror_next_fault(pair->wanted, pair->own, &at);
+    } while (fault != NULL && !text_equal(fault->field, field));
+    return fault != NULL || (text_equal(field, "num_replicas") && lacks_replicas(ctx, pair));
+}
+
 /* A bucket is not promoted under another name. `copies` reports a leader that did not respond. */
 static void compare_mirror(struct ready_ctx *ctx, const struct ready_stream *mirror,
                            struct tally *tally)
 {
     char name[READY_NAME_BYTES];
     const struct ready_stream *origin = ready_failed_over_by(ctx, mirror);
-    if (origin == NULL || ready_keeps_name(ctx, origin, mirror) || stream_is_bucket(origin->name)) {
+    if (origin == NULL) {
         return;
     }
-    struct json_span own = ready_stream_config(ctx->facts, mirror);
-    struct json_span wanted = ready_stream_config(ctx->facts, origin);
-    if (own.length == 0 || wanted.length == 0) {
+    const struct mirrored pair = {origin, mirror, ready_stream_config(ctx->facts, origin),
+                                  ready_stream_config(ctx->facts, mirror)};
+    bool names_faults = !strategy_is_across_domains(ctx->strategy); /* else see `retention` */
+    if (names_faults) {
+        put_faults(ctx, &pair);
+    }
+    if (ready_keeps_name(ctx, origin, mirror) || stream_is_bucket(origin->name)) {
+        return;
+    }
+    if (pair.own.length == 0 || pair.wanted.length == 0) {
         ctx->cause.follows = "copies";
         ITEM(ctx, READY_UNKNOWN, ready_name_item(ctx, name, mirror->account, mirror->name),
              "its leader or that of ", origin->name, " did not report");
@@ -228,9 +324,10 @@ static void compare_mirror(struct ready_ctx *ctx, const struct ready_stream *mir
     tally->mirrors++;
     for (struct setting at = setting_first(SETTINGS_OF_STREAM); at.field != NULL;
          setting_next(&at)) {
-        const struct side standby = {json_get(own, at.field), "in ", mirror->name};
-        const struct side primary = {json_get(wanted, at.field), "in ", origin->name};
-        if (!setting_suffices(at.rule, standby.value, primary.value, ctx->report->at_ns)) {
+        const struct side standby = {json_get(pair.own, at.field), "in ", mirror->name};
+        const struct side primary = {json_get(pair.wanted, at.field), "in ", origin->name};
+        if (!setting_suffices(at.rule, standby.value, primary.value, ctx->report->at_ns) &&
+            !(names_faults && is_among_faults(ctx, &pair, at.field))) {
             put_difference(ctx, ready_name_item(ctx, name, mirror->account, mirror->name), &at,
                            standby, primary,
                            "give the mirror its origin's setting, or set failover.keep_names");

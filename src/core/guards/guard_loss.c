@@ -8,7 +8,7 @@
 static bool is_left_to_g7(enum fate_reason reason)
 {
     return reason == FATE_ORIGIN_DELETED || reason == FATE_SEALED || reason == FATE_AGGREGATE ||
-           reason == FATE_EXTERNAL || reason == FATE_NO_QUORUM;
+           reason == FATE_EXTERNAL || reason == FATE_NO_QUORUM || reason == FATE_MIRROR_SEALED;
 }
 
 static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)

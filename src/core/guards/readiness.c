@@ -375,6 +375,15 @@ const struct ready_stream *ready_failed_over_by(const struct ready_ctx *ctx,
                : NULL;
 }
 
+int64_t ready_count_jetstream(const struct ready_facts *facts, const char *region)
+{
+    int64_t count = 0;
+    for (uint32_t i = 0; i < facts->server_count; i++) {
+        count += facts->servers[i].has_jetstream && text_equal(facts->servers[i].region, region);
+    }
+    return count;
+}
+
 bool ready_is_before(const struct ready_ctx *ctx, int64_t major, int64_t minor)
 {
     return ctx->lowest.major > 0 &&

@@ -29,6 +29,7 @@ static const char *const consequences[FATE_REASONS] = {
     [FATE_NO_LOGIN] = LEFT_OUT,       [FATE_NO_QUORUM] = LEFT_OUT,
     [FATE_FILTER] = LOSES_PART,       [FATE_SOURCE_PARTIAL] = LOSES_PART,
     [FATE_SOURCE_SKIPS] = LOSES_PART, [FATE_EMPTIED_OVER] = READY_OVER_LIMIT,
+    [FATE_MIRROR_SEALED] = LEFT_OUT,
 };
 
 static const struct ready_cause unmirrored_queue = {

@@ -191,6 +191,9 @@ bool ready_is_application(const struct ready_ctx *ctx, const struct ready_stream
 /* A mirror of the origin in another region, else one in its own; NULL none. */
 const struct ready_stream *ready_any_mirror(const struct ready_ctx *ctx,
                                             const struct ready_stream *origin);
+/* The region's servers that run JetStream. */
+int64_t ready_count_jetstream(const struct ready_facts *facts, const char *region);
+
 /* The origin, if this is the mirror that a failover of the primary would promote for it; else NULL. */
 const struct ready_stream *ready_failed_over_by(const struct ready_ctx *ctx,
                                                 const struct ready_stream *mirror);

@@ -94,6 +94,7 @@ static void evaluate_mirrored(const struct model *model, const struct mirror_cho
     add_if(out, mirror_is_foreign(model, row), FATE_EXTERNAL);
     out->stopped_on = stream_broken_by(model, &model->streams[choice->best]);
     add_if(out, out->stopped_on != NULL, FATE_NO_QUORUM);
+    add_if(out, model->streams[choice->best].traits.is_sealed, FATE_MIRROR_SEALED);
     add_if(out, out->reasons == 0 && !may_have_name && stream_is_bucket(origin->stream),
            FATE_BUCKET);
     out->action = out->reasons != 0 ? FATE_LEAVE_OUT : FATE_PROMOTE;

@@ -82,7 +82,7 @@ static struct candidate rank(const struct model *model, const struct mirror_row 
         out.ranks[RANK_NAMED] |= fate_is_named(model, options->mirrors[i], mirror) ? 1 : 0;
     }
     out.ranks[RANK_EXISTS] = mirror->gone_mono_ns == NEVER && !mirror_is_foreign(model, row) &&
-                             stream_broken_by(model, mirror) == NULL &&
+                             stream_broken_by(model, mirror) == NULL && !mirror->traits.is_sealed &&
                              !yields_to_move_copy(model, origin, mirror);
     out.ranks[RANK_PERMANENT] = !stream_is_move_copy(mirror);
     out.ranks[RANK_MESSAGES] = rank_messages(model, row);

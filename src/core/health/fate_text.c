@@ -91,7 +91,10 @@ const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names
       "let its consumers catch up, or raise the limit in failover.accept")                      \
     X(NO_QUORUM, "no-quorum", CHANGE, "no quorum",                                                 \
       "{s} is left out: its mirror {m} has no quorum, and has stopped on {d}",                      \
-      "delete the mirror, and create it again while its origin is up")
+      "delete the mirror, and create it again while its origin is up")                             \
+    X(MIRROR_SEALED, "mirror-sealed", CHANGE, "sealed mirror",                                     \
+      "{s} is left out: its mirror {m} is sealed, and would refuse every write",                   \
+      "delete the mirror, and run `farshore setup --mirrors` while its origin is up")
 
 #define AS_NAME(id, word, level, label, explanation, remedy) [FATE_##id] = (word),
 #define AS_ROW(id, word, level, label, explanation, remedy)                                           \

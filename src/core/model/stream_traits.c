@@ -79,12 +79,14 @@ const char *stream_traits_smaller(const struct stream_traits *mirror,
     if (!origin->is_known) {
         return NULL;
     }
+    /* An interest mirror lacks its origin's consumers, so it drops more even than an interest stream. */
+    bool drops_more = mirror->drops_consumed && (!origin->drops_consumed || !mirror->is_work_queue);
     return is_smaller(mirror->max_msgs, origin->max_msgs)                 ? "max_msgs"
            : is_smaller(mirror->max_bytes, origin->max_bytes)             ? "max_bytes"
            : is_smaller(mirror->max_age_ns, origin->max_age_ns)           ? "max_age"
            : is_smaller(mirror->max_per_subject, origin->max_per_subject) ? "max_msgs_per_subject"
            : is_smaller(mirror->max_msg_bytes, origin->max_msg_bytes)     ? "max_msg_size"
-           : mirror->drops_consumed && !origin->drops_consumed            ? "retention"
+           : drops_more                                                   ? "retention"
                                                                           : NULL;
 }
 

@@ -274,6 +274,9 @@ const char *plan_parking_subjects(struct plan *plan, const char *stream);
  * successor, or NULL. `readers` is a JSON array, or NULL. */
 void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
                       const struct plan_value *had, const char *readers);
+/* The mirror's config as a failover corrects it (core/mirror_faults.h); raws->copy if nothing changes. */
+const char *plan_corrected_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                  const struct plan_raws *raws);
 /* Build the config of a promoted mirror, and the config that makes a stream a mirror of `of`. */
 const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream *stream,
                                  const char *subjects, const struct plan_raws *raws);

@@ -70,7 +70,8 @@ static void apply_plan_config(const struct plan_ctx *ctx, const struct plan_stre
 const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     static const enum fate_reason reasons[] = {FATE_ORIGIN_DELETED, FATE_SEALED,   FATE_AGGREGATE,
-                                               FATE_CHAINED,        FATE_EXTERNAL, FATE_NO_QUORUM};
+                                               FATE_CHAINED,        FATE_EXTERNAL, FATE_NO_QUORUM,
+                                               FATE_MIRROR_SEALED};
     enum plan_verb verb = ctx->request->verb;
     const struct fate_options options = plan_fate_options(ctx, stream->origin);
     uint32_t origin = plan_origin_row(ctx->model, stream);

@@ -203,11 +203,14 @@ static const char *describe_broken_clients(struct plan_ctx *ctx, const struct pl
                                 ", for clients that name the stream ", stream->origin);
 }
 
-static const char *find_differences(struct plan *plan, const struct plan_raws *raws)
+static const char *find_differences(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                    const struct plan_raws *raws)
 {
+    struct plan *plan = ctx->plan;
+    const char *copy = stream->is_promoted ? raws->copy : plan_corrected_mirror(ctx, stream, raws);
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
-    stream_limits_put_differences(json_span_text(raws->own), json_span_text(raws->copy), &text);
+    stream_limits_put_differences(json_span_text(raws->own), json_span_text(copy), &text);
     const char *kept = plan_keep_end(plan, &text);
     return kept[0] != '\0' ? kept : NULL;
 }
@@ -537,7 +540,7 @@ static void take_lost_name(struct plan_ctx *ctx, struct plan_stream *stream,
     bool is_named = ctx->request->stream_count > 0 && !ctx->plan->keeps_names;
     naming->is_left = stream_is_bucket(stream->origin) && !stream->is_promoted && !is_named;
     naming->stays_down = describe_broken_clients(ctx, stream, raws);
-    naming->differences = naming->is_left ? NULL : find_differences(ctx->plan, raws);
+    naming->differences = naming->is_left ? NULL : find_differences(ctx, stream, raws);
 }
 
 /* Across domains the name is free in the standby, and usually the mirror has it already. */

@@ -7,7 +7,8 @@
  *        subject, and a later update gives it the origin's subjects.
  *        A promotion always sets `duplicate_window`, which is 0 in a mirror and only sometimes
  *        defaulted by the server, and `mirror_direct`, which would otherwise stay on.
- * Rules: placement, limits and all members not named here keep the mirror's values.
+ * Rules: placement, limits and all members not named here keep the mirror's values, unless those
+ *        would drop or refuse messages (core/mirror_faults.h).
  * See:   plan.c; tests/unit/core/plan/test_plan.c
  */
 #include <string.h>
@@ -17,11 +18,13 @@
 #include "farshore/base/number.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/counters.h"
+#include "farshore/core/mirror_faults.h"
 #include "farshore/core/plan_pending.h"
 #include "plan_bridge.h"
 #include "plan_impl.h"
 #include "plan_index.h"
 #include "plan_schedules.h"
+#include "plan_space.h"
 
 #define WINDOW_NS (120 * NS_PER_S) /* nats-server's default duplicate_window */
 #define FIRST_WAVE_FENCES 32
@@ -34,6 +37,43 @@ static bool is_promotable(const struct plan_stream *stream)
 }
 
 /* ---- configs ---- */
+
+const char *plan_corrected_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                  const struct plan_raws *raws)
+{
+    struct plan *plan = ctx->plan;
+    if (ctx->raws != NULL || !verb_has(plan->verb, VERB_LOSES_MESSAGES) ||
+        strategy_is_across_domains(plan->strategy)) {
+        return raws->copy;
+    }
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    (void)mirror_correct(json_span_text(raws->own), json_span_text(raws->copy), &text);
+    const char *config = plan_keep_end(plan, &text);
+    if (config[0] == '\0') {
+        return raws->copy;
+    }
+    /* Servers reserve max_bytes in full, and the stream that gets the name needs that space. */
+    const struct stream_config mirror = stream_config_of_text(raws->copy);
+    bool is_lifted =
+        plan_reclaims(stream) && stream_config_of_text(config).max_bytes != mirror.max_bytes &&
+        !plan_requires_limit(&ctx->facts->room, stream->account, (int64_t)mirror.num_replicas);
+    return EDITED(plan, config, EDIT_IF(is_lifted, "max_bytes", "-1"));
+}
+
+/*
+ * The same for the steps that precede the one that opens the stream. Only that one raises max_bytes,
+ * because it can go on without the space.
+ */
+static struct plan_raws with_old_size(struct plan *plan, struct plan_raws corrected,
+                                      const struct plan_raws *raws)
+{
+    if (corrected.copy != raws->copy) {
+        corrected.copy = EDITED(plan, corrected.copy,
+                                {"max_bytes", plan_read_set(plan, raws->copy, "max_bytes")});
+    }
+    return corrected;
+}
 
 /* The origin's duplicate_window, capped at the mirror's max_age, as servers require. */
 static const char *window_of(struct plan *plan, const struct plan_raws *raws)
@@ -168,13 +208,13 @@ static void add_replacement(struct plan_ctx *ctx, const struct plan_stream *stre
 
 /* An earlier run that stopped in its FILL has restored the mirror. ctx->raws means a later promotion. */
 static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
-                        const struct plan_raws *raws)
+                        const struct plan_raws *closed, const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
     if (stream->state != LIFE_UNOPENED || ctx->raws != NULL) {
-        add_replacement(ctx, stream, raws);
+        add_replacement(ctx, stream, closed);
     }
-    plan_add_fill(ctx, stream, raws);
+    plan_add_fill(ctx, stream, closed);
     struct plan_step *step = STEP_OF(ctx, stream, DO_GIVE, "open", "give ", stream->mirror,
                                      " the subjects of ", stream->origin);
     step_sends(plan, step, JS_STREAM_UPDATE, stream->mirror,
@@ -193,7 +233,7 @@ DEFINE_STEP_KIND(open, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
 
 /* Create a stream that sources the mirror, and give it the subjects once it has caught up. */
 static void add_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream,
-                         const struct plan_raws *raws)
+                         const struct plan_raws *closed, const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
     const char *name = stream->successor;
@@ -208,7 +248,7 @@ static void add_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream,
     struct plan_step *step = STEP_OF(ctx, stream, DO_SOURCE, "source", "create ", name,
                                      " and copy ", stream->mirror, " into it");
     step_sends(plan, step, JS_STREAM_CREATE, name,
-               plan_edit(plan, raws->copy, edits, ARRAY_COUNT(edits) - 1));
+               plan_edit(plan, closed->copy, edits, ARRAY_COUNT(edits) - 1));
     step->expect = stream->mirror;
     step_undoes(plan, step, "delete the new stream; the mirror stays", JS_STREAM_DELETE, NULL);
     step =
@@ -220,27 +260,36 @@ static void add_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream,
 
 void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    struct plan_raws raws = plan_raws_of(ctx, stream);
+    struct plan *plan = ctx->plan;
+    const struct plan_raws found = plan_raws_of(ctx, stream);
+    struct plan_raws raws = found;
+    raws.copy = plan_corrected_mirror(ctx, stream, &found);
+    const struct plan_raws closed = with_old_size(plan, raws, &found);
+    uint32_t first = plan->step_count;
     bool is_reclaim = ctx->raws != NULL && verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES);
     switch (stream->recipe) {
     case RECIPE_IN_PLACE:
         if (!is_reclaim) {
             plan_add_schedule_check(ctx, stream);
         }
-        plan_add_fill(ctx, stream, &raws);
+        plan_add_fill(ctx, stream, &closed);
         add_in_place(ctx, stream, plan_promoted_config(ctx, stream, stream->subjects, &raws));
         break;
     case RECIPE_RESTORE:
-        add_restore(ctx, stream, &raws);
+        add_restore(ctx, stream, &closed, &raws);
         break;
     case RECIPE_SOURCES:
-        add_sourcing(ctx, stream, &raws);
+        add_sourcing(ctx, stream, &closed, &raws);
         break;
     case RECIPE_BY_VERSION:
         return;
     }
+    for (uint32_t i = first; i < plan->step_count && raws.copy != found.copy; i++) {
+        struct plan_step *step = &plan->steps[i];
+        step_add_flag(plan, step, PLAN_CORRECTS,
+                      step->kind == DO_FILL || step_kind_has(step->kind, STEP_SETS_SUCCESSOR));
+    }
     /* Journal the mirror's last sequence: without an observer, a failback needs it. */
-    struct plan *plan = ctx->plan;
     uint32_t copy = plan_mirror_row(ctx->model, stream);
     if (plan->has_failed || copy == ROW_NONE) {
         return;

@@ -505,8 +505,11 @@ static void add_swap(struct plan_ctx *ctx, const struct plan_stream *stream,
                      const struct configs *configs)
 {
     struct plan *plan = ctx->plan;
-    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    struct plan_raws raws = plan_raws_of(ctx, stream);
     const struct plan_stream pair = reversed(plan, stream);
+    if (stream_config_of_text(raws.copy).is_mirror) {
+        raws.copy = plan_corrected_mirror(ctx, stream, &raws);
+    }
     const char *interim = stream_config_of_text(raws.copy).is_mirror
                               ? plan_promoted_config(ctx, stream, stream->subjects, &raws)
                               : raws.copy;

@@ -109,7 +109,7 @@ bool plan_space_is_short(const struct plan *plan, struct server_stores servers, 
 
 /* ---- sharing the reservations ---- */
 
-static bool requires_limit(const struct plan_room *room, const char *account, int64_t replicas)
+bool plan_requires_limit(const struct plan_room *room, const char *account, int64_t replicas)
 {
     for (size_t i = 0; i < room->usage_count; i++) {
         if (text_equal(room->usages[i].account, account)) {
@@ -175,7 +175,7 @@ static void share(struct plan_ctx *ctx, bool is_in_memory)
             const char *config = plan_raws_of(ctx, stream).copy;
             const struct plan_inheritance from = read_inheritance(config);
             if (stream_config_of_text(config).is_in_memory == is_in_memory &&
-                !requires_limit(room, stream->account, from.replicas)) {
+                !plan_requires_limit(room, stream->account, from.replicas)) {
                 stream->naming.inheritance = from;
             }
         }

@@ -15,6 +15,9 @@ struct space_shortage {
 bool plan_space_is_short(const struct plan *plan, struct server_stores servers, bool is_in_memory,
                          struct space_shortage *out);
 
+/* True if the account refuses a stream without max_bytes. */
+bool plan_requires_limit(const struct plan_room *room, const char *account, int64_t replicas);
+
 /* Once the plan has its streams: if the servers cannot reserve their max_bytes twice, let the new streams
  * take over the mirrors' reservations (core/reduced_mirror.h). This goes into the streams' records. */
 void plan_share_space(struct plan_ctx *ctx);

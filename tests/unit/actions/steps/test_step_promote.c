@@ -1,5 +1,6 @@
 /*
- * test_step_promote.c - when a restored stream has the contents of its snapshot.
+ * test_step_promote.c - when a restored stream has the contents of its snapshot, and what a
+ * promotion corrects.
  */
 #include "support/cmocka_all.h"
 
@@ -37,10 +38,27 @@ static void a_bucket_may_lose_old_revisions_but_no_key(void **state)
     assert_int_equal(judge(-1, STATE(5, 5)), STEP_CHECK_NO);
 }
 
+static void a_correction_lowers_no_limit_that_was_raised_since_the_plan(void **state)
+{
+    const struct plan_step step = {
+        .kind = DO_PROMOTE, .values = {{PLAN_CORRECTS, "true"}}, .value_count = 1};
+    const struct step_ctx ctx = {.step = &step}, plain = {.step = &(struct plan_step){0}};
+    struct json_span planned = json_span_text("{\"max_msgs\":10,\"max_age\":10}");
+    struct json_span present = json_span_text("{\"max_msgs\":5,\"max_age\":20}");
+    struct strbuf room;
+    (void)state;
+    strbuf_init(&room, alloc_heap());
+    assert_string_equal(step_correct(&plain, planned, present, &room).text, present.text);
+    assert_string_equal(step_correct(&ctx, planned, present, &room).text,
+                        "{\"max_msgs\":10,\"max_age\":20}");
+    strbuf_destroy(&room);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_bucket_may_lose_old_revisions_but_no_key),
+        cmocka_unit_test(a_correction_lowers_no_limit_that_was_raised_since_the_plan),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -626,6 +626,52 @@ static void gates_cover_neither_memory_nor_a_server_without_one(void **state)
     expect("G33:X", GUARD_WARN, "a gate cannot save a stream in memory");
 }
 
+static void a_mirror_that_would_drop_writes_is_corrected_before_it_takes_them(void **state)
+{
+    static const char origin[] = ORIGIN("X", LIMITS ",\"max_bytes\":900" WINDOW(90));
+    static const char mirror[] =
+        MIRROR_WITH("\"retention\":\"interest\",\"max_bytes\":50,\"max_age\":1000000000");
+    put_pair("X", origin, "X_M", mirror, 1);
+    kill_primary();
+    make(VERB_FAILOVER, false);
+    struct json_span config = body_of("promote.X");
+    assert_true(json_is_text(config, "retention", "limits") && !json_has(config, "max_age"));
+    assert_int_equal(json_u64(config, "max_bytes"), 900);
+    assert_int_equal(json_u64(config, "duplicate_window"), 90 * NS_PER_S);
+    assert_non_null(value_of("promote.X", PLAN_CORRECTS));
+    assert_null(plan->streams[0].naming.differences);
+
+    /* The interim stream reserves no space, and the mirror comes back as its owner made it. */
+    make(VERB_FAILOVER, true);
+    assert_int_equal(json_u64(body_of("promote.X"), "max_bytes"), 0);
+    assert_int_equal(json_u64(body_of("mirror.X_M"), "max_bytes"), 50);
+    assert_null(value_of("promote.X_M", PLAN_CORRECTS));
+    end(state);
+
+    /* The mirror is deleted before its restore, which therefore asks for no more space. */
+    begin(state);
+    world.version = "2.10.27";
+    world_seconds(&world, 12);
+    put_pair("X", origin, "X_M", mirror, 1);
+    kill_primary();
+    make(VERB_FAILOVER, false);
+    assert_non_null(strstr(body_of("restore.X").text, "\"retention\":\"limits\",\"max_bytes\":50"));
+    assert_int_equal(json_u64(body_of("open.X"), "max_bytes"), 900);
+    assert_true(value_of("restore.X", PLAN_CORRECTS) && value_of("open.X", PLAN_CORRECTS));
+}
+
+static void a_sealed_mirror_leaves_only_its_own_stream_out(void **state)
+{
+    (void)state;
+    put_pair("X", ORIGIN("X", LIMITS), "X_M", MIRROR_WITH("\"sealed\":true"), 1);
+    put_pair("Y", ORIGIN("Y", LIMITS), "Y_M", MIRROR("Y", ""), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    expect("G7", GUARD_WARN, "X is left out: its mirror X_M is sealed");
+    assert_true(plan_find_step(plan, "promote.X") == SIZE_MAX);
+    assert_null(value_of("promote.Y", PLAN_CORRECTS));
+}
+
 static void a_stream_that_cannot_keep_its_name_is_promoted_and_never_deleted(void **state)
 {
     static const struct {
@@ -1235,6 +1281,8 @@ int main(void)
         TEST(without_the_option_buckets_stay_and_the_plan_says_what_is_down),
         TEST(each_fault_of_a_tail_mirror_is_a_warning_with_a_count),
         TEST(a_tail_mirror_needs_only_what_its_origin_holds_by_day_and_by_night),
+        TEST(a_mirror_that_would_drop_writes_is_corrected_before_it_takes_them),
+        TEST(a_sealed_mirror_leaves_only_its_own_stream_out),
         TEST(a_stream_that_cannot_keep_its_name_is_promoted_and_never_deleted),
         TEST(the_second_copy_needs_room_on_servers_and_in_the_account),
         TEST(a_mirror_that_is_ahead_fills_the_promoted_one),

@@ -10,6 +10,9 @@
 #include "support/core/ready_world.h"
 
 #define PLAIN "{}"
+#define MIRROR(retention, more)                                                                    \
+    "{\"name\":\"AGENTESE_MIRROR\",\"retention\":\"" retention                                     \
+    "\",\"max_msgs\":5,\"mirror\":{\"name\":\"AGENTESE\"" more "}}"
 #define CLIENTS(count, limits)                                                                     \
     "{\"client_connections\":" #count ",\"decoded_jwt\":{\"nats\":{\"limits\":{" limits "}}}}"
 
@@ -129,17 +132,49 @@ static void an_account_in_use_must_exist_in_the_standby(void **state)
     assert_true(judge("settings")->is_unchecked);
 }
 
-static void a_mirror_is_compared_only_if_it_takes_over_with_its_own_config(void **state)
+static void a_mirror_is_compared_in_full_only_if_it_keeps_its_own_config(void **state)
 {
     (void)state;
     set_servers(PLAIN, PLAIN, PLAIN, PLAIN);
     set_config("AGENTESE", "{\"allow_direct\":true,\"storage\":\"file\",\"republish\":{\"a\":1}}");
     set_config("AGENTESE_MIRROR", "{\"storage\":\"memory\"}");
-    expect("settings", READY_GO);
+    expect_text("settings", READY_WARN, "storage is memory instead of file");
+    assert_int_equal(judge("settings")->item_count, 1);
     facts.keeps_names = false;
     expect_text("settings", READY_WARN, "allow_direct is not set in AGENTESE_MIRROR");
-    expect_text("settings", READY_WARN, "storage is memory in AGENTESE_MIRROR, and file in");
+    expect_text("settings", READY_WARN, "storage is memory instead of file");
     assert_int_equal(judge("settings")->item_count, 2);
+}
+
+static void a_mirrors_fault_is_named_unless_a_repair_corrects_it(void **state)
+{
+    (void)state;
+    set_servers(PLAIN, PLAIN, PLAIN, PLAIN);
+    set_config("AGENTESE", "{\"retention\":\"limits\"}");
+    set_config("AGENTESE_MIRROR", MIRROR("limits", ""));
+    expect("settings", READY_GO);
+    expect_text("copies", READY_WARN, "max_msgs 5 instead of unlimited");
+    facts.replicas.rows[1].config = MIRROR("limits", ",\"filter_subject\":\"a.>\"");
+    expect_text("settings", READY_WARN, "max_msgs is 5 instead of unlimited");
+    expect_text("settings", READY_WARN, "nats stream edit");
+    facts.replicas.rows[1].config = MIRROR("interest", "");
+    expect_text("settings", READY_WARN, "retention is interest instead of limits");
+    expect_text("settings", READY_WARN, "farshore setup --mirrors");
+    assert_int_equal(judge("settings")->item_count, 2);
+}
+
+static void a_mirror_needs_its_origins_replicas_as_far_as_the_standby_has_servers(void **state)
+{
+    (void)state;
+    set_servers(PLAIN, PLAIN, PLAIN, PLAIN);
+    for (uint32_t i = 0; i < facts.stream_count; i++) {
+        facts.streams[i].replicas = facts.streams[i].origin != NULL ? 3 : 5;
+    }
+    expect("settings", READY_GO);
+    for (uint32_t i = 0; i < facts.stream_count; i++) {
+        facts.streams[i].replicas = facts.streams[i].origin != NULL ? 1 : 3;
+    }
+    expect_text("settings", READY_WARN, "has 1 replica, and AGENTESE has 3");
 }
 
 static void a_duplicate_window_above_the_standbys_limit_is_a_stop(void **state)
@@ -228,7 +263,9 @@ int main(void)
         TEST(a_difference_that_stops_no_application_is_a_note),
         TEST(missing_reports_are_never_go),
         TEST(an_account_in_use_must_exist_in_the_standby),
-        TEST(a_mirror_is_compared_only_if_it_takes_over_with_its_own_config),
+        TEST(a_mirror_is_compared_in_full_only_if_it_keeps_its_own_config),
+        TEST(a_mirrors_fault_is_named_unless_a_repair_corrects_it),
+        TEST(a_mirror_needs_its_origins_replicas_as_far_as_the_standby_has_servers),
         TEST(a_duplicate_window_above_the_standbys_limit_is_a_stop),
         TEST(a_consumer_above_the_accounts_max_ack_pending_is_a_warning),
         TEST(the_primarys_connections_count_twice_against_an_accounts_limit),
