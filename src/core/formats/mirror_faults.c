@@ -20,6 +20,7 @@
 #define VALUE_BYTES 64
 #define REMOVES_MOST 2
 #define INACTIVE "consumer_limits.inactive_threshold"
+#define COPY_INACTIVE_NS (10 * NS_PER_S) /* the servers give this to a mirror's consumer */
 
 struct pair {
     struct stream_config origin, mirror;
@@ -38,6 +39,11 @@ static bool is_lower(const struct pair *pair, const char *field)
 static bool is_smaller(const struct pair *pair, const char *field)
 {
     return !pair->origin.removes_acked && is_lower(pair, field);
+}
+
+static bool refuses_copies(const struct pair *pair, const char *field)
+{
+    return is_lower(pair, field) && stream_limit_read(pair->mirror.raw, field) < COPY_INACTIVE_NS;
 }
 
 static bool has_interest(const struct pair *pair, const char *field)
@@ -126,8 +132,8 @@ static const struct rule rules[] = {
     {LIMIT("max_bytes", "is full before its origin is"), .applies = is_smaller},
     {LIMIT("max_msgs_per_subject", "keeps fewer messages of each subject"), .applies = is_lower},
     {LIMIT("max_msg_size", "refuses large messages"), .applies = is_lower},
-    {CORRECTED(INACTIVE, "may refuse consumers, also the one that copies it in a failover"),
-     .applies = is_lower, .unset = "unlimited", .removes = {"consumer_limits"}},
+    {CORRECTED(INACTIVE, "refuses the consumer through which a failover copies it"),
+     .applies = refuses_copies, .unset = "unlimited", .removes = {"consumer_limits"}},
 
     {NAMED("retention", "drops each message that one consumer acknowledges"),
      .applies = is_only_queue, .unset = "limits"},

@@ -53,12 +53,15 @@ const char *plan_corrected_mirror(struct plan_ctx *ctx, const struct plan_stream
     if (config[0] == '\0') {
         return raws->copy;
     }
-    /* Servers reserve max_bytes in full, and the stream that gets the name needs that space. */
     const struct stream_config mirror = stream_config_of_text(raws->copy);
-    bool is_lifted =
-        plan_reclaims(stream) && stream_config_of_text(config).max_bytes != mirror.max_bytes &&
-        !plan_requires_limit(&ctx->facts->room, stream->account, (int64_t)mirror.num_replicas);
-    return EDITED(plan, config, EDIT_IF(is_lifted, "max_bytes", "-1"));
+    if (!plan_reclaims(stream) || stream_config_of_text(config).max_bytes == mirror.max_bytes) {
+        return config;
+    }
+    /* Servers reserve max_bytes in full, and the stream that gets the name needs that space. */
+    bool needs_limit =
+        plan_requires_limit(&ctx->facts->room, stream->account, (int64_t)mirror.num_replicas);
+    return EDITED(plan, config,
+                  {"max_bytes", needs_limit ? plan_print(plan, mirror.max_bytes) : "-1"});
 }
 
 /*

@@ -28,6 +28,7 @@ static const struct example {
      "'retention':'limits'"},
     {"'consumer_limits':{}", "'consumer_limits':{'inactive_threshold':1000000000}",
      "consumer_limits.inactive_threshold is 1s instead of unlimited;", ""},
+    {"", "'consumer_limits':{'inactive_threshold':10000000000}", "", NULL},
 
     {"'discard':'old'", NEW, "", NULL},
     {"'discard':'old','max_msgs':5", NEW ",'max_msgs':5", "discard is new instead of old;",
