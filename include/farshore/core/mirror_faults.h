@@ -18,7 +18,7 @@
 struct mirror_fault {
     const char *field;  /* a member of the config */
     const char *effect; /* what the mirror does, as a clause without its subject */
-    bool is_corrected;  /* by a failover, before the mirror takes writes */
+    bool is_corrected;  /* by a failover, before the mirror accepts writes */
     bool is_editable;   /* an update is remedy enough; else the mirror must be created again */
 };
 

@@ -271,7 +271,7 @@ static void put_replicas(struct ready_ctx *ctx, const struct mirrored *pair)
          " has ", ready_print(&wanted, pair->origin->replicas));
 }
 
-/* What makes the mirror a poor copy, whichever name it takes over with. */
+/* What makes the mirror a poor copy, whether or not its stream keeps its name. */
 static void put_faults(struct ready_ctx *ctx, const struct mirrored *pair)
 {
     size_t at = 0;

@@ -66,7 +66,7 @@ def main():
         check_by_day(site)
         site.wait_until_saved()
         site.lose("east")
-        # The run is held once all mirrors take writes, and before any is replaced by a stream with its origin's config.
+        # The run is held once all mirrors accept writes, and before any is replaced by a stream with its origin's config.
         hold = Hold(site, "verify." + MOVED[-1])
         run = site.machine().begin("failover", waive=["G4", "G7", "G33"], retry_on=AFTER_LOSS, more=IN_ORDER, hold=hold)
         check("the run promotes the mirrors", run.code is None, run.text)
