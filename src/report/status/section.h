@@ -67,6 +67,7 @@ struct status_section {
     SECTION(links,     40,  90,    40,   60) \
     SECTION(transfer, 190,  95,   190,    0) \
     SECTION(meta,      50, 100,    50,   50) \
+    SECTION(survival,   0,   0,     0,  200) \
     SECTION(quorums,    0, 105,   175,   55) \
     SECTION(mirrors,   60, 110,    60,  100) \
     SECTION(sources,  167, 113,   167,  107) \

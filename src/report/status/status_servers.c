@@ -376,6 +376,12 @@ static void raise_rescue_alarm(const struct rescue_view *rescue, struct judgemen
     status_raise(out, STATUS_CRITICAL, "JetStream quorum ends", end);
 }
 
+static bool shares_quorum(const struct model *model)
+{
+    return view_has_system_account(model) && view_topology(model) != TOPOLOGY_SINGLE_CLUSTER &&
+           !view_has_mixed_domains(model);
+}
+
 static void evaluate_meta(const struct model *model, struct judgement *out)
 {
     struct meta_view meta;
@@ -399,18 +405,12 @@ static void evaluate_meta(const struct model *model, struct judgement *out)
                  (long long)(meta.size.number - meta.alive.number), (long long)meta.size.number);
         status_raise(out, STATUS_WARNING, what, "");
     }
-    bool has_others = view_has_system_account(model) &&
-                      view_topology(model) != TOPOLOGY_SINGLE_CLUSTER &&
-                      !view_has_mixed_domains(model);
-    for (size_t i = 0; i < view_regions(model) && has_others; i++) {
+    for (size_t i = 0; i < view_regions(model) && shares_quorum(model); i++) {
         struct region_view region;
         view_region(model, i, &region);
         if (view_meta_survives(model, i) == TRI_UNKNOWN && meta.has_quorum == TRI_YES) {
             snprintf(what, sizeof(what), "whether the quorum survives the loss of %s", region.name);
             status_raise(out, STATUS_UNKNOWN, what, "is not known yet");
-        } else if (view_meta_survives(model, i) == TRI_NO) {
-            snprintf(what, sizeof(what), "quorum would not survive the loss of %s", region.name);
-            status_raise(out, STATUS_WARNING, what, "");
         }
     }
 }
@@ -421,3 +421,24 @@ const struct status_section section_meta = {
     .metrics = metrics_meta,
     .judge = evaluate_meta,
 };
+
+/* Two regions have this warning for good, so it is evaluated last, and hides no other. */
+static void evaluate_survival(const struct model *model, struct judgement *out)
+{
+    char what[VIEW_REASON_BYTES];
+    struct judgement of_meta = {.code = STATUS_OK};
+    evaluate_meta(model, &of_meta);
+    if (of_meta.code != STATUS_OK) {
+        return; /* that names the cause */
+    }
+    for (size_t i = 0; i < view_regions(model) && shares_quorum(model); i++) {
+        struct region_view region;
+        view_region(model, i, &region);
+        if (view_meta_survives(model, i) == TRI_NO) {
+            snprintf(what, sizeof(what), "quorum would not survive the loss of %s", region.name);
+            status_raise(out, STATUS_WARNING, what, "");
+        }
+    }
+}
+
+const struct status_section section_survival = {.judge = evaluate_survival};
