@@ -3,6 +3,7 @@
  *
  * Why:   a promotion needs a meta quorum after the primary has failed.
  * Rules: two regions of equal size lose the quorum with either one, unless there is an arbiter.
+ *        One more server in the standby also lets the quorum survive the primary, but not the standby.
  *        `rescue` works only if all remaining servers are 2.15 or newer.
  */
 #include <string.h>
@@ -365,6 +366,14 @@ const struct ready_check_def ready_check_versions = {
 
 /* ---- quorum ---- */
 
+/* Of two regions only one can have the majority, and a failover needs it in the standby. */
+static bool has_standby_majority(const struct ready_ctx *ctx)
+{
+    uint32_t primary = model_find_region(ctx->model, ctx->primary);
+    return view_regions(ctx->model) == 2 && primary != ROW_NONE && ctx->standby != NULL &&
+           view_meta_survives(ctx->model, primary) == TRI_YES;
+}
+
 static void judge_loss(struct ready_ctx *ctx, uint32_t index, const char *region)
 {
     enum tri survives = view_meta_survives(ctx->model, index);
@@ -377,6 +386,10 @@ static void judge_loss(struct ready_ctx *ctx, uint32_t index, const char *region
         ITEM(ctx, READY_GO, region, "the quorum survives losing this region");
     } else if (survives == TRI_UNKNOWN) {
         ITEM(ctx, READY_UNKNOWN, region, "unknown whether the quorum survives losing this region");
+    } else if (has_standby_majority(ctx)) {
+        ITEM(ctx, READY_GO, region,
+             "has the majority, which a failover needs; losing this region breaks the quorum");
+        EVIDENCE(ctx, "; the quorum survives losing ", ctx->primary, ", but not ", region);
     } else {
         ITEM(ctx, READY_WARN, region, "losing this region breaks the quorum",
              words[versions_all_from(ctx->model, index, 2, 15, 0)]);
@@ -420,6 +433,12 @@ static void report_losses(struct ready_ctx *ctx, enum ready_result result, const
     }
 }
 
+/* With every peer up, only two regions of equal size both break the quorum. */
+static bool are_two_halves(const struct ready_ctx *ctx)
+{
+    return view_regions(ctx->model) == 2 && ready_count(ctx, READY_WARN) == 2;
+}
+
 static void advise(struct ready_ctx *ctx, const struct meta_view *meta)
 {
     struct ready_number silent;
@@ -433,6 +452,14 @@ static void advise(struct ready_ctx *ctx, const struct meta_view *meta)
     } else if (ready_count(ctx, READY_WARN) > 0) {
         REMEDY(ctx,
                "add an arbiter: one small JetStream server as a separate cluster at a third site");
+    }
+    uint32_t standby = model_region_of_role(ctx->model, ROLE_STANDBY); /* also after a switchover */
+    if (is_whole && standby != ROW_NONE && are_two_halves(ctx)) {
+        const char *name = ctx->model->regions[standby].name;
+        REMEDY(ctx, "; or add one JetStream server to ", name,
+               " (`farshore setup --extra-server`), although losing ", name,
+               " or the link then still breaks the quorum, as does one more server after a "
+               "failover");
     }
     if (is_in_primary) {
         REMEDY(ctx, ctx->check->remedy.length > 0 ? "; " : "",

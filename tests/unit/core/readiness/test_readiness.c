@@ -139,6 +139,33 @@ static void the_quorum_says_whose_loss_takes_it(void **state)
     ready_world_end();
 }
 
+static void one_more_server_is_offered_only_to_two_equal_regions(void **state)
+{
+    (void)state;
+    ready_world_begin(6);
+    expect_text("quorum", READY_WARN, "to rg2 (`farshore setup --extra-server`)");
+    expect_text("quorum", READY_WARN, "losing rg2 or the link then still breaks the quorum");
+    world.is_removed[5] = true;
+    world_seconds(&world, 8);
+    expect_text("quorum", READY_WARN, "losing rg1 would break the quorum");
+    assert_null(strstr(judge("quorum")->remedy.text, "--extra-server"));
+    ready_world_end();
+}
+
+static void a_standby_with_the_majority_is_go(void **state)
+{
+    (void)state;
+    ready_world_begin(6);
+    world.is_removed[2] = true;
+    world_seconds(&world, 8);
+    expect_text("quorum", READY_GO, "the quorum survives losing rg1, but not rg2");
+    assert_string_equal(judge("quorum")->remedy.text, "");
+    world.is_alive[5] = false;
+    world_seconds(&world, 25);
+    expect_text("quorum", READY_WARN, "losing rg1, rg2 would break the quorum");
+    ready_world_end();
+}
+
 static void a_lost_quorum_stops(void **state)
 {
     (void)state;
@@ -471,6 +498,8 @@ int main(void)
         cmocka_unit_test(the_quorum_warns_where_a_region_takes_it_along),
         cmocka_unit_test(a_region_with_a_silent_server_is_not_go),
         cmocka_unit_test(the_quorum_says_whose_loss_takes_it),
+        cmocka_unit_test(one_more_server_is_offered_only_to_two_equal_regions),
+        cmocka_unit_test(a_standby_with_the_majority_is_go),
         cmocka_unit_test(a_lost_quorum_stops),
         cmocka_unit_test(a_leader_in_the_primary_is_told),
         cmocka_unit_test(a_fenced_stream_is_to_be_brought_home),
