@@ -30,6 +30,7 @@
 #include "setup/setup_create.h"
 #include "setup/setup_differences.h"
 #include "setup/setup_erase.h"
+#include "setup/setup_extra.h"
 #include "setup/setup_fit.h"
 #include "setup/setup_gate.h"
 #include "setup/setup_nack.h"
@@ -44,7 +45,7 @@
 #define SMALLEST_TAIL_BYTES (INT64_C(1) << 20) /* the default max_payload */
 
 struct setup_args {
-    bool yes, repair, mirrors, tail_mirrors, unattended, erase_replaced;
+    bool yes, repair, mirrors, tail_mirrors, unattended, erase_replaced, extra_server;
     struct option_list streams;
     const char *tail_mirror_size, *region, *store;
     struct option_number max_erase;
@@ -73,8 +74,12 @@ static const struct option_spec own_table[] = {
     {"--repair", NULL, "then show `plan repair`; with --yes, run it", OWN(repair)},
     {"--max-erase", "N", "with --repair: erase at most N messages from mirrors (with --yes: 0)",
      OPTION_IN(struct setup_args, max_erase), .range = &max_erase_range},
+    {"--extra-server", NULL,
+     "only print the configuration of one more server, which gives the standby the meta quorum",
+     OWN(extra_server)},
     {"--region", "REGION",
-     "gate, nack, and users across domains: the region whose servers get the file", OWN(region)},
+     "gate, nack, --extra-server, and users across domains: the region whose servers get the file",
+     OWN(region)},
     {"--store", "DIR", "gate: the servers' store_dir, for systemd (" SETUP_GATE_STORE ")",
      OWN(store)},
     {0},
@@ -695,19 +700,51 @@ static int check_region(const struct setup_ctx *ctx, const char *word)
                              facts->primary, facts->standby);
 }
 
-static int connect_and_run(struct setup_ctx *ctx, int (*work)(struct setup_ctx *ctx))
+static enum fs_status open_link(struct setup_ctx *ctx, struct operator_link **link)
 {
-    struct operator_link *link = NULL;
     name_run(ctx);
     const struct operator_options options = {.config = ctx->config,
                                              .name = ctx->user,
                                              .run = ctx->run,
                                              .has_system = true,
                                              .cancel_fd = -1};
-    enum fs_status status = operator_open(&link, &options, &ctx->err);
+    enum fs_status status = operator_open(link, &options, &ctx->err);
     if (status == ST_OK) {
         err_reset(&ctx->err); /* a login that failed is reported with its account */
-        ctx->api = operator_api(link);
+        ctx->api = operator_api(*link);
+    }
+    return status;
+}
+
+/* It lists no streams, so that it also works during an outage, without a meta leader. */
+static int print_extra_server(struct setup_ctx *ctx)
+{
+    const struct setup_facts *facts = &ctx->state.facts;
+    const char *region = ctx->args->region != NULL ? ctx->args->region : facts->standby;
+    struct operator_link *link = NULL;
+    if (ctx->state.far != NULL || facts->has_no_system_account || facts->primary == NULL ||
+        facts->standby == NULL) {
+        return command_fail(EXIT_CONFIG,
+                            "setup --extra-server needs the system account, and a primary and a "
+                            "standby in one super-cluster");
+    }
+    if (!text_equal(region, facts->primary) && !text_equal(region, facts->standby)) {
+        return usage_error("setup --extra-server: give --region %s or --region %s", facts->standby,
+                           facts->primary);
+    }
+    enum fs_status status = open_link(ctx, &link);
+    status = status == ST_OK ? setup_extra_query(ctx->api, region, &ctx->out, &ctx->err) : status;
+    operator_close(link);
+    return status != ST_OK         ? fail(ctx, ST_TIMEOUT)
+           : flush_text(&ctx->out) ? SETUP_EXIT_DONE
+                                   : SETUP_EXIT_UNKNOWN;
+}
+
+static int connect_and_run(struct setup_ctx *ctx, int (*work)(struct setup_ctx *ctx))
+{
+    struct operator_link *link = NULL;
+    enum fs_status status = open_link(ctx, &link);
+    if (status == ST_OK) {
         status = ctx->state.far != NULL ? query_domains(ctx)
                                         : setup_query(ctx->api, &ctx->state.facts, &ctx->err);
     }
@@ -764,10 +801,14 @@ static int check_usage(const struct options *options, const char *word)
         return unknown_word("part of setup nack", options->operands[1], nack_parts,
                             ARRAY_COUNT(nack_parts));
     }
-    if (!is_gate &&
-        ((args->region != NULL && !is_nack && !text_equal(word, "users")) || args->store != NULL)) {
+    bool takes_region = is_nack || text_equal(word, "users") || args->extra_server;
+    if (!is_gate && ((args->region != NULL && !takes_region) || args->store != NULL)) {
         return usage_error("setup: only `setup gate` takes --region and --store, and `setup users` "
-                           "and `setup nack` --region");
+                           "and `setup nack` --region, as does --extra-server");
+    }
+    if (args->extra_server &&
+        (word != NULL || args->yes || args->mirrors || args->tail_mirrors || args->repair)) {
+        return usage_error("setup --extra-server only prints: it excludes the other work");
     }
     if (args->repair ? word != NULL : args->max_erase.is_given) {
         return usage_error("setup: --repair takes no subcommand, and --max-erase needs --repair");
@@ -833,6 +874,9 @@ static int run_with_config(struct setup_ctx *ctx, struct config *config, const c
         return print_for_domains(ctx->options, config);
     }
     int code = take_config(ctx, config);
+    if (code == 0 && ctx->args->extra_server) {
+        return print_extra_server(ctx);
+    }
     if (code == 0 && word != NULL) {
         code = check_region(ctx, word);
         return code == 0 ? connect_and_run(ctx, text_equal(word, "nack") ? print_nack : print_users)

@@ -1,14 +1,15 @@
 /*
  * fuzz_setup_replies.c - any bytes as the replies that `farshore setup` reads.
  *
- * How:   each line is taken as JSZ, ACCOUNTZ, $JS.API.INFO and STREAM.LIST. The report and the advice must have no
- *        control character but the line feed.
+ * How:   each line is taken as JSZ, ACCOUNTZ, VARZ, $JS.API.INFO and STREAM.LIST. The report and the advice must
+ *        have no control character but the line feed.
  */
 #include <stdint.h>
 #include <string.h>
 
 #include "farshore/base/assert.h"
 #include "setup/setup_advice.h"
+#include "setup/setup_extra.h"
 #include "setup/setup_fit.h"
 #include "setup/setup_nack.h"
 #include "setup/setup_tail.h"
@@ -48,6 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     setup_report_next(&state, NULL, &out);
     setup_advise_users(&state.facts, &out);
     setup_nack_put(&(struct setup_nack){.state = &state, .has_existing = true}, &out);
+    (void)setup_extra_put("west", json_span((const char *)data, size), &out, NULL);
     for (size_t i = 0; i < out.length; i++) {
         FS_ASSERT((unsigned char)out.text[i] >= ' ' || out.text[i] == '\n');
     }
