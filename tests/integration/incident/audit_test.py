@@ -4,6 +4,7 @@ import copy
 import unittest
 
 from audit import CHECKS_BY_STATE, SERVER_CHECKS, Copies, Disk, Evidence, Isolation, Outage, audit, count_harm
+from pod_starts import find_longest, list_waits
 from workload import bucket, object_store, stream
 
 CRASH, FAILED_OVER = 100, 120
@@ -654,6 +655,18 @@ class Doctored(unittest.TestCase):
             self.expect(check + " ORDERS")
         self.deliver(250, "NEWS", "a", 2)
         self.expect("twice ORDERS", "redelivery NEWS")
+
+
+class PodStarts(unittest.TestCase):
+    def test_a_wait_lasts_through_failed_starts_and_counts_only_within_a_period(self):
+        rows = (("pod-west-1", "declared", 10, 11), ("pod-west-1", "undeclared", 20, 23), ("pod-east-2", "undeclared", 0, 24),
+                ("pod-west-3", "declared", 24, 25), ("pod-west-1", "declared", 26, 30), ("pod-west-3", "undeclared", 95, 97))
+        events = [{"by": by, "event": event, "stream": "ORDERS", "began": began, "at": at} for by, event, began, at in rows]
+        waits = list(list_waits(events, ("pod-west-1", "pod-west-3"), 100))
+        self.assertEqual(waits, [(10, 11), (24, 25), (20, 30), (95, 100)])
+        self.assertEqual(find_longest(waits, (0, 100)), 10)
+        self.assertEqual(find_longest(waits, (0, 22), (27, 90)), 3)
+        self.assertEqual(find_longest(waits, (40, 50)), 0)
 
 
 if __name__ == "__main__":

@@ -22,7 +22,7 @@ EVENTS = {
     "scale": "a stream is scaled down, loses its server by a peer removal, and is scaled up",
     "objects": "a large object is replaced again and again",
     "restart": "a machine of each region reboots, with its watcher and through its gate",
-    "blip": "east's network, the link between the domains or else the arbiter is gone for some seconds",
+    "blip": "east's network, the link between the domains or else the arbiter or a server of west is gone for some seconds",
 }
 BUCKETS = "bucket:early-settled,bucket:early-settled-settled"
 QUEUE, RESERVED, SCRATCH = "DAY_JOBS", "DAY_RESERVED", "SCRATCH"

@@ -143,6 +143,9 @@ PARTIAL_FAULTS = {fault.__name__: fault for fault in (minority_dies, majority_di
 
 # ---- the choice ----
 
+WITH_ARBITER, TWO_REGIONS, EXTRA_SERVER = "3+3+1", "3+3", "3+4"
+SIZES = {WITH_ARBITER: {"east": 3, "west": 3, "arbiter": 1}, TWO_REGIONS: {"east": 3, "west": 3}, EXTRA_SERVER: {"east": 3, "west": 4}}
+
 
 @dataclasses.dataclass
 class Schedule:
@@ -150,7 +153,7 @@ class Schedule:
     seed: int
     topology: str  # gateways or domains
     story: str  # outage: fail over, return, reconcile and fail back; switchover: there and back
-    meta_leader: str  # its region at the start
+    meta_leader: str  # its region at the start; west stands in for a missing arbiter
     tail_mirrors: bool
     tail_s: float  # for so long before the crash, nothing is replicated
     dead_observer: bool
@@ -173,6 +176,10 @@ class Schedule:
     second: str = "no"  # yes adds a second outage after the first incident, and short ends that before its failback
     gates: bool = True  # without them there are no watchers either, and only tail mirrors save the unreplicated messages
     watchers: bool = True  # without them, the operator exports the gates' folders after a crash, and any other outage must fail
+    servers: str = WITH_ARBITER  # of a super-cluster: one of SIZES; any, the default, lets the seed choose
+    outage_s: float = 0  # east stays away for so long after the failover, and no operator acts meanwhile
+    standby_restart: bool = False  # the machine of a server of west reboots in the middle of that time
+    removed_last: bool = False  # the server that was removed from the meta group returns last, after a change of the meta leader
     outage: str = "crash"  # or one of OUTAGES, in which east stays alive; any lets the seed choose
     # The other fields are for those outages.
     self_fence: bool = False
@@ -190,6 +197,9 @@ class Schedule:
             if fault.moment not in DURING_RUNS or fault.kind not in RUN_FAULTS or not fault.step:
                 sys.exit(f"{fault} needs one of the moments {DURING_RUNS}, one of the faults {list(RUN_FAULTS)}, and a step")
         return faults
+
+    def needs_arbiter(self):
+        return self.self_fence or any(fault.kind == "arbiter" for fault in self.list_faults())
 
 
 OUTAGES = ("both_ways", "one_way", "flapping", "frozen")
@@ -213,6 +223,12 @@ def pick_protection(picked):
     return dataclasses.replace(picked, second=second, gates=gates, watchers=gates and not (is_crash and dice.random() < 0.1))
 
 
+def pick_servers(picked):
+    """A third of the seeds have two regions of three servers. The choice has dice of its own."""
+    is_drawn = picked.removed_last or random.Random(f"servers {picked.seed}").random() < 1 / 3
+    return TWO_REGIONS if is_drawn and picked.topology == "gateways" and not picked.needs_arbiter() else WITH_ARBITER
+
+
 def settle(picked, given):
     """Applies the given fields, and what follows from them."""
     if given.get("gates") is False:
@@ -227,7 +243,7 @@ def settle(picked, given):
 
 
 def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", tenants="yes", starve="no", day="yes",
-                  **given):
+                  servers="any", **given):
     dice, is_gateways = random.Random(f"schedule {seed}"), topology == "gateways"
     picked = Schedule(
         seed, topology, story, meta_leader=dice.choice(("east", "west", "arbiter")), tail_mirrors=dice.random() < 0.3,
@@ -244,6 +260,7 @@ def pick_schedule(seed, topology="gateways", story="outage", outage="crash", dis
         picked = dataclasses.replace(picked, large=True, verb="failover", step="erase." + copied)
     picked = settle(pick_protection(picked), given)
     return dataclasses.replace(picked, distance=any_distance if distance == "any" else distance,
+                               servers=pick_servers(picked) if servers == "any" else servers,
                                tenants=pick_tenants(seed, story, outage != "crash") if tenants == "yes" else tenants,
                                starve=pick_starvation(seed, story) if starve == "yes" else starve,
                                day=pick_day(seed, tenants != "no", picked.large) if day == "yes" else day)

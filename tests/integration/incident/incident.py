@@ -12,6 +12,8 @@ distance=far or any delays the links, large=yes adds streams that are bridged, a
 Tenants create and delete streams throughout. tenants=no turns them off, and tenants.py explains a list; likewise day=no and day.py.
 sourcing=yes adds a stream in each region that sources others, and sourcing=no leaves them out.
 Most seeds have gates and watchers; gates=no leaves only tail mirrors. second=yes or short adds a second outage, and second=no does not.
+servers=3+3 leaves out the arbiter, as a third of the seeds do from nats-server 2.15 on; servers=3+4 has one more in west instead.
+outage_s=1800 keeps east away for so long after the failover. standby_restart=yes and removed_last=yes add to that outage and its end.
 FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
 
     stories.py         the course of an incident               responder.py   the operator
@@ -20,6 +22,7 @@ FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the l
     isolation.py       the border around east                  starvation.py  processes that get too little CPU time
     tenants.py         the streams that come and go            mid_move.py    a region dies during a planned move
     day.py             the ordinary day                        supervisor.py  the gates and watchers
+    pod_starts.py      how long pods could not start
 """
 import dataclasses
 import os
@@ -31,7 +34,7 @@ import time
 sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("keep_names", "domains")]
 
 import parts  # noqa: E402
-from faults import IN_COPY, OLD_LIMIT, OUTAGES, Schedule, pick_schedule  # noqa: E402
+from faults import EXTRA_SERVER, IN_COPY, OLD_LIMIT, OUTAGES, SIZES, TWO_REGIONS, WITH_ARBITER, Schedule, pick_schedule  # noqa: E402
 from isolation import WatchedSite  # noqa: E402
 from mid_move import Death, pick_death, play_mid_move  # noqa: E402
 from on_call import skip_old_servers  # noqa: E402
@@ -42,10 +45,10 @@ from workload import pick_large_streams, pick_streams  # noqa: E402
 
 
 def part(seed, **fields):
-    """By default with watchers, but without tenants, a fault or a second incident."""
+    """By default with an arbiter and watchers, but without tenants, a fault or a second incident."""
     protection = {"gates": True, "watchers": True} if fields.get("topology") != "domains" and fields.get("gates", True) else {}
     return pick_schedule(seed, **{"calm": True, "tenants": "no", "fault": "none", "verb": "failover", "delay_s": 0, "dead_observer": False,
-                                  "second": "no", "sourcing": False, **protection, **fields})
+                                  "second": "no", "sourcing": False, "servers": WITH_ARBITER, **protection, **fields})
 
 
 PARTS = {
@@ -68,13 +71,27 @@ PARTS = {
     "flapping": part(3, day="blip", outage="flapping"),
     "one_way-self_fence": part(2, tenants="bucket:early", day="stall", outage="one_way", blocked="outbound", self_fence=True,
                                fails_back=False),
+    "extra_server": part(1, day="objects", servers=EXTRA_SERVER, tail_s=2, tail_mirrors=False, meta_leader="east", outage_s=10),
+    "removed_last": part(1, day="no", servers=TWO_REGIONS, tail_s=2, tail_mirrors=True, meta_leader="east", removed_last=True),
     "mid_move-source": Death("switchover", "east", run_dies=True),
     "mid_move-destination": Death("failback", "east", run_dies=False),
 }
 
 
+def check_servers(schedule):
+    if schedule.servers not in SIZES:
+        sys.exit(f"servers is any, or one of {', '.join(SIZES)}")
+    if schedule.servers != WITH_ARBITER and (schedule.topology != "gateways" or schedule.needs_arbiter()):
+        sys.exit(f"servers={schedule.servers} needs the topology gateways, and excludes self_fence and the fault arbiter")
+    if schedule.removed_last and (schedule.servers, schedule.story, schedule.outage) != (TWO_REGIONS, "outage", "crash"):
+        sys.exit(f"removed_last needs servers={TWO_REGIONS}, nats-server 2.15 and a crash")
+    if (schedule.standby_restart and not schedule.outage_s) or (schedule.outage_s and schedule.story != "outage"):
+        sys.exit("standby_restart needs outage_s, and outage_s needs the story outage")
+
+
 def pick_site(schedule):
     """The class of the site, its options, and the class of the story."""
+    check_servers(schedule)
     if schedule.distance != "none" and (schedule.distance, schedule.topology, schedule.outage) != ("far", "gateways", "crash"):
         sys.exit("distance is none, far or any; it needs the topology gateways and the outage crash")
     faults = [fault.kind for fault in schedule.list_faults()]
@@ -86,7 +103,8 @@ def pick_site(schedule):
         sys.exit("watchers need gates, and gates need the topology gateways")
     if schedule.sourcing and schedule.topology == "domains":
         sys.exit("sourcing needs the topology gateways, because a stream loses its sources in another domain")
-    protection = {"has_tails": schedule.tail_mirrors, "has_gates": schedule.gates, "has_watchers": schedule.watchers}
+    protection = {"has_tails": schedule.tail_mirrors, "has_gates": schedule.gates, "has_watchers": schedule.watchers,
+                  "sizes": SIZES[schedule.servers]}
     if schedule.outage == "crash":
         if schedule.self_fence or schedule.encrypted:
             sys.exit(f"self_fence and encrypted need one of the outages {', '.join(OUTAGES)}")
@@ -106,6 +124,9 @@ def play(farshore, stop_at, schedule):
     elif server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
+    if schedule.servers == TWO_REGIONS and server_version() < (2, 15):
+        print("before nats-server 2.15, two regions of equal size cannot fail over: this incident has an arbiter")
+        schedule = dataclasses.replace(schedule, servers=WITH_ARBITER)
     print(" ".join(f"{key}={value}" for key, value in dataclasses.asdict(schedule).items()), flush=True)
     began, streams = time.monotonic(), pick_streams(random.Random(f"streams {schedule.seed}"), server_version())
     if schedule.large:

@@ -170,11 +170,11 @@ class WatchedSite(SuperClusterSite):
                 process.send_signal(signal.SIGCONT)
 
     def wait_until_rejoined(self):
-        """Until each server of east follows the meta leader, and none of them has a stream that was failed over."""
+        """Until no server of east has a stream that was failed over, and each member of the meta group follows its leader."""
         def has_rejoined(name):
             report = self.monitor(name, "jsz?accounts=true&streams=true")
             streams = {stream["name"] for account in report.get("account_details", ()) for stream in account.get("stream_detail", ())}
-            return report.get("meta_cluster", {}).get("leader") and not streams & set(self.origins)
+            return not streams & set(self.origins) and (report.get("meta_cluster", {}).get("leader") or name in self.list_removed())
         for name in self.regions["east"]:
             retry(f"the return of {name}", lambda name=name: self.pause(0.3) or has_rejoined(name))
         self.note("east has rejoined")

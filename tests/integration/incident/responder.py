@@ -33,6 +33,7 @@ WAIVERS = {
     "G37": lambda _responder, config: server_version() < (2, 15) and (is_queue(config) or config.get("num_replicas") == 1),
 }
 RUN_S = 300  # a run that hangs then fails the incident with its transcript
+REJOIN_S = 360  # the meta leader admits a removed server five minutes after the removal
 UNKNOWN_CONFIGS = "G7 while a region is UNKNOWN"
 CATCHING_UP = ("G27",)
 CAUSES = {  # with the guards that may refuse for a while
@@ -126,6 +127,7 @@ class Responder:
         self.waivers = set()  # the guards of which the story explains every finding, besides WAIVERS
         self.has_moved = self.expects_harm = False  # a run has begun to move streams; a region may return with its old ones
         self.machine, self.progressed, self.refusals = site.machine(), time.monotonic(), collections.Counter()
+        self.deadline = 0  # of follow()
         self.chores = list(CHORES)
         self.accepted = set()  # (guard, stream): findings that may be waived too
         self.moved_alone = set()  # the streams whose clients must be restarted once the goal is reached
@@ -200,7 +202,7 @@ class Responder:
             return False
         self.follow_remedies(plan)
         began = time.time()
-        run = self.start(line, plan).wait(RUN_S)
+        run = self.wait_for_rejoin(self.start(line, plan)).wait(RUN_S)
         if run.code == REFUSED:
             self.refuse(run)
             return False
@@ -213,6 +215,21 @@ class Responder:
         elif run.code != DONE and not self.struck:
             sys.exit(f"a run has stopped without a fault: {run.title}\n{run.text}")
         return True
+
+    def wait_for_rejoin(self, run):
+        """The applications idle while the run waits for a removed server, which saves minutes of CPU time. Returns the run."""
+        site, began = self.site, time.monotonic()
+        if "rejoin" not in self.planned[1]:
+            return run
+        site.workload.switch("idle", True)
+        while run.code is None and (removed := site.list_removed()):
+            if time.monotonic() > began + REJOIN_S:
+                sys.exit(f"{', '.join(removed)} has not rejoined the meta group within {REJOIN_S} s: {run.title}\n{run.text}")
+            site.pause(1)
+        site.workload.switch("idle", False)
+        site.note(f"the run has waited {time.monotonic() - began:.0f} s for a removed server")
+        self.deadline += time.monotonic() - began
+        return run
 
     def follow_remedies(self, plan):
         """What a plan for old servers asks of the applications. It lasts until the goal is reached."""
@@ -246,7 +263,9 @@ class Responder:
         step = ids[int(float(step) * (len(ids) - 1))] if step[0].isdigit() else step
         hold = Hold(self.site, step)
         run = self.launch(line, plan, hold.env)
-        if hold.catches(run):
+        began, is_caught = time.monotonic(), hold.catches(run)
+        self.deadline += (time.monotonic() - began) * ("rejoin" in ids)
+        if is_caught:
             self.struck = run
             self.site.note(f"the run is held at {step}")
             self.traps.pop(0).strike(run, hold)
@@ -269,14 +288,15 @@ class Responder:
 
         after lists CAUSES. last is a verb: the responder also stops when NEXT offers its plan.
         """
-        site, until, tries = self.site, time.monotonic() + seconds, collections.Counter()
-        self.progressed, self.causes = time.monotonic(), after
+        site, tries = self.site, collections.Counter()
+        self.progressed, self.deadline, self.causes = time.monotonic(), time.monotonic() + seconds, after
         while True:
             site.workload.switch("calm", site.is_calm and all(run.code is not None for run in self.runs))
             is_disturbed = site.timers or (self.struck and self.struck.code is None)
             status = self.machine.status()
             step = status["next"]
-            found = min((site.problems(goal) + site.tenants.problems(goal) + status_problems(status, goal) for goal in goals), key=len)
+            found = min((site.problems(goal) + site.tenants.problems(goal) + status_problems(status, goal, site.standing_warning)
+                         for goal in goals), key=len)
             is_offered = last and f" plan {last}" in (step.get("command") or "")
             if (is_offered or not found) and not is_disturbed and not first:
                 self.struck = None
@@ -294,7 +314,7 @@ class Responder:
                 line = chore(self, step, line)
             if is_disturbed or step["step"] == "wait":
                 self.progressed = time.monotonic()
-            if time.monotonic() > min(until, self.progressed + 60) or tries[line] >= 4:
+            if time.monotonic() > min(self.deadline, self.progressed + 60) or tries[line] >= 4:
                 sys.exit(f"NEXT does not lead to {goals[0]}: {step}; what is wrong: {found}")
             try:
                 if line and self.paste(line):

@@ -1,9 +1,10 @@
-"""The deployments of an incident: three servers in each of east and west, in operator mode over TLS, with the workload on them.
+"""The deployments of an incident: three or four servers in each of east and west, in operator mode over TLS, with the workload on them.
 
 A site knows its topology: where applications connect, how replication is cut, and how a region returns.
 """
 import contextlib
 import glob
+import hashlib
 import json
 import math
 import os
@@ -12,6 +13,7 @@ import re
 import shutil
 import signal
 import socket
+import string
 import subprocess
 import sys
 import time
@@ -30,6 +32,12 @@ from workload import BALLAST_BYTES, SOURCING, Workload, config_of
 
 GIB = 1 << 30
 LIMITS = {"disk_storage": 24 * GIB, "mem_storage": GIB, "streams": 300, "consumer": 200}  # of the applications' account
+PEER_DIGITS = string.digits + string.ascii_uppercase + string.ascii_lowercase
+
+
+def peer_id(name):
+    """A server's id in Raft groups. A meta leader that has restarted knows a dead member only by this."""
+    return "".join(PEER_DIGITS[byte % len(PEER_DIGITS)] for byte in hashlib.sha256(name.encode()).digest()[:8])
 
 
 class Site(Incident):
@@ -37,6 +45,7 @@ class Site(Incident):
 
     has_gates, has_watchers, key_options = False, False, ()  # the options give the gate an encrypted store's key
     is_one_namespace = False  # whether an application reaches the streams of both regions
+    standing_warning = None  # the summary of `status` for a healthy deployment that always has a warning
 
     def __init__(self, farshore, stop_at, streams, seed, has_pods=True, is_calm=False, has_sourcing=False, keep=None, **options):
         # For a stream with ballast, `setup` reserves up to half of what the servers have.
@@ -117,6 +126,10 @@ class Site(Incident):
     def list_watchers(self):
         return []
 
+    def list_removed(self):
+        """The servers that are no members of the meta group."""
+        return []
+
     def read_disks(self, _status):
         """Evidence.disks. status() runs `farshore status`."""
         return {}
@@ -182,13 +195,15 @@ class Site(Incident):
 
 
 class SuperClusterSite(Site):
-    """A super-cluster with an arbiter, and names kept. Each region has applications, which know only its servers."""
+    """A super-cluster with names kept. Each region has applications, which know only its servers."""
 
     places, is_one_namespace = ("east", "west"), True
 
     def __init__(self, *arguments, has_gates, has_watchers, **options):
         self.has_gates, self.has_watchers, self.gate_configs, self.supervisor = has_gates, has_watchers, {}, None
         super().__init__(*arguments, **options)
+        if "arbiter" not in self.regions:  # `status` names this only if nothing else is wrong
+            self.standing_warning = f"quorum would not survive the loss of {max(self.places, key=lambda place: len(self.regions[place]))}"
         self.supervisor = Supervisor(self)
         self.supervisor.start()
         for name in self.supervisor.watchers:
@@ -238,11 +253,41 @@ class SuperClusterSite(Site):
             self.wait_until_listening(name)
 
     def blip(self, seconds):
-        (arbiter,) = (self.running[name] for name in self.regions["arbiter"])
-        self.note("the arbiter is frozen")
-        arbiter.send_signal(signal.SIGSTOP)
+        name = self.regions.get("arbiter", self.regions["west"])[-1]
+        self.note(f"{name} is frozen")
+        self.running[name].send_signal(signal.SIGSTOP)
         self.pause(seconds)
-        arbiter.send_signal(signal.SIGCONT)
+        self.running[name].send_signal(signal.SIGCONT)
+
+    def read_meta_group(self):
+        """The meta leader's report. West names the leader, because a server that was removed or cut off knows none."""
+        def read():
+            self.pause(0)
+            server = next(name for name in self.regions["west"] if name in self.running)
+            leader = self.monitor(server, "jsz").get("meta_cluster", {}).get("leader")
+            group = self.monitor(leader, "jsz").get("meta_cluster", {}) if leader in self.running else {}
+            return group.get("replicas") and group.get("leader") == leader and group
+        return retry("the meta leader's report", read)
+
+    def list_removed(self):
+        group = self.read_meta_group()
+        members = {peer_id(group["leader"]), *(peer["peer"] for peer in group["replicas"])}
+        return [name for name in self.ports if peer_id(name) not in members]
+
+    def change_meta_leader(self):
+        def has_changed():
+            system.request("$JS.API.META.LEADER.STEPDOWN", {})
+            self.pause(1)
+            return self.read_meta_group()["leader"] != old
+
+        old = self.read_meta_group()["leader"]
+        with self.client("SYS", "west") as system:
+            retry("another meta leader", has_changed)
+        self.note(f"{self.read_meta_group()['leader']} has replaced {old} as the meta leader")
+
+    def list_tail_servers(self):
+        """Those that have a tail mirror."""
+        return {self.info(name)["cluster"]["leader"] for name in self.names() if name.startswith(TAIL)}
 
     def list_watchers(self):
         return list(self.supervisor.watchers.values())
@@ -364,13 +409,21 @@ class GatewaySite(SuperClusterSite):
         for name in set(self.regions["east"]) & set(self.running):
             self.power_off(name)
 
-    def return_primary(self):
-        """Without gates, the operator removes the meta state first, as `plan return` prescribes for streams with one replica."""
+    def return_primary(self, before_removed=None):
+        """Without gates, the operator removes the meta state first, as `plan return` prescribes for streams with one replica.
+
+        With before_removed, the server that was removed from the meta group starts last, after a call of that function.
+        """
         self.muted.clear()
         if names := [name for name in self.regions["east"] if name not in self.running]:
             if not self.has_gates:
                 self.forget_meta_state("east")
-            self.boot(*names)
+            last = self.list_removed() if before_removed else []
+            self.boot(*(name for name in names if name not in last))
+            if last:
+                self.note(f"east has started, except {', '.join(last)}")
+                before_removed()
+                self.boot(*last)
             self.note("east has started")
             self.start_applications("east")
 

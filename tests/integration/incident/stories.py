@@ -2,6 +2,7 @@
 import dataclasses
 import functools
 import json
+import os
 import random
 import re
 import sys
@@ -9,9 +10,10 @@ import time
 
 from audit import LAGGING, Books, Evidence, Isolation, Outage, audit, summarize
 from day import Day
-from faults import IN_COPY, PARTIAL_FAULTS, RUN_FAULTS, change_configs_unobserved
+from faults import EXTRA_SERVER, IN_COPY, PARTIAL_FAULTS, RUN_FAULTS, change_configs_unobserved
 from isolation import BOTH_WAYS, INSIDE
-from on_call import FAILED_OVER, HOME, SWITCHED
+from on_call import DONE, FAILED_OVER, HOME, SWITCHED
+from pod_starts import find_longest, list_waits
 from responder import Responder, Trap
 from servers import server_version
 from starvation import Starvation
@@ -19,10 +21,14 @@ from tenants import Tenants
 from workload import list_ids
 
 PATIENCE_S = 75  # a client that lost its pull request or its watcher's consumer notices after some missed heartbeats
+MORE_PODS = 2  # during a long outage, so that some pod starts about once a second
+REASSIGN_S = 20  # for a meta leader to see that servers are back, or for a new one to move streams away from a removed server
 
 
 class Story:
     """Plays an incident on a site, and collects the evidence."""
+
+    deferred_while_away = ()  # the checks that wait for east's return
 
     def __init__(self, site, schedule):
         self.site, self.schedule, self.workload, self.outage, self.domain_moves = site, schedule, site.workload, None, []
@@ -34,6 +40,7 @@ class Story:
         self.starvation = site.starvation = Starvation(site, schedule.starve, schedule.seed,
                                                        lambda: [run.process for run in self.responder.runs])
         self.faults, self.old_configs = schedule.list_faults(), {}
+        self.dice = random.Random(f"isolation {schedule.seed}")
 
     def await_run(self, verb, moment, region):
         """Prepares what happens during the next runs of the verb."""
@@ -204,13 +211,25 @@ class Story:
         self.responder.follow(HOME, after=["the return"] * bool({"restart", "blip", "stall"} & set(self.day.events)))
         self.tenants.wait_until_mirrored("east")
         if self.schedule.topology == "gateways":
-            site.move_meta_leader(self.schedule.meta_leader)
+            site.move_meta_leader(self.schedule.meta_leader if self.schedule.meta_leader in site.regions else "west")
         site.wait_until_saved()
         if self.tenants.entries and self.schedule.topology == "domains":
             site.machine().farshore("check")  # the scheduled one, which verifies the link for the new subjects
         if self.schedule.large:
             site.wait_until_mirrored()
+        if self.schedule.removed_last and self.schedule.tail_mirrors and (bare := set(site.regions["east"]) - site.list_tail_servers()):
+            sys.exit(f"{', '.join(sorted(bare))} has no tail mirror, so the incident proves nothing about their removal")
+        self.check_extra_server()
         site.note("the applications work")
+
+    def check_extra_server(self):
+        """`check` must accept the quorum of a larger standby. Its other findings are only printed."""
+        if self.schedule.servers == EXTRA_SERVER:
+            checks = self.site.checks()
+            for row in (row for row in checks.values() if row["result"] not in ("GO", "NOT CHECKED")):
+                self.site.note(f"check: {row['result']} {row['id']}: {row['evidence']}")
+            if checks["quorum"]["result"] != "GO":
+                sys.exit(f"`check` does not accept the quorum: {checks['quorum']}")
 
     def reach_late(self):
         """The last seconds before the outage or the switchover. Starvation lasts a little beyond them."""
@@ -275,9 +294,50 @@ class Story:
             entry["was_known"] = f'"{entry["name"]}"' in json.dumps(self.site.stored_lines("streams"))
             self.responder.accepted.update((guard, entry["name"]) for guard in ("G4", "G60"))
 
+    def stay_away(self):
+        """A long outage, in which pods keep starting and no operator acts."""
+        site, seconds = self.site, self.schedule.outage_s
+        done_at = min((at for run in self.responder.runs if run.code == DONE and (at := os.path.getmtime(run.path)) > self.outage.at),
+                      default=self.outage.failed_over_at)
+        place = "west" if site.is_one_namespace else "front"
+        pods = [self.workload.spawn(place, "pod") for _ in range(MORE_PODS * self.schedule.pods)]
+        site.note(f"east stays away for {seconds:.0f} s")
+        until = time.time() + seconds
+        self.pause_until(until - seconds / 2)
+        stopped_at = started_at = done_at
+        if self.schedule.standby_restart:
+            with site.disturbed():
+                stopped_at = time.time()
+                site.reboot(self.dice.choice(site.regions["west"]))
+                started_at = time.time()
+            site.note(f"the server was down for {started_at - stopped_at:.1f} s")
+        self.pause_until(until)
+        now = time.time()
+        waits = list(list_waits(self.workload.events(), self.workload.names("pod-" + place), now))
+        site.note(f"the longest time in which a pod could not start, in the {now - done_at:.0f} s after DONE: "
+                  f"{find_longest(waits, (done_at, now)):.1f} s; "
+                  f"while all of west's servers were up: {find_longest(waits, (done_at, stopped_at), (started_at, now)):.1f} s")
+        for name in pods:
+            self.workload.kill(name)
+        self.check("after the long outage", "west", deferred=self.deferred_while_away)
+
+    def pause_until(self, until):
+        while time.time() < until:
+            self.site.pause(1)
+
+    def elect_without_removed(self):
+        self.pause_until(time.time() + REASSIGN_S)
+        self.site.change_meta_leader()
+        self.pause_until(time.time() + REASSIGN_S)
+
     def return_primary(self):
         self.responder.expects_harm |= not self.site.has_gates
-        self.site.return_primary()
+        if not self.schedule.removed_last:
+            self.site.return_primary()
+        elif self.site.list_removed():
+            self.site.return_primary(before_removed=self.elect_without_removed)
+        else:
+            sys.exit("the failover has removed no server from the meta group, so none can return last")
 
     def fail_back(self):
         with self.site.disturbed():
@@ -314,12 +374,16 @@ class Story:
         """Returns the last evidence."""
         if self.schedule.story == "outage":
             self.fail_over()
+            if self.schedule.outage_s:
+                self.stay_away()
             self.fail_back()
         else:
             self.switch_over_and_back()
         is_home = self.schedule.fails_back or self.schedule.story != "outage"
         evidence = self.check("at the end", "east" if is_home else "west", is_last=True)
         self.site.wait_until_mirrored()
+        if is_home:
+            self.check_extra_server()
         return evidence
 
     def check_all_fired(self):
@@ -339,9 +403,10 @@ class Story:
 class IsolationStory(Story):
     """East is cut off or frozen, and comes back by itself. The harness restarts none of its servers."""
 
+    deferred_while_away = ("bound", "lock")  # so that the loss is known too
+
     def __init__(self, site, schedule):
         super().__init__(site, schedule)
-        self.dice = random.Random(f"isolation {schedule.seed}")
         self.responder.chores.append(lambda _responder, _step, line: self.restart_ended() or line)
 
     def restart_ended(self):
@@ -383,7 +448,7 @@ class IsolationStory(Story):
             site.freeze()
         self.responder.follow(FAILED_OVER, after=["the outage"])
         self.outage.failed_over_at = time.time()
-        evidence = self.check("after the failover", "west", deferred=("bound", "lock"))  # so that the loss is known too
+        evidence = self.check("after the failover", "west", deferred=self.deferred_while_away)
         if "outbound" in blocked and not any(Books(evidence, entry).lacked() for entry in site.streams):
             sys.exit("the mirrors lacked nothing, so the incident proves nothing")
         self.tenants.reach("away", "west")

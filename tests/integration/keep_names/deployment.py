@@ -94,8 +94,8 @@ class Deployment(Testbed):
     suffix = "_MIRROR"
 
     def __init__(self, farshore, servers=1, origins=None, has_tails=True, keeps_names=True, consumers=None, jetstream="", has_arbiter=True,
-                 limits=None):
-        regions = {"east": servers, "west": servers, **({"arbiter": 1} if has_arbiter else {})}
+                 limits=None, sizes=None):
+        regions = sizes or {"east": servers, "west": servers, **({"arbiter": 1} if has_arbiter else {})}
         super().__init__(regions, accounts={ACCOUNT: limits or {}}, jetstream=jetstream, farshore=farshore)
         if server_version() < (2, 10):  # if two requests make such a server load an account at once, its JSZ omits the account's streams
             for name in self.ports:

@@ -236,11 +236,11 @@ def unfinished(status):
     return {alarm["stream"] for alarm in status["stream_alarms"] if alarm["kind"] == "UNFINISHED"}
 
 
-def status_problems(status, goal):
+def status_problems(status, goal, standing_warning=None):
     found = [f"status calls {name} UNFINISHED" for name in unfinished(status)]
     if status["next"]["step"] == "wait" or "--resume" in (status["next"].get("command") or ""):
         found.append("NEXT: " + status["next"]["text"])
-    if goal != FAILED_OVER and status["exit_code"] != 0:
+    if goal != FAILED_OVER and status["exit_code"] != 0 and (status["exit_code"], status["summary"]) != (1, standing_warning):
         found.append(f"status exits with {status['exit_code']}: {status['summary']}")
     return found
 

@@ -17,6 +17,7 @@
 // SIGUSR1 ends a service's writes, and starts its offline consumers. The folder of -switches may have these files:
 //
 //	calm    services write half as often, and pods pause between their lives
+//	idle    the same, but each such pause is ten times as long
 //	paused  nothing is written to streams with one replica
 //
 // A large stream or bucket has ballast: messages on the subjects PREFIX.ballast.N, which no consumer or watcher gets.
@@ -155,11 +156,17 @@ func isOn(name string) bool {
 	return *switches != "" && err == nil
 }
 
-// rest waits for up to the given time, while the workload is calm. It returns false if the context ended first.
+// rest waits for up to the given time, while the workload is calm or idle. It returns false if the context ended first.
 func rest(ctx context.Context, lowMs, highMs int) bool {
-	for left := pick(lowMs, highMs); left > 0; left -= 200 {
-		if !isOn("calm") || !pause(ctx, 200, 200) {
+	for left := pick(lowMs, highMs); left > 0; {
+		isIdle := isOn("idle")
+		if !isIdle && !isOn("calm") || !pause(ctx, 200, 200) {
 			break
+		}
+		if isIdle {
+			left -= 20
+		} else {
+			left -= 200
 		}
 	}
 	return ctx.Err() == nil
@@ -525,12 +532,13 @@ func runPod() {
 			if !pause(life, 0, 500) {
 				return
 			}
+			began := seconds(time.Now())
 			if err := retry(life, c.declare); err != nil {
-				record("undeclared", c.Name, fields{"error": err.Error()})
+				record("undeclared", c.Name, fields{"began": began, "error": err.Error()})
 				hasFailed.Store(true)
 				return
 			}
-			record("declared", c.Name, fields{})
+			record("declared", c.Name, fields{"began": began})
 			if !c.IsLock && c.Objects == nil {
 				_ = c.write(life, fmt.Sprint(*name, "-", n), 0) // it fails only when the pod ends
 			}
