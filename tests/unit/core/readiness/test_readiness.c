@@ -148,7 +148,7 @@ static void one_more_server_is_offered_only_to_two_equal_regions(void **state)
     world.is_removed[5] = true;
     world_seconds(&world, 8);
     expect_text("quorum", READY_WARN, "losing rg1 would break the quorum");
-    assert_null(strstr(judge("quorum")->remedy.text, "--extra-server"));
+    assert_null(strstr(judge("quorum")->remedy.text, "or add one JetStream server"));
     ready_world_end();
 }
 
