@@ -10,7 +10,7 @@ import time
 
 from audit import LAGGING, Books, Evidence, Isolation, Outage, audit, summarize
 from day import Day
-from faults import EXTRA_SERVER, IN_COPY, PARTIAL_FAULTS, RUN_FAULTS, change_configs_unobserved
+from faults import EXTRA_SERVER, IN_COPY, PARTIAL_FAULTS, RUN_FAULTS, TWO_REGIONS, change_configs_unobserved
 from isolation import BOTH_WAYS, INSIDE
 from on_call import DONE, FAILED_OVER, HOME, SWITCHED
 from pod_starts import find_longest, list_waits
@@ -294,6 +294,18 @@ class Story:
             entry["was_known"] = f'"{entry["name"]}"' in json.dumps(self.site.stored_lines("streams"))
             self.responder.accepted.update((guard, entry["name"]) for guard in ("G4", "G60"))
 
+    def check_lasting_quorum(self):
+        """A short outage would hide that the quorum ends with the rescue. Some stories keep a failover from removing a server."""
+        schedule = self.schedule
+        if schedule.servers != TWO_REGIONS:
+            return
+        is_excused = (schedule.list_faults() or schedule.starve != "no" or schedule.dead_observer or not schedule.watchers
+                      or self.tenants.entries)
+        if removed := self.site.list_removed():
+            self.site.note(f"the meta group is without {', '.join(removed)}")
+        if len(removed) > 1 or not (removed or is_excused):
+            sys.exit(f"the failover should have removed one server from the meta group, and has removed {removed}")
+
     def stay_away(self):
         """A long outage, in which pods keep starting and no operator acts."""
         site, seconds = self.site, self.schedule.outage_s
@@ -374,6 +386,7 @@ class Story:
         """Returns the last evidence."""
         if self.schedule.story == "outage":
             self.fail_over()
+            self.check_lasting_quorum()
             if self.schedule.outage_s:
                 self.stay_away()
             self.fail_back()
