@@ -472,10 +472,10 @@ static enum fs_status send_batch(struct sender *sender, struct err *err)
         }
     }
     /* Those in flight are stored although a later one was refused, and must not be saved too. */
-    for (bool is_heard = status == ST_REFUSED && sender->has_acks; is_heard && sender->out > 0;) {
+    for (bool has_reply = status == ST_REFUSED && sender->has_acks; has_reply && sender->out > 0;) {
         size_t before = sender->out;
         bool is_lasting = sender->copying->is_refused_by_config;
-        is_heard = take_answer(sender, NULL) == ST_OK || sender->out < before;
+        has_reply = take_answer(sender, NULL) == ST_OK || sender->out < before;
         sender->copying->is_refused_by_config = is_lasting;
     }
     bool is_end = status == ST_END;
