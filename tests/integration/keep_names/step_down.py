@@ -12,6 +12,8 @@ from checks import check, retry
 from on_call import DONE, OWN_STREAMS, STOPPED, STREAMS, Incident
 from servers import server_version
 
+ORIGINS = {name: STREAMS[name] for name in ("ORDERS", "JOBS")}
+
 
 def claims_to_lead(site):
     return any(site.monitor(name, "jsz")["meta_cluster"].get("leader") == name for name in site.regions["west"])
@@ -88,5 +90,5 @@ if __name__ == "__main__":
         sys.exit(77)
     for part in parts.select(PARTS):
         test, options = PARTS[part]
-        with Incident(*sys.argv[1:], origins={name: STREAMS[name] for name in ("ORDERS", "JOBS")}, has_arbiter=False, **options) as incident:
+        with Incident(*sys.argv[1:], origins=ORIGINS, has_arbiter=False, **options) as incident:
             test(incident)

@@ -23,6 +23,27 @@ static void the_first_sign_of_life_is_the_alarm(void **state)
     assert_string_equal(step().region, "rg1");
 }
 
+static void a_failover_is_remembered_for_three_days(void **state)
+{
+    struct moved_server_view server;
+    (void)state;
+    lose_rg1();
+    promote();
+    for (int hour = 0; hour < 72; hour++) {
+        world_pass(&world, 60 * NS_PER_MINUTE);
+        world_seconds(&world, 30);
+    }
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_DOWN);
+    assert_int_equal(moved().state, MOVED_AWAY);
+    return_rg1();
+    assert_true(world_has_change(&world, "rg1 is back after a failover"));
+    world_second(&world);
+    list_all(PARKED, OWN, NULL);
+    assert_int_equal(moved().state, MOVED_SPLIT);
+    view_moved_server(world.model, 1, &server);
+    assert_int_equal(server.split, 1);
+}
+
 static void each_server_speaks_for_itself(void **state)
 {
     struct moved_server_view server;
@@ -285,6 +306,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, moved_begin, moved_over)
     const struct CMUnitTest tests[] = {
         TEST(the_first_sign_of_life_is_the_alarm),
+        TEST(a_failover_is_remembered_for_three_days),
         TEST(each_server_speaks_for_itself),
         TEST(what_it_said_before_its_death_is_no_word),
         TEST(fenced_and_not_promoted_it_is_to_be_unfenced),
