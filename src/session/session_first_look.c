@@ -49,11 +49,20 @@ static bool awaits_streams(const struct model *model)
     return false;
 }
 
+/* Without a meta leader, it takes three polls to tell that the quorum is lost. */
+static bool awaits_quorum(const struct model *model)
+{
+    struct meta_view meta;
+    view_meta(model, &meta);
+    return meta.has_quorum == TRI_UNKNOWN && meta.size.trust != TRUST_UNKNOWN;
+}
+
 static bool awaits_feeds(const struct first_look *look)
 {
     return !look->options.is_fixed && look->options.use == AGREE_FOR_STATUS &&
            (session_needs_time(look->options.session) ||
-            awaits_streams(session_model(look->options.session))) &&
+            awaits_streams(session_model(look->options.session)) ||
+            awaits_quorum(session_model(look->options.session))) &&
            clock_mono_ns() - look->begun_ns < EXTENDED_NS;
 }
 

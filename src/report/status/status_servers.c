@@ -2,7 +2,6 @@
  * status_servers.c - servers, the links between regions, and the meta group, in `status`.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -364,18 +363,6 @@ static bool has_jetstream(const struct model *model)
     return false;
 }
 
-/* The dead region is critical too and comes first, but must not hide the countdown. */
-static void raise_rescue_alarm(const struct rescue_view *rescue, struct judgement *out)
-{
-    char end[RESCUE_TIME_BYTES];
-    size_t length = strlen(out->why);
-    (void)rescue_print_end(end, rescue);
-    if (out->code == STATUS_CRITICAL) {
-        snprintf(out->why + length, sizeof(out->why) - length, "; JetStream quorum ends %s", end);
-    }
-    status_raise(out, STATUS_CRITICAL, "JetStream quorum ends", end);
-}
-
 static bool shares_quorum(const struct model *model)
 {
     return view_has_system_account(model) && view_topology(model) != TOPOLOGY_SINGLE_CLUSTER &&
@@ -392,7 +379,8 @@ static void evaluate_meta(const struct model *model, struct judgement *out)
     if (meta.has_quorum == TRI_NO) {
         status_raise(out, STATUS_CRITICAL, "JetStream quorum lost", "");
     } else if (rescue.is_alarm) {
-        raise_rescue_alarm(&rescue, out);
+        char end[RESCUE_TIME_BYTES];
+        status_raise(out, STATUS_CRITICAL, "JetStream quorum ends", rescue_print_end(end, &rescue));
     } else if (meta.has_quorum == TRI_UNKNOWN && has_jetstream(model) && !meta.is_absent) {
         status_raise(out, STATUS_UNKNOWN, "JetStream quorum unknown", "");
     }
