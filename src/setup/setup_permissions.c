@@ -32,7 +32,7 @@
 #define VIEWING                                                                                    \
     SYS_PING "\n" ENDPOINT("ACCOUNTZ") ENDPOINT("CONNZ") SHARE_CONNZ_SUBJECT "\n"                  \
     ENDPOINT("GATEWAYZ") ENDPOINT("JSZ") ENDPOINT("LEAFZ") ENDPOINT("ROUTEZ") ENDPOINT("STATSZ")   \
-    ENDPOINT("SUBSZ") ENDPOINT("VARZ")
+    ENDPOINT("RAFTZ") ENDPOINT("SUBSZ") ENDPOINT("VARZ")
 #define GATING SYS_SERVER_REQUEST "*.JSZ\n" SYS_SERVER_REQUEST "*.HEALTHZ\n"
 #define EVENTS                                                                                     \
     SYS_SERVER_EVENT "*.STATSZ\n" SYS_SERVER_EVENT "*.SHUTDOWN\n" SYS_SERVER_EVENT "*.LAMEDUCK\n"  \

@@ -1,5 +1,5 @@
 /*
- * fuzz_feeds_peers.c - LEAFZ and ROUTEZ replies.
+ * fuzz_feeds_peers.c - LEAFZ, ROUTEZ and RAFTZ replies.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -12,5 +12,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     fuzz_reply(data, size, ASK_LEAF_NODES);
     fuzz_reply(data, size, ASK_ROUTES);
+    fuzz_reply(data, size, ASK_META_LOG);
     return 0;
 }

@@ -71,6 +71,7 @@
     EVENT(EVT_WATCHER_POLL, watcher_poll, watchers)    /* a poll of the watchers has ended */   \
     EVENT(EVT_META_PEER, meta_peer, meta)              /* a peer, as the meta leader sees it */ \
     EVENT(EVT_META, meta, meta)                        /* a server's view; follows its peers */ \
+    EVENT(EVT_META_LOG, meta_log, meta)                /* whether its meta log is empty */      \
     EVENT(EVT_STREAM, stream, streams)                 /* one replica's state of a stream */    \
     EVENT(EVT_MIRROR, mirror, streams)                 /* a mirror's view of its origin */      \
     EVENT(EVT_STREAM_CONFIG, stream_config, streams)   /* one server's config of a stream */    \

@@ -126,9 +126,14 @@ struct evt_meta {
     int64_t size;          /* cluster_size: all peers, dead ones too */
     int64_t quorum_needed; /* reported by servers >= 2.15; else 0 */
     int64_t pending;
-    int64_t peers;      /* EVT_META_PEERs before this; from a leader, or a server that knows none */
-    bool is_rescued;    /* a rescue has lowered this server's quorum_needed */
-    bool has_empty_log; /* it has started without a meta state, and no leader has sent it one */
+    int64_t peers;   /* EVT_META_PEERs before this; from a leader, or a server that knows none */
+    bool is_rescued; /* a rescue has lowered this server's quorum_needed */
+};
+
+/* From RAFTZ, which is requested only while servers know no meta leader. */
+struct evt_meta_log {
+    const char *server;
+    bool is_empty; /* it has started without a meta log, and no leader has sent it one */
 };
 
 #endif

@@ -52,8 +52,6 @@ struct jsz_meta {
     char leader[JSZ_NAME_BYTES];
     int64_t size, quorum_needed, pending;
     bool is_rescued;        /* a rescue has lowered quorum_needed */
-    int64_t log_entries;    /* in the meta log after its snapshot; -1 not reported */
-    int64_t log_bytes;      /* of the meta log */
     struct json_span peers; /* array, for jsz_read_peer() */
 };
 

@@ -34,6 +34,7 @@ enum ask_kind {
     ASK_PUSH,       /* unsolicited */
     ASK_LEAF_NODES, /* LEAFZ */
     ASK_ROUTES,     /* ROUTEZ */
+    ASK_META_LOG,   /* RAFTZ of the meta group */
     ASK_KINDS,
 };
 

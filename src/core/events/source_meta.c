@@ -195,7 +195,7 @@ static void apply_meta(struct model *model, const struct event *any)
     struct server_row *row = &model->servers[server];
     struct filling *filling = &model->meta.filling;
     note_rescue(model, row, event->is_rescued);
-    row->meta.has_empty_log = event->has_empty_log;
+    row->meta.has_empty_log = event->leader == NULL ? row->meta.has_empty_log : TRI_UNKNOWN;
     row->meta_mono_ns = model->mono_ns;
     model_set_text(model, &row->meta_leader, event->leader);
     struct claim *claim = find_claim(model, server);
@@ -206,12 +206,21 @@ static void apply_meta(struct model *model, const struct event *any)
         claim->server = ROW_NONE; /* it no longer claims to lead */
     }
     if (filling->server == server) { /* a follower's peers */
-        if (!event->is_leader && !event->has_empty_log && event->peers == filling->peer_count) {
+        if (!event->is_leader && row->meta.has_empty_log == TRI_NO &&
+            event->peers == filling->peer_count) {
             note_members(model, server, filling->peers, filling->peer_count, event);
         }
         filling->server = ROW_NONE;
     }
     judge_meta(model);
+}
+
+static void apply_meta_log(struct model *model, const struct event *any)
+{
+    uint32_t server = model_find_server(model, any->u.meta_log.server);
+    if (server != ROW_NONE && model->servers[server].meta_leader == NULL) {
+        model->servers[server].meta.has_empty_log = any->u.meta_log.is_empty ? TRI_YES : TRI_NO;
+    }
 }
 
 /* ---- event types ---- */
@@ -236,7 +245,11 @@ static const struct event_field meta_fields[] = {
     I64("pending", meta.pending, UNIT_COUNT),
     I64("peers", meta.peers, UNIT_COUNT),
     BOOL("is_rescued", meta.is_rescued),
-    BOOL("has_empty_log", meta.has_empty_log),
+};
+
+static const struct event_field meta_log_fields[] = {
+    KEY_TEXT("server", meta_log.server),
+    BOOL("is_empty", meta_log.is_empty),
 };
 
 static const struct event_info events[] = {
@@ -246,6 +259,12 @@ static const struct event_info events[] = {
      FIELDS(meta_peer_fields),
      .apply = apply_meta_peer},
     {.type = EVT_META, .name = "meta", BODY(meta), FIELDS(meta_fields), .apply = apply_meta},
+    {.type = EVT_META_LOG,
+     .name = "meta_log",
+     BODY(meta_log),
+     FIELDS(meta_log_fields),
+     .apply = apply_meta_log,
+     .is_apart = true},
 };
 
 /* ---- tables ---- */

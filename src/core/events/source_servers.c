@@ -71,6 +71,7 @@ static void apply_server(struct model *model, const struct event *any)
     }
     if (!text_equal(row->id, event->id)) {
         row->is_lameduck = false;
+        row->meta.has_empty_log = TRI_UNKNOWN;
         model_set_text(model, &row->id, event->id);
     }
     model_set_text(model, &row->version, event->version);
@@ -468,7 +469,8 @@ static const struct state_field server_columns[] = {
     COLUMN_ADDED("removed_in", removed_in, STATE_TEXT),
     COLUMN_OF("is_member", meta.is_member, STATE_WORD, .count = 1, .names = &names_tri,
               .is_added = true),
-    COLUMN_ADDED("has_empty_log", meta.has_empty_log, STATE_BOOL),
+    COLUMN_OF("has_empty_log", meta.has_empty_log, STATE_WORD, .count = 1, .names = &names_tri,
+              .is_added = true),
     COLUMN_ADDED("is_rescued", meta.is_rescued, STATE_BOOL),
     COLUMN_ADDED("is_rescue_timed", meta.is_rescue_timed, STATE_BOOL),
     COLUMN_ADDED("rescue_mono_ns", meta.rescue_mono_ns, STATE_TIME),

@@ -258,11 +258,6 @@ static void read_account(struct json_reader *in, void *target)
 
 static void read_meta(struct json_reader *in, void *target)
 {
-    static const struct json_field log_fields[] = {
-        {"pending_entries", JSON_AS_I64(struct jsz_meta, log_entries)},
-        {"pending_size", JSON_AS_I64(struct jsz_meta, log_bytes)},
-        {0},
-    };
     static const struct json_field fields[] = {
         {"leader", JSON_AS_NAME(struct jsz_meta, leader)},
         {"replicas", JSON_AS_SPAN(struct jsz_meta, peers)},
@@ -270,11 +265,10 @@ static void read_meta(struct json_reader *in, void *target)
         {"quorum_needed", JSON_AS_I64(struct jsz_meta, quorum_needed)},
         {"pending", JSON_AS_I64(struct jsz_meta, pending)},
         {"rescue", JSON_AS_BOOL(struct jsz_meta, is_rescued)},
-        {"snapshot", JSON_AS_OBJECT(log_fields)},
         {0},
     };
     struct walk *walk = target;
-    walk->summary.meta = (struct jsz_meta){.log_entries = -1};
+    walk->summary.meta = (struct jsz_meta){0};
     walk->summary.has_meta = json_read_object(in, fields, &walk->summary.meta);
     if (walk->summary.has_meta && walk->visitor->on_meta != NULL) {
         walk->visitor->on_meta(walk->visitor->context, &walk->summary.meta);

@@ -35,6 +35,7 @@ static const char *const ask_words[] = {
     [ASK_META] = "meta",         [ASK_STREAMS] = "streams",       [ASK_CONFIGS] = "configs",
     [ASK_GATEWAYS] = "gateways", [ASK_STATS] = "stats",           [ASK_VARS] = "vars",
     [ASK_PUSH] = "push",         [ASK_LEAF_NODES] = "leaf_nodes", [ASK_ROUTES] = "routes",
+    [ASK_META_LOG] = "meta_log",
 };
 TABLE(names_ask_kind, ask_words);
 

@@ -560,7 +560,10 @@ static void check_domain_quorums(struct guard_ctx *ctx)
 static bool report_silent_member(struct guard_ctx *ctx, const struct meta_view *meta)
 {
     const struct model *model = ctx->model;
-    for (uint32_t i = 0; i < model->server_count && judge_answers(model, ctx->to); i++) {
+    if (meta->has_quorum != TRI_NO || !judge_answers(model, ctx->to)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
         if (row->name == NULL || row->region != ctx->to || !row->has_jetstream ||
             row->state == SERVER_UP || row->has_shut_down || judge_is_member(model, i) == TRI_NO ||

@@ -116,9 +116,7 @@ bool judge_has_only_empty_logs(const struct model *model, uint32_t region)
         if (row->name == NULL || row->region != region || !row->has_jetstream || !responds) {
             continue;
         }
-        /* A server that has just come back may have given its last report in an earlier life. */
-        if (!row->meta.has_empty_log ||
-            row->meta_mono_ns < row->since.mono_ns - model->interval_ns) {
+        if (row->meta.has_empty_log != TRI_YES) {
             return false;
         }
         is_any = true;
@@ -207,7 +205,7 @@ static struct peers_seen count_seen(const struct model *model, uint32_t domain)
                       is_out_of_sight(&model->regions[row->region]);
         seen.answering += is_there ? 1 : 0;
         seen.out_of_sight += may_be ? 1 : 0;
-        seen.empty += is_there && row->meta.has_empty_log ? 1 : 0;
+        seen.empty += is_there && row->meta.has_empty_log == TRI_YES ? 1 : 0;
         seen.is_rescued = seen.is_rescued || (is_there && row->meta.is_rescued);
     }
     return seen;
@@ -459,6 +457,9 @@ void judge_meta_size(struct model *model, uint32_t server, const struct evt_meta
 {
     int64_t quorum = event->quorum_needed > 0 ? event->quorum_needed : event->size / 2 + 1;
     uint32_t first = wiring_first_region(model, model->servers[server].domain);
+    /* A server whose log was set aside still lists the peers that it had before. */
+    bool may_be_old = event->leader == NULL && event->peers > 0 &&
+                      model->servers[server].meta.has_empty_log != TRI_NO;
     if (event->size <= 0) {
         return;
     }
@@ -467,9 +468,10 @@ void judge_meta_size(struct model *model, uint32_t server, const struct evt_meta
         if (meta->size == 0) {
             *meta = (struct domain_meta){event->size, quorum, model->mono_ns, TRI_UNKNOWN};
         }
-    } else if (model->meta.size == 0 || (model->meta.is_size_guessed && !event->has_empty_log)) {
-        model->meta.is_size_guessed = event->has_empty_log;
-        model->meta.sized_mono_ns = model->mono_ns;
+    } else if (model->meta.size == 0 || (model->meta.is_size_guessed && !may_be_old)) {
+        model->meta.is_size_guessed = may_be_old;
+        model->meta.sized_mono_ns =
+            model->meta.size == 0 ? model->mono_ns : model->meta.sized_mono_ns;
         model->meta.size = event->size;
         model->meta.quorum = quorum;
     }

@@ -56,7 +56,7 @@ struct moved_words {
 /* A server's part in the meta group. */
 struct server_meta {
     enum tri is_member;     /* see judge_is_member() */
-    bool has_empty_log;     /* as in evt_meta */
+    enum tri has_empty_log; /* see evt_meta_log; unknown while it knows a leader */
     bool is_rescued;        /* as in evt_meta */
     bool is_rescue_timed;   /* the report before rescue_mono_ns was recent, and had no rescue */
     int64_t rescue_mono_ns; /* the first report of the present rescue */
@@ -171,7 +171,7 @@ struct meta_state {
     int64_t sized_mono_ns;       /* when a size was first reported */
     int64_t judged_mono_ns;
     bool is_alive_counted; /* alive is our own count, not a confirmed leader's */
-    bool is_size_guessed;  /* only a server with an empty log has reported it */
+    bool is_size_guessed;  /* only servers whose log may be empty have reported it */
     bool was_rescued;      /* a server has reported a rescue, so `quorum` may be a lowered one */
     enum tri survives[16]; /* by region, for change lines; see judge_meta.c */
 };

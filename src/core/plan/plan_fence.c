@@ -46,7 +46,8 @@ static struct peers count_peers(const struct plan_ctx *ctx)
         peers.elsewhere += row->region != ctx->from && !is_lost ? 1 : 0;
         peers.answering += row->region != ctx->from && row->state == SERVER_UP ? 1 : 0;
     }
-    peers.all = model->meta.size > 0 && !model->meta.is_size_guessed ? model->meta.size : peers.all;
+    bool is_size_known = model->meta.size > 0 && !model->meta.is_size_guessed;
+    peers.all = is_size_known || model->meta.size > peers.all ? model->meta.size : peers.all;
     return peers;
 }
 
@@ -482,5 +483,5 @@ const struct verb verb_rescue = {
     .help = "restore a lost meta quorum (nats-server 2.15 or later)",
     .form_help = "form: restore the meta quorum without a dead region",
     .button = "Rescue",
-    .undo = "not possible: the quorum no longer counts the lost servers",
+    .undo = "not needed: a rescue ends after 5 minutes",
 };

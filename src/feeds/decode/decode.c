@@ -197,6 +197,9 @@ static void read_body(struct decode *decode, struct json_reader *in, const char 
     case ASK_ROUTES:
         decode_peer_links(decode, in);
         break;
+    case ASK_META_LOG:
+        decode_raftz(decode, in);
+        break;
     case ASK_KINDS:
         break;
     }

@@ -53,10 +53,11 @@ struct decode_context {
 };
 
 struct decode_result {
-    bool has_server; /* an envelope whose server is known */
-    bool is_foreign; /* of another cluster, or unwanted; the sink got nothing */
-    bool is_broken;  /* not JSON, or truncated; the part before was reported */
-    bool is_error;   /* the server returned an error, reported as a note */
+    bool has_server;        /* an envelope whose server is known */
+    bool is_foreign;        /* of another cluster, or unwanted; the sink got nothing */
+    bool is_broken;         /* not JSON, or truncated; the part before was reported */
+    bool is_error;          /* the server returned an error, reported as a note */
+    bool lacks_meta_leader; /* of a JSZ reply, from nats-server 2.15 on */
     struct jsz_server server;
     int64_t streams;           /* the server's own count; -1 if not reported */
     int64_t consumers;         /* the same, of a JSZ reply */
@@ -96,6 +97,7 @@ struct decode {
 void decode_jsz(struct decode *decode, struct json_reader *in);
 void decode_gatewayz(struct decode *decode, struct json_reader *in);
 void decode_peer_links(struct decode *decode, struct json_reader *in); /* LEAFZ or ROUTEZ */
+void decode_raftz(struct decode *decode, struct json_reader *in);
 void decode_statsz(struct decode *decode, struct json_reader *in, const char *raw);
 void decode_varz(struct decode *decode, struct json_reader *in);
 

@@ -73,20 +73,11 @@ static int64_t put_peers(const struct jsz *jsz, struct json_span peers)
     return count < DECODE_PEERS ? count : DECODE_PEERS;
 }
 
-/*
- * JSZ omits the log's index, and a log that ends with a snapshot has no entries either. But a server
- * with a snapshot knows all its peers, whereas one that started empty knows only their number.
- */
-static bool has_empty_log(const struct jsz_meta *meta, int64_t peers)
-{
-    return meta->leader[0] == '\0' && meta->quorum_needed > 0 && meta->log_entries == 0 &&
-           meta->log_bytes == 0 && peers < meta->size;
-}
-
 static void on_meta(void *context, const struct jsz_meta *meta)
 {
     const struct jsz *jsz = context;
     bool is_leader = strcmp(meta->leader, jsz->server) == 0;
+    jsz->decode->result->lacks_meta_leader = meta->leader[0] == '\0' && meta->quorum_needed > 0;
     int64_t peers = is_leader || meta->leader[0] == '\0' ? put_peers(jsz, meta->peers) : 0;
     decode_put(jsz->decode, &(struct event){.type = EVT_META,
                                             .u.meta = {
@@ -99,7 +90,6 @@ static void on_meta(void *context, const struct jsz_meta *meta)
                                                 .pending = meta->pending,
                                                 .peers = peers,
                                                 .is_rescued = meta->is_rescued,
-                                                .has_empty_log = has_empty_log(meta, peers),
                                             }});
 }
 

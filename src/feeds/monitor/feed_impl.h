@@ -256,6 +256,10 @@ void feed_route_changed(struct nats_feed *feed);
 
 /* How to query the region has just become known: do not wait for the next tick. */
 void feed_poll_now(struct feed_region *region);
+/* After a server of the region has reported no meta leader. Sends at most once in an interval. */
+void feed_poll_meta_logs(struct feed_region *region);
+/* True if the denied subject is that request's. */
+bool feed_meta_logs_note_denial(struct feed_region *connection, const char *subject);
 
 /* feed_consumers.c: loop thread */
 

@@ -41,6 +41,7 @@ struct reply_summary {
     bool is_empty;   /* no responders */
     bool has_server; /* a server wrote it */
     bool counts;     /* a server of the region that was queried */
+    bool lacks_meta_leader;
     int64_t net_ns;
     struct feed_sizes sizes;
 };
@@ -94,6 +95,7 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
         .is_empty = message->length == 0,
         .has_server = result.has_server,
         .counts = result.has_server && !result.is_foreign && !request.is_to_all,
+        .lacks_meta_leader = result.lacks_meta_leader,
         .net_ns = own_ns > rtt_ns ? 0 : rtt_ns - own_ns,
         .sizes = {.streams = result.streams,
                   .consumers = result.consumers,
@@ -127,6 +129,9 @@ bool feed_on_result(void *context, const struct nats_result *result)
     if (summary->counts) {
         feed_note_reply(context, result, summary->net_ns, summary->sizes.streams);
         feed_consumers_note_reply(&feed->regions[request.region], &request, &summary->sizes);
+    }
+    if (summary->counts && summary->lacks_meta_leader && !feed->is_across_domains) {
+        feed_poll_meta_logs(&feed->regions[request.region]);
     }
     return summary->counts;
 }

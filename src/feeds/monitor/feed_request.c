@@ -45,6 +45,8 @@ static const char *endpoint(enum ask_kind kind)
         return "LEAFZ";
     case ASK_ROUTES:
         return "ROUTEZ";
+    case ASK_META_LOG:
+        return "RAFTZ";
     case ASK_PUSH:
     case ASK_KINDS:
         break;
@@ -81,6 +83,9 @@ static bool write_body(struct strbuf *body, struct feed_region *region,
     }
     if (request->kind == ASK_CONFIGS) {
         json_bool(&out, "config", true);
+    }
+    if (request->kind == ASK_META_LOG) {
+        json_text(&out, "group", "_meta_");
     }
     if (request->has_consumers) {
         json_bool(&out, "consumer", true);
@@ -144,7 +149,7 @@ static bool send_request(struct feed_region *region, int via, enum ask_kind kind
     const struct nats_outgoing message = {.subject = subject, .body = body.text};
     bool is_queued =
         is_written && nats_request_send(&route->link, &message, &options, NULL) == ST_OK;
-    if (is_queued && !request.is_to_all) {
+    if (is_queued && !request.is_to_all && kind != ASK_META_LOG) {
         const struct event event = {
             .type = EVT_ASK, .u.ask = {.region = region->name, .via = route->name, .kind = kind}};
         region->configs_ns = kind == ASK_CONFIGS ? now_ns : region->configs_ns;
@@ -396,6 +401,33 @@ void feed_route_changed(struct nats_feed *feed)
     feed_send_due(feed);
 }
 
+/* ---- meta logs ---- */
+
+/* An older view login may not send this request, so its silence says nothing about the region. */
+void feed_poll_meta_logs(struct feed_region *region)
+{
+    int64_t now_ns = clock_mono_ns();
+    if (region->via != FEED_NO_REGION && is_due(region, ASK_META_LOG, now_ns) &&
+        send_request(region, region->via, ASK_META_LOG, REASON_DUE, now_ns)) {
+        region->pace[ASK_META_LOG].next_ns = now_ns + region->feed->interval_ns;
+    }
+}
+
+bool feed_meta_logs_note_denial(struct feed_region *connection, const char *subject)
+{
+    struct nats_feed *feed = connection->feed;
+    if (strcmp(subject, SYS_PING_RAFTZ) != 0) {
+        return false;
+    }
+    for (int i = 0; i < atomic_load(&feed->region_count); i++) {
+        feed->regions[i].pace[ASK_META_LOG].next_ns = clock_mono_ns() + NS_PER_MINUTE;
+    }
+    feed_warn(
+        connection,
+        "empty meta logs are not detected: the view login may not publish to " SYS_PING_RAFTZ);
+    return true;
+}
+
 /* ---- windows and replies ---- */
 
 void feed_close_window(void *context, const struct nats_request *request)
@@ -408,7 +440,7 @@ void feed_close_window(void *context, const struct nats_request *request)
     if (tag.is_to_watchers) {
         feed_watchers_end_round(region, tag.clients_page, request->state == NATS_REQUEST_SENT);
     }
-    if (tag.is_connz || tag.is_to_watchers) {
+    if (tag.is_connz || tag.is_to_watchers || tag.kind == ASK_META_LOG) {
         return;
     }
     if (request->state == NATS_REQUEST_SENT) { /* silence means nothing if it was not sent */

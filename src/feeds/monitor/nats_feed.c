@@ -252,6 +252,7 @@ static void on_error(void *context, struct nats_link *link, const struct nats_er
     }
     bool is_of_clients = feed_clients_note_denial(region, error->denied_subject);
     if (feed_connections_note_denial(region, error->denied_subject) || is_of_clients ||
+        feed_meta_logs_note_denial(region, error->denied_subject) ||
         feed_edges_note_denial(region, error->denied_subject) ||
         feed_watchers_note_denial(region, error->denied_subject)) {
         return;

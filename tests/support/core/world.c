@@ -229,8 +229,7 @@ void world_meta(struct world *world, unsigned server)
                                      .leader = world->leader >= 0 ? names[world->leader] : NULL,
                                      .is_leader = is_leader,
                                      .size = world->servers,
-                                     .is_rescued = world->is_rescued && server >= 3,
-                                     .has_empty_log = world->has_empty_log[server]};
+                                     .is_rescued = world->is_rescued && server >= 3};
     event.u.meta.quorum_needed = event.u.meta.is_rescued ? 3 : 0;
     bool lists_peers = is_leader || (world->followers_list_peers && world->leader < 0);
     for (unsigned i = 0; lists_peers && i < world->servers; i++) {
@@ -249,6 +248,11 @@ void world_meta(struct world *world, unsigned server)
     event.u.meta.size = lists_peers ? event.u.meta.peers + (is_leader ? 1 : 0) : event.u.meta.size;
     event.u.meta.size += world->unnamed;
     world_post(world, &event);
+    if (world->leader < 0 && (world->followers_list_peers || world->has_empty_log[server])) {
+        world_post(world,
+                   &(struct event){.type = EVT_META_LOG,
+                                   .u.meta_log = {names[server], world->has_empty_log[server]}});
+    }
 }
 
 void world_round(struct world *world)

@@ -43,7 +43,7 @@ static void followers_name_the_members_before_any_leader_has(void **state)
     world_seconds(&world, 2);
     assert_int_equal(is_member("rg1-n3"), TRI_UNKNOWN);
     world.followers_list_peers = true;
-    world_second(&world);
+    world_seconds(&world, 2);
     assert_int_equal(is_member("rg1-n3"), TRI_NO);
     assert_int_equal(is_member("rg2-n3"), TRI_YES);
 }

@@ -92,16 +92,15 @@ static void a_leader_names_its_region_and_its_replicas(void **state)
 
 static void a_server_without_a_leader_reports_its_rescue_and_an_empty_log(void **state)
 {
-#define META(more, entries)                                                                        \
-    REPLY("{\"meta_cluster\":{\"cluster_size\":2,\"quorum_needed\":2," more                        \
-          "\"snapshot\":{\"pending_entries\":" entries ",\"pending_size\":0}}}")
-#define BOTH "\"replicas\":[{\"name\":\"n1\"},{\"name\":\"n2\"}],"
+    static const char meta[] = REPLY(
+        "{\"meta_cluster\":{\"cluster_size\":2,\"rescue\":true,\"replicas\":[{\"name\":\"n2\"}]}}");
+#define RAFTZ(members) REPLY("{\"SYS\":{\"_meta_\":{" members "}}}")
     (void)state;
-    assert_true(decodes_to(ASK_META, META("\"rescue\":true,", "1"), "\"is_rescued\":true"));
-    assert_true(decodes_to(ASK_META, META("", "0"), "\"has_empty_log\":true"));
-    assert_false(decodes_to(ASK_META, META("", "1"), "\"has_empty_log\":true"));
-    assert_false(decodes_to(ASK_META, META(BOTH, "0"), "\"has_empty_log\":true"));
-    assert_true(decodes_to(ASK_META, META(BOTH, "0"), "\"peer\":\"n2\""));
+    assert_true(decodes_to(ASK_META, meta, "\"is_rescued\":true"));
+    assert_true(decodes_to(ASK_META, meta, "\"peer\":\"n2\""));
+    assert_true(decodes_to(ASK_META_LOG, RAFTZ("\"pindex\":0"), "\"is_empty\":true"));
+    assert_true(decodes_to(ASK_META_LOG, RAFTZ("\"pindex\":43"), "\"is_empty\":false"));
+    assert_false(decodes_to(ASK_META_LOG, RAFTZ("\"size\":6"), "is_empty"));
 }
 
 static void only_an_outbound_gateway_with_tls_reports_its_version(void **state)
