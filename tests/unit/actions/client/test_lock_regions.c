@@ -1,5 +1,6 @@
 /*
- * test_lock_regions.c - a new lock stream that has found an old holder's value on its servers' disks.
+ * test_lock_regions.c - a new lock stream that has found an old holder's value on its servers' disks,
+ *                       and a meta leader that steps down while the lock is taken.
  *
  * The linker gives us each region's lock and the clock (CMakeLists.txt).
  */
@@ -15,6 +16,8 @@
 #define EAST "FARSHORE_LOCK_east"
 
 static int64_t now_ns, free_at_ns;
+static bool is_east_silent, lacks_leader;
+static unsigned lists;
 static const struct lock_streams west = {
     .count = 1, .names = {"FARSHORE_LOCK_west"}, .is_listed = true};
 
@@ -49,7 +52,8 @@ enum lock_layout __wrap_lock_list(struct api *api, const char *region, struct lo
     (void)api, (void)region;
     *out =
         (struct lock_streams){.count = 2, .names = {EAST, "FARSHORE_LOCK_west"}, .is_listed = true};
-    return LAYOUT_REGIONS;
+    lists++;
+    return lacks_leader ? LAYOUT_UNKNOWN : LAYOUT_REGIONS;
 }
 
 const char *__wrap_lock_region_of(struct api *api, const char *stream)
@@ -61,6 +65,9 @@ const char *__wrap_lock_region_of(struct api *api, const char *stream)
 enum fs_status __wrap_lock_watch(struct lock *lock, struct lock_view *view, struct err *err)
 {
     (void)view, (void)err;
+    if (is_east_silent && strcmp(lock->key.stream, EAST) == 0) {
+        return ST_TIMEOUT;
+    }
     return strcmp(lock->key.stream, EAST) == 0 && now_ns < free_at_ns ? ST_AGAIN : ST_OK;
 }
 
@@ -73,8 +80,8 @@ enum fs_status __wrap_lock_acquire(struct lock *lock, const struct permit *permi
 
 enum fs_status __wrap_lock_put(struct lock *lock, bool is_held, struct err *err)
 {
-    (void)lock, (void)is_held, (void)err;
-    return ST_OK;
+    (void)is_held, (void)err;
+    return is_east_silent && strcmp(lock->key.stream, EAST) == 0 ? ST_TIMEOUT : ST_OK;
 }
 
 void __wrap_lock_remember(struct api *api, const struct lock_streams *streams)
@@ -119,6 +126,54 @@ static void an_old_value_is_awaited_but_not_for_ever(void **state)
     assert_int_equal(adopt(10 * LOCK_SILENCE_NS), ST_TIMEOUT);
 }
 
+/* Takes the lock with a list from a leader that has stepped down since. */
+static struct lock *take_after_step_down(bool awaits_rescue)
+{
+    const struct lock_options options = {.region = "west",
+                                         .operator_ = "ana",
+                                         .host = "h",
+                                         .run = "r",
+                                         .works_without_meta = true,
+                                         .awaits_rescue = awaits_rescue};
+    const struct lock_streams both = {
+        .count = 2, .names = {EAST, "FARSHORE_LOCK_west"}, .is_listed = true};
+    struct lock *whole = lock_create(&options);
+    free_at_ns = 0;
+    lists = 0;
+    lacks_leader = true;
+    assert_int_equal(lock_regions_take(whole, &options, &both, NULL), ST_OK);
+    return whole;
+}
+
+static int restore_servers(void **state)
+{
+    (void)state;
+    is_east_silent = lacks_leader = false;
+    return 0;
+}
+
+static void a_stream_that_was_always_silent_needs_no_leader(void **state)
+{
+    (void)state;
+    is_east_silent = true;
+    lock_leave(take_after_step_down(false));
+    struct lock *whole = take_after_step_down(true);
+    assert_int_equal(lists, 0);
+    lock_note_rescue(whole);
+    assert_int_equal(lock_regions_put(whole, true, NULL), ST_OK);
+    assert_int_equal(lists, 1);
+    lock_leave(whole);
+}
+
+static void a_held_stream_that_goes_silent_needs_a_leader(void **state)
+{
+    (void)state;
+    struct lock *whole = take_after_step_down(false);
+    is_east_silent = true;
+    assert_int_equal(lock_regions_put(whole, true, NULL), ST_TIMEOUT);
+    lock_leave(whole);
+}
+
 struct extension {
     struct lock *lock;
     enum fs_status status;
@@ -152,6 +207,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_old_value_is_awaited_but_not_for_ever),
+        cmocka_unit_test_teardown(a_stream_that_was_always_silent_needs_no_leader, restore_servers),
+        cmocka_unit_test_teardown(a_held_stream_that_goes_silent_needs_a_leader, restore_servers),
         cmocka_unit_test(only_the_extension_passes_a_check_until_it_has_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
