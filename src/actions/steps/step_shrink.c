@@ -22,16 +22,26 @@
 
 /* ---- the record ---- */
 
-/* Read the config of the stream that has the record into reply. */
-static enum step_check query_record(struct step_ctx *ctx, struct api_reply *reply,
-                                    char record[REMOVED_RECORD_BYTES])
+static enum fs_status check_reply(const struct api_reply *reply, struct err *err)
 {
-    enum step_check checked = step_query_stream(ctx, REPLACED_STREAM, reply);
-    if (checked != STEP_CHECK_YES ||
-        !removed_server_find(json_get(json_span_buf(&reply->body), "config"), record)) {
+    return reply->outcome == OUTCOME_OK
+               ? ST_OK
+               : err_set(err, api_may_pass(reply) ? ST_TIMEOUT : ST_REFUSED,
+                         REPLACED_STREAM ": %.300s", reply->text);
+}
+
+/* Read the config of the stream that has the record into reply. The step itself is of the system account. */
+static enum fs_status query_record(struct step_ctx *ctx, struct api_reply *reply,
+                                   char record[REMOVED_RECORD_BYTES], struct err *err)
+{
+    const struct api_request request = {.region = ctx->step->region,
+                                        .subject = JS_STREAM_INFO REPLACED_STREAM};
+    enum fs_status status = api_read(api_home(ctx->api), &request, reply, err);
+    status = status == ST_OK ? check_reply(reply, err) : status;
+    if (status != ST_OK || !removed_server_find(step_info_of(reply).config.raw, record)) {
         record[0] = '\0';
     }
-    return checked;
+    return status;
 }
 
 /* Store the record, or delete it if that is "". Returns ST_OK once the servers report the result. */
@@ -46,17 +56,17 @@ static enum fs_status store_record(struct step_ctx *ctx, const char *record, str
     const struct edit edits[] = {{"_nats.ver", NULL},
                                  {"_nats.level", NULL},
                                  {REMOVED_KEY, record[0] != '\0' ? value.text : NULL}};
-    enum fs_status status = step_require(ctx, query_record(ctx, &info, stored), err);
+    enum fs_status status = query_record(ctx, &info, stored, err);
     if (status == ST_OK && strcmp(stored, record) != 0) {
-        struct json_span config = json_get(json_span_buf(&info.body), "config");
+        struct json_span config = step_info_of(&info).config.raw;
         status = edit_metadata(config.text, config.length, edits, 3, &body, err);
+        const struct api_request request = {.region = ctx->step->region,
+                                            .subject = JS_STREAM_UPDATE REPLACED_STREAM,
+                                            .body = body.text};
         status = status == ST_OK
-                     ? step_change(ctx, JS_STREAM_UPDATE REPLACED_STREAM, body.text, &reply, err)
+                     ? api_change(api_home(ctx->api), &ctx->right, &request, &reply, err)
                      : status;
-        if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-            status = err_set(err, api_may_pass(&reply) ? ST_TIMEOUT : ST_REFUSED,
-                             "cannot update " REPLACED_STREAM ": %.300s", reply.text);
-        }
+        status = status == ST_OK ? check_reply(&reply, err) : status;
     }
     api_reply_end(&reply);
     api_reply_end(&info);
@@ -246,10 +256,11 @@ static enum step_check check_forgotten(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     char record[REMOVED_RECORD_BYTES];
-    enum step_check checked = query_record(ctx, &reply, record);
+    struct err err = {0};
+    enum fs_status status = query_record(ctx, &reply, record, &err);
     api_reply_end(&reply);
-    if (checked == STEP_CHECK_NO_RESPONSE) {
-        return checked;
+    if (status != ST_OK) {
+        return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
     }
     return record[0] == '\0' ? step_report(ctx, STEP_CHECK_YES, "no server is awaited any more")
                              : step_report(ctx, STEP_CHECK_NO, "a removed server is awaited");
@@ -259,7 +270,7 @@ static enum fs_status rejoin(struct step_ctx *ctx, struct api_reply *reply, stru
 {
     char record[REMOVED_RECORD_BYTES];
     struct removed_server removed;
-    enum fs_status status = step_require(ctx, query_record(ctx, reply, record), err);
+    enum fs_status status = query_record(ctx, reply, record, err);
     bool is_awaited = ctx->step->expect != NULL && removed_server_read(record, &removed);
     for (struct wait wait = step_wait(ctx, WAIT_READMITTED);
          is_awaited && !has_rejoined(ctx, &removed);) {
