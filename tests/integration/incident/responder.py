@@ -68,15 +68,19 @@ def restart_server(responder, step, line):
 
 
 def restart_outsider(responder, step, line):
-    """A 2.10 server can stay outside the meta group after its start. docs/reference/servers.md says to restart it."""
+    """A 2.10 server can stay outside the meta group after its start. docs/reference/servers.md says to restart it.
+
+    NEXT may offer the reconcile first, although the watcher of such a server cannot verify a run.
+    """
     site = responder.site
-    if has_start_race() and "do not respond to the meta leader" in step["text"] and time.monotonic() > responder.progressed + 20:
-        peers = site.monitor(site.find_leader(list(site.running)), "jsz")["meta_cluster"]["replicas"]
-        for name in {peer["name"] for peer in peers if not peer["current"]} & set(site.running):
-            site.note(f"{name} is not current in the meta group (a race in nats-server 2.10): restarting it")
-            site.bounce(name, 0)
-            responder.progressed = time.monotonic()
-    return line
+    if not has_start_race() or not ("do not respond to the meta leader" in step["text"] or step["step"] == "reconcile"):
+        return line
+    outsiders = {peer["name"] for peer in site.read_meta_group()["replicas"] if not peer["current"]} & set(site.running)
+    for name in outsiders if time.monotonic() > responder.progressed + 20 else ():
+        site.note(f"{name} is not current in the meta group (a race in nats-server 2.10): restarting it")
+        site.bounce(name, 0)
+        responder.progressed = time.monotonic()
+    return None if outsiders else line
 
 
 def leave_to_observer(responder, _step, line):
