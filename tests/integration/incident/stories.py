@@ -226,8 +226,9 @@ class Story:
         """`check` must accept the quorum of a larger standby. Its other findings are only printed."""
         if self.schedule.servers == EXTRA_SERVER:
             checks = self.site.checks()
-            for row in (row for row in checks.values() if row["result"] not in ("GO", "NOT CHECKED")):
-                self.site.note(f"check: {row['result']} {row['id']}: {row['evidence']}")
+            for row in (row for row in checks.values() if row["result"] != "GO"):
+                items = [item["evidence"] for item in row["items"] if item["result"] != "GO"]
+                self.site.note(f"check: {row['result']} {row['id']}: {'; '.join([row['evidence'], *items[:3]])}")
             if checks["quorum"]["result"] != "GO":
                 sys.exit(f"`check` does not accept the quorum: {checks['quorum']}")
 
