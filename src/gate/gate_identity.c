@@ -130,6 +130,11 @@ enum gate_identity gate_identify(const struct gate_store *live, const char *regi
     if (!is_listed && (was_proven || (!mirror->has_after_seq && !live->is_meta_unreadable))) {
         return GATE_IS_OTHER;
     }
+    /* Before 2.12, a failover to this region deletes its copy, and restores it as the successor. */
+    if (!is_listed && json_has(json_span_text(folder->config), "mirror") && found.newest != NULL &&
+        text_equal(found.newest->region, region)) {
+        return GATE_IS_OTHER;
+    }
     if (!found.is_dated) {
         return GATE_IS_UNKNOWN;
     }

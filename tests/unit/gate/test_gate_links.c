@@ -395,6 +395,24 @@ static void a_namesake_of_the_origin_is_released(void **state)
     check_removals(*state, rows, ARRAY_COUNT(rows));
 }
 
+/* With two regions, the standby's watchers have no proof during the outage. */
+static void the_copy_that_a_failover_restores_is_released(void **state)
+{
+    struct scene *scene = *state;
+    meta_state =
+        "[" ASSIGNED("ORDERS", MOVED, "east", "") "," MIRROR(LAST, TAIL_OF("tail", OLD, "41")) "]";
+    assert_int_equal(dir_remove_tree(scene->dir, LINKED ORDERS, NULL), ST_OK);
+    put(scene, ORDERS "/meta.inf",
+        "{\"Created\":\"" NEW "\",\"mirror\":{\"name\":\"ORDERS_MIRROR\"}}");
+    gate_links_update(&scene->links, ORDERS);
+    scene->links.is_proven = false;
+    erase(scene, ORDERS);
+    gate_links_update(&scene->links, ORDERS);
+    assert_int_equal(judge(scene, false), 1);
+    assert_int_equal(judge(scene, true), 0);
+    assert_string_equal(text_of(scene, KEPT "stream/msgs/2.blk"), "none");
+}
+
 static void a_folder_of_unknown_identity_is_kept_but_not_offered(void **state)
 {
     static const struct removal rows[] = {
@@ -632,6 +650,7 @@ int main(void)
         TEST(consumers_are_linked_only_without_a_proof),
         TEST(the_origin_that_a_failover_deleted_is_set_aside),
         TEST(a_namesake_of_the_origin_is_released),
+        TEST(the_copy_that_a_failover_restores_is_released),
         TEST(a_folder_of_unknown_identity_is_kept_but_not_offered),
         TEST(a_kept_folder_is_offered_once_a_tail_record_identifies_it),
         TEST(a_second_origin_gets_the_position_of_its_own_tail),
