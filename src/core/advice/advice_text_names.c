@@ -110,7 +110,13 @@ void step_text_failback(const struct step_region *region, struct step_view *out)
         SAY(out, "fail back to ", region->name, ", or demote it to standby: it has no mirror of ");
     }
     add_streams(out->text, region->displaced);
-    COST(out, "until then a failure of ", region->successor->name, " cannot be failed over");
+    if (region->awaited != NULL) {
+        COST(out, "the run first waits for ", region->awaited,
+             " to join the meta group; restart that server if it has run for 5 minutes without "
+             "joining");
+    } else {
+        COST(out, "until then a failure of ", region->successor->name, " cannot be failed over");
+    }
 }
 
 static void add_alarm(const struct situation *now, enum alarm_kind kind, struct step_view *out)

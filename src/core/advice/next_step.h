@@ -47,12 +47,14 @@ struct step_region {
     bool has_failed_over;                /* view_has_failed_over() */
     bool is_fenced;                      /* by a run, since it fell silent */
     bool is_gated;                       /* moved_is_gated() */
-    bool has_only_empty_logs;            /* judge_has_only_empty_logs() */
-    bool is_draining;                    /* its servers seem to be in lame duck mode */
-    bool has_origins;                    /* streams of it are mirrored elsewhere */
-    bool is_target;                      /* it has mirrors of another region's streams */
-    bool is_way_quiet;                   /* nothing comes over the gateways to the target */
-    const char *target;                  /* the region of its mirrors; NULL none */
+    const char
+        *awaited; /* its server that a failover removed, until that is a member again; or NULL */
+    bool has_only_empty_logs; /* judge_has_only_empty_logs() */
+    bool is_draining;         /* its servers seem to be in lame duck mode */
+    bool has_origins;         /* streams of it are mirrored elsewhere */
+    bool is_target;           /* it has mirrors of another region's streams */
+    bool is_way_quiet;        /* nothing comes over the gateways to the target */
+    const char *target;       /* the region of its mirrors; NULL none */
     enum verdict target_verdict;
     enum link_state target_link; /* the worse direction of the gateways between the two */
     struct fence_view fence;

@@ -122,14 +122,11 @@ static void put_ready(const struct return_view *view, struct strbuf *out)
             out, "install a gate on each server before it starts (`farshore setup gate`); or ",
             view->singles > 0 ? "move each server's meta group log aside, then start the servers"
                               : "start each server once alone, then all of them");
-    } else if (view->has_quorum == TRI_YES) {
+    } else {
         STRBUF_PUT(
             out,
             "start the servers, in any order: each has a gate. Stop frozen or cut-off ones that "
             "have no watcher");
-    } else {
-        STRBUF_PUT(out,
-                   "restore the meta quorum before you start the servers: their gates need it");
     }
 }
 
@@ -346,7 +343,7 @@ static void put_commands(const struct model *model, size_t region, bool has_gate
 
 bool return_has_commands(const struct return_view *view)
 {
-    bool needs_quorum = view->singles > 0 || view->has_gates;
+    bool needs_quorum = view->singles > 0 && !view->has_gates;
     return view->moment == RETURN_READY && !view->is_domain &&
            (!needs_quorum || view->has_quorum == TRI_YES);
 }

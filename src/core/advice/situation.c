@@ -916,6 +916,15 @@ static void read_quorum(const struct model *model, struct role_pair roles, struc
         roles.primary != ROW_NONE ? judge_survives(model, roles.primary) : TRI_UNKNOWN;
 }
 
+static const char *find_awaited(const struct model *model, uint32_t region)
+{
+    uint32_t server = server_find_removed(model);
+    return server != ROW_NONE && model->servers[server].region == region &&
+                   judge_is_member(model, server) == TRI_NO
+               ? model->servers[server].name
+               : NULL;
+}
+
 void situation_read(const struct model *model, struct situation *out)
 {
     memset(out, 0, sizeof(*out));
@@ -941,6 +950,7 @@ void situation_read(const struct model *model, struct situation *out)
 
         read_region(model, i, roles, &out->regions[i]);
         out->regions[i].is_gated = moved_is_gated(model, i);
+        out->regions[i].awaited = find_awaited(model, i);
         out->regions[i].has_only_empty_logs = judge_has_only_empty_logs(model, i);
         out->is_blind = out->is_blind || out->regions[i].verdict == VERDICT_BLIND;
     }

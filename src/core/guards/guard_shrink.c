@@ -36,8 +36,8 @@ static bool report_denied(struct guard_ctx *ctx)
         if (!plan->assumes_death) {
             guard_set_note(ctx);
         }
-        SET_REMEDY(ctx, "Allow the user to publish to that subject, and run `farshore plan ",
-                   "rescue` once the quorum has ended.");
+        SET_REMEDY(ctx, "Allow the user to publish to that subject, and then run `farshore plan ",
+                   "rescue`, which removes the server.");
         *guard_day(ctx) = (struct guard_day){
             .check = "logins",
             .remedy = "allow the user to publish to that subject; `farshore setup users` prints "
@@ -72,7 +72,7 @@ static void check_lasting(struct guard_ctx *ctx)
 {
     const struct plan_shrink *shrink = &ctx->plan->shrink;
     if (shrink->server == NULL && shrink->obstacle == NULL) {
-        NOT_APPLICABLE(ctx, "the plan has no rescue");
+        NOT_APPLICABLE(ctx, "the plan removes no server");
         return;
     }
     if (!shrink->is_planned) {

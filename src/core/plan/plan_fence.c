@@ -469,15 +469,24 @@ static void add_rescue_steps(struct plan_ctx *ctx)
     view_rescue(ctx->model, &rescue);
     if (!model_has_system_account(ctx->model)) {
         plan->lack = "a rescue needs the system account, and no_system_account is set";
-    } else if (rescue.is_active == TRI_YES) {
+        return;
+    }
+    plan_add_rescue(ctx);
+    /* A server is removed only after the fences, and only while its whole region is away. */
+    if (view_has_failed_over(ctx->model, ctx->from) && !judge_answers(ctx->model, ctx->from)) {
+        plan_add_shrink(ctx);
+    } else if (ctx->request->removed_server != NULL) {
+        plan->lack =
+            JOIN(plan, "--remove-server needs ", plan->from, " to be down and failed over");
+    }
+    if (rescue.is_active == TRI_YES && !plan->shrink.is_planned &&
+        ctx->request->removed_server == NULL) {
         plan->lack = "a rescue is active, and the servers refuse another until it has ended";
-    } else {
-        plan_add_rescue(ctx);
     }
 }
 
 const struct verb verb_rescue = {
-    .traits = VERB_NEEDS_DEATH | VERB_ONLY_RESCUES,
+    .traits = VERB_NEEDS_DEATH | VERB_ONLY_RESCUES | VERB_RESCUES_QUORUM,
     .select = select_for_rescue,
     .add_steps = add_rescue_steps,
     .help = "restore a lost meta quorum (nats-server 2.15 or later)",

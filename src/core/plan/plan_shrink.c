@@ -17,6 +17,7 @@
 #include "farshore/core/stream_info.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/view_moved.h"
 #include "plan_impl.h"
 #include "plan_index.h"
 
@@ -101,7 +102,7 @@ static bool is_member_in(const struct model *model, uint32_t server, uint32_t re
 {
     const struct server_row *row = &model->servers[server];
     return row->name != NULL && row->region == region && row->has_jetstream &&
-           judge_lists_peer(model, server) != TRI_NO;
+           judge_is_member(model, server) != TRI_NO;
 }
 
 /* The order of names decides a tie, so that every machine chooses the same server. */
@@ -141,9 +142,8 @@ static struct risk choose_server(struct plan_ctx *ctx)
 /* The roles follow the mirrors, so they no longer name the dead region once its mirrors are promoted. */
 static bool was_primary(const struct plan_ctx *ctx)
 {
-    const struct region_row *region = &ctx->model->regions[ctx->from];
-    return model_roles(ctx->model).primary == ctx->from || region->successors > 0 ||
-           region->displaced > 0;
+    return model_roles(ctx->model).primary == ctx->from ||
+           view_has_failed_over(ctx->model, ctx->from);
 }
 
 static const char *obstacle_of_shrink(struct plan_ctx *ctx, const struct plan_step *rescue)

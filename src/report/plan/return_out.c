@@ -146,8 +146,7 @@ static int exit_code_of(const struct return_view *view)
     if (view->moment == RETURN_LATE) {
         return 2;
     }
-    bool may_take_writes =
-        view->has_gates ? view->has_quorum != TRI_YES : view->singles > 0 || view->is_domain;
+    bool may_take_writes = !view->has_gates && (view->singles > 0 || view->is_domain);
     bool is_risky = may_take_writes || view->misplaced != NULL;
     return view->moment == RETURN_READY && is_risky ? 1 : 0;
 }

@@ -101,6 +101,7 @@ def round_trip(farshore):
         plan = site.plan("failback", retry_on=AFTER_RESTART)
         check("the server is no member yet", free not in site.members())
         check("the failback begins with the wait for it", plan["steps"][0]["id"] == "rejoin" and finding(plan, "G53")["state"] == "GO", plan)
+        check("NEXT says what to do if it does not join", f"waits for {free}" in json.dumps(site.json("status")["next"]))
         site.finish("failback", waive=["G13"], retry_on=AFTER_RESTART)
         check("the meta group has all six", site.members() == set(site.ports), site.members())
         check("the record is gone", "farshore.removed" not in site.info("FARSHORE_JOURNAL")["config"].get("metadata", {}))
@@ -120,6 +121,9 @@ def denied(farshore):
         check("the run exits with 0, and says that the quorum ends", result["returncode"] == 0 and "QUORUM ENDS" in result["text"], result)
         check("the meta group has all six", len(site.members()) == 6)
         site.publish("orders.new", ["after"])
+        site.change_settings(lambda settings: settings["nats"]["operator"].update(sys={"creds_file": site.accounts["SYS"].creds}))
+        site.finish("rescue", waive=["G13"])
+        check("with the permission, `rescue` removes a server before the quorum ends", len(site.members()) == 5)
 
 
 def long_run(farshore):

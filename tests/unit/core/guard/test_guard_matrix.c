@@ -16,7 +16,7 @@ static const char *const by_verb[VERBS] = {
     [VERB_UNFENCE] = "6 7 8 9 10 11 12 13 15 20 21 22 38 61 65",
     [VERB_REOPEN] = "1 2 3 5 6 7 9 10 11 12 15 20 21 22 38 45 61 65",
     /* Not 7: a rescue reads and writes no stream's config. */
-    [VERB_RESCUE] = "1 2 3 6 9 10 11 12 13 15 20 22 38 65",
+    [VERB_RESCUE] = "1 2 3 6 9 10 11 12 13 15 20 22 38 65 71",
     [VERB_PROMOTE] = ("1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 20 21 22 23 24 33 34 35 36 38 45 "
                       "54 55 60 62 65 66 67 68"),
     [VERB_CONSUMERS] = "6 7 9 10 11 12 13 15 17 20 21 22 25 38 57 65",
