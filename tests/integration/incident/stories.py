@@ -310,8 +310,9 @@ class Story:
     def stay_away(self):
         """A long outage, in which pods keep starting and no operator acts."""
         site, seconds = self.site, self.schedule.outage_s
-        done_at = min((at for run in self.responder.runs if run.code == DONE and (at := os.path.getmtime(run.path)) > self.outage.at),
-                      default=self.outage.failed_over_at)
+        ends = [os.path.getmtime(run.path) for run in self.responder.runs
+                if run.code == DONE and re.search(" run (failover|--resume)", run.title)]
+        done_at = min((at for at in ends if at > self.outage.at), default=self.outage.failed_over_at)
         place = "west" if site.is_one_namespace else "front"
         pods = [self.workload.spawn(place, "pod") for _ in range(MORE_PODS * self.schedule.pods)]
         site.note(f"east stays away for {seconds:.0f} s")
