@@ -43,7 +43,6 @@ struct evt_past_stream {
     int64_t last_ts_ns;
     int64_t deleted;
     int64_t peak_per_s;      /* peak rate in the preceding 60 s */
-    const char *sole_server; /* the server of its only replica; NULL if it has several */
     const char *samples;     /* "9812@0 9714@1000 | 9600@9000": handover.h */
     int64_t config_age_ns;   /* since a server last reported the config; -1 never */
     const char *raw;         /* the config, byte for byte; NULL never seen */
@@ -66,6 +65,7 @@ struct evt_past_stream {
         mirrored_at_ns;  /* UTC: when its old origin in another domain became its mirror; 0 not */
     int64_t taken_at_ns; /* UTC: when its mirror could last take its jobs; 0 no alarm */
     uint64_t taken_after_seq; /* workers had finished the jobs up to this one */
+    const char *sole_server;  /* the server of its only replica; NULL if it has several */
 };
 
 /* What was seen when the region returned that a failover deleted this stream from. Times are UTC. */

@@ -211,8 +211,9 @@ struct plan {
     bool is_without_dns, is_without_kubernetes, keeps_names;
     bool assumes_death, omits_consumers; /* as requested */
 
-    bool has_gates;  /* every JetStream server of `from` starts through a gate */
-    bool is_virtual; /* a failover of virtual streams; `streams` are the writable ones in `to` */
+    bool has_gates;     /* every JetStream server of `from` starts through a gate */
+    bool is_virtual;    /* a failover of virtual streams; `streams` are the writable ones in `to` */
+    bool awaits_server; /* a server that a failover removed is no member of the meta group yet */
     bool has_offline_peer; /* a server is flagged offline, so unseen origins may be listed now */
     /* Only its rescue makes a meta quorum. A leader without one answers for a few more seconds, and is
      * not queried, so that the plan is the same before and after that leader steps down. */

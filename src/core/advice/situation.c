@@ -918,9 +918,8 @@ static void read_quorum(const struct model *model, struct role_pair roles, struc
 
 static const char *find_awaited(const struct model *model, uint32_t region)
 {
-    uint32_t server = server_find_removed(model);
-    return server != ROW_NONE && model->servers[server].region == region &&
-                   judge_is_member(model, server) == TRI_NO
+    uint32_t server = judge_awaited_server(model);
+    return server != ROW_NONE && model->servers[server].region == region
                ? model->servers[server].name
                : NULL;
 }

@@ -42,6 +42,8 @@ enum tri judge_lists_peer(const struct model *model, uint32_t server);
  * leader. Before any, that of another server does, from nats-server 2.15 on.
  */
 enum tri judge_is_member(const struct model *model, uint32_t server);
+/* The server that a failover removed, until it is known to be a member again; ROW_NONE. */
+uint32_t judge_awaited_server(const struct model *model);
 
 /* True if servers of the region respond, and each has an empty meta log, as after its gate. */
 bool judge_has_only_empty_logs(const struct model *model, uint32_t region);

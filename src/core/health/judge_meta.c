@@ -107,6 +107,12 @@ enum tri judge_is_member(const struct model *model, uint32_t server)
     return model->servers[server].meta.is_member;
 }
 
+uint32_t judge_awaited_server(const struct model *model)
+{
+    uint32_t server = server_find_removed(model);
+    return server != ROW_NONE && judge_is_member(model, server) != TRI_YES ? server : ROW_NONE;
+}
+
 bool judge_has_only_empty_logs(const struct model *model, uint32_t region)
 {
     bool is_any = false;

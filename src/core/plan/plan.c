@@ -235,6 +235,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
         plan_take_custom(&ctx);
         refuse_if_already_failed_over(&ctx);
         plan_check_files(&ctx);
+        plan->awaits_server = judge_awaited_server(model) != ROW_NONE;
         plan->has_offline_peer = plan_has_offline_peer(&ctx);
     }
     if (plan->lack == NULL) {

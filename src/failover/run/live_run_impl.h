@@ -31,6 +31,7 @@ struct live_run_own {
     struct journal *journal;
     bool is_restore_due, awaits_rescue;
     char note[ERR_TEXT_BYTES]; /* for the run's result; "" none */
+    bool spreads_after_rejoin; /* the regions get their locks and copies only after that step */
 };
 
 /* The loop changes it while steps run. */

@@ -91,7 +91,11 @@ void live_run_own_begin(struct live_run *live, const struct permit *permit, stru
     if (!lock_is_regional(lock) || live->order.canary != NULL) {
         return;
     }
-    if (verb == VERB_RECONCILE) { /* its steps begin with long comparisons, which only read */
+    if (live->plan->awaits_server && !verb_has(verb, VERB_NEEDS_DEATH)) {
+        /* Until then its region has too few members for the replicas. */
+        own->spreads_after_rejoin = verb_has(verb, VERB_MOVES_LIVE | VERB_DEMOTES);
+    } else if (verb ==
+               VERB_RECONCILE) { /* its steps begin with long comparisons, which only read */
         lock_extend(lock, spread_to_both, live);
     } else if (verb_has(verb, VERB_MOVES_LIVE | VERB_AFTER_FAILOVER)) {
         spread_to_both(live);
@@ -111,6 +115,10 @@ void live_run_own_prepare(struct live_run *live, size_t step)
     if (own->awaits_rescue && step > plan_find_step(&live->judged, "rescue")) {
         own->awaits_rescue = false;
         lock_note_rescue(own->lock);
+    }
+    if (own->spreads_after_rejoin && step > plan_find_step(&live->judged, "rejoin")) {
+        own->spreads_after_rejoin = false;
+        spread_to_both(live);
     }
     if (own->is_restore_due && !own->awaits_rescue && lock_has_meta_leader(own->lock)) {
         own->is_restore_due = false;

@@ -104,6 +104,7 @@ def round_trip(farshore):
         check("NEXT says what to do if it does not join", f"waits for {free}" in json.dumps(site.json("status")["next"]))
         site.finish("failback", waive=["G13"], retry_on=AFTER_RESTART)
         check("the meta group has all six", site.members() == set(site.ports), site.members())
+        check("east has its lock stream again", "FARSHORE_LOCK_east" in site.regional_names(), site.regional_names())
         check("the record is gone", "farshore.removed" not in site.info("FARSHORE_JOURNAL")["config"].get("metadata", {}))
         check("ORDERS is back", site.region_of("ORDERS") == "east" and site.payloads("ORDERS") == ['"before"'])
         for name in ("SCRATCH", "SHARED"):

@@ -216,11 +216,11 @@ static void lines_look_as_documented(void **state)
         "false,"
         "\"msgs\":10,\"bytes\":640,\"first_seq\":1,\"last_seq\":10,\"last_ts_ns\":3000000,"
         "\"deleted\":0,\"consumers\":0,\"created_ns\":0,\"account_key\":null,\"peers\":null,"
-        "\"raft\":null,\"lost_leader\":null,\"group\":null}\n"
+        "\"raft\":null,\"lost_leader\":null,\"group\":null,\"is_sole\":false}\n"
         /* The others of a stream's servers say only what is their own. */
         "{\"type\":\"stream\",\"server\":\"rg1-n2\",\"cluster\":\"rg1\",\"account\":\"APP\","
         "\"stream\":\"A\",\"is_leader\":false,\"account_key\":null,\"peers\":null,\"raft\":null,"
-        "\"lost_leader\":null,\"group\":null}\n"
+        "\"lost_leader\":null,\"group\":null,\"is_sole\":false}\n"
         /* 998 ms pass, kind 1 moves; then kind 2 as before; then kind 1 as before. */
         "{\"type\":\"stream\",\"of\":[-998,1,[3,260,3],0,0]}\n"
         "{\"type\":\"stream\",\"server\":\"rg1-n1\",\"account\":\"APP\",\"stream\":\"A\","

@@ -73,7 +73,8 @@ static void a_server_without_jetstream_does_not_hinder_the_rescue(void **state)
     world_post(&world, &leaf);
     const struct ready_check *check = judge("quorum");
     for (uint32_t i = 0; i < check->item_count; i++) { /* whichever region is lost */
-        assert_non_null(strstr(check->items[i].text, "`rescue` can restore it"));
+        assert_true(check->items[i].is_note ||
+                    strstr(check->items[i].text, "`rescue` can restore it"));
     }
     struct quorum_advice advice;
     view_quorum_advice(world.model, &advice);
