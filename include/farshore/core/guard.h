@@ -82,6 +82,7 @@ struct guard_finding {
     bool is_root_cause;
     bool is_uncheckable;      /* NOT_CHECKED, and no plan could: only --verbose and JSON list it */
     bool is_note;             /* a GO that people should read, with a remedy; it needs no waiver */
+    bool was_warning;         /* a GO that was a WARN in a release, whose phrase still confirms */
     bool is_waivable;         /* not GO, and the operator may waive it */
     bool is_waived;           /* the operator waived it (plan_facts.waivers, short_phrase.h) */
     bool is_waived_by_phrase; /* with is_waived: only the short phrase did, as a WARN */

@@ -239,6 +239,13 @@ void guard_set_remedy(struct guard_ctx *ctx, const char *console_remedy, const c
     last->console_remedy = console_remedy;
 }
 
+void guard_set_former_warning(struct guard_ctx *ctx)
+{
+    if (!ctx->report->has_failed) {
+        ctx->report->rows[ctx->report->count - 1].was_warning = true;
+    }
+}
+
 void guard_set_console_remedy(struct guard_ctx *ctx, const char *text)
 {
     if (!ctx->report->has_failed) {

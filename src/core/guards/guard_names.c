@@ -317,17 +317,24 @@ static void check_after_rescue(struct guard_ctx *ctx)
     }
 }
 
-static void find_unknown_limits(struct guard_ctx *ctx)
+static void find_unknown_limits(struct guard_ctx *ctx, bool is_deferred)
 {
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
-        if (plan_naming_recreates(&stream->naming) &&
-            find_usage(&ctx->facts->room, stream->account) == NULL &&
-            is_first_of_account(ctx->plan, i)) {
-            FIND_REASON(ctx, "limits-unknown", NULL, stream->account, GUARD_WARN, -1,
-                        "the limits of account ", stream->account,
-                        " are unknown: no response to $JS.API.INFO");
-            guard_day(ctx)->outlook = OUTLOOK_UNOBSERVED;
+        if (!plan_naming_recreates(&stream->naming) ||
+            find_usage(&ctx->facts->room, stream->account) != NULL ||
+            !is_first_of_account(ctx->plan, i)) {
+            continue;
+        }
+        FIND_REASON(ctx, "limits-unknown", NULL, stream->account,
+                    is_deferred ? GUARD_GO : GUARD_WARN, -1, "the limits of account ",
+                    stream->account,
+                    is_deferred ? " need a meta leader, so the run checks them after its rescue"
+                                : " are unknown: no response to $JS.API.INFO");
+        guard_day(ctx)->outlook = OUTLOOK_UNOBSERVED;
+        if (is_deferred) {
+            guard_set_uncheckable(ctx);
+            guard_set_former_warning(ctx);
         }
     }
 }
@@ -366,16 +373,8 @@ static void check_second_copy(struct guard_ctx *ctx)
         find_full_servers(ctx, false);
         find_unplaceable(ctx, (int64_t)ctx->facts->room.servers.count);
     }
-    bool is_deferred = !plan->assumes_death && plan_find_step(plan, "rescue") != SIZE_MAX;
-    if (!is_deferred) {
-        find_unknown_limits(ctx);
-    }
+    find_unknown_limits(ctx, !plan->assumes_death && plan_find_step(plan, "rescue") != SIZE_MAX);
     if (guard_has_found(ctx)) {
-        return;
-    }
-    if (!has_all_limits(ctx)) {
-        UNCHECKABLE(ctx, "the servers have space for the second copies; the run checks the ",
-                    "accounts' limits after its rescue, because that needs a meta leader");
         return;
     }
     if (!sees_servers) {
