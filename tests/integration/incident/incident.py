@@ -52,7 +52,7 @@ def part(seed, **fields):
 
 
 PARTS = {
-    "quick": part(1, day="objects", tail_s=2, tail_mirrors=False, meta_leader="west", sourcing=True),
+    "quick": part(1, day="objects", tail_s=2, tail_mirrors=False, meta_leader="west", sourcing=True, servers=TWO_REGIONS),
     "tenants": part(330, tenants="yes", day="buckets,queue,reserve", tail_s=2, tail_mirrors=True, fault="lost_machine",
                     step="fence.KV_PREFS_MIRROR", more_faults="homing:second_operator:0.3"),
     "starved": part(537, day="erase", starve="yes", tail_s=2),
