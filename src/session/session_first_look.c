@@ -49,7 +49,7 @@ static bool awaits_streams(const struct model *model)
     return false;
 }
 
-/* Without a meta leader, it takes three polls to tell that the quorum is lost. */
+/* Without a meta leader, it takes three polls to conclude that the quorum is lost. */
 static bool awaits_quorum(const struct model *model)
 {
     struct meta_view meta;

@@ -15,9 +15,11 @@
 #define MOVE_NS                                                                                    \
     (150 * NS_PER_S) /* clients do not wait for this step, and a busy server elects slowly */
 #define GUARDS_NS (2 * NS_PER_S)
+#define SILENT_NS (5 * NS_PER_S) /* a replica contacts its leader every second */
 
 struct follow {
     int64_t sent_ns, judged_ns; /* 0 before the request */
+    bool was_away;              /* a check has found it in the other region */
 };
 
 /* out is "" if the value is missing. */
@@ -28,17 +30,23 @@ static void read_text(struct json_span value, char out[NAME_BYTES])
     }
 }
 
-/* The number of followers; -1 if one of them is not current. */
-static int count_current(const struct stream_cluster *cluster)
+/* Every replica must be current. A stream that was already in place may have a minority on servers
+ * that are down, because no request would bring those back. */
+static bool has_replicas(const struct stream_info *info, const struct follow *follow)
 {
-    int count = 0;
-    for (struct stream_peers peer = stream_peers_of(cluster->replicas); stream_peers_next(&peer);) {
-        if (!peer.is_current) {
-            return -1;
-        }
-        count++;
+    /* A new leader reports no age for a replica that it has never seen. */
+    bool has_waited = follow->sent_ns != 0 && clock_mono_ns() - follow->sent_ns > SILENT_NS;
+    uint64_t wanted = info->config.num_replicas > 0 ? info->config.num_replicas : 1;
+    uint64_t all = 1, current = 1, down = 0; /* the first two count the leader */
+    for (struct stream_peers peer = stream_peers_of(info->cluster.replicas);
+         stream_peers_next(&peer);) {
+        all++;
+        current += peer.is_current ? 1 : 0;
+        down += !peer.is_current && (has_waited || peer.is_offline || peer.active_ns > SILENT_NS)
+                    ? 1
+                    : 0;
     }
-    return count;
+    return all == wanted && 2 * current > all && current + (follow->was_away ? 0 : down) == all;
 }
 
 static enum step_check evaluate_placement(struct step_ctx *ctx, const struct stream_info *info)
@@ -50,17 +58,16 @@ static enum step_check evaluate_placement(struct step_ctx *ctx, const struct str
         return step_report(ctx, STEP_CHECK_NO_RESPONSE,
                            "STREAM.INFO returned no config or cluster name");
     }
-    uint64_t replicas = info->config.num_replicas;
+    struct follow *follow = ctx->state;
     struct json_list tags = json_list(info->config.placement.tags, "");
     bool is_away = json_is_text(step_planned(ctx, "away"), "", region);
     bool is_there = text_equal(region, ctx->step->expect);
-    int current = count_current(&info->cluster);
     if (!is_there && (!is_away || json_list_string(&tags))) {
         return step_report(ctx, STEP_CHECK_YES, "the stream stays in %.100s%s", region,
                            is_away ? ", because of its placement tags" : "");
     }
-    bool is_whole = is_there && leader[0] != '\0' && current >= 0 &&
-                    (uint64_t)current + 1 == (replicas > 0 ? replicas : 1);
+    follow->was_away = follow->was_away || !is_there;
+    bool is_whole = is_there && leader[0] != '\0' && has_replicas(info, follow);
     return step_report(ctx, step_check_of(is_whole), "the stream is in %.100s%s%.100s", region,
                        leader[0] != '\0' ? ", leader " : ", without a leader", leader);
 }

@@ -71,6 +71,18 @@ static void it_has_come_with_its_leader_and_all_replicas(void **state)
                      STEP_CHECK_YES);
 }
 
+static void a_stream_in_place_does_not_wait_for_a_server_that_is_down(void **state)
+{
+#define DOWN "{\"current\":false,\"active\":9000000000}"
+    (void)state;
+    assert_int_equal(
+        look(CONFIG "{\"name\":\"rg1\",\"leader\":\"a\",\"replicas\":[" YES "," DOWN "]}}"),
+        STEP_CHECK_YES);
+    assert_int_equal(
+        look(CONFIG "{\"name\":\"rg1\",\"leader\":\"a\",\"replicas\":[" DOWN "," DOWN "]}}"),
+        STEP_CHECK_NO);
+}
+
 static void what_is_nothing_to_these_regions_stays(void **state)
 {
     (void)state;
@@ -93,6 +105,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_has_come_with_its_leader_and_all_replicas),
+        cmocka_unit_test(a_stream_in_place_does_not_wait_for_a_server_that_is_down),
         cmocka_unit_test(what_is_nothing_to_these_regions_stays),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
