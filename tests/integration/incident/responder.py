@@ -287,6 +287,14 @@ class Responder:
             self.site.pause(2)
         self.site.note(f"{status['summary']}; NEXT: {status['next']['text']}")
 
+    def rescue(self):
+        """Waits until NEXT offers a rescue, and runs it."""
+        self.progressed, self.deadline, self.causes = time.monotonic(), time.monotonic() + 120, ["the outage"]
+        while not (" plan rescue" in (line := self.machine.status()["next"].get("command") or "") and self.paste(line)):
+            if time.monotonic() > self.deadline:
+                sys.exit(f"NEXT does not lead to a rescue: {line}")
+            self.site.pause(1)
+
     def follow(self, *goals, after=(), first=None, last=None, seconds=420):
         """Does what NEXT says until one of the goals is reached. first is a command that NEXT never names, such as a switchover's.
 

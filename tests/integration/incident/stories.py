@@ -268,6 +268,8 @@ class Story:
             site.crash()
             self.outage = Outage(time.time(), unseen_s=time.time() - began)
             site.note("east has crashed")
+            if schedule.servers == TWO_REGIONS:  # no mirror can be read without a meta leader
+                self.responder.rescue()
             self.note_mirrors()
             self.tenants.reach("outage", "west")
             self.starvation.reach("outage")
