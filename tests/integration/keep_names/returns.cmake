@@ -5,6 +5,7 @@ fs_lab_test(partitioned_lock partitioned_lock.py RUNS farshore hold_lock PARTS D
 fs_lab_test(keep_names_step_down step_down.py RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_closed_laptop closed_laptop.py RUNS farshore stop_at)
 fs_lab_test(keep_names_gate gate.py RUNS farshore stop_at PARTS DEFAULT asan:two_outages)
+fs_lab_test(keep_names_lost_quorum lost_quorum.py RUNS farshore PARTS)
 fs_lab_test(keep_names_retire retire.py RUNS farshore PARTS)
 fs_lab_test(keep_names_repair repair.py RUNS farshore PARTS)
 fs_lab_test(keep_names_alarms alarms.py RUNS farshore PARTS)
