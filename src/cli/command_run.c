@@ -85,7 +85,7 @@ static void on_step_progress(void *context, const struct run_news *news)
         fprintf(stderr, "farshore: %s: %s\n", news->plan->id, news->text);
     }
     bool is_waiting = !news->has_ended && news->text != NULL &&
-                      (news->plan->kind == DO_COPY ||
+                      (news->plan->kind == DO_COPY || news->plan->kind == DO_REJOIN ||
                        step_kind_has(news->plan->kind, STEP_CHANGES_DNS | STEP_KEEPS_NAMES |
                                                            STEP_IN_KUBERNETES | STEP_CUSTOM));
     if (!news->has_ended && (!is_waiting || cmd->options->json)) {

@@ -115,8 +115,8 @@ struct wait_time {
 #define WAIT_PEER_CHANGE WAIT_UP_TO(10000, 200)
 /* For the time at which a long run removes a dead server out of turn. The run's end gives the limit. */
 #define WAIT_SHRINK_DUE WAIT_EVERY(100)
-/* The meta leader admits a removed server again after 5 minutes, and a restarted leader starts that time again. */
-#define WAIT_READMITTED WAIT_UP_TO(420000, 1000)
+/* For a removed server to be a member again. The plan gives the limit. */
+#define WAIT_READMITTED WAIT_EVERY(1000)
 /* A deleted origin's name and reservation, and those of trials, last a moment. */
 #define WAIT_CREATE WAIT_UP_TO(15000, 250)
 /* The trials of other streams briefly hold reservations. */

@@ -114,6 +114,8 @@ struct plan_value {
 #define PLAN_REMOVED "removed" /* SHRINK: its record (meta_members.h) */
 /* SHRINK: an origin that the run deletes has something with its only replica on that server. */
 #define PLAN_NEEDS_DELETES "needs_deletes"
+/* REJOIN waits so long. The meta leader admits a removed server again after 5 minutes. */
+#define PLAN_REJOIN_S 420
 
 /* Metadata key on a mirror: its origin's placement before a move, as JSON in a string. */
 #define PLAN_HOME "farshore.home"

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #define RUN_OUTCOME_BYTES 256
+#define OUTCOME_QUORUM_ENDS "THE META QUORUM ENDS WITH THE RESCUE, so follow NEXT"
 
 /* The outcome of a run that has nothing to count, and of every run before version 0.5.0. */
 #define RUN_OUTCOME_PLAIN "every step is done"

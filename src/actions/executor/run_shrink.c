@@ -14,6 +14,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/run_outcome.h"
 
 #define DUE_NS (200 * NS_PER_S) /* of the rescue's 300 s; the rest is for retries */
 
@@ -100,8 +101,7 @@ void run_report_shrink(const struct executor *exec)
     size_t length = strlen(text);
     if (exec->shrink.failure[0] != '\0') {
         (void)snprintf(text + length, sizeof(exec->report->text) - length,
-                       "; THE META QUORUM ENDS WITH THE RESCUE, so follow NEXT: no dead server was "
-                       "removed (%.200s)",
+                       "; " OUTCOME_QUORUM_ENDS ": no dead server was removed (%.200s)",
                        exec->shrink.failure);
     }
 }

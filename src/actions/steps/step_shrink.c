@@ -19,6 +19,7 @@
 #include "step.h"
 
 #define GATHER_NS NS_PER_S
+#define STATUS_PAUSES 10 /* between two lines about the wait */
 
 /* ---- the record ---- */
 
@@ -272,10 +273,16 @@ static enum fs_status rejoin(struct step_ctx *ctx, struct api_reply *reply, stru
     struct removed_server removed;
     enum fs_status status = query_record(ctx, reply, record, err);
     bool is_awaited = ctx->step->expect != NULL && removed_server_read(record, &removed);
-    for (struct wait wait = step_wait(ctx, WAIT_READMITTED);
-         is_awaited && !has_rejoined(ctx, &removed);) {
-        step_show_status(ctx, "%s joins by itself once it runs, and 5 minutes after its removal",
-                         removed.server);
+    struct wait wait = step_wait(ctx, WAIT_READMITTED);
+    wait.time.limit_ns = PLAN_REJOIN_S * NS_PER_S;
+    while (is_awaited && !has_rejoined(ctx, &removed)) {
+        if (wait.pauses % STATUS_PAUSES == 0) {
+            step_show_status(ctx,
+                             "%s joins once it runs, and 5 minutes after its removal; waited %lld "
+                             "s of at most %d s",
+                             removed.server, (long long)(wait_elapsed_ns(&wait) / NS_PER_S),
+                             PLAN_REJOIN_S);
+        }
         if (!wait_retry(&wait)) {
             return err_set(err, ST_REFUSED,
                            "%.255s is no member of the meta group yet, so nothing was moved. Start "

@@ -222,7 +222,8 @@ enum phase phases_add(struct phases *phases, const char *step_id)
     if (step.phase == PHASE_CUSTOM_FIRST) {
         step.phase = custom_phase_of(phases);
     } else if (phases->steps[PHASE_NAMES] > 0 && step.phase != PHASE_NAMES &&
-               step.phase != PHASE_APPROVAL && step.phase != PHASE_CONSUMERS) {
+               step.phase != PHASE_APPROVAL && step.phase != PHASE_CONSUMERS &&
+               step.phase != PHASE_PEERS) {
         /* Names are reclaimed last, by fencing, promoting and mirroring again. */
         step = (struct step_class){.phase = PHASE_NAMES};
     }

@@ -1,7 +1,7 @@
 /*
  * guard_shrink.c - will the meta quorum outlast the plan's rescue?
  *
- * Rules: it never holds up a plan, because the streams must move in any case. Only `check` warns.
+ * Rules: it never holds up a plan, because the streams must move in any case. Only `check` turns its notes into warnings.
  * See:   core/plan/plan_shrink.c; tests/unit/core/plan/test_plan_shrink.c
  */
 #include "farshore/core/plan_permissions.h"
@@ -31,14 +31,13 @@ static bool report_denied(struct guard_ctx *ctx)
     plan_search_needs(&search, &plan->steps[plan_find_step(plan, "remove-peer")], 1);
     bool is_denied = text.length > 0;
     if (is_denied) {
-        FIND_REASON(ctx, "denied", NULL, NULL, plan->assumes_death ? GUARD_WARN : GUARD_GO, 0,
+        FIND_REASON(ctx, "denied", NULL, NULL, GUARD_GO, 0,
                     "the meta quorum would end after 5 minutes: ", text.text);
-        if (!plan->assumes_death) {
-            guard_set_note(ctx);
-        }
+        guard_set_note(ctx);
         SET_REMEDY(ctx, "Allow the user to publish to that subject, and then run `farshore plan ",
                    "rescue`, which removes the server.");
         *guard_day(ctx) = (struct guard_day){
+            .outlook = OUTLOOK_WARNS,
             .check = "logins",
             .remedy = "allow the user to publish to that subject; `farshore setup users` prints "
                       "all that are needed"};
@@ -64,6 +63,7 @@ static void report_unplanned(struct guard_ctx *ctx)
     guard_set_note(ctx);
     SET_REMEDY(ctx, "During the rescue, " EXTRA_SERVER ". Or accept that risk with ",
                "--remove-server ", shrink->server, ".");
+    guard_day(ctx)->outlook = OUTLOOK_WARNS;
     guard_day(ctx)->remedy = "give those streams three replicas or a mirror, run an observer and "
                              "the gates, or " EXTRA_SERVER;
 }
@@ -99,10 +99,9 @@ const struct guard guard_lasting_quorum = {
     .day = {.check = "quorum", .remedy = EXTRA_SERVER},
     .consequence = "Five minutes after a failover, no application could create a consumer.",
     .verbs = VERB_RESCUES_QUORUM,
-    .remedy = "Allow the user to publish to that subject.",
     .go = "The plan removes a dead server from the meta group, so that the survivors are a "
           "majority.",
-    .note = "No server can be removed, or `--remove-server` can erase something, or a permission "
-            "is missing.",
-    .warn = "Only in `check`: a user may not send a request of the removal.",
+    .note =
+        "No server can be removed, or `--remove-server` can erase something, or a permission "
+        "is missing. `check` reports a missing permission, and a risk on every server, as WARN.",
 };

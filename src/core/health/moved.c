@@ -231,7 +231,9 @@ static struct reports sum_reports(const struct model *model, uint32_t region)
         reports.servers++;
         enum tri is_current =
             model_has_system_account(model) ? judge_is_current(model, i) : model->meta.has_quorum;
-        reports.current += is_current == TRI_YES ? 1 : 0;
+        /* A removed server cannot follow the leader yet, but it has passed its gate. */
+        bool is_awaited = row->removed_in != NULL && row->has_gate == TRI_YES;
+        reports.current += is_current == TRI_YES || is_awaited ? 1 : 0;
         if (!has_reported_configs(model, row)) {
             continue;
         }

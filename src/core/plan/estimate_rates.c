@@ -160,7 +160,7 @@ static void price_gap(const struct plan_rates *rates, int64_t gap, struct step_c
 struct step_cost rates_price(const struct plan *plan, const struct plan_step *step)
 {
     const struct plan_rates *rates = &plan->rates;
-    if (is_unpredictable(step->kind)) {
+    if (is_unpredictable(step->kind) || (step->kind == DO_REJOIN && plan->awaits_server)) {
         return (struct step_cost){.is_unknown = true};
     }
     if (step->kind == DO_LISTEN && text_equal(plan_step_value(step, PLAN_PULLED), "[]")) {

@@ -153,4 +153,8 @@ void plan_outcome_print(const struct plan *plan, char out[RUN_OUTCOME_BYTES])
     if (verb_has(plan->verb, VERB_LOSES_MESSAGES | VERB_RECLAIMS)) {
         add_unreplicated(plan, out);
     }
+    if (!plan->shrink.is_planned &&
+        (plan->shrink.server != NULL || plan->shrink.obstacle != NULL)) {
+        ADD("; " OUTCOME_QUORUM_ENDS);
+    }
 }

@@ -53,13 +53,17 @@ static bool is_dispensable(const struct plan_ctx *ctx, const struct stream_row *
                                                    : coverage_is_own(row->stream);
 }
 
-static void add_risk(struct plan *plan, struct risk *risk, const char *kind,
+static void add_risk(struct plan *plan, struct risk *risk, bool is_whole,
                      const struct stream_row *row)
 {
-    if (risk->count++ < NAMED_MOST) {
-        risk->names = JOIN(plan, risk->names != NULL ? JOIN(plan, risk->names, ", ") : "", kind,
-                           row->account, "/", row->stream);
+    if (risk->count++ >= NAMED_MOST) {
+        return;
     }
+    const char *name = JOIN(plan, row->account, "/", row->stream);
+    const char *text = is_whole ? JOIN(plan, name, " (", plan_print(plan, (uint64_t)row->msgs),
+                                       row->msgs == 1 ? " message)" : " messages)")
+                                : JOIN(plan, "the position of a consumer of ", name);
+    risk->names = risk->names != NULL ? JOIN(plan, risk->names, ", ", text) : text;
 }
 
 static struct risk risk_of(const struct plan_ctx *ctx, const struct server_row *server)
@@ -86,7 +90,7 @@ static struct risk risk_of(const struct plan_ctx *ctx, const struct server_row *
         if (is_deleted_by_plan(plan, row)) {
             risk.needs_deletes = true;
         } else {
-            add_risk(plan, &risk, is_sole ? "" : "the position of a consumer of ", row);
+            add_risk(plan, &risk, is_sole, row);
         }
     }
     if (risk.count > NAMED_MOST) {
@@ -227,5 +231,7 @@ void plan_add_rejoin(struct plan_ctx *ctx)
                    : STEP_IN(ctx, plan->to, DO_REJOIN, "rejoin", "wait until ", name,
                              " is a member of the meta group again");
     step->expect = is_retired ? NULL : name;
+    step_add_number(plan, step, PLAN_WAIT_S,
+                    plan->awaits_server && !is_retired ? PLAN_REJOIN_S : 0);
     step->undo = "not needed: the step deletes only the record of the removal";
 }

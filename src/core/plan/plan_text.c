@@ -104,7 +104,8 @@ void plan_phrase_start(const struct plan *plan, struct plan_phrase_omits omits, 
     strbuf_put_u64(out, count_of(plan));
     strbuf_put(out, !omits.unknown && plan_may_lose_unknown(plan) ? " accept-unknown" : "");
     strbuf_put(out, !omits.deletion && deletes_origins(plan) ? " delete-origins" : "");
-    strbuf_put(out, verb_has(plan->verb, VERB_RETIRES) ? " accept-data-loss" : "");
+    bool may_erase = plan->shrink.is_planned && plan->shrink.at_risk != NULL;
+    strbuf_put(out, verb_has(plan->verb, VERB_RETIRES) || may_erase ? " accept-data-loss" : "");
     if (plan->repair.limit > 0) {
         strbuf_put(out, " erase-up-to ");
         strbuf_put_i64(out, plan->repair.limit);

@@ -73,8 +73,6 @@ static const struct brief notes[] = {
     {"G66", "raises-limits", "declaring the old limits again removes the oldest messages"},
     {"G66", "restore-gap", "an application that declares a stream during the run can stop it"},
     {"G53", "awaited", "the run first waits up to 5 minutes for a server to join"},
-    {"G71", "erases", "removing that server can erase what only it has"},
-    {"G71", NULL, "the meta quorum ends after 5 minutes, and then no consumer can be created"},
 };
 
 /* Of these guards, only the notes above can lose messages. */
@@ -90,6 +88,7 @@ static const struct {
     {"G37", "false-acks"},     {"G37", "one-replica"},
     {"G37", "detached"},       {"G37", "unstarted-consumer"},
     {"G37", "consumer-limit"}, {"G54", "emptied"},
+    {"G71", "erases"},
 };
 
 static const struct {

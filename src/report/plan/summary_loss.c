@@ -335,6 +335,12 @@ void summary_add_undo(struct summary *summary)
         summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "No undo");
         return;
     }
+    if (plan->shrink.is_planned && verb_has(plan->verb, VERB_ONLY_RESCUES)) {
+        strbuf_printf(&summary->text, "%s stays out of the meta group until it runs again",
+                      plan->shrink.server);
+        summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "No undo");
+        return;
+    }
     strbuf_put(&summary->text,
                own != NULL ? own : verb_of(plan->is_virtual ? VERB_FLIP : plan->verb)->undo);
     summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "Undo");

@@ -78,6 +78,7 @@ def round_trip(farshore):
         site.crash("SCRATCH")
         plan = site.plan("failover", "--waive", "G4", retry_on=AFTER_LOSS)
         check("the plan removes the server that has nothing of its own", free in removal(plan)["title"], finding(plan, "G71"))
+        check("its summary says so", "remove 1 dead server" in site.farshore("plan", "failover").stdout)
         result = site.finish("failover", "--waive", "G4", waive=["G4", "G33:*"], retry_on=AFTER_LOSS)
         check("the meta group has the five others", site.members() == set(site.ports) - {free}, result["text"])
         site.stop("west-n3")
@@ -118,6 +119,7 @@ def denied(farshore):
         site.change_settings(lambda settings: settings["nats"]["operator"].update(sys={"creds_file": user}))
         logins = site.checks()["logins"]
         check("`check` names the permission", logins["result"] == "WARN" and "$JS.API.SERVER.REMOVE" in json.dumps(logins), logins)
+        check("`check` knows that the failover would run all the same", site.json("check")["confirm"] is not None)
         site.crash()
         result = site.finish("failover", waive=["G33:*"], retry_on=AFTER_LOSS)
         check("the run exits with 0, and says that the quorum ends", result["returncode"] == 0 and "QUORUM ENDS" in result["text"], result)

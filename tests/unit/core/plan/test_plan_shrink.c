@@ -8,6 +8,7 @@
 
 #include "farshore/core/guard.h"
 #include "farshore/core/meta_members.h"
+#include "farshore/core/plan_outcome.h"
 #include "support/core/plan_world.h"
 
 #define RECORD(server) "{\"server\":\"" server "\",\"region\":\"rg1\",\"members\":3}"
@@ -112,12 +113,16 @@ static void only_the_option_removes_a_server_that_has_something_at_risk(void **s
     strbuf_init(&with, alloc_heap());
     fail_over(NULL);
     assert_string_equal(removed(), "none");
-    assert_note("Removing rg1-n2 could erase APP/C");
+    assert_note("Removing rg1-n2 could erase APP/C (10 messages)");
+    char outcome[RUN_OUTCOME_BYTES];
+    plan_outcome_print(plan, outcome);
+    assert_non_null(strstr(outcome, OUTCOME_QUORUM_ENDS));
     plan_phrase(plan, NULL, 0, &without);
+    strbuf_put(&without, " accept-data-loss");
     plan_canonical(plan, &without);
     fail_over("rg1-n1");
     assert_string_equal(removed(), "rg1-n1");
-    assert_note("removing rg1-n1 can erase APP/A, APP/B");
+    assert_note("removing rg1-n1 can erase APP/A (10 messages), APP/B");
     plan_phrase(plan, NULL, 0, &with);
     plan_canonical(plan, &with);
     assert_string_equal(with.text, without.text);
