@@ -214,6 +214,27 @@ static void a_return_through_gates_is_no_critical_alarm(void **state)
     assert_false(world_has_change(&world, "keep clients away"));
 }
 
+static void a_return_does_not_wait_for_a_removed_server_to_join(void **state)
+{
+    (void)state;
+    add_gates();
+    kill_rg1();
+    fail_over(AT_HOME(GATES));
+    world.is_removed[0] = true;
+    struct event record = {
+        .type = EVT_STREAM_CONFIG,
+        .u.stream_config = {.server = "rg2-n1",
+                            .cluster = "rg2",
+                            .account = "APP",
+                            .stream = "FARSHORE_JOURNAL",
+                            .removed = "{\"server\":\"rg1-n1\",\"region\":\"rg1\",\"members\":3}"}};
+    world_post(&world, &record);
+    streams[ORIGIN].servers = 0;
+    start_rg1();
+    pass(40);
+    assert_int_equal(moved_of(0).state, MOVED_NOTHING);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
 
 int main(void)
@@ -229,6 +250,7 @@ int main(void)
         TEST(messages_that_nothing_can_recover_are_not_stranded),
         TEST(a_fenced_origin_strands_its_messages_too),
         TEST(a_return_through_gates_is_no_critical_alarm),
+        TEST(a_return_does_not_wait_for_a_removed_server_to_join),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
