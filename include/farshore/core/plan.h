@@ -166,6 +166,7 @@ struct plan_shrink {
     const char *obstacle; /* why no removal is possible, or NULL */
     const char *server;   /* the requested one, or else the one with the least at risk */
     const char *at_risk;  /* what its removal can erase; NULL if nothing */
+    bool is_unknown;      /* where the replicas are */
     bool is_planned;
 };
 

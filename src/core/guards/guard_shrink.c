@@ -53,7 +53,7 @@ static void report_unplanned(struct guard_ctx *ctx)
         FIND_REASON(ctx, "ends", NULL, NULL, GUARD_GO, 0,
                     "the meta quorum ends after 5 minutes: ", shrink->obstacle);
         guard_set_note(ctx);
-        SET_REMEDY(ctx, "During the rescue, " EXTRA_SERVER ".");
+        SET_REMEDY(ctx, ctx->guard->remedy);
         return;
     }
     FIND_REASON(ctx, "ends", NULL, NULL, GUARD_GO, 0,
@@ -63,7 +63,8 @@ static void report_unplanned(struct guard_ctx *ctx)
     guard_set_note(ctx);
     SET_REMEDY(ctx, "During the rescue, " EXTRA_SERVER ". Or accept that risk with ",
                "--remove-server ", shrink->server, ".");
-    guard_day(ctx)->outlook = OUTLOOK_WARNS;
+    /* `check` may not have listed the consumers, whereas an observer has. */
+    guard_day(ctx)->outlook = shrink->is_unknown ? OUTLOOK_HOLDS : OUTLOOK_WARNS;
     guard_day(ctx)->remedy = "give those streams three replicas or a mirror, run an observer and "
                              "the gates, or " EXTRA_SERVER;
 }
@@ -99,6 +100,7 @@ const struct guard guard_lasting_quorum = {
     .day = {.check = "quorum", .remedy = EXTRA_SERVER},
     .consequence = "Five minutes after a failover, no application could create a consumer.",
     .verbs = VERB_RESCUES_QUORUM,
+    .remedy = "During the rescue, " EXTRA_SERVER ".",
     .go = "The plan removes a dead server from the meta group, so that the survivors are a "
           "majority.",
     .note =

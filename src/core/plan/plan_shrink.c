@@ -27,7 +27,7 @@
 /* ---- what a removal puts at risk ---- */
 
 struct risk {
-    uint32_t count;
+    uint32_t count;     /* UINT32_MAX: unknown */
     const char *names;  /* of the first few; NULL if there are none */
     bool needs_deletes; /* there is more, unless the run deletes the origins that it plans to */
 };
@@ -140,6 +140,7 @@ static struct risk choose_server(struct plan_ctx *ctx)
         }
     }
     shrink->at_risk = best.names;
+    shrink->is_unknown = best.count == UINT32_MAX;
     return best;
 }
 

@@ -153,6 +153,7 @@ static void an_unknown_placement_is_at_risk(void **state)
     plan_world_kill(false);
     fail_over(NULL);
     assert_string_equal(removed(), "none");
+    assert_true(plan->shrink.is_unknown);
     assert_note("no observer has saved where they are");
 }
 
