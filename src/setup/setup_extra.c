@@ -120,7 +120,7 @@ static void put_effect(const struct extra *extra, struct strbuf *out)
     } else {
         STRBUF_PUT(out, "# A failover to ", extra->region,
                    " then needs no rescue. The price: without ", extra->region,
-                   ", or the link to it,\n"
+                   ", or the link to it,\n",
                    "# the other region still has no quorum, and after a failover every server of ",
                    extra->region, " is needed.\n");
     }

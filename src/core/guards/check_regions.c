@@ -458,8 +458,8 @@ static void advise(struct ready_ctx *ctx, const struct meta_view *meta)
         const char *name = ctx->model->regions[standby].name;
         REMEDY(ctx, "; or add one JetStream server to ", name,
                " (`farshore setup --extra-server`), although losing ", name,
-               " or the link then still breaks the quorum, as does one more server after a "
-               "failover");
+               " or the link then still breaks the quorum, ",
+               "as does losing one more server after a failover");
     }
     if (is_in_primary) {
         REMEDY(ctx, ctx->check->remedy.length > 0 ? "; " : "",

@@ -57,12 +57,11 @@ static void report_unplanned(struct guard_ctx *ctx)
         return;
     }
     FIND_REASON(ctx, "ends", NULL, NULL, GUARD_GO, 0,
-                "the meta quorum ends after 5 minutes, because no server can be removed safely. "
-                "Removing ",
-                shrink->server, " could erase ", shrink->at_risk);
+                "the meta quorum ends after 5 minutes, because no server can be removed safely. ",
+                "Removing ", shrink->server, " could erase ", shrink->at_risk);
     guard_set_note(ctx);
-    SET_REMEDY(ctx, "During the rescue, " EXTRA_SERVER ". Or accept that risk with ",
-               "--remove-server ", shrink->server, ".");
+    SET_REMEDY(ctx, ctx->guard->remedy, " Or accept that risk with --remove-server ",
+               shrink->server, ".");
     /* `check` may not have listed the consumers, whereas an observer has. */
     guard_day(ctx)->outlook = shrink->is_unknown ? OUTLOOK_HOLDS : OUTLOOK_WARNS;
     guard_day(ctx)->remedy = "give those streams three replicas or a mirror, run an observer and "
