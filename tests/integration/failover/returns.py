@@ -135,8 +135,8 @@ def read_keeper(lab, run):
 
 
 def check_keeper(lab, say, end):
-    """It ends by itself, once each server shows the fence."""
-    say.wait("the keeper ends", lambda: not is_running(end["keeper"]), 60)
+    """It ends by itself, once each replica shows the fence. A server that was removed gets its replica back after five minutes."""
+    say.wait("the keeper ends", lambda: not is_running(end["keeper"]), 60 if lab.names("rg3") else 360)
     lines = read_keeper(lab, end["run"])
     say.check(lines[-1]["kind"] == "end" and lines[-1]["result"] == "DONE",
               "the keeper sent %d requests: %s" % (sum(line["kind"] == "intent" for line in lines), lines[-1].get("text")))
