@@ -254,6 +254,15 @@ bool view_has_failed_over(const struct model *model, size_t region_index)
     return model->regions[region_index].successors + model->regions[region_index].displaced > 0;
 }
 
+/* A server deletes its replicas when it learns of its removal, and gets them back only as a member. */
+static bool has_dropped_replicas(const struct model *model, uint32_t region)
+{
+    uint32_t server = judge_awaited_server(model);
+    const struct server_row *row = server != ROW_NONE ? &model->servers[server] : NULL;
+    return row != NULL && row->region == region && row->state == SERVER_UP &&
+           row->moved.fenced == 0;
+}
+
 static enum moved_state state_of(const struct model *model, uint32_t region)
 {
     const struct region_row *row = &model->regions[region];
@@ -284,6 +293,9 @@ static enum moved_state state_of(const struct model *model, uint32_t region)
     }
     bool is_leaders_only = row->is_slowed || !model_has_system_account(model);
     uint32_t wanted = is_leaders_only ? row->successors : row->successor_replicas;
+    if (!is_leaders_only && has_dropped_replicas(model, region)) {
+        wanted -= wanted > row->successors ? row->successors : 0;
+    }
     if (reports.reported < reports.servers || reports.servers == 0 || is_starting ||
         reports.all.fenced < wanted) {
         return MOVED_UNREPORTED;
