@@ -100,6 +100,7 @@ const struct guard guard_lasting_quorum = {
     .consequence = "Five minutes after a failover, no application could create a consumer.",
     .verbs = VERB_RESCUES_QUORUM,
     .remedy = "During the rescue, " EXTRA_SERVER ".",
+    .console_remedy = "During the rescue, start one more JetStream server in the standby.",
     .go = "The plan removes a dead server from the meta group, so that the survivors are a "
           "majority.",
     .note =
