@@ -101,7 +101,7 @@ void run_report_shrink(const struct executor *exec)
     size_t length = strlen(text);
     if (exec->shrink.failure[0] != '\0') {
         (void)snprintf(text + length, sizeof(exec->report->text) - length,
-                       "; " OUTCOME_QUORUM_ENDS ": no dead server was removed (%.200s)",
+                       "; " OUTCOME_QUORUM_ENDS ": the removal is not confirmed (%.200s)",
                        exec->shrink.failure);
     }
 }
