@@ -30,16 +30,17 @@ struct evt_client {
     int64_t settled; /* of them, those that are not short-lived */
 };
 
-/* A stream's readers that no run recreates: the ordered consumers and watchers that are in use on one
- * server, or the stream's own source behind an API prefix. */
+/* A stream's readers without a lasting name: the ordered or the ephemeral consumers that are in use on
+ * one server, or the stream's own source behind an API prefix. */
 struct evt_readers {
     const char *server;
     const char *account;
     const char *account_key; /* NULL: the same as the name */
     const char *stream;
-    const char *source; /* the name of the sourced stream; NULL for ordered consumers */
+    const char *source; /* the name of the sourced stream; NULL for consumers */
     int64_t count;      /* a source is 1 while it has contact */
     int64_t settled;    /* of them, those that are not short-lived */
+    bool are_ephemeral; /* and not ordered consumers or watchers */
 };
 
 /* Every EVT_CLIENT of one round was sent. In a handover, also when consumers were listed. */

@@ -153,9 +153,11 @@ struct jsz_consumer {
     char name[JSZ_NAME_BYTES], leader[JSZ_NAME_BYTES];
     bool has_cluster;
     bool is_durable;    /* an application's, and consumer_outlives_client() */
+    bool is_ephemeral;  /* consumer_is_ephemeral() */
     bool is_push_bound; /* a subscriber receives from it */
     int64_t created_ns, unacked, pending, redelivered;
     int64_t now_ns;                  /* by the server's clock; 0 before 2.10 */
+    int64_t delivered_ns;            /* its last delivery, likewise; 0 none */
     int64_t waiting;                 /* pull requests */
     uint64_t delivered_seq, ack_seq; /* of the stream */
     uint64_t deliveries;             /* with 0, delivered_seq is only where it starts */

@@ -61,6 +61,7 @@ struct plan_naming {
     const char *differences;
 
     /* Set only if the name is reclaimed. */
+    int64_t account_consumers, ttl_s; /* as in struct consumer_target */
     enum plan_tail_state tail;
     bool has_tail_mirror;
     /* Upper bounds for the messages that only the origin has; -1 if unknown. */

@@ -21,7 +21,7 @@ bool consumer_is_of_mirror(struct json_span config);
 
 /*
  * Does the consumer keep its position while no client uses it? A durable one does. So does one with only a
- * `name`, if its inactive_threshold is over 5 minutes and it is no ordered consumer.
+ * `name`, if its client has set an inactive_threshold of over 5 minutes and it is no ordered consumer.
  */
 bool consumer_outlives_client(struct json_span config);
 

@@ -83,13 +83,16 @@ static enum fs_status create_interim(struct bridge_task *task)
 {
     const char *interim = task->ctx.step->expect;
     struct json_span config = json_get(task->row, "config");
-    char start[NUMBER_TEXT_BYTES];
+    char start[NUMBER_TEXT_BYTES], inactive[NUMBER_TEXT_BYTES];
     struct strbuf body;
     number_print_u64(start, json_u64(task->row, "ack_seq") + 1);
+    /* Without a threshold, a consumer that is not durable would expire after 5 s. */
+    bool is_durable = json_has(config, "durable_name");
+    number_print_u64(inactive, is_durable ? 0 : json_u64(config, "inactive_threshold"));
     const struct edit edits[] = {{"deliver_policy", "\"by_start_sequence\""},
                                  {"opt_start_seq", start},
                                  {"opt_start_time", NULL},
-                                 {"inactive_threshold", NULL},
+                                 {"inactive_threshold", inactive},
                                  {"num_replicas", "0"},
                                  {"description", MARK}};
     strbuf_init(&body, alloc_heap());

@@ -211,7 +211,7 @@ static const struct event_field readers_fields[] = {
     KEY_TEXT("server", readers.server),          KEY_TEXT("account", readers.account),
     TEXT("account_key", readers.account_key),    KEY_TEXT("stream", readers.stream),
     KEY_TEXT("source", readers.source),          I64("count", readers.count, UNIT_COUNT),
-    I64("settled", readers.settled, UNIT_COUNT),
+    I64("settled", readers.settled, UNIT_COUNT), BOOL("are_ephemeral", readers.are_ephemeral),
 };
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): a member's name cannot be in parentheses */

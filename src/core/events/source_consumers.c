@@ -1,5 +1,5 @@
 /*
- * source_consumers.c - the configs and positions of the origins' durable consumers.
+ * source_consumers.c - the configs and positions of the origins' consumers.
  *
  * Why:   a consumer dies with its region, and must then be recreated at the right sequence.
  * How:   a consumer that the stream's leader omits from two lists in a row was deleted. One with
@@ -16,13 +16,14 @@
 #include "core/health/judge.h"
 #include "core/health/taken_jobs.h"
 #include "farshore/base/text.h"
+#include "farshore/core/ephemeral.h"
 #include "farshore/core/pair_notes.h"
 #include "farshore/core/wide.h"
 #include "source.h"
 #include "stream_identity.h"
 
 #define LISTS_MOST 3                   /* the one that named it, and two that did not */
-#define ROUND_NS (10 * NS_PER_S)       /* the shortest polling interval of configs */
+#define ROUND_NS (10 * NS_PER_S)       /* a console's polling interval of configs */
 #define SAMPLE_LEAST_NS (8 * NS_PER_S) /* between two samples for the rates */
 
 static bool is_accepted(const struct model *model, const struct consumer_row *row,
@@ -111,8 +112,11 @@ static void apply_consumer(struct model *model, const struct event *any)
     struct consumer_row *row = &model->consumers[consumer];
     int64_t at_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS);
     row->lists = 0;
-    harm_note_consumer(model, row, event);
-    applications_note_consumer(model, row, event);
+    /* An ephemeral consumer also falls idle when its client restarts, and takes a new one. */
+    if (!consumer_is_ephemeral(json_span_text(event->raw))) {
+        harm_note_consumer(model, row, event);
+        applications_note_consumer(model, row, event);
+    }
     if (!is_accepted(model, row, event, at_ns)) {
         return;
     }

@@ -6,6 +6,7 @@
  * See: tests/unit/core/parse/test_jsz.c
  */
 #include "farshore/core/jsz.h"
+#include "farshore/core/ephemeral.h"
 #include "farshore/core/stream_limits.h"
 
 #include <string.h>
@@ -173,8 +174,10 @@ static const struct json_field consumer_fields[] = {
     {"created", JSON_AS_TIME(struct jsz_consumer, created_ns)},
     {"ts", JSON_AS_TIME(struct jsz_consumer, now_ns)},
     {"config", JSON_AS_SPAN(struct jsz_consumer, config)},
-    {"delivered", JSON_AS_MEMBERS({"stream_seq", JSON_AS_U64(struct jsz_consumer, delivered_seq)},
-                                  {"consumer_seq", JSON_AS_U64(struct jsz_consumer, deliveries)})},
+    {"delivered",
+     JSON_AS_MEMBERS({"stream_seq", JSON_AS_U64(struct jsz_consumer, delivered_seq)},
+                     {"consumer_seq", JSON_AS_U64(struct jsz_consumer, deliveries)},
+                     {"last_active", JSON_AS_TIME(struct jsz_consumer, delivered_ns)})},
     {"ack_floor",
      JSON_AS_MEMBERS({"stream_seq", JSON_AS_U64(struct jsz_consumer, ack_seq)},
                      {"consumer_seq", JSON_AS_U64(struct jsz_consumer, acked_deliveries)})},
@@ -192,6 +195,7 @@ bool jsz_read_consumer(struct json_reader *in, struct jsz_consumer *out)
     *out = (struct jsz_consumer){0};
     bool is_whole = json_read_object(in, consumer_fields, out);
     out->is_durable = consumer_outlives_client(out->config) && !consumer_is_of_mirror(out->config);
+    out->is_ephemeral = !out->is_durable && consumer_is_ephemeral(out->config);
     return is_whole && json_type(out->config, "") == JSON_OBJECT;
 }
 

@@ -10,6 +10,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/core/ephemeral.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/mqtt.h"
 #include "farshore/core/setting_rules.h"
@@ -49,7 +50,7 @@ bool consumer_outlives_client(struct json_span config)
     int64_t threshold_ns = 0;
     bool is_ordered =
         json_is_text(config, "ack_policy", "none") && json_is_true(config, "mem_storage");
-    return has_text(config, "name") && !is_ordered &&
+    return has_text(config, "name") && !is_ordered && !ephemeral_is_recreated(config) &&
            json_get_i64(config, "inactive_threshold", &threshold_ns) &&
            threshold_ns > EPHEMERAL_MOST_NS;
 }

@@ -95,7 +95,7 @@ static void judge_known(struct ready_ctx *ctx, const struct consumer_set *set, c
     (void)tally;
     if (need_sample(ctx, set, name) && set->count > 0) {
         ITEM(ctx, READY_GO, name, ready_print(&number, set->count),
-             " known, not counting ephemeral ones");
+             " known, not counting ordered consumers");
     }
 }
 

@@ -141,7 +141,10 @@ static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
         guard_set_note(ctx);
         SET_REMEDY(ctx, "Let applications bind to these consumers, or declare the new values.");
     }
-    if (is_warning && issue < CONSUMER_FIRST_CHANGED) {
+    if (is_warning && (issue == CONSUMER_BLOCKS_QUEUE || issue == CONSUMER_TAKES_SLOT)) {
+        SET_REMEDY(ctx, "Accept it with --waive G25, and restart their clients after the run.");
+        guard_set_console_remedy(ctx, "Restart the clients of these consumers after the run.");
+    } else if (is_warning && issue < CONSUMER_FIRST_CHANGED) {
         SET_REMEDY(ctx, "Accept it with --waive G25: the clients of these consumers stay down ",
                    "until you create the consumers with a compatible config.");
         guard_set_console_remedy(ctx,
@@ -153,6 +156,17 @@ static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
     strbuf_destroy(&text);
     return is_warning;
+}
+
+static void note_abandoned(struct guard_ctx *ctx, const struct plan_stream *stream,
+                           const char *consumer)
+{
+    FIND_REASON(ctx, "ephemeral", stream->account, stream->origin, GUARD_GO, -1, stream->name,
+                ": ephemeral consumers such as ", consumer,
+                " are not recreated, which needs a super-cluster with names kept");
+    guard_set_note(ctx);
+    SET_REMEDY(ctx, "Restart their clients after the run.");
+    guard_day(ctx)->remedy = consumer_issue_remedy(CONSUMER_BLOCKS_QUEUE);
 }
 
 static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream,
@@ -168,6 +182,9 @@ static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream
         if (issue != CONSUMER_POLICY || keeps_policies) {
             tally->is_all_ok = !find_issue(ctx, stream, &set, issue) && tally->is_all_ok;
         }
+    }
+    if (set.abandoned != NULL) {
+        note_abandoned(ctx, stream, set.abandoned);
     }
     tally->is_all_ok = !guard_find_missing_markers(ctx, stream, set.count > 0) && tally->is_all_ok;
     for (uint32_t i = 0; i < set.count && !keeps_policies; i++) {
@@ -232,8 +249,10 @@ const struct guard guard_consumers = {
     .console_remedy = "Check these consumers after the run.",
     .go = "Each consumer's leader reported its config and ack floor, and it fits its new stream. "
           "Further findings name what is changed to make it fit.",
-    .note = "A setting is lowered, so that the servers refuse an application that declares the old "
-            "one. Or watchers would miss the delete markers of the outage.",
+    .note =
+        "A setting is lowered, so that the servers refuse an application that declares the old "
+        "one. Or watchers would miss the delete markers of the outage. Or a stream has ephemeral "
+        "consumers, and is not recreated under its name.",
     .warn = "A consumer is left out, may get other messages than on its origin, or cannot keep its "
             "deliver policy on a stream that keeps its name; an ack floor is unknown (see "
             "`--unknown-floors`), comes from a follower, or was saved long before the outage; or a "

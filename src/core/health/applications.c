@@ -6,8 +6,9 @@
  * Baseline: when a run begins to move streams, the usage of the region that they leave is copied.
  * Back:     a consumer or client of the baseline is back once it is seen in the new region after the run.
  *           That lasts. Nothing counts earlier, because a run itself pulls from some consumers.
- * Readers:  ordered consumers get new names, so they are counted, in one row for each stream. A source
- *           behind an API prefix is a row of the sourcing stream, in whichever region that is.
+ * Readers:  ordered consumers get new names, and so do the ephemeral consumers of a client that restarts.
+ *           So each kind is counted, in one row for each stream. A source behind an API prefix is a row
+ *           of the sourcing stream, in whichever region that is.
  * Edges:    each is a site of its own, so it is missing until all its connections or copies are back.
  * See:      edges.c; include/farshore/core/view_applications.h; tests/unit/core/harm/test_applications.c
  */
@@ -37,6 +38,7 @@
     (5 * NS_PER_MINUTE)          /* every library creates an ordered consumer again in this time */
 #define SHARE_NS (25 * NS_PER_S) /* more than two of the shortest rounds of consumers */
 #define ORDERED_SHARE "ordered consumers of a server"
+#define EPHEMERAL_SHARE "ephemeral consumers of a server"
 #define SOURCE "source "
 #define SAME_LIST_NS NS_PER_S /* from a row's event to the end of its list */
 
@@ -67,6 +69,17 @@ static const char *source_of(const struct application_row *row)
 static bool is_ordered(const struct application_row *row)
 {
     return row->stream != NULL && strcmp(row->name, APPLICATION_ORDERED) == 0;
+}
+
+static bool is_counted(const struct application_row *row)
+{
+    return is_ordered(row) || (row->stream != NULL && text_equal(row->name, APPLICATION_EPHEMERAL));
+}
+
+static bool is_share(const struct application_row *row)
+{
+    return row->stream != NULL &&
+           (text_equal(row->name, ORDERED_SHARE) || text_equal(row->name, EPHEMERAL_SHARE));
 }
 
 /* ---- usage ---- */
@@ -125,10 +138,11 @@ void applications_note_client(struct model *model, const struct evt_client *even
 }
 
 /* Each server's share is a row with the server in place of the region, and `usual` as its settled count. */
-static void note_ordered(struct model *model, uint32_t region, struct application_key key,
-                         const struct evt_readers *event)
+static void note_share(struct model *model, uint32_t region, struct application_key key,
+                       const struct evt_readers *event)
 {
-    struct application_key share_key = {event->server, key.account_key, key.stream, ORDERED_SHARE};
+    struct application_key share_key = {event->server, key.account_key, key.stream,
+                                        event->are_ephemeral ? EPHEMERAL_SHARE : ORDERED_SHARE};
     struct application_row *share = application_take(model, share_key);
     int64_t count = 0, settled = 0;
     int64_t recent_ns = wide_later(
@@ -162,13 +176,17 @@ void applications_note_readers(struct model *model, const struct evt_readers *ev
     }
     const struct stream_row *stream = &model->streams[at];
     char name[NAME_MAX_BYTES + 1] = "";
-    LINE_ADD(name, sizeof(name), event->source != NULL ? SOURCE : APPLICATION_ORDERED,
-             event->source != NULL ? event->source : "");
+    if (event->source != NULL) {
+        LINE_ADD(name, sizeof(name), SOURCE, event->source);
+    } else {
+        LINE_ADD(name, sizeof(name),
+                 event->are_ephemeral ? APPLICATION_EPHEMERAL : APPLICATION_ORDERED);
+    }
     const struct application_key key = {model->regions[stream->region].name,
                                         view_account_key(model, stream->account), stream->stream,
                                         name};
     if (event->source == NULL) {
-        note_ordered(model, stream->region, key, event);
+        note_share(model, stream->region, key, event);
         return;
     }
     /* A source that has worked stays in the baseline, however long its origin is away. */
@@ -184,8 +202,7 @@ void applications_note_server(struct model *model, const char *server)
 {
     for (uint32_t i = 0; i < model->applications.count; i++) {
         struct application_row *row = &model->applications.rows[i];
-        if (time_between(row->seen_at_ns, model->at_ns) > SAME_LIST_NS &&
-            strcmp(row->name, ORDERED_SHARE) == 0 && row->stream != NULL &&
+        if (time_between(row->seen_at_ns, model->at_ns) > SAME_LIST_NS && is_share(row) &&
             text_equal(row->region, server)) {
             row->count = row->usual = 0;
         }
@@ -320,7 +337,7 @@ static void take_baseline(struct model *model, enum application_kind kind)
         if (application_kind_of(row) == kind && row->usual > 0 && row->move != move->id &&
             (kind != APPLICATION_EDGE || edges_is_shown(model, row)) &&
             ((kind == APPLICATION_CONSUMER && source_of(row) != NULL) ||
-             (text_equal(row->region, move->from) && strcmp(row->name, ORDERED_SHARE) != 0))) {
+             (text_equal(row->region, move->from) && !is_share(row)))) {
             row->move = move->id;
             row->before = row->usual;
             row->back_at_ns = 0;
@@ -447,7 +464,7 @@ static int64_t judge_consumer(const struct model *model, const struct applicatio
     return 0;
 }
 
-static int64_t judge_ordered(const struct model *model, const struct application_row *row,
+static int64_t judge_counted(const struct model *model, const struct application_row *row,
                              struct application_view *out)
 {
     const struct stream_row *stream = new_stream(model, row);
@@ -462,7 +479,7 @@ static int64_t judge_ordered(const struct model *model, const struct application
         conclude(out, APPLICATION_UNKNOWN, "not sampled since the move");
     } else if (stream == NULL) {
         judge_unmoved(model, row, out);
-    } else if (found != NULL &&
+    } else if (found != NULL && is_ordered(row) &&
                time_between(move_of(model)->ended_at_ns, model->at_ns) > RECREATE_NS) {
         conclude(out, APPLICATION_FEWER, "fewer are in use");
     } else {
@@ -614,7 +631,7 @@ static int64_t judge(const struct model *model, const struct application_row *ro
     }
     return row->stream == NULL             ? judge_client(model, row, out)
            : kind == APPLICATION_EDGE_COPY ? judge_copies(model, row, out)
-           : is_ordered(row)               ? judge_ordered(model, row, out)
+           : is_counted(row)               ? judge_counted(model, row, out)
            : source_of(row) != NULL        ? judge_source(model, row, out)
                                            : judge_consumer(model, row, out);
 }

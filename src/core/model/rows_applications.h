@@ -15,6 +15,7 @@
 
 /* Values of `stream` and `name` that no real one has, because they contain a space. */
 #define APPLICATION_ORDERED "ordered consumers"
+#define APPLICATION_EPHEMERAL "ephemeral consumers"
 #define APPLICATION_OF_EDGE "leaf node"   /* the stream of an edge's row */
 #define APPLICATION_ALL_EDGES "all edges" /* the name of an account's total */
 #define APPLICATION_COPIES "edge copies"

@@ -9,6 +9,8 @@
 
 #include "core/model/stream_traits.h"
 #include "core/util/wildcard.h"
+#include "farshore/core/account_tier.h"
+#include "farshore/core/ephemeral.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_info.h"
 #include "farshore/core/stream_limits.h"
@@ -27,7 +29,8 @@ struct fit_ctx {
     bool starts_later, keeps_fewer_per_subject;
     struct mirror_scope scope;
     int64_t max_ack_pending, inactive_ns, max_consumers;
-    int64_t presets; /* so far */
+    int64_t presets;     /* so far */
+    int64_t spare_slots; /* for the ephemeral consumers that are still to come */
     struct strbuf text;
 };
 
@@ -82,8 +85,31 @@ static bool keeps_policies(const struct consumer_target *target)
     return target->keeps_name || target->is_adopted;
 }
 
+/* How many consumers the stream that keeps its name may have; 0 for any number. */
+static int64_t count_slots(const struct consumer_target *target)
+{
+    const struct account_tier tier = {.max_consumers = target->account_consumers};
+    int64_t limit =
+        account_tier_consumer_limit(&tier, json_u64(own_config(target), "max_consumers"));
+    return limit > 0 ? limit : target->max_consumers;
+}
+
+/* The inactive_threshold of a recreated ephemeral consumer. */
+static int64_t allowed_grace_ns(const struct consumer_target *target)
+{
+    int64_t limit_ns = read_count(own_config(target), "consumer_limits.inactive_threshold");
+    int64_t grace_ns = ephemeral_grace_ns(target->ttl_s);
+    return limit_ns > 0 ? wide_least(limit_ns, grace_ns) : grace_ns;
+}
+
 int64_t consumer_limit(const struct consumer_target *target, enum consumer_issue issue)
 {
+    if (issue == CONSUMER_TAKES_SLOT) {
+        return count_slots(target);
+    }
+    if (issue == CONSUMER_SHORT_GRACE) {
+        return allowed_grace_ns(target);
+    }
     struct json_span config = limiting_config(target);
     struct json_span limits = json_get(
         target->takes_limits ? json_span_text(target->origin_config) : config, "consumer_limits");
@@ -123,6 +149,9 @@ static void fit_limits(const struct fit_ctx *ctx, struct consumer_fit *row)
     /* A consumer without a threshold inherits the stream's. */
     note(row, CONSUMER_EXPIRES,
          exceeds(inactive_ns > 0 ? inactive_ns : INT64_MAX, ctx->inactive_ns));
+    note(row, CONSUMER_SHORT_GRACE,
+         row->is_ephemeral &&
+             allowed_grace_ns(ctx->target) < ephemeral_grace_ns(ctx->target->ttl_s));
 }
 
 void consumer_adapt(const struct consumer_target *target, const struct consumer_fit *row,
@@ -361,7 +390,8 @@ static void fit_policy(struct fit_ctx *ctx, struct consumer_fit *row)
     } else if (!ctx->is_queue && row->has_position) {
         row->policy_reason = "its stream does not keep its name";
     }
-    note(row, CONSUMER_POLICY, row->policy_reason != NULL);
+    /* The client of an ephemeral consumer does not declare it again. */
+    note(row, CONSUMER_POLICY, row->policy_reason != NULL && !row->is_ephemeral);
 }
 
 /* ---- all consumers of a stream ---- */
@@ -383,6 +413,17 @@ static void find_obstacle(const struct fit_ctx *ctx, struct consumer_fit *rows, 
              !consumer_is_left_out(&rows[i]) && overlap(row->config, rows[i].config));
     }
     note(row, CONSUMER_OVER_LIMIT, row->issues == 0 && exceeds(taken + 1, ctx->max_consumers));
+}
+
+/* Its client may have restarted meanwhile, and must be able to create a new consumer beside this one. */
+static void leave_room_for_restart(struct fit_ctx *ctx, struct consumer_fit *row)
+{
+    if (!row->is_ephemeral || consumer_is_left_out(row)) {
+        return;
+    }
+    note(row, CONSUMER_BLOCKS_QUEUE, ctx->origin.is_queue);
+    note(row, CONSUMER_TAKES_SLOT, !ctx->origin.is_queue && ctx->spare_slots <= 0);
+    ctx->spare_slots--;
 }
 
 static struct fit_ctx read_target(const struct consumer_target *target)
@@ -419,13 +460,17 @@ bool consumer_fit(const struct consumer_target *target, struct consumer_fit *row
     int64_t taken = target->keeps_name ? 0 : target->own_consumers;
     int64_t default_most = consumer_limit(target, CONSUMER_OVER_DEFAULT);
     bool has_failed = false;
+    ctx.spare_slots = count_slots(target) > 0 ? count_slots(target) - count : INT64_MAX;
     strbuf_init(&ctx.text, alloc);
     for (uint32_t i = 0; i < count; i++) {
         struct consumer_fit *row = &rows[i];
         row->issues = 0;
         row->policy_reason = NULL;
         row->is_preset = false;
+        row->is_ephemeral =
+            target->keeps_name && consumer_is_ephemeral(json_span_text(row->config));
         find_obstacle(&ctx, rows, i, taken);
+        leave_room_for_restart(&ctx, row);
         if (consumer_is_left_out(row)) {
             continue;
         }

@@ -25,10 +25,13 @@ enum consumer_issue {
     CONSUMER_NEEDS_ACKS,
     CONSUMER_OVERLAPS,
     CONSUMER_OVER_LIMIT,
+    CONSUMER_BLOCKS_QUEUE,
+    CONSUMER_TAKES_SLOT,
     /* The consumer is created, but may get different messages than on the origin. */
     CONSUMER_OVER_DEFAULT,
     CONSUMER_STARTS_OVER,
     CONSUMER_EXPIRES,
+    CONSUMER_SHORT_GRACE,
     CONSUMER_FILTERED,
     CONSUMER_RENAMED,
     CONSUMER_MISSES_OLD,
@@ -66,8 +69,10 @@ struct consumer_target {
     int64_t own_consumers; /* consumers that the mirror already has */
     /* The servers' limits. Their max_consumers is only a default. */
     int64_t max_ack_pending, max_batch, max_consumers;
-    bool can_reset;   /* the servers support CONSUMER.RESET */
-    bool can_promote; /* they promote in place, so that consumers in memory survive it */
+    int64_t account_consumers; /* the account's max_consumers, if it is known */
+    int64_t ttl_s;             /* the longest of the DNS records */
+    bool can_reset;            /* the servers support CONSUMER.RESET */
+    bool can_promote;          /* they promote in place, so that consumers in memory survive it */
 };
 
 struct consumer_fit {
@@ -82,6 +87,7 @@ struct consumer_fit {
     /* Results. */
     uint32_t issues;           /* 1 << enum consumer_issue */
     const char *policy_reason; /* static string that explains CONSUMER_POLICY */
+    bool is_ephemeral;         /* core/ephemeral.h */
     bool is_preset;            /* it is created together with its stream (step_adopt.c) */
 };
 

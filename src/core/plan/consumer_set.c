@@ -12,6 +12,7 @@
 #include "core/util/store.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
+#include "farshore/core/ephemeral.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/stream_info.h"
 #include "farshore/core/stream_limits.h"
@@ -119,6 +120,10 @@ void consumer_set_end(struct consumer_set *set)
 
 static void add_row(struct consumer_set *set, const struct consumer_fit *given)
 {
+    if (!set->pair.keeps_name && consumer_is_ephemeral(json_span_text(given->config))) {
+        set->abandoned = given->name;
+        return;
+    }
     struct consumer_fit *row =
         table_add(set->alloc, (void **)&set->rows, &set->count, &set->capacity, sizeof(*row));
     if (row != NULL) {
@@ -251,6 +256,14 @@ void consumer_set_add_listed(struct consumer_set *set, const char *configs, cons
             add_sampled(set, same, config);
         } else {
             consumer_set_add(set, name, config);
+        }
+    }
+    /* The meta leader lists only configs, and those lack a name that a server has chosen. */
+    for (uint32_t i = 0; i < samples.count; i++) {
+        const struct consumer_row *row = samples.rows[i].row;
+        struct json_span config = json_span_text(row->raw);
+        if (consumer_is_ephemeral(config) && !json_has(config, "name")) {
+            add_sampled(set, row, row->raw);
         }
     }
     alloc_release(set->alloc, samples.rows, samples.capacity * sizeof(*samples.rows));

@@ -35,7 +35,9 @@ struct consumer_set {
     struct consumer_fit *rows; /* by name, after consumer_set_fit() */
     uint32_t count, capacity;
     struct text_chunk *texts;
-    int64_t age_ns;  /* of the oldest sampled position; -1 if none */
+    int64_t age_ns; /* of the oldest sampled position; -1 if none */
+    /* An ephemeral consumer that is not in `rows`, because the stream is not recreated; or NULL. */
+    const char *abandoned;
     bool has_failed; /* memory ran out: consumers may be missing */
 };
 

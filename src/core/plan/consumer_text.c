@@ -7,7 +7,7 @@
 
 #include "farshore/base/duration.h"
 
-#define NAMES_MOST 10 /* the most names to list; left-out consumers are all listed */
+#define NAMES_MOST 10 /* the most names to list; left-out durables are all listed */
 #define REFUSED "; a CreateConsumer or CreateOrUpdateConsumer with the old value fails"
 
 /* In a text, @ is replaced by the mirror's name and # by consumer_limit(). */
@@ -32,6 +32,16 @@ static const struct {
                            "create the mirror again with retention limits"},
     [CONSUMER_OVER_LIMIT] = {"over-limit", "left out, because @ has max_consumers #",
                              "raise max_consumers of the mirror"},
+    [CONSUMER_BLOCKS_QUEUE] =
+        {"ephemeral-on-queue",
+         "left out, because an ephemeral consumer of a work queue would block "
+         "a restarted client; a running client gets nothing until it restarts",
+         "give the consumer a durable name"},
+    [CONSUMER_TAKES_SLOT] =
+        {"ephemeral-over-limit",
+         "left out, because with max_consumers # an ephemeral consumer would block "
+         "a restarted client; a running client gets nothing until it restarts",
+         "give the consumer a durable name, or raise max_consumers"},
     [CONSUMER_OVER_DEFAULT] = {"over-default",
                                "may be refused, because the servers allow # consumers on a stream "
                                "that sets no max_consumers",
@@ -43,6 +53,11 @@ static const struct {
     [CONSUMER_EXPIRES] = {"expires",
                           "deleted after # without a client, because of the consumer_limits of @",
                           "remove inactive_threshold from the mirror's consumer_limits"},
+    [CONSUMER_SHORT_GRACE] =
+        {"ephemeral-expires",
+         "deleted unless the client reconnects within #, because of the stream's "
+         "consumer_limits; a later client gets nothing until it restarts",
+         "raise inactive_threshold in the stream's consumer_limits"},
     [CONSUMER_FILTERED] = {"filtered",
                            "unprocessed messages may be missed, because the filter of @ does not "
                            "cover the consumer's subjects",
@@ -108,7 +123,7 @@ static void put_consequence(const struct consumer_set *set, enum consumer_issue 
                             struct strbuf *out)
 {
     char limit[DURATION_TEXT_BYTES];
-    if (issue == CONSUMER_EXPIRES) {
+    if (issue == CONSUMER_EXPIRES || issue == CONSUMER_SHORT_GRACE) {
         (void)duration_print_age(limit, consumer_limit(&set->target, issue));
     } else {
         (void)number_print_grouped(limit, consumer_limit(&set->target, issue));
@@ -132,7 +147,7 @@ uint32_t consumer_issue_put(const struct consumer_set *set, enum consumer_issue 
     if (count == 0) {
         return 0;
     }
-    uint32_t most = issue < CONSUMER_FIRST_CHANGED ? count : NAMES_MOST;
+    uint32_t most = issue < CONSUMER_BLOCKS_QUEUE ? count : NAMES_MOST;
     strbuf_put(out, count == 1 ? "consumer " : "consumers ");
     for (uint32_t i = 0; i < set->count && named < most; i++) {
         if (consumer_has(&set->rows[i], issue)) {

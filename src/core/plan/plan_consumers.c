@@ -10,8 +10,11 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/canary.h"
+#include "farshore/core/ephemeral.h"
 #include "farshore/core/stream_limits.h"
+#include "farshore/core/wide.h"
 #include "plan_impl.h"
+#include "plan_space.h"
 
 const char *plan_consumer_body(struct plan *plan, const char *target, const char *config)
 {
@@ -51,13 +54,28 @@ struct plan_step *plan_add_consumer(struct plan_ctx *ctx, const struct plan_stre
     return step;
 }
 
+/* A config lacks the name if the server has chosen it. */
+static const char *add_grace(struct plan *plan, const struct consumer_set *set, const char *name,
+                             const char *config)
+{
+    uint64_t grace_ns = (uint64_t)consumer_limit(&set->target, CONSUMER_SHORT_GRACE);
+    if (!ephemeral_is_recreated(json_span_text(config))) {
+        const char *own = plan_print(plan, json_u64(json_span_text(config), "inactive_threshold"));
+        config = plan_edit_metadata(plan, config, EPHEMERAL_NOTE, plan_quote(plan, own));
+    }
+    return EDITED(plan, config, {"name", plan_quote(plan, name)},
+                  {"inactive_threshold", plan_print(plan, grace_ns)});
+}
+
 const char *plan_adapt_consumer(struct plan *plan, const struct consumer_set *set,
                                 const struct consumer_fit *row)
 {
     struct consumer_edits changes;
     consumer_adapt(&set->target, row, &changes);
-    return changes.count > 0 ? plan_edit(plan, row->config, changes.edits, changes.count)
+    const char *config = changes.count > 0
+                             ? plan_edit(plan, row->config, changes.edits, changes.count)
                              : row->config;
+    return row->is_ephemeral ? add_grace(plan, set, row->name, config) : config;
 }
 
 /* A title suffix such as "; changed to fit: num_replicas 1", or "" if the config is unchanged. */
@@ -70,6 +88,11 @@ static const char *describe_adapted(struct plan *plan, const struct consumer_set
     for (size_t i = 0; i < changes.count; i++) {
         text = JOIN(plan, text, i == 0 ? "; changed to fit: " : ", ", changes.edits[i].name, " ",
                     changes.edits[i].value);
+    }
+    if (row->is_ephemeral) {
+        char grace[DURATION_TEXT_BYTES];
+        (void)duration_print_age(grace, consumer_limit(&set->target, CONSUMER_SHORT_GRACE));
+        text = JOIN(plan, text, "; it is ephemeral, and waits ", grace, " for its client");
     }
     return text;
 }
@@ -177,6 +200,8 @@ void plan_fit_consumers(const struct model *model, const struct plan_stream *str
 {
     const struct consumer_pair pair = pair_of(stream);
     consumer_set_begin(out, model, &pair, alloc);
+    out->target.account_consumers = stream->naming.account_consumers;
+    out->target.ttl_s = stream->naming.ttl_s;
     if (stream->unseen.consumers != NULL) {
         consumer_set_add_listed(out, stream->unseen.consumers, stream->unseen.created);
     } else if (!stream->unseen.is_unseen && !stream->omits_consumers) {
@@ -286,13 +311,26 @@ const char *plan_list_presets(struct plan *plan, const struct plan_stream *strea
     return plan_array_end_if_any(&presets);
 }
 
-void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
-                        struct json_out *out)
+/* The guards fit the consumers again, and need the same facts. */
+static void take_limits(const struct plan_facts *facts, struct plan_stream *stream)
+{
+    struct plan_naming *naming = &stream->naming;
+    naming->account_consumers =
+        plan_tier_of(&facts->room, stream->account, naming->replicas).max_consumers;
+    for (size_t i = 0; i < facts->record_count; i++) {
+        if (facts->records[i].why == NULL) {
+            naming->ttl_s = wide_later(naming->ttl_s, facts->records[i].ttl_s);
+        }
+    }
+}
+
+void plan_put_consumers(struct plan_ctx *ctx, struct plan_stream *stream, struct json_out *out)
 {
     struct plan *plan = ctx->plan;
     struct consumer_set set;
     uint64_t replicated = plan_replicated_seq(ctx, stream);
     uint32_t origin = plan_origin_row(ctx->model, stream);
+    take_limits(ctx->facts, stream);
     plan_fit_consumers(ctx->model, stream, plan->alloc, &set);
     json_open(out, "consumers", '[');
     for (uint32_t i = 0; i < set.count; i++) {

@@ -246,8 +246,7 @@ void plan_title_adapted(struct plan *plan, const struct consumer_set *set,
 void plan_fit_consumers(const struct model *model, const struct plan_stream *stream,
                         const struct fs_alloc *alloc, struct consumer_set *out);
 /* Write those consumers as the member "consumers" of a reclaim record. */
-void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
-                        struct json_out *out);
+void plan_put_consumers(struct plan_ctx *ctx, struct plan_stream *stream, struct json_out *out);
 /* Record whether the standby satisfies the placement of the owner's config, and read that again. */
 void plan_put_placement(const struct plan_ctx *ctx, const struct plan_stream *stream,
                         const char *config, struct json_out *out);

@@ -14,6 +14,7 @@
 #include "core/health/stream_quorum.h"
 #include "farshore/base/text.h"
 #include "farshore/core/counters.h"
+#include "farshore/core/ephemeral.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/wide.h"
@@ -102,7 +103,7 @@ static const char *add_name(struct plan *plan, const char *list, const char *nam
                                            : list;
 }
 
-/* List the origin's consumers, as in "worker, mailer". NULL if it has none. */
+/* List the origin's durable consumers, as in "worker, mailer". NULL if it has none. */
 static const char *name_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
                                   uint32_t *count)
 {
@@ -111,7 +112,8 @@ static const char *name_consumers(struct plan_ctx *ctx, const struct plan_stream
     if (stream->unseen.consumers != NULL) {
         struct json_list configs = json_list(json_span_text(stream->unseen.consumers), "");
         for (char name[STREAM_NAME_BYTES]; json_list_object(&configs);) {
-            if (consumer_read_name(configs.item, name, sizeof(name))) {
+            if (!consumer_is_ephemeral(configs.item) &&
+                consumer_read_name(configs.item, name, sizeof(name))) {
                 list = add_name(ctx->plan, list, name, count);
             }
         }
@@ -119,7 +121,10 @@ static const char *name_consumers(struct plan_ctx *ctx, const struct plan_stream
     }
     for (uint32_t at = origin != NULL ? origin->first_consumer : ROW_NONE; at != ROW_NONE;
          at = ctx->model->consumers[at].next) {
-        list = add_name(ctx->plan, list, ctx->model->consumers[at].name, count);
+        const struct consumer_row *row = &ctx->model->consumers[at];
+        if (!consumer_is_ephemeral(json_span_text(row->raw))) {
+            list = add_name(ctx->plan, list, row->name, count);
+        }
     }
     return list;
 }

@@ -109,14 +109,20 @@ bool plan_space_is_short(const struct plan *plan, struct server_stores servers, 
 
 /* ---- sharing the reservations ---- */
 
-bool plan_requires_limit(const struct plan_room *room, const char *account, int64_t replicas)
+struct account_tier plan_tier_of(const struct plan_room *room, const char *account,
+                                 int64_t replicas)
 {
     for (size_t i = 0; i < room->usage_count; i++) {
         if (text_equal(room->usages[i].account, account)) {
-            return account_tier_of(json_span_text(room->usages[i].raw), replicas).needs_max_bytes;
+            return account_tier_of(json_span_text(room->usages[i].raw), replicas);
         }
     }
-    return false;
+    return (struct account_tier){0};
+}
+
+bool plan_requires_limit(const struct plan_room *room, const char *account, int64_t replicas)
+{
+    return plan_tier_of(room, account, replicas).needs_max_bytes;
 }
 
 static struct plan_inheritance read_inheritance(const char *mirror_config)

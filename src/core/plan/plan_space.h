@@ -4,6 +4,7 @@
 #ifndef FARSHORE_CORE_PLAN_SPACE_H
 #define FARSHORE_CORE_PLAN_SPACE_H
 
+#include "farshore/core/account_tier.h"
 #include "plan_impl.h"
 
 struct space_shortage {
@@ -17,6 +18,9 @@ bool plan_space_is_short(const struct plan *plan, struct server_stores servers, 
 
 /* True if the account refuses a stream without max_bytes. */
 bool plan_requires_limit(const struct plan_room *room, const char *account, int64_t replicas);
+/* The account's limits for such a stream; all zero if they were not reported. */
+struct account_tier plan_tier_of(const struct plan_room *room, const char *account,
+                                 int64_t replicas);
 
 /* Once the plan has its streams: if the servers cannot reserve their max_bytes twice, let the new streams
  * take over the mirrors' reservations (core/reduced_mirror.h). This goes into the streams' records. */

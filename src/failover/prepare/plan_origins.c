@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/ephemeral.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/lifted_limits.h"
@@ -213,8 +214,8 @@ static void join_sorted(struct listed_consumer *rows, size_t count, struct answe
     strbuf_destroy(&configs);
 }
 
-/* Take the durable consumers from a result of api_list_consumers(), unless any config is missing. */
-static void take_durables(const struct strbuf *list, struct answer *answer)
+/* Take the applications' consumers from a result of api_list_consumers(), unless any config is missing. */
+static void take_consumers(const struct strbuf *list, struct answer *answer)
 {
     size_t count = 0;
     struct listed_consumer *rows =
@@ -224,7 +225,8 @@ static void take_durables(const struct strbuf *list, struct answer *answer)
     while (is_whole && json_list_object(&infos)) {
         struct json_span config = json_get(infos.item, "config");
         is_whole = json_has(infos.item, "created");
-        if (is_whole && consumer_outlives_client(config) && !consumer_is_of_mirror(config)) {
+        bool is_durable = consumer_outlives_client(config) && !consumer_is_of_mirror(config);
+        if (is_whole && (is_durable || consumer_is_ephemeral(config))) {
             struct strbuf raw;
             strbuf_init(&raw, alloc_heap());
             rows[count].created = json_get(infos.item, "created");
@@ -255,7 +257,7 @@ static bool query_consumers(struct api *api, const struct plan *plan, const stru
         answer->consumers = strdup("[]");
     } else if (is_answered && row->raw != NULL &&
                api_list_consumers(api, plan->to, row->stream, &list, &is_named, NULL) == ST_OK) {
-        take_durables(&list, answer);
+        take_consumers(&list, answer);
     }
     strbuf_destroy(&list);
     api_reply_end(&reply);

@@ -17,6 +17,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
+#include "farshore/core/ephemeral.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/lifted_limits.h"
 #include "farshore/core/listed.h"
@@ -26,7 +27,8 @@
 #include "farshore/core/replaced.h"
 
 #define SETTLED_NS (15 * NS_PER_S)
-#define SORTED_STREAMS 256 /* together; a longer list is sorted by parts */
+#define BUSY_NS (5 * NS_PER_S) /* a client that works on a message has no request waiting */
+#define SORTED_STREAMS 256     /* together; a longer list is sorted by parts */
 
 /* A stream that waits to be sorted. */
 struct unsorted {
@@ -290,13 +292,13 @@ static void put_config(const struct jsz *jsz, const struct jsz_stream *stream, s
 
 /*
  * A consumer is reported by its own leader, which knows its ack floor (a follower's lags, and is 0
- * on 2.9), and by the stream's leader, which knows that it exists. Ephemeral consumers are skipped.
+ * on 2.9), and by the stream's leader, which knows that it exists. Ordered consumers are skipped.
  */
 static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
                          const struct jsz_consumer *consumer, bool is_fenced)
 {
     bool is_leader = !consumer->has_cluster || strcmp(consumer->leader, jsz->server) == 0;
-    if (consumer->name[0] == '\0' || !consumer->is_durable ||
+    if (consumer->name[0] == '\0' || (!consumer->is_durable && !consumer->is_ephemeral) ||
         (!is_leader && !jsz_is_leader(stream, jsz->server) && consumer->leader[0] != '\0')) {
         return;
     }
@@ -333,19 +335,40 @@ static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
                                }});
 }
 
+static bool is_settled(const struct jsz_consumer *consumer)
+{
+    return consumer->created_ns > 0 && consumer->now_ns > consumer->created_ns &&
+           consumer->now_ns - consumer->created_ns > SETTLED_NS;
+}
+
 /* Listings and object reads use ordered consumers too, but briefly. */
-static void count_ordered(const struct jsz *jsz, const struct jsz_consumer *consumer,
-                          struct evt_readers *out)
+static void count_ordered(const struct jsz_consumer *consumer, struct evt_readers *out)
 {
     if (!consumer->is_durable && (consumer->waiting > 0 || consumer->is_push_bound) &&
-        (!consumer->has_cluster || strcmp(consumer->leader, jsz->server) == 0) &&
         json_is_text(consumer->config, "ack_policy", "none") &&
         json_is_true(consumer->config, "mem_storage")) {
         out->count++;
-        out->settled += consumer->created_ns > 0 && consumer->now_ns > consumer->created_ns &&
-                                consumer->now_ns - consumer->created_ns > SETTLED_NS
-                            ? 1
-                            : 0;
+        out->settled += is_settled(consumer) ? 1 : 0;
+    }
+}
+
+/* A short-lived one does not count, because it would hide a subscriber that gets nothing. */
+static void count_ephemeral(const struct jsz_consumer *consumer, struct evt_readers *out)
+{
+    bool has_delivered = consumer->delivered_ns > 0 && consumer->now_ns >= consumer->delivered_ns &&
+                         consumer->now_ns - consumer->delivered_ns < BUSY_NS;
+    bool is_in_use = consumer->waiting > 0 || consumer->is_push_bound || has_delivered;
+    if (consumer->is_ephemeral && is_in_use &&
+        (is_settled(consumer) || ephemeral_is_recreated(consumer->config))) {
+        out->count++;
+        out->settled++;
+    }
+}
+
+static void put_readers(const struct jsz *jsz, const struct evt_readers *readers)
+{
+    if (readers->count > 0) {
+        decode_put(jsz->decode, &(struct event){.type = EVT_READERS, .u.readers = *readers});
     }
 }
 
@@ -359,16 +382,21 @@ static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream
                                   .account = jsz->account,
                                   .account_key = jsz->account_key,
                                   .stream = stream->name};
+    struct evt_readers ephemeral = ordered;
     int64_t count = 0;
+    ephemeral.are_ephemeral = true;
     for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
-        if (jsz_read_consumer(&in, &consumer) && count++ < DECODE_CONSUMERS) {
-            put_consumer(jsz, stream, &consumer, is_fenced);
-            count_ordered(jsz, &consumer, &ordered);
+        if (!jsz_read_consumer(&in, &consumer) || count++ >= DECODE_CONSUMERS) {
+            continue;
+        }
+        put_consumer(jsz, stream, &consumer, is_fenced);
+        if (!consumer.has_cluster || strcmp(consumer.leader, jsz->server) == 0) {
+            count_ordered(&consumer, &ordered);
+            count_ephemeral(&consumer, &ephemeral);
         }
     }
-    if (ordered.count > 0) {
-        decode_put(jsz->decode, &(struct event){.type = EVT_READERS, .u.readers = ordered});
-    }
+    put_readers(jsz, &ordered);
+    put_readers(jsz, &ephemeral);
     decode_put_lost(jsz->decode, "consumers of a stream", count - DECODE_CONSUMERS);
 }
 

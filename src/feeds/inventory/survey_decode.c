@@ -203,7 +203,8 @@ static void take_consumers(struct ready_facts *facts, struct json_span consumers
         if (jsz_read_consumer(&in, &consumer)) {
             row->consumers_known++;
             row->consumers_durable += consumer.is_durable ? 1 : 0;
-            row->has_ephemerals = row->has_ephemerals || !consumer.is_durable;
+            row->has_ephemerals =
+                row->has_ephemerals || (!consumer.is_durable && !consumer.is_ephemeral);
             /* On newer servers, the mirrors and sources of a work queue have durable consumers. */
             if (consumer.is_durable &&
                 !json_is_text(consumer.config, "ack_policy", "flow_control")) {
