@@ -41,4 +41,9 @@ enum fs_status edit_object(const char *raw, size_t raw_bytes, const struct edit 
 enum fs_status edit_metadata(const char *config, size_t config_bytes, const struct edit *edits,
                              size_t count, struct strbuf *out, struct err *err);
 
+/* Apply one edit, unless it is NULL, and set the metadata's `key` to this text, or with NULL remove it. */
+enum fs_status edit_with_note(const char *config, size_t config_bytes, const struct edit *edit,
+                              const char *key, const char *text, struct strbuf *out,
+                              struct err *err);
+
 #endif

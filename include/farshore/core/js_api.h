@@ -74,6 +74,7 @@
 
 /* The err_code of a reply, beside those in actions/api.h. */
 #define JS_ERR_NO_CONSUMER 10014
+#define JS_ERR_MAX_CONSUMERS 10026
 #define JS_ERR_NO_MESSAGE 10037
 #define JS_ERR_INVALID_CONFIG 10052
 

@@ -123,7 +123,8 @@
     STEP_KIND(DO_ADVANCE, advance, "ADVANCE")                                                      \
     STEP_KIND(DO_RECONNECT, reconnect, "RECONNECT")                                                \
     STEP_KIND(DO_SHRINK, shrink, "SHRINK")                                                         \
-    STEP_KIND(DO_REJOIN, rejoin, "REJOIN")
+    STEP_KIND(DO_REJOIN, rejoin, "REJOIN")                                                         \
+    STEP_KIND(DO_ADMIT, admit, "ADMIT")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

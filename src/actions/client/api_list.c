@@ -13,6 +13,8 @@
 #include <string.h>
 
 #include "farshore/actions/api.h"
+#include "farshore/base/text.h"
+#include "farshore/core/closed_mirror.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/small_json.h"
@@ -95,6 +97,10 @@ static void put_row(struct listing *listing, struct json_span row)
 
 static void put_missing(struct listing *listing, const char *name)
 {
+    if (text_equal(name, CLOSED_PLACEHOLDER)) { /* it has one replica, and nothing needs it */
+        (void)add_name(listing, name);
+        return;
+    }
     listing->has_missing = true;
     if (add_name(listing, name)) {
         JSON_ADD(&listing->out,

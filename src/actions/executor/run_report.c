@@ -10,13 +10,15 @@
 #include <string.h>
 
 #include "actions/reconcile/copy_tally.h"
+#include "actions/steps/step_admit.h"
 #include "executor.h"
 #include "farshore/base/text.h"
 #include "farshore/core/name_fit.h"
 #include "farshore/core/tail_record.h"
 
-#define NAMES_BYTES 90  /* for the names of other streams; the rest are only counted */
-#define NAME_CHARS 56   /* of a stream that a remark names */
+#define NAMES_BYTES 90 /* for the names of other streams; the rest are only counted */
+#define NAME_CHARS 56  /* of a stream that a remark names */
+#define BOUND_NAMED 3
 #define CAUSE_BYTES 150 /* the minimum space for the cause */
 
 /* The lanes that the line is about. */
@@ -376,6 +378,32 @@ bool run_report_unfinished(const struct executor *exec)
     return true;
 }
 
+/* Name the clients that have lost their consumer with an interim stream. Each step names all of its own. */
+static void put_bound(const struct executor *exec, struct strbuf *out)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < exec->options->step_count; i++) {
+        const struct plan_step *step = &exec->options->steps[i];
+        if (step->kind != DO_REMOVE) {
+            continue;
+        }
+        const struct step_ctx ctx = {.step = step,
+                                     .values = &exec->lanes[exec->graph.nodes[i].lane].values};
+        struct json_list names = json_list(json_span_text(step_own_value(&ctx, STEP_BOUND)), "");
+        for (char name[NAME_FIT_BYTES] = ""; json_list_string(&names); count++) {
+            if (count < BOUND_NAMED) {
+                (void)json_get_text(names.item, "", name, sizeof(name));
+                STRBUF_PUT(out, count == 0 ? "; RESTART THE CLIENTS of " : ", ", step->expect, "/",
+                           name);
+            }
+        }
+    }
+    if (count > BOUND_NAMED) {
+        strbuf_printf(out, " and %zu more (see the steps `remove`)", count - BOUND_NAMED);
+    }
+    strbuf_put(out, count > 0 ? ": they bound to a promoted mirror, which was replaced" : "");
+}
+
 void run_report_done(const struct executor *exec)
 {
     struct strbuf text;
@@ -384,6 +412,7 @@ void run_report_done(const struct executor *exec)
     put_refused(exec, &text);
     put_conflicts(exec, &text);
     put_shortfalls(exec, &text);
+    put_bound(exec, &text);
     run_kube_put_notes(exec, NULL, &text);
     text_copy(exec->report->text, sizeof(exec->report->text), text.text);
     strbuf_destroy(&text);

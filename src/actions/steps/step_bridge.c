@@ -14,13 +14,13 @@
 
 #include "farshore/actions/run.h"
 #include "farshore/base/array.h"
+#include "farshore/core/closed_mirror.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_limits.h"
 #include "step_adopt.h"
 #include "step_each.h"
 
 #define BRIDGED "bridged" /* the step's value: the names of the consumers that it has bridged */
-#define MARK "\"farshore: serves its clients while their stream is copied\""
 #define DEAD_NS (2 * NS_PER_S) /* the consumers of a dead origin never respond */
 
 /* ---- tasks ---- */
@@ -89,12 +89,14 @@ static enum fs_status create_interim(struct bridge_task *task)
     /* Without a threshold, a consumer that is not durable would expire after 5 s. */
     bool is_durable = json_has(config, "durable_name");
     number_print_u64(inactive, is_durable ? 0 : json_u64(config, "inactive_threshold"));
-    const struct edit edits[] = {{"deliver_policy", "\"by_start_sequence\""},
-                                 {"opt_start_seq", start},
-                                 {"opt_start_time", NULL},
-                                 {"inactive_threshold", inactive},
-                                 {"num_replicas", "0"},
-                                 {"description", MARK}};
+    const struct edit edits[] = {
+        {"deliver_policy", "\"by_start_sequence\""},
+        {"opt_start_seq", start},
+        {"opt_start_time", NULL},
+        {"inactive_threshold", inactive},
+        {"num_replicas", "0"},
+        {"description", "\"" BRIDGE_MARK "\""},
+        {CLOSED_EXEMPTION, step_has_planned(&task->ctx, CLOSED_BY_STEP) ? "true" : NULL}};
     strbuf_init(&body, alloc_heap());
     struct json_out out = json_out_object(&body);
     json_text(&out, "stream_name", interim);

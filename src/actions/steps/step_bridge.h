@@ -7,6 +7,9 @@
 #include "actions/client/stream_bridge.h"
 #include "step.h"
 
+/* The description of a consumer on the interim stream. */
+#define BRIDGE_MARK "farshore: serves its clients while their stream is copied"
+
 /* One consumer's part of a step. Those of a stream run side by side. */
 struct bridge_task {
     struct step_ctx ctx; /* a copy of the step's */

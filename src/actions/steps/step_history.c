@@ -19,6 +19,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
+#include "farshore/core/closed_mirror.h"
 #include "farshore/core/stream_info.h"
 #include "step.h"
 
@@ -50,18 +51,18 @@ static struct history history_of(const struct stream_info *info)
 {
     const struct stream_config *config = &info->config;
     bool has_first = info->state.messages > 0 && info->has_first_ts;
-    struct history history = {.state = info->state,
-                              .subjects = info->num_subjects,
-                              .oldest_ns = has_first ? clock_wall_ns() - info->first_ns : 0,
-                              .max_age_ns = (int64_t)config->max_age_ns,
-                              .keeps_newest =
-                                  config_is_bucket(config->raw.text, config->raw.length) ||
-                                  config->allow_rollup_hdrs,
-                              .has_limit = config->max_msgs_per_subject > 0,
-                              .is_objects = config_is_objects(config->raw.text, config->raw.length),
-                              .is_queue = config->removes_acked,
-                              .has_all_consumers = config->max_consumers > 0 &&
-                                                   info->consumer_count >= config->max_consumers};
+    struct history history = {
+        .state = info->state,
+        .subjects = info->num_subjects,
+        .oldest_ns = has_first ? clock_wall_ns() - info->first_ns : 0,
+        .max_age_ns = (int64_t)config->max_age_ns,
+        .keeps_newest =
+            config_is_bucket(config->raw.text, config->raw.length) || config->allow_rollup_hdrs,
+        .has_limit = config->max_msgs_per_subject > 0,
+        .is_objects = config_is_objects(config->raw.text, config->raw.length),
+        .is_queue = config->removes_acked,
+        .has_all_consumers = config->max_consumers > 0 && !mirror_is_closed(config->raw) &&
+                             info->consumer_count >= config->max_consumers};
     bool has_max_msgs = config->max_msgs > 0 && info->state.messages >= config->max_msgs;
     /* Half is enough, because a message may be large. */
     bool nears_max_bytes = config->max_bytes > 0 && info->state.bytes >= config->max_bytes / 2;

@@ -22,6 +22,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/account_routes.h"
+#include "farshore/core/closed_mirror.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/lifted_limits.h"
@@ -32,6 +33,7 @@
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/wide.h"
 #include "step.h"
+#include "step_admit.h"
 
 #define REPLAYS_LAST_LEVEL 5 /* the API level of nats-server 2.15 */
 #define OVERLAPS_MOST 3
@@ -497,11 +499,14 @@ struct json_span step_correct(const struct step_ctx *ctx, struct json_span plann
 static enum fs_status send_corrected(struct step_ctx *ctx, struct json_span config,
                                      struct api_reply *reply, struct err *err)
 {
-    struct strbuf room;
+    struct strbuf room, closed;
     strbuf_init(&room, alloc_heap());
+    strbuf_init(&closed, alloc_heap());
     struct json_span corrected = step_correct(ctx, step_body(ctx), config, &room);
+    corrected = step_close_mirror(ctx, corrected, &closed);
     enum fs_status status = room.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                             : send_with_space(ctx, corrected, config, reply, err);
+    strbuf_destroy(&closed);
     strbuf_destroy(&room);
     return status;
 }
@@ -632,9 +637,8 @@ enum fs_status step_keep_config(struct step_ctx *ctx, struct json_span config, s
     strbuf_init(&text, alloc_heap());
     strbuf_init(&restored, alloc_heap());
     config = lifted_restore(config, 0, &restored);
-    strbuf_put_bytes(&text, config.text, config.length);
+    enum fs_status status = closed_undo(config, &text, err);
     strbuf_destroy(&restored);
-    enum fs_status status = text.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
     if (status == ST_OK && (known == NULL || strcmp(known, text.text) != 0)) {
         status = step_keep(ctx, STEP_CONFIG, text.text, err);
     }

@@ -17,11 +17,14 @@
 #include "consumer_lists.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
+#include "farshore/core/ephemeral.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_info.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_subjects.h"
+#include "step_admit.h"
+#include "step_bridge.h"
 #include "step_snapshot.h"
 
 #define NAME_BYTES 1024 /* 255 bytes, each perhaps shown as \xNN */
@@ -29,12 +32,25 @@
 
 /* ---- REMOVE ---- */
 
+static void append_bound(struct step_ctx *ctx)
+{
+    const char *joint = "; RESTART THE CLIENTS of its consumers ";
+    char name[NAME_BYTES];
+    for (struct json_list names = json_list(json_span_text(step_own_value(ctx, STEP_BOUND)), "");
+         json_list_string(&names) && json_get_text(names.item, "", name, sizeof(name));
+         joint = ", ") {
+        step_append(ctx, "%s%s", joint, name);
+    }
+}
+
 static enum step_check check_removed(struct step_ctx *ctx)
 {
     enum step_check checked = step_check_stream(ctx);
     if (checked == STEP_CHECK_NO && ctx->info.code == API_NO_STREAM) {
         step_pass_info(ctx, &ctx->info, clock_mono_ns()); /* for the mirror that takes the name */
-        return step_report(ctx, STEP_CHECK_YES, "the stream is deleted");
+        step_note(ctx, "the stream is deleted");
+        append_bound(ctx);
+        return STEP_CHECK_YES;
     }
     if (checked != STEP_CHECK_YES) {
         return checked;
@@ -313,6 +329,45 @@ static enum fs_status check_consumer(struct step_ctx *ctx, struct consumer_list 
     return status;
 }
 
+/* Does a client read through this consumer of an interim stream, and so get nothing after the delete?
+ * The bridge has ended, so a request that waits at one of its consumers is a client's own. */
+static bool has_bound_client(struct json_span row)
+{
+    struct json_span config = json_get(row, "config");
+    bool is_pulled = json_u64(row, "num_waiting") > 0;
+    if (json_is_text(config, "description", BRIDGE_MARK)) {
+        return is_pulled;
+    }
+    bool is_durable = consumer_outlives_client(config) && !consumer_is_of_mirror(config);
+    bool is_used =
+        is_pulled || json_is_true(row, "push_bound") || json_u64(row, "delivered.consumer_seq") > 0;
+    return is_used && (is_durable || consumer_is_ephemeral(config));
+}
+
+/* Journal the names of such consumers, for the step's result and the run's. */
+static enum fs_status keep_bound(struct step_ctx *ctx, struct json_span list, struct err *err)
+{
+    struct strbuf names;
+    size_t count = 0;
+    strbuf_init(&names, alloc_heap());
+    struct json_out out = json_out(&names);
+    json_open(&out, NULL, '[');
+    for (struct json_list rows = json_list(list, ""); json_list_object(&rows);) {
+        char name[NAME_BYTES];
+        if (has_bound_client(rows.item) && json_get_text(rows.item, "name", name, sizeof(name)) &&
+            !json_lists_text(step_planned(ctx, PLAN_READERS_OF), "", name)) {
+            json_text(&out, NULL, name);
+            count++;
+        }
+    }
+    json_close(&out, ']');
+    if (count == 0) {
+        strbuf_destroy(&names);
+        return ST_OK;
+    }
+    return step_keep_built(ctx, STEP_BOUND, &names, err);
+}
+
 static enum fs_status check_list(struct step_ctx *ctx, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -333,6 +388,9 @@ static enum fs_status check_list(struct step_ctx *ctx, struct err *err)
     if (status == ST_OK && step_has_planned(ctx, PLAN_READERS_OF)) {
         status = starts.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                    : step_keep(ctx, STEP_STARTS, starts.text, err);
+    }
+    if (status == ST_OK && step_has_planned(ctx, PLAN_INTERIM)) {
+        status = keep_bound(ctx, json_span_buf(&list), err);
     }
     strbuf_destroy(&starts);
     strbuf_destroy(&list);

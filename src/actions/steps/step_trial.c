@@ -25,6 +25,7 @@
 #include "farshore/core/small_json.h"
 #include "farshore/core/stream_info.h"
 #include "farshore/core/stream_limits.h"
+#include "step_admit.h"
 #include "step_resize.h"
 
 #define ANSWER_NS (10 * NS_PER_S)
@@ -295,6 +296,7 @@ static enum fs_status fall_back(const struct trial *trial, const struct err *cau
                        "%.100s cannot be created empty, and its origin is kept: %.300s",
                        step->stream, cause->text);
     }
+    (void)step_admit_consumers(ctx, step->expect, NULL); /* or else the consumers are refused */
     bool has_consumers =
         step_adopt_all(ctx, step->expect, step_planned(ctx, "consumers"), &why) == ST_OK;
     bool is_unlimited = trial->lifted_bytes > 0 &&

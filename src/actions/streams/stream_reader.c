@@ -26,6 +26,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
+#include "farshore/core/closed_mirror.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/small_json.h"
@@ -42,7 +43,6 @@
 #define DELETE_NS NS_PER_S
 #define NAME_BYTES 128
 #define INACTIVE_NS (30 * NS_PER_S)
-#define TOO_MANY_CONSUMERS 10026
 #define NO_TIER 10120
 #define OTHER_REPLICAS 10134
 #define TOO_INACTIVE 10153
@@ -75,6 +75,7 @@ struct stream_reader {
 /* Consumer settings that a stream or account may restrict. */
 struct reader_limits {
     int64_t replicas, inactive_ns;
+    bool is_closed; /* core/closed_mirror.h */
 };
 
 static void put_config(struct strbuf *body, const struct stream_range *range,
@@ -104,6 +105,7 @@ static void put_config(struct strbuf *body, const struct stream_range *range,
     json_bool(&json, "mem_storage", true);
     json_int(&json, "inactive_threshold", limits->inactive_ns);
     json_bool(&json, "headers_only", range->is_bare);
+    JSON_ADD(&json, JSON_IF(limits->is_closed, JSON_BOOL(CLOSED_EXEMPTION, true)));
     json_close(&json, '}');
     json_close(&json, '}');
 }
@@ -152,17 +154,21 @@ static bool fit_limits(const struct stream_reader *reader, int64_t code,
 {
     const struct reader_limits before = *limits;
     struct api_reply info = {0};
-    if ((code == NO_TIER || code == OTHER_REPLICAS || code == TOO_INACTIVE) &&
-        send_request(reader, JS_STREAM_INFO, NULL, &info, NULL) == ST_OK) {
+    bool is_limited = code == NO_TIER || code == OTHER_REPLICAS || code == TOO_INACTIVE ||
+                      code == JS_ERR_MAX_CONSUMERS;
+    if (is_limited && send_request(reader, JS_STREAM_INFO, NULL, &info, NULL) == ST_OK) {
         const struct stream_config config = stream_info_of(json_span_buf(&info.body)).config;
-        if (code == TOO_INACTIVE) {
+        if (code == JS_ERR_MAX_CONSUMERS) {
+            limits->is_closed = limits->is_closed || mirror_is_closed(config.raw);
+        } else if (code == TOO_INACTIVE) {
             (void)json_get_i64(config.consumer_limits, "inactive_threshold", &limits->inactive_ns);
         } else if (config.num_replicas > 0) {
             limits->replicas = (int64_t)config.num_replicas;
         }
     }
     api_reply_end(&info);
-    return limits->replicas > before.replicas || limits->inactive_ns < before.inactive_ns;
+    return limits->replicas > before.replicas || limits->inactive_ns < before.inactive_ns ||
+           limits->is_closed != before.is_closed;
 }
 
 static enum fs_status create_consumer(struct stream_reader *reader,
@@ -175,7 +181,7 @@ static enum fs_status create_consumer(struct stream_reader *reader,
            fit_limits(reader, reply.code, &limits)) {
         status = send_create(reader, range, &limits, &reply, err);
     }
-    if (status == ST_OK && reply.code == TOO_MANY_CONSUMERS && reader->bulk != NULL &&
+    if (status == ST_OK && reply.code == JS_ERR_MAX_CONSUMERS && reader->bulk != NULL &&
         range->filters_of.length == 0) {
         reader->is_queue = true; /* slower, but it needs no consumer */
     } else if (status == ST_OK && reply.outcome != OUTCOME_OK) {

@@ -59,6 +59,7 @@ static const struct step_prefix {
     {"advance-sources", PHASE_MOVE, false, STEP_ROLE_NONE},
     {"reconnect", PHASE_MOVE, false, STEP_ROLE_NONE},
     {"renew-tail", PHASE_MOVE, false, STEP_ROLE_NONE},
+    {"admit", PHASE_CONSUMERS, false, STEP_ROLE_NONE},
     {"consumer", PHASE_CONSUMERS, true, STEP_ROLE_NONE},
     {"verify", PHASE_VERIFY, true, STEP_ROLE_NONE},
     {"empty-hold", PHASE_EMPTY, false, STEP_ROLE_NONE},

@@ -35,22 +35,15 @@ int64_t reduced_read_full(struct json_span config)
     return now > 0 && now == read_bytes(note, "reduced") && full > now ? full : 0;
 }
 
-/* note: JSON, or NULL to remove it. */
+/* note: its text, or NULL to remove it. */
 static enum fs_status put_limit(struct json_span config, int64_t max_bytes, const char *note,
                                 struct strbuf *out, struct err *err)
 {
     char number[NUMBER_TEXT_BYTES];
-    struct strbuf noted;
     number_print_i64(number, max_bytes);
-    strbuf_init(&noted, out->alloc);
-    enum fs_status status =
-        edit_metadata(config.text, config.length, &(struct edit){NOTE_KEY, note}, 1, &noted, err);
-    if (status == ST_OK) {
-        status = edit_object(noted.text, noted.length, &(struct edit){"max_bytes", number},
-                             max_bytes > 0 ? 1 : 0, out, err);
-    }
-    strbuf_destroy(&noted);
-    return status;
+    const struct edit edit = {"max_bytes", number};
+    return edit_with_note(config.text, config.length, max_bytes > 0 ? &edit : NULL, NOTE_KEY, note,
+                          out, err);
 }
 
 enum fs_status reduced_put(struct json_span config, int64_t max_bytes, struct strbuf *out,
@@ -60,14 +53,9 @@ enum fs_status reduced_put(struct json_span config, int64_t max_bytes, struct st
     if (max_bytes <= 0 || own <= max_bytes) {
         return edit_object(config.text, config.length, NULL, 0, out, err);
     }
-    struct strbuf note;
     int64_t full = wide_later(own, reduced_read_full(config));
-    strbuf_init(&note, out->alloc);
-    strbuf_put_json(&note, JSON_BODY(JSON_INT("full", full), JSON_INT("reduced", max_bytes)));
-    enum fs_status status = note.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : put_limit(config, max_bytes, note.text, out, err);
-    strbuf_destroy(&note);
-    return status;
+    const char *note = JSON_BODY(JSON_INT("full", full), JSON_INT("reduced", max_bytes));
+    return put_limit(config, max_bytes, note, out, err);
 }
 
 enum fs_status reduced_restore(struct json_span config, struct strbuf *out, struct err *err)

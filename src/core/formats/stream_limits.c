@@ -30,7 +30,11 @@ bool stream_is_bucket(const char *stream)
 
 bool consumer_is_of_mirror(struct json_span config)
 {
-    return json_is_text(config, "ack_policy", "flow_control") || json_is_true(config, "sourcing");
+    /* A bridge's consumer has `sourcing` too (core/closed_mirror.h). */
+    bool takes_acks =
+        json_is_text(config, "ack_policy", "explicit") || json_is_text(config, "ack_policy", "all");
+    return json_is_text(config, "ack_policy", "flow_control") ||
+           (json_is_true(config, "sourcing") && !takes_acks);
 }
 
 static bool has_text(struct json_span config, const char *name)

@@ -10,6 +10,7 @@
 #include "core/model/stream_traits.h"
 #include "core/util/wildcard.h"
 #include "farshore/core/account_tier.h"
+#include "farshore/core/closed_mirror.h"
 #include "farshore/core/ephemeral.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_info.h"
@@ -123,7 +124,7 @@ int64_t consumer_limit(const struct consumer_target *target, enum consumer_issue
     }
     if (issue == CONSUMER_EXPIRES || issue == CONSUMER_OVER_LIMIT) {
         return issue == CONSUMER_EXPIRES ? read_count(limits, "inactive_threshold")
-                                         : read_count(config, "max_consumers");
+                                         : closed_read_limit(config);
     }
     if (issue == CONSUMER_MAX_BATCH) {
         return target->max_batch;

@@ -14,6 +14,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/closed_mirror.h"
 #include "farshore/core/plan_permissions.h"
 #include "farshore/core/pull_bridge.h"
 #include "farshore/core/stream_limits.h"
@@ -286,6 +287,7 @@ void plan_add_bridge(struct plan_ctx *ctx, const struct plan_stream *stream)
                                       JOIN(plan, "serve the consumers of ", stream->origin,
                                            " from ", stream->mirror, " during the copy"));
     step->undo = "delete the consumers of the interim stream";
+    step_add_flag(plan, step, CLOSED_BY_STEP, plan_survivors_have(ctx, 15));
     step_add_json(plan, step, PLAN_BRIDGED, bridged);
     (void)add_step(ctx, stream, DO_WAKE_CLIENTS, "wake-bridged",
                    JOIN(plan, "make the waiting clients of ", stream->origin, " pull again"));

@@ -10,6 +10,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/canary.h"
+#include "farshore/core/closed_mirror.h"
 #include "farshore/core/ephemeral.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/wide.h"
@@ -220,9 +221,23 @@ bool plan_keeps_finished_jobs(const struct model *model, const struct plan_strea
     return keeps_jobs;
 }
 
+/* STREAM.UPDATE that opens a mirror which a run has closed, and which now keeps serving. */
+DEFINE_STEP_KIND(admit, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+
+static void add_admission(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    if (mirror_is_closed(json_span_text(plan_raws_of(ctx, stream).copy))) {
+        struct plan_step *step = STEP_OF(ctx, stream, DO_ADMIT, "admit", "let ", stream->mirror,
+                                         " accept new consumers");
+        step_sends(ctx->plan, step, JS_STREAM_UPDATE, stream->mirror, NULL);
+        step->undo = "not needed: the stream has its earlier max_consumers";
+    }
+}
+
 void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct consumer_set set;
+    add_admission(ctx, stream);
     plan_fit_consumers(ctx->model, stream, ctx->plan->alloc, &set);
     for (uint32_t i = 0; i < set.count; i++) {
         if (!consumer_is_left_out(&set.rows[i])) {

@@ -16,6 +16,7 @@
 #include "core/health/stream_quorum.h"
 #include "core/util/store.h"
 #include "farshore/base/array.h"
+#include "farshore/core/closed_mirror.h"
 #include "farshore/core/promoted.h"
 #include "plan_clear.h"
 #include "plan_relocate.h"
@@ -184,6 +185,12 @@ const char *plan_mirror_config(struct plan *plan, const char *raw, const char *o
     struct edit edits[PLAN_MIRROR_EDITS];
     size_t count = plan_mirror_edits(edits);
     edits[0].value = PLAN_JSON(plan, JSON_TEXT("name", of));
+    if (mirror_is_closed(json_span_text(raw))) {
+        struct strbuf open;
+        strbuf_init(&open, plan->alloc);
+        (void)closed_undo(json_span_text(raw), &open, NULL);
+        raw = plan_keep_end(plan, &open);
+    }
     return plan_edit_mark(plan, plan_edit(plan, raw, edits, count), NULL);
 }
 

@@ -17,9 +17,11 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/core/canary.h"
+#include "farshore/core/closed_mirror.h"
 #include "farshore/core/counters.h"
 #include "farshore/core/mirror_faults.h"
 #include "farshore/core/plan_pending.h"
+#include "farshore/core/stream_limits.h"
 #include "plan_bridge.h"
 #include "plan_impl.h"
 #include "plan_index.h"
@@ -151,6 +153,14 @@ DEFINE_STEP_KIND(promote, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR | STEP_OPENS_WRITES,
                  .recipe = RECIPE_IN_PLACE);
 
+/* Is the promoted mirror closed to new consumers? Clients find a bucket by its name alone. */
+static bool closes_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
+                          const char *config)
+{
+    return ctx->raws == NULL && plan_reclaims(stream) && !stream_is_bucket(stream->origin) &&
+           plan_retains_by_limits(config) && plan_survivors_have(ctx, 15);
+}
+
 static void add_in_place(struct plan_ctx *ctx, const struct plan_stream *stream, const char *config)
 {
     struct plan *plan = ctx->plan;
@@ -158,6 +168,10 @@ static void add_in_place(struct plan_ctx *ctx, const struct plan_stream *stream,
                                      ": give it the subjects of ", stream->origin);
     step_sends(plan, step, JS_STREAM_UPDATE, stream->mirror, config);
     step->expect = stream->mirror;
+    if (closes_mirror(ctx, stream, config)) {
+        step->title = JOIN(plan, step->title, ", and close it to new consumers");
+        step_add_bool(plan, step, CLOSED_BY_STEP, true);
+    }
 }
 
 /* An update that changes nothing: its acknowledgement proves that there is a quorum. */

@@ -247,3 +247,23 @@ enum fs_status edit_metadata(const char *config, size_t config_bytes, const stru
     strbuf_destroy(&rest);
     return status;
 }
+
+enum fs_status edit_with_note(const char *config, size_t config_bytes, const struct edit *edit,
+                              const char *key, const char *text, struct strbuf *out,
+                              struct err *err)
+{
+    struct strbuf quoted, noted;
+    strbuf_init(&quoted, out->alloc);
+    strbuf_init(&noted, out->alloc);
+    strbuf_put_json(&quoted, text != NULL ? text : "");
+    const struct edit note = {key, text != NULL ? quoted.text : NULL};
+    enum fs_status status = quoted.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : edit_metadata(config, config_bytes, &note, 1, &noted, err);
+    if (status == ST_OK) {
+        status = edit_object(noted.text, noted.length, edit, edit != NULL ? 1 : 0, out, err);
+    }
+    strbuf_destroy(&noted);
+    strbuf_destroy(&quoted);
+    return status;
+}

@@ -99,6 +99,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_PRUNE] = "6 15 21 22",
     [DO_RETAIN] = "6 15 21 22",
     [DO_RESIZE] = "6 15 21 22",
+    [DO_ADMIT] = "6 15 21 22",
     [DO_FILL] = "1 2 3 4 5 6 8 15 17 21 22 23",
     [DO_RELINK] = "6 15 21 22",
     [DO_ATTACH] = "6 15 21 22",

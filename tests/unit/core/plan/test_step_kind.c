@@ -63,6 +63,7 @@ static void planned_steps_agree_with_their_kind(void **state)
     const struct plan_original config = {"APP", "AGENTESE_MIRROR", heir, NULL};
     struct plan_facts facts = plan_world_told;
     bool is_seen[PLAN_KINDS] = {[DO_WAKE] = true}; /* test_plan_leader.c has mirrors in back-off */
+    is_seen[DO_ADMIT] = true;                      /* keep_names/subscribers.py */
     is_seen[DO_RESIZE] = true;                     /* test_plan_space.c */
     is_seen[DO_RETAIN] = is_seen[DO_DETACH] = is_seen[DO_HOME] = is_seen[DO_MOVE] =
         is_seen[DO_RENEW_TAIL] = true;               /* test_plan_relocate.c */
