@@ -141,6 +141,7 @@ static enum fs_status open_nats(const struct feed_env *env, void **out, struct e
                                         .tags = tags,
                                         .is_across_domains = config_is_across_domains(config),
                                         .lists_clients = lists_clients(env),
+                                        .saves_positions = env->options->is_observer,
                                         .polls_watchers = true,
                                         .region_count = config->regions.count};
     struct logins_options logins = {.loop = env->loop,

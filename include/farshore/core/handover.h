@@ -27,8 +27,12 @@ enum hand_over_part {
     HAND_OVER_SERVERS,      /* EVT_PAST_SERVER of each server that answered once */
     HAND_OVER_WORKLOADS,    /* EVT_KUBE_LIST and EVT_KUBE_WORKLOAD of each Kubernetes cluster */
     HAND_OVER_APPLICATIONS, /* the move, lists and past rows of events_applications.h */
+    HAND_OVER_POSITIONS,    /* EVT_CONSUMER of the durable and the ephemeral consumers */
     HAND_OVER_PARTS,
 };
+
+/* How often an observer samples and saves the consumers, if its busiest server has so many of both. */
+int64_t hand_over_positions_interval_ns(int64_t consumers, int64_t streams);
 
 /* Emit one part, in the order of the model's tables. Only at_ns is set, to the model's time. */
 void hand_over_emit(const struct model *model, enum hand_over_part part,

@@ -207,6 +207,8 @@ struct plan {
     struct plan_shrink shrink;
     struct plan_repair repair;
     struct plan_rates rates;
+    /* From the oldest sample of a consumer's position to the outage; 0 if no position is known. */
+    int64_t positions_age_ns;
     uint32_t parallel_moves; /* at most so many streams move at a time */
     int64_t self_fence_ns;   /* after which watchers stop cut-off servers; 0 never */
     bool is_without_dns, is_without_kubernetes, keeps_names;

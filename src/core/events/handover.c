@@ -16,6 +16,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/core/ephemeral.h"
 #include "farshore/core/own_names.h"
 #include "farshore/core/pair_notes.h"
 #include "farshore/core/tail_mirror.h"
@@ -30,6 +31,11 @@
 #define BARE_NS NS_PER_MINUTE
 #define AHEAD_NS NS_PER_S /* tolerated clock skew */
 #define SAMPLE_BYTES 44   /* two numbers, their sign and a mark */
+
+/* Beyond these sizes the interval grows in proportion, so that the servers' cost stays the same. */
+#define POSITIONS_NS (2 * NS_PER_S)
+#define POSITIONS_CONSUMERS 1000
+#define POSITIONS_STREAMS 4000
 
 static void emit(const struct model *model, const struct event_sink *out, struct event *event)
 {
@@ -206,13 +212,24 @@ static void emit_streams(const struct model *model, const struct event_sink *out
     }
 }
 
-static void emit_consumers(const struct model *model, const struct event_sink *out)
+int64_t hand_over_positions_interval_ns(int64_t consumers, int64_t streams)
+{
+    int64_t interval_ns = wide_later(wide_scale(consumers, POSITIONS_NS, POSITIONS_CONSUMERS),
+                                     wide_scale(streams, POSITIONS_NS, POSITIONS_STREAMS));
+    return wide_later(interval_ns, POSITIONS_NS);
+}
+
+static void emit_consumers(const struct model *model, bool has_ephemerals,
+                           const struct event_sink *out)
 {
     for (uint32_t i = 0; i < model->consumer_count; i++) {
         const struct consumer_row *row = &model->consumers[i];
         const struct stream_row *stream = &model->streams[row->stream];
         if (!is_origin(model, stream) &&
             (stream->raw_config == NULL || stream->mirror != ROW_NONE)) {
+            continue;
+        }
+        if (!has_ephemerals && consumer_is_ephemeral(json_span_text(row->raw))) {
             continue;
         }
         struct event event = {.type = EVT_CONSUMER,
@@ -283,7 +300,8 @@ void hand_over_emit(const struct model *model, enum hand_over_part part,
         hand_over_sources(model, out);
         return;
     case HAND_OVER_CONSUMERS:
-        emit_consumers(model, out);
+    case HAND_OVER_POSITIONS:
+        emit_consumers(model, part == HAND_OVER_POSITIONS, out);
         return;
     case HAND_OVER_SERVERS:
         emit_servers(model, out);

@@ -12,6 +12,7 @@
 
 #include "core/health/origin_break.h"
 #include "core/util/versions.h"
+#include "farshore/core/handover.h"
 #include "farshore/core/pair_notes.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_kept.h"
@@ -19,7 +20,7 @@
 #include "guard_carried.h"
 #include "guard_in_flight.h"
 
-#define FLOOR_SAMPLE_NS (10 * NS_PER_S) /* consumers are sampled this often */
+#define FLOOR_SAMPLE_NS (10 * NS_PER_S) /* a console samples the consumers this often */
 #define OUT_OF_ORDER_MOST 1000  /* finished jobs above a floor: the default max_ack_pending */
 #define BUSY_NS (60 * NS_PER_S) /* a queue with a newer message is in use */
 
@@ -398,7 +399,9 @@ static uint64_t last_acked_seq(const struct model *model, const struct stream_ro
 /* By day: how many more jobs a queue may finish between the last sample of its floors and its death. */
 static int64_t count_unsampled(const struct guard_ctx *ctx, const struct stream_row *origin)
 {
-    int64_t blind_ns = FLOOR_SAMPLE_NS + judge_streams_interval(ctx->model, origin->region);
+    int64_t saved_ns = hand_over_positions_interval_ns(ctx->model->consumer_count, 0);
+    int64_t blind_ns =
+        wide_later(FLOOR_SAMPLE_NS, saved_ns) + judge_streams_interval(ctx->model, origin->region);
     bool is_busy = origin->peak_per_s > 0 ||
                    (origin->last_ts_ns > 0 && origin->last_ts_ns > ctx->model->at_ns - BUSY_NS);
     return ctx->plan->assumes_death && is_busy

@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "core/views/saved_config.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/closed_mirror.h"
@@ -221,6 +222,18 @@ bool plan_keeps_finished_jobs(const struct model *model, const struct plan_strea
     return keeps_jobs;
 }
 
+/* The time of an outage is known to about a second, so the age is rounded up. */
+static void note_positions_age(struct plan_ctx *ctx, const struct plan_stream *stream,
+                               const struct consumer_set *set)
+{
+    if (set->age_ns >= 0 && !set->target.is_empty) {
+        int64_t age_ns =
+            saved_sample_outlived_ns(ctx->model, plan_origin_row(ctx->model, stream), set->age_ns);
+        age_ns = wide_add(age_ns - age_ns % NS_PER_S, NS_PER_S);
+        ctx->plan->positions_age_ns = wide_later(ctx->plan->positions_age_ns, age_ns);
+    }
+}
+
 /* STREAM.UPDATE that opens a mirror which a run has closed, and which now keeps serving. */
 DEFINE_STEP_KIND(admit, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
 
@@ -239,6 +252,7 @@ void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *strea
     struct consumer_set set;
     add_admission(ctx, stream);
     plan_fit_consumers(ctx->model, stream, ctx->plan->alloc, &set);
+    note_positions_age(ctx, stream, &set);
     for (uint32_t i = 0; i < set.count; i++) {
         if (!consumer_is_left_out(&set.rows[i])) {
             add_lost_consumer(ctx, stream, &set, &set.rows[i]);
@@ -347,6 +361,7 @@ void plan_put_consumers(struct plan_ctx *ctx, struct plan_stream *stream, struct
     uint32_t origin = plan_origin_row(ctx->model, stream);
     take_limits(ctx->facts, stream);
     plan_fit_consumers(ctx->model, stream, plan->alloc, &set);
+    note_positions_age(ctx, stream, &set);
     json_open(out, "consumers", '[');
     for (uint32_t i = 0; i < set.count; i++) {
         const struct consumer_fit *row = &set.rows[i];

@@ -72,6 +72,15 @@ int64_t saved_config_outdated_ns(const struct model *model, uint32_t stream)
     return was_watched && outlived_ns <= polls_ns + slack_ns ? 0 : outlived_ns;
 }
 
+int64_t saved_sample_outlived_ns(const struct model *model, uint32_t stream, int64_t age_ns)
+{
+    uint32_t region = stream != ROW_NONE ? model->streams[stream].region : ROW_NONE;
+    if (region == ROW_NONE || !judge_is_dying(&model->regions[region])) {
+        return age_ns;
+    }
+    return wide_count(age_ns - model_age(model, alive_until_ns(model, region)));
+}
+
 bool saved_state_is_current(const struct model *model, uint32_t region)
 {
     return !judge_is_dying(&model->regions[region]) ||

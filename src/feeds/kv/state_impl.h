@@ -35,6 +35,7 @@ enum state_key {
     STATE_CONSUMERS,
     STATE_APPLICATIONS,
     STATE_SERVERS,
+    STATE_POSITIONS,    /* the consumers again, after each sample, and the ephemeral ones too */
     STATE_KUBERNETES,   /* the workloads; only where Kubernetes is configured */
     STATE_VERDICTS,     /* the history */
     STATE_STANDBY,      /* the heartbeat of an observer that stands by */
@@ -88,6 +89,7 @@ struct state_heartbeat {
     uint64_t seq;
     int64_t seen_ns;  /* when that value was seen first */
     int64_t age_ns;   /* how old it was then */
+    int64_t at_ns;    /* by the writer's clock */
     int64_t asked_ns; /* when the key was last read; 0 never */
 };
 
@@ -124,6 +126,7 @@ struct state_store {
     bool has_value;            /* some value was read */
     bool was_read[STATE_KEYS]; /* completely, at least once */
     bool has_history;          /* the verdict history is read once, and then extended */
+    bool needs_positions;      /* a region has gone silent since they were read */
     bool has_read_again;       /* the streams were reread after the first seconds */
     int64_t run_ns,
         applications_ns; /* when a run was last seen to end; when to reread them; 0 never */
@@ -142,9 +145,11 @@ struct state_store {
     bool has_lost;            /* some lines did not fit, and that was reported */
     struct state_head head;   /* of this round */
     int64_t round_ns, bulk_ns, pause_ns;
-    int64_t made_ns;                /* when the model will show a finished run's changes; 0 none */
-    int64_t away_ns;                /* when it was last connected */
-    int64_t bulk_bytes;             /* of the last round */
+    int64_t made_ns;    /* when the model will show a finished run's changes; 0 none */
+    int64_t away_ns;    /* when it was last connected */
+    int64_t bulk_bytes; /* of the last round */
+    int64_t sampled_ns; /* when the first consumer that is not saved yet was reported; 0 none */
+    int64_t positions_due_ns;       /* when the positions may be written again */
     int64_t kube_due_ns;            /* when the workloads may be written again */
     uint64_t changes, bulk_changes; /* of the model, when they were written */
     uint64_t own_seq;               /* the heartbeat's expected sequence, for the next put */

@@ -128,6 +128,15 @@ static void read_applications_again(struct state_store *store, int64_t now_ns)
     (void)request_missing(store);
 }
 
+/* The observer samples the consumers more often than a console, whose failover needs the newest. */
+static void read_positions_again(struct state_store *store)
+{
+    store->needs_positions = false;
+    store->wants[STATE_POSITIONS] = (struct state_want){.parts = 1};
+    store->is_reading = true;
+    (void)request_missing(store);
+}
+
 bool state_store_awaits_heartbeat(const struct state_store *store)
 {
     return store != NULL && store->model == NULL && !store->is_view && !store->has_reported;
@@ -140,7 +149,7 @@ bool state_store_is_partly_read(const struct state_store *store)
     }
     const bool *was_read = store->was_read;
     return !was_read[STATE_STREAMS] || !was_read[STATE_CONSUMERS] || !was_read[STATE_SERVERS] ||
-           (store->has_kubernetes && !was_read[STATE_KUBERNETES]);
+           !was_read[STATE_POSITIONS] || (store->has_kubernetes && !was_read[STATE_KUBERNETES]);
 }
 
 void state_read_tick(struct state_store *store, int64_t now_ns)
@@ -160,6 +169,10 @@ void state_read_tick(struct state_store *store, int64_t now_ns)
         } else if (now_ns >= store->read_ns && request_missing(store)) {
             finish_read(store);
         }
+        return;
+    }
+    if (store->needs_positions) {
+        read_positions_again(store);
         return;
     }
     if (now_ns - store->acknowledged_ns >= STATE_EVERY_NS) {

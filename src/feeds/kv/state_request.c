@@ -30,6 +30,8 @@
 #define INBOX_MSGS 4096
 #define INBOX_BYTES (64 << 20) /* what ten thousand origins may need */
 #define NOT_FOUND 404
+/* An observer of 0.5.0 or older leaves the positions alone, and they would bring deleted consumers back. */
+#define ABANDONED_NS (5 * NS_PER_MINUTE)
 #define AHEAD_NS NS_PER_S
 #define HEARTBEAT_NS NS_PER_S /* a frozen region is noticed by this small value */
 #define TOO_LARGE 10054       /* message size exceeds maximum allowed */
@@ -43,7 +45,7 @@ static const char *state_key_name(enum state_key key)
         [STATE_CONSUMERS] = "consumers",       [STATE_SERVERS] = "servers",
         [STATE_VERDICTS] = "verdicts",         [STATE_STANDBY] = "standby",
         [STATE_KUBERNETES] = "kubernetes",     [STATE_APPLICATIONS] = "applications",
-        [STATE_ACKNOWLEDGED] = "acknowledged",
+        [STATE_ACKNOWLEDGED] = "acknowledged", [STATE_POSITIONS] = "positions",
     };
     return names[key];
 }
@@ -175,6 +177,7 @@ static bool belongs_to(enum state_key key, enum event_type type)
         {STATE_STREAMS, EVT_PAST_SOURCE},
         {STATE_STREAMS, EVT_PAST_RETURN},
         {STATE_CONSUMERS, EVT_CONSUMER},
+        {STATE_POSITIONS, EVT_CONSUMER},
         {STATE_SERVERS, EVT_PAST_SERVER},
         {STATE_KUBERNETES, EVT_KUBE_LIST},
         {STATE_KUBERNETES, EVT_KUBE_WORKLOAD},
@@ -220,8 +223,15 @@ static void read_value(struct state_store *store, const struct nats_message *mes
     key_filter.is_ahead = passed_ns < -AHEAD_NS && store->word.asked_ns == 0;
     if (answer->request.key == STATE_OBSERVER) {
         passed_ns = heartbeat_age(&store->word, message->stored_seq, passed_ns > 0 ? passed_ns : 0);
+        store->word.at_ns = head.at_ns;
     }
+    bool is_abandoned = answer->request.key == STATE_POSITIONS &&
+                        wide_add(head.at_ns, ABANDONED_NS) < store->word.at_ns;
     pthread_mutex_unlock(&store->mutex);
+    if (is_abandoned) {
+        answer->result = STATE_ABSENT;
+        return;
+    }
     size_t length = message->length - (size_t)(body - message->data);
     answer->result = STATE_DONE;
     memcpy(answer->writer, head.writer, sizeof(answer->writer));

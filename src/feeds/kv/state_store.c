@@ -158,6 +158,13 @@ static void note_event(struct state_store *store, const struct event *event)
         store->made_ns = clock_mono_ns() + STATE_RUN_SETTLE_NS;
         store->run_ns = clock_mono_ns();
     }
+    if (event->type == EVT_CONSUMER && event->u.consumer.server != NULL && store->sampled_ns == 0) {
+        store->sampled_ns = clock_mono_ns();
+    }
+    if (event->type == EVT_VERDICT && event->u.verdict.after > VERDICT_DEGRADED &&
+        event->u.verdict.before != VERDICT_UNKNOWN) {
+        store->needs_positions = store->model == NULL && !store->is_view;
+    }
     if (store->model == NULL || event->type != EVT_VERDICT) {
         return;
     }

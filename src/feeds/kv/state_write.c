@@ -5,6 +5,7 @@
  * How:   a round first puts the heartbeat and verdicts, on condition that no other observer has
  *        written them. The other values follow, each after the last one's ack. If the heartbeat is
  *        rejected, it is read: the observer that started last continues, and the other stands by.
+ *        After each sample of the consumers, a short round writes only the heartbeat and the positions.
  * Rules: at most RATE bytes a second on average, so large deployments are written less often. An
  *        observer without contact to any server writes nothing, so that another can take over.
  * See:   include/farshore/feeds/state_store.h; docs/reference/formats.md "State bucket"
@@ -26,6 +27,8 @@
 #define CHANGE_NS (2 * NS_PER_S)           /* between writes of the other keys after a change */
 #define RATE ((int64_t)256 << 10)          /* bytes a second */
 #define KUBE_RATE (RATE / 8) /* the workloads change rarely, and must not delay the streams */
+#define POSITIONS_RATE (4 * RATE)
+#define SAMPLE_NS (NS_PER_S / 5) /* from a sample's first reply to its last */
 #define LIMIT_LEAST ((size_t)8 << 10)
 #define LINE_BYTES 256
 #define DENIED "the observe login may not write to bucket FARSHORE_STATE"
@@ -118,6 +121,11 @@ static void encode_key(struct state_store *store, enum state_key key)
     case STATE_SERVERS:
         hand_over_emit(store->model, HAND_OVER_SERVERS, &sink);
         break;
+    case STATE_POSITIONS:
+        hand_over_emit(store->model, HAND_OVER_POSITIONS, &sink);
+        store->sampled_ns = 0;
+        store->positions_due_ns = clock_mono_ns();
+        break;
     case STATE_KUBERNETES:
         hand_over_emit(store->model, HAND_OVER_WORKLOADS, &sink);
         store->kube_due_ns = store->round_ns;
@@ -149,6 +157,8 @@ static bool put_part(struct state_store *store)
     int64_t sent_bytes = is_sent ? (int64_t)text.length : 0;
     if (store->next_key == STATE_KUBERNETES) {
         store->kube_due_ns += sent_bytes * NS_PER_S / KUBE_RATE;
+    } else if (store->next_key == STATE_POSITIONS) {
+        store->positions_due_ns += sent_bytes * NS_PER_S / POSITIONS_RATE;
     } else {
         store->bulk_bytes += sent_bytes;
     }
@@ -181,6 +191,12 @@ static bool is_bulk_due(const struct state_store *store, int64_t now_ns, uint64_
     int64_t wait_ns = changes != store->bulk_changes ? CHANGE_NS : STATE_EVERY_NS;
     return store->bulk_ns == 0 ||
            now_ns - store->bulk_ns >= (apart_ns > wait_ns ? apart_ns : wait_ns);
+}
+
+static bool are_positions_due(const struct state_store *store, int64_t now_ns)
+{
+    return store->sampled_ns != 0 && now_ns - store->sampled_ns >= SAMPLE_NS &&
+           now_ns >= store->positions_due_ns;
 }
 
 /* Put the history that was read in front of the lines added since. */
@@ -245,8 +261,8 @@ void state_write_tick(struct state_store *store, int64_t now_ns)
                       : has_unhealthy_region(store->model) ? UNHEALTHY_NS
                                                            : STATE_EVERY_NS;
     bool has_made = store->made_ns != 0 && now_ns >= store->made_ns;
-    bool has_unsaved = store->bulk_ns != 0 && changes != store->bulk_changes &&
-                       is_bulk_due(store, now_ns, changes);
+    bool has_unsaved = (store->bulk_ns != 0 && is_bulk_due(store, now_ns, changes)) ||
+                       are_positions_due(store, now_ns);
     if (store->round_ns == 0 || now_ns - store->round_ns >= wait_ns || has_made || has_unsaved) {
         store->is_bulk = has_made || is_bulk_due(store, now_ns, changes);
         store->made_ns = has_made ? 0 : store->made_ns;
@@ -257,28 +273,39 @@ void state_write_tick(struct state_store *store, int64_t now_ns)
 
 /* ---- answers ---- */
 
+static bool is_in_round(const struct state_store *store, enum state_key key)
+{
+    if (!store->is_bulk) {
+        return key == STATE_POSITIONS && are_positions_due(store, clock_mono_ns());
+    }
+    if (key == STATE_KUBERNETES) {
+        return store->has_kubernetes && store->round_ns >= store->kube_due_ns;
+    }
+    return key != STATE_VERDICTS || store->has_new_history;
+}
+
+/* False if the round has no further key. */
+static bool encode_next_key(struct state_store *store)
+{
+    for (enum state_key key = store->next_key + 1; key <= STATE_VERDICTS; key++) {
+        if (is_in_round(store, key)) {
+            encode_key(store, key);
+            return true;
+        }
+    }
+    return false;
+}
+
 static void next_value(struct state_store *store)
 {
     store->next_part++;
-    bool is_key_done = store->next_part >= store->parts.count;
-    if (is_key_done && store->next_key == STATE_SERVERS &&
-        (!store->has_kubernetes || store->round_ns < store->kube_due_ns)) {
-        store->next_key = STATE_KUBERNETES;
-    }
-    if (is_key_done && store->next_key == STATE_KUBERNETES && !store->has_new_history) {
-        store->next_key = STATE_VERDICTS;
-    }
-    if (is_key_done && store->next_key >= STATE_VERDICTS) {
+    bool has_next = store->next_part < store->parts.count || encode_next_key(store);
+    if (!has_next && store->is_bulk) {
         store->bulk_ns = store->round_ns;
         store->bulk_changes = store->changes;
         (void)state_get(store, STATE_STANDBY, 1);
-        end_round(store);
-        return;
     }
-    if (is_key_done) {
-        encode_key(store, (enum state_key)(store->next_key + 1));
-    }
-    if (!put_part(store)) {
+    if (!has_next || !put_part(store)) {
         end_round(store);
     }
 }
@@ -299,11 +326,7 @@ static void put_succeeded(struct state_store *store, const struct state_answer *
         store->own_at_ns = clock_wall_ns();
         store->sink.put(store->sink.context, &heartbeat);
     }
-    if (answer->request.key == STATE_OBSERVER && !store->is_bulk) {
-        end_round(store);
-    } else {
-        next_value(store);
-    }
+    next_value(store);
 }
 
 static void put_failed(struct state_store *store, const struct state_answer *answer)

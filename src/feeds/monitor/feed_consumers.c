@@ -16,8 +16,10 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/handover.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/small_json.h"
+#include "farshore/core/wide.h"
 #include "feed_impl.h"
 #include "feeds/decode/jsz_size.h"
 
@@ -127,6 +129,20 @@ void feed_consumers_hurry(struct feed_region *region, int64_t now_ns)
     }
 }
 
+void feed_consumers_keep_fresh(struct feed_region *region)
+{
+    const struct feed_listing *listing = &region->listing;
+    struct feed_pace *pace = &region->pace[ASK_CONFIGS];
+    int64_t consumers = 0;
+    for (int i = 0; i < listing->server_count; i++) {
+        consumers = wide_later(consumers, listing->servers[i].consumers);
+    }
+    if (region->feed->saves_positions && consumers > 0) {
+        int64_t interval_ns = hand_over_positions_interval_ns(consumers, region->streams);
+        pace->next_ns = wide_least(pace->next_ns, listing->sampled_ns + interval_ns);
+    }
+}
+
 void feed_consumers_plan(struct feed_region *region, struct feed_request *request, bool is_due)
 {
     struct feed_listing *listing = &region->listing;
@@ -135,6 +151,7 @@ void feed_consumers_plan(struct feed_region *region, struct feed_request *reques
         return;
     }
     int64_t consumers = 0, bytes = 0;
+    listing->sampled_ns = is_due ? clock_mono_ns() : listing->sampled_ns;
     for (int i = 0; i < listing->server_count; i++) {
         if (is_answering(region, &listing->servers[i])) {
             consumers += listing->servers[i].consumers;

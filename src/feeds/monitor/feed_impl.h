@@ -78,6 +78,7 @@ struct feed_listing {
     int64_t max_pending_bytes; /* the lowest of its servers; 0 unknown */
     int left;                  /* servers that the present round has not asked yet */
     int64_t asked_ns;          /* when servers[left] was asked; 0: no reply is awaited */
+    int64_t sampled_ns;        /* when a due request for configs last left */
     int64_t hurried_ns;        /* when feed_consumers_hurry() last made a request due */
 };
 
@@ -173,6 +174,7 @@ struct nats_feed {
     struct event_sink sink;
     int64_t interval_ns;
     enum feed_consumers consumers;
+    bool saves_positions;
     bool is_across_domains;
     bool is_stretched;    /* the regions have tags */
     int64_t run_until_ns; /* a run made progress lately; 0 never */
@@ -281,6 +283,8 @@ void feed_consumers_note_reply(struct feed_region *region, const struct feed_req
 
 /* How many of the region's servers have listed their streams lately. */
 int feed_consumers_servers(const struct feed_region *region);
+/* Make the next request for configs due when an observer needs the consumers' positions. */
+void feed_consumers_keep_fresh(struct feed_region *region);
 /* Sample the consumers every other second, if their list is small. */
 void feed_consumers_hurry(struct feed_region *region, int64_t now_ns);
 

@@ -245,6 +245,7 @@ void nats_feed_want_consumers(struct nats_feed *feed)
 static void poll_streams(struct feed_region *region, int via, int64_t now_ns)
 {
     struct feed_pace *streams = &region->pace[ASK_STREAMS];
+    feed_consumers_keep_fresh(region);
     if (is_due(region, ASK_CONFIGS, now_ns)) {
         if (!send_paced(region, via, ASK_CONFIGS, now_ns)) {
             return;

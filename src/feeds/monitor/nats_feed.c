@@ -349,6 +349,7 @@ enum fs_status nats_feed_open(struct nats_feed **out, const struct nats_feed_opt
     feed->sink = options->sink;
     feed->interval_ns = options->interval_ns == 0 ? NS_PER_S : options->interval_ns;
     feed->consumers = options->consumers;
+    feed->saves_positions = options->saves_positions;
     feed->lists_clients = options->lists_clients;
     feed->polls_watchers = options->polls_watchers;
     if (feed->interval_ns < LEAST_INTERVAL_NS) {

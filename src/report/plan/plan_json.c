@@ -232,6 +232,9 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
         json_int(&out, "loss_may_grow_per_s", loss->may_grow_per_s);
         json_age(&out, "self_fence_ms", plan->self_fence_ns > 0 ? plan->self_fence_ns : -1);
     }
+    if (plan->positions_age_ns > 0) {
+        json_age(&out, "positions_age_ms", plan->positions_age_ns);
+    }
     (verb_has(plan->verb, VERB_LISTS_MIRRORS) ? put_mirrors : put_streams)(&out, plan);
     if (verb_has(plan->verb, VERB_REPAIRS)) {
         json_int(&out, "erases", plan->repair.erased);

@@ -346,6 +346,7 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
     if (!verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         summary_add_loss(&summary);
     }
+    summary_add_repeats(&summary);
     summary_add_undo(&summary);
     add_time(&summary);
     if (!plan->is_virtual && verb_has(plan->verb, VERB_PROMOTES)) {

@@ -32,6 +32,7 @@ void summary_add_effects(struct summary *summary);
 
 /* summary_loss.c */
 void summary_add_loss(struct summary *summary);
+void summary_add_repeats(struct summary *summary);
 void summary_add_undo(struct summary *summary);
 void summary_add_old_region(struct summary *summary);
 

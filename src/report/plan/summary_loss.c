@@ -316,6 +316,17 @@ void summary_add_loss(struct summary *summary)
     }
 }
 
+void summary_add_repeats(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    char age[DURATION_TEXT_BYTES];
+    if (plan->positions_age_ns > 0 && !plan->is_virtual) {
+        (void)duration_print_age(age, plan->positions_age_ns);
+        STRBUF_PUT(&summary->text, "resume at their positions of ", age, " before the outage");
+        summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "Consumers");
+    }
+}
+
 /* After a failover that kept names, a demote has no old stream left to delete. */
 static bool moves_only_mirrors(const struct plan *plan)
 {

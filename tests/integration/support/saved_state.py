@@ -9,7 +9,7 @@ from checks import ApiError
 BUCKET = "KV_FARSHORE_STATE"
 COPY = "FARSHORE_STATE_COPY_"
 KEYS = ("servers", "streams", "consumers")
-OPTIONAL_KEYS = ("applications", "kubernetes")
+OPTIONAL_KEYS = ("applications", "kubernetes", "positions")
 NO_MESSAGE = 10037
 
 

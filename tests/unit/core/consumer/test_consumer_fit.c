@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "core/plan/consumer_fit.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/ephemeral.h"
 #include "farshore/core/stream_limits.h"
 
 #define HAS(issue) (1U << CONSUMER_##issue)
@@ -296,6 +298,64 @@ static void a_named_consumer_lasts_if_its_threshold_is_long(void **state)
                           "\"ack_policy\":\"none\",\"mem_storage\":true}"));
 }
 
+#define EPHEMERAL "{\"ack_policy\":\"explicit\",\"inactive_threshold\":5000000000}"
+
+static bool is_ephemeral(const char *config)
+{
+    return consumer_is_ephemeral(json_span_text(config));
+}
+
+static void only_consumers_that_no_client_recreates_are_ephemeral(void **state)
+{
+    (void)state;
+    assert_true(is_ephemeral(EPHEMERAL));
+    assert_true(is_ephemeral("{\"name\":\"x\",\"ack_policy\":\"none\",\"max_deliver\":-1}"));
+    assert_true(is_ephemeral("{\"name\":\"x\",\"inactive_threshold\":600000000000,"
+                             "\"metadata\":{\"" EPHEMERAL_NOTE "\":\"5000000000\"}}"));
+    assert_false(is_ephemeral("{\"name\":\"x\",\"inactive_threshold\":600000000000}"));
+    assert_false(is_ephemeral(PLAIN));
+    assert_false(is_ephemeral("{\"ack_policy\":\"none\",\"mem_storage\":true}"));
+    assert_false(is_ephemeral("{\"ack_policy\":\"none\",\"max_deliver\":1}"));
+    assert_false(is_ephemeral("{\"ack_policy\":\"none\",\"num_replicas\":1}"));
+    assert_false(is_ephemeral("{\"ack_policy\":\"none\",\"direct\":true}"));
+    assert_false(is_ephemeral(NULL));
+}
+
+static void an_ephemeral_consumer_leaves_room_for_its_restarted_client(void **state)
+{
+    (void)state;
+    target.keeps_name = true;
+    assert_int_equal(issues_of(EPHEMERAL), 0);
+    target.account_consumers = 1;
+    assert_int_equal(issues_of(EPHEMERAL), HAS(TAKES_SLOT));
+    target.account_consumers = 0;
+    target.origin_config = "{\"retention\":\"workqueue\"}";
+    assert_int_equal(issues_of(EPHEMERAL), HAS(BLOCKS_QUEUE));
+    assert_int_equal(issues_of(PLAIN), 0);
+
+    struct consumer_fit rows[] = {{.name = "a", .config = EPHEMERAL},
+                                  {.name = "b", .config = EPHEMERAL},
+                                  {.name = "c", .config = PLAIN}};
+    target.origin_config = "{\"max_consumers\":4}";
+    assert_true(consumer_fit(&target, rows, 3, alloc_heap()));
+    assert_false(consumer_is_left_out(&rows[0]));
+    assert_true(consumer_is_left_out(&rows[1]));
+    assert_false(consumer_is_left_out(&rows[2]));
+}
+
+static void an_ephemeral_consumer_outlasts_the_ttl_unless_its_stream_forbids_it(void **state)
+{
+    (void)state;
+    target.keeps_name = true;
+    target.ttl_s = 60;
+    assert_int_equal(consumer_limit(&target, CONSUMER_SHORT_GRACE), 10 * NS_PER_MINUTE);
+    target.ttl_s = 3600;
+    assert_int_equal(consumer_limit(&target, CONSUMER_SHORT_GRACE), 120 * NS_PER_MINUTE);
+    target.origin_config = "{\"consumer_limits\":{\"inactive_threshold\":30000000000}}";
+    assert_int_equal(consumer_limit(&target, CONSUMER_SHORT_GRACE), 30 * NS_PER_S);
+    assert_int_equal(issues_of(EPHEMERAL), HAS(SHORT_GRACE));
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, begin)
 
 int main(void)
@@ -314,6 +374,9 @@ int main(void)
         TEST(a_position_is_judged_only_where_it_is_known),
         TEST(the_deliver_policy_is_kept_only_with_the_streams_name),
         TEST(a_named_consumer_lasts_if_its_threshold_is_long),
+        TEST(only_consumers_that_no_client_recreates_are_ephemeral),
+        TEST(an_ephemeral_consumer_leaves_room_for_its_restarted_client),
+        TEST(an_ephemeral_consumer_outlasts_the_ttl_unless_its_stream_forbids_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

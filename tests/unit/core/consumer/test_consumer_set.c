@@ -88,6 +88,32 @@ static const char *body_of(const char *id)
     return plan_world_step(plan, id)->body;
 }
 
+static void without_names_kept_an_ephemeral_consumer_is_only_named(void **state)
+{
+    (void)state;
+    plan_world_consumer("x7Kq2", 5, 5, "{\"ack_policy\":\"explicit\"}");
+    plan_failover();
+    assert_non_null(strstr(find("ephemeral")->text, "such as x7Kq2 are not recreated"));
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        assert_false(text_equal(plan->steps[i].consumer, "x7Kq2"));
+    }
+}
+
+static void the_age_of_the_positions_ends_at_the_outage(void **state)
+{
+    (void)state;
+    plan_failover();
+    int64_t fresh_ns = plan->positions_age_ns;
+    assert_true(fresh_ns > 0);
+    assert_true(fresh_ns < model_age(world.model, world.model->consumers[0].mono_ns));
+    for (uint32_t i = 0; i < world.model->consumer_count; i++) {
+        world.model->consumers[i].mono_ns -= 90 * NS_PER_S;
+    }
+    plan_destroy(plan);
+    plan = plan_world_make(VERB_FAILOVER, &(const struct plan_facts){0});
+    assert_int_equal(plan->positions_age_ns, fresh_ns + 90 * NS_PER_S);
+}
+
 static void an_adapted_consumer_needs_no_waiver(void **state)
 {
     (void)state;
@@ -265,6 +291,8 @@ int main(void)
         TEST(a_server_that_never_listed_its_consumers_is_named),
         TEST(consumers_that_were_counted_and_not_sampled_are_a_warning),
         TEST(a_consumer_with_one_replica_is_kept_while_any_server_is_silent),
+        TEST(without_names_kept_an_ephemeral_consumer_is_only_named),
+        TEST(the_age_of_the_positions_ends_at_the_outage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
