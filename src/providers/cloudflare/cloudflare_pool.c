@@ -72,10 +72,11 @@ static bool is_own_pool(struct json_span balancer, const char *id)
            has_value(json_get(balancer, "default_pools"), id);
 }
 
-static bool has_enabled_rule(struct json_span balancer)
+/* Is any entry of the balancer's custom rules, or of its pool sets, in effect? */
+static bool has_enabled(struct json_span balancer, const char *name)
 {
-    for (struct json_list rules = json_list(balancer, "rules"); json_list_object(&rules);) {
-        if (!json_is_true(rules.item, "disabled")) {
+    for (struct json_list list = json_list(balancer, name); json_list_object(&list);) {
+        if (!json_is_true(list.item, "disabled")) {
             return true;
         }
     }
@@ -124,7 +125,10 @@ static const char *steering_of(struct json_span balancer)
             return "it has pools for specific locations";
         }
     }
-    return has_enabled_rule(balancer) ? "it has custom rules" : NULL;
+    if (has_enabled(balancer, "pool_sets")) {
+        return "it has pool sets";
+    }
+    return has_enabled(balancer, "rules") ? "it has custom rules" : NULL;
 }
 
 /* False for an address of the other IP family. A host name is included, as users go there too. */

@@ -362,6 +362,13 @@ class ROW(Row):
         expect("disabled rules do not refuse a load balancer", answer["status"] == OK, answer)
         balancer["rules"].append({"name": "canary"})
         expect("an enabled rule does", main.ask("read", wanted=[[SHOP, "A"]])["status"] == UNSUPPORTED)
+        pool_set = {"disabled": True, "match": {"default": True}, "overrides": {"pools": balancer["default_pools"]}}
+        balancer.update(rules=[], pool_sets=[pool_set])
+        answer = main.ask("read", wanted=[[SHOP, "A"]])
+        expect("a load balancer with a disabled pool set is accepted", answer["status"] == OK, answer)
+        del pool_set["disabled"]
+        answer = main.ask("read", wanted=[[SHOP, "A"]])
+        expect("an enabled pool set is refused", answer["status"] == UNSUPPORTED and "pool sets" in answer["err"], answer)
 
     def flattening(self, suite, main) -> None:
         rows = {"example.org.": ("rg1.example.net", {}), "plain.example.org.": ("rg1.notexample.org", {}),
