@@ -612,7 +612,7 @@ static const struct config_key provider_keys[] = {
     {.name = "aws_region",
      .kind = KIND_NAME,
      .offset = AT(config_provider, aws_region),
-     .help = "AWS region for STS; it also selects GovCloud or China"},
+     .help = "AWS region for STS; it also selects the partition, such as GovCloud"},
 };
 static const struct config_map provider_map = {
     "providers", provider_keys, ARRAY_COUNT(provider_keys), sizeof(struct config_provider)};

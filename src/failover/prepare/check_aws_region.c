@@ -32,7 +32,7 @@ static size_t match_word(const char *text, const char *const *words, size_t coun
 static size_t match_region(const char *text)
 {
     static const char *const areas[] = {"us-gov", "us", "eu", "ap", "ca", "sa",
-                                        "me",     "af", "il", "mx", "cn"};
+                                        "me",     "af", "il", "mx", "cn", "eusc-de"};
     static const char *const sides[] = {"east",      "west",      "north",
                                         "south",     "central",   "northeast",
                                         "northwest", "southeast", "southwest"};

@@ -1,7 +1,7 @@
 /*
  * aws_partition.c - where Route 53 is in each AWS partition, and which region signs for it.
  *
- * Source: botocore's data/endpoints.json
+ * Source: botocore's data/endpoints.json, and its endpoint rules for Route 53
  */
 #include <string.h>
 #include <strings.h>
@@ -12,6 +12,7 @@
 static const struct aws_partition partitions[] = {
     {"us-gov-", "amazonaws.com", "https://route53.us-gov.amazonaws.com", "us-gov-west-1"},
     {"cn-", "amazonaws.com.cn", "https://route53.amazonaws.com.cn", "cn-northwest-1"},
+    {"eusc-", "amazonaws.eu", "https://route53.amazonaws.eu", "eusc-de-east-1"},
     {"us-iso-", "c2s.ic.gov", "https://route53.c2s.ic.gov", "us-iso-east-1"},
     {"us-isob-", "sc2s.sgov.gov", "https://route53.sc2s.sgov.gov", "us-isob-east-1"},
     {"eu-isoe-", "cloud.adc-e.uk", "https://route53.cloud.adc-e.uk", "eu-isoe-west-1"},

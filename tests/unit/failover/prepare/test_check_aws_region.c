@@ -73,12 +73,14 @@ static void an_unknown_aws_region_is_not_checked(void **state)
     assert_check("rg1", "aws_region: virginia,", ROUTE53, PLAIN, "NOT CHECKED", "unknown");
 }
 
-static void govcloud_has_a_control_plane_of_its_own(void **state)
+static void each_partition_has_a_control_plane_of_its_own(void **state)
 {
     static const char gov[] = ROUTE53 ", url: \"https://route53.us-gov.amazonaws.com\"";
     (void)state;
     assert_check("us-gov-west-1", "", gov, PLAIN, "WARN", "in us-gov-west-1, where");
     assert_check("us-east-1", "", gov, PLAIN, "GO", "is in us-east-1");
+    assert_check("eusc-de-east-1", "", ROUTE53 ", aws_region: eusc-de-east-1", PLAIN, "WARN",
+                 "in eusc-de-east-1, where");
 }
 
 static void other_providers_have_no_such_check(void **state)
@@ -94,7 +96,7 @@ int main(void)
         cmocka_unit_test(a_primary_in_us_east_1_is_a_warning),
         cmocka_unit_test(a_primary_elsewhere_is_go_and_the_key_outranks_names),
         cmocka_unit_test(an_unknown_aws_region_is_not_checked),
-        cmocka_unit_test(govcloud_has_a_control_plane_of_its_own),
+        cmocka_unit_test(each_partition_has_a_control_plane_of_its_own),
         cmocka_unit_test(other_providers_have_no_such_check),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,12 +17,14 @@ static const struct aws_partition *partition(const char *url, const char *region
     return aws_partition_of(&(struct provider_options){.url = url, .aws_region = region});
 }
 
-static void govcloud_and_china_sign_for_their_own_regions(void **state)
+static void each_partition_signs_for_its_own_region(void **state)
 {
     (void)state;
     static const char *const rows[][3] = {
         {NULL, NULL, "us-east-1"},
         {NULL, "eu-central-1", "us-east-1"},
+        {NULL, "eusc-de-east-1", "eusc-de-east-1"},
+        {"https://route53.amazonaws.eu", NULL, "eusc-de-east-1"},
         {"https://route53.us-gov.amazonaws.com", NULL, "us-gov-west-1"},
         {"https://route53.amazonaws.com.cn:443", "us-east-1", "cn-northwest-1"},
         {"https://route53.amazonaws.com", "cn-north-1", "us-east-1"},
@@ -169,7 +171,7 @@ int main(void)
     unsetenv("AWS_ENDPOINT_URL_STS");
     unsetenv("AWS_ENDPOINT_URL");
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(govcloud_and_china_sign_for_their_own_regions),
+        cmocka_unit_test(each_partition_signs_for_its_own_region),
         cmocka_unit_test(a_profile_is_read_as_configparser_reads_it),
         cmocka_unit_test(a_command_line_is_split_by_its_quotes),
         cmocka_unit_test(a_reply_gives_key_secret_and_expiry),
