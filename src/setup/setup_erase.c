@@ -5,6 +5,7 @@
  * Rules: chunks are erased only if no metadata in the mirror refers to them, so an accidental purge of the origin
  *        is not repeated. An upload in progress has no metadata either. So the origin must have purged the chunks,
  *        and the mirror must then have caught up, before its metadata is read for the last time.
+ *        A name is erased only if the mirror has its object under a later name, and the origin lacks it.
  *        This may run every few seconds. Its journals therefore have a folder of their own, which keeps the newest,
  *        and no copy in FARSHORE_JOURNAL, where they would push out those of failovers.
  * See:   setup_erase.h; tests/integration/setup/follow.py
@@ -150,6 +151,41 @@ static enum fs_status begin_changes(struct eraser *eraser, struct err *err)
 
 /* ---- one mirror ---- */
 
+/* Take the lock, if need be. ST_END if this turn's time is over. */
+static enum fs_status take_right(struct eraser *eraser, const struct pair *pair,
+                                 struct api_right *out, struct err *err)
+{
+    enum fs_status status = eraser->lock == NULL ? begin_changes(eraser, err) : ST_OK;
+    status = status == ST_OK && clock_mono_ns() >= eraser->until_ns ? ST_END : status;
+    eraser->has_more = eraser->has_more || status != ST_OK;
+    *out = (struct api_right){.permit = eraser->job->permit,
+                              .lock = eraser->lock,
+                              .journal = eraser->journal,
+                              .step = STEP,
+                              .planned_ns = pair->read_at_ns,
+                              .drop.claim = DROP_NAMED};
+    return status;
+}
+
+static enum fs_status erase_old_names(struct eraser *eraser, const struct pair *pair,
+                                      uint64_t *names, struct err *err)
+{
+    enum fs_status status = ST_OK;
+    for (size_t i = 0; status == ST_OK && i < pair->metadata.old_count; i++) {
+        const struct object_name *name = &pair->metadata.names[i];
+        struct api_right right;
+        uint64_t seq = 0;
+        status = object_find_name(&pair->origin, name, &seq, err);
+        if (status == ST_OK && seq != name->seq &&
+            (status = take_right(eraser, pair, &right, err)) == ST_OK) {
+            status = object_purge_name(&pair->mirror, &right, name, names, err);
+        }
+    }
+    /* The next turn finds the chunks that only these names referred to. */
+    eraser->has_more = eraser->has_more || *names > 0;
+    return status;
+}
+
 static enum fs_status erase_unused(struct eraser *eraser, const struct pair *pair, size_t *objects,
                                    struct err *err)
 {
@@ -159,17 +195,11 @@ static enum fs_status erase_unused(struct eraser *eraser, const struct pair *pai
         if (object_ids_have(&pair->metadata.ids, pair->unused[i])) {
             continue;
         }
-        status = eraser->lock == NULL ? begin_changes(eraser, err) : ST_OK;
-        if (status != ST_OK || clock_mono_ns() >= eraser->until_ns) {
-            eraser->has_more = true;
+        struct api_right right;
+        status = take_right(eraser, pair, &right, err);
+        if (status != ST_OK) {
             break;
         }
-        const struct api_right right = {.permit = eraser->job->permit,
-                                        .lock = eraser->lock,
-                                        .journal = eraser->journal,
-                                        .step = STEP,
-                                        .planned_ns = pair->read_at_ns,
-                                        .drop.claim = DROP_NAMED};
         uint64_t before = chunks;
         status = object_purge_chunks(&pair->mirror, &right, pair->unused[i], pair->last_seq,
                                      &chunks, err);
@@ -203,18 +233,24 @@ static void erase_from(struct eraser *eraser, const struct setup_account *accoun
         .read_at_ns = clock_wall_ns()};
     struct err err = {0};
     size_t objects = 0;
+    uint64_t names = 0;
     enum fs_status status = find_unused(&pair, &err);
+    status = status == ST_OK ? erase_old_names(eraser, &pair, &names, &err) : status;
     status = status == ST_OK ? erase_unused(eraser, &pair, &objects, &err) : status;
     if (objects > 0) {
         strbuf_printf(eraser->out, "erased   %zu replaced or deleted %s from %s/%s\n", objects,
                       objects == 1 ? "object" : "objects", account->name, mirror->name);
     }
-    if (status != ST_OK) {
+    if (names > 0) {
+        strbuf_printf(eraser->out, "erased   %" PRIu64 " old object %s from %s/%s\n", names,
+                      names == 1 ? "name" : "names", account->name, mirror->name);
+    }
+    if (status != ST_OK && status != ST_END) {
         eraser->has_failed = true;
         strbuf_printf(eraser->out, "unknown  %s/%s may keep replaced objects: %s\n", account->name,
                       mirror->name, err.text);
     }
-    object_ids_end(&pair.metadata.ids);
+    object_metadata_end(&pair.metadata);
     object_ids_end(&pair.chunks);
 }
 

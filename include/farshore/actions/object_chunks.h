@@ -5,6 +5,9 @@
  * its `nuid`, and replaces the object's earlier metadata. The client then purges the earlier chunks, but a
  * mirror copies no purge.
  *
+ * A rename stores the metadata under the new name, and purges the old name. In a mirror both names then
+ * have one ID, and a client that replaces or deletes the old name would purge the object's chunks.
+ *
  * Thread  any but the event loop's. Functions return ST_OK, ST_REFUSED, ST_TIMEOUT or ST_NO_MEMORY.
  */
 #ifndef FARSHORE_ACTIONS_OBJECT_CHUNKS_H
@@ -33,18 +36,46 @@ void object_ids_end(struct object_ids *ids);
 enum fs_status object_list_chunks(const struct object_store *store, struct object_ids *out,
                                   struct err *err);
 
+/* One metadata message. */
+struct object_name {
+    char *token, *id; /* its subject is "$O.BUCKET.M.TOKEN" */
+    uint64_t seq;
+    uint64_t copied_seq; /* if reconcile has copied it: its sequence in the old origin; else 0 */
+    bool is_old;         /* the object got another name afterwards */
+};
+
 /* Zero-initialise, and set `until_seq`. */
 struct object_metadata {
     struct object_ids ids; /* of the objects that are not deleted */
     uint64_t read_seq;     /* all metadata up to here was read */
     uint64_t until_seq,
-        last_seq;    /* the latter is that of the last metadata up to the former, or 0 */
-    int64_t last_ns; /* UTC, when that was stored */
+        last_seq;      /* the latter is that of the last metadata up to the former, or 0 */
+    int64_t last_ns;   /* UTC, when that was stored */
+    uint64_t live_seq; /* if not 0, `names` leaves out what clients have written from here on */
+    struct object_name *names; /* the old ones come first, and of those the newest */
+    size_t name_count, name_capacity, old_count;
 };
 
 /* Add the metadata that the stream has stored since the last call. */
 enum fs_status object_read_metadata(const struct object_store *store, struct object_metadata *out,
                                     struct err *err);
+
+/* Free it, so that the next read starts again. until_seq and live_seq stay. */
+void object_metadata_end(struct object_metadata *metadata);
+
+/* Get the sequence of a name's last metadata from the leader; *seq is 0 without any. */
+enum fs_status object_find_name(const struct object_store *store, const struct object_name *name,
+                                uint64_t *seq, struct err *err);
+
+/* Purge a name's metadata up to this message, so that a later object of that name stays. */
+enum fs_status object_purge_name(const struct object_store *store, const struct api_right *right,
+                                 const struct object_name *name, uint64_t *purged, struct err *err);
+
+/* Read the metadata, and purge at most so many old names. It adds the messages to *purged. */
+enum fs_status object_purge_old_names(const struct object_store *store,
+                                      const struct api_right *right,
+                                      struct object_metadata *metadata, size_t most,
+                                      uint64_t *purged, struct err *err);
 
 /* Get the sequence and the UTC time of an ID's last chunk from the leader; *seq is 0 without one. */
 enum fs_status object_find_chunk(const struct object_store *store, const char *id, uint64_t *seq,

@@ -16,6 +16,7 @@
 #include "actions/reconcile/copying.h"
 #include "actions/reconcile/import_fetch.h"
 #include "actions/reconcile/refused_stream.h"
+#include "farshore/actions/object_chunks.h"
 #include "farshore/actions/pair_store.h"
 #include "farshore/actions/run.h"
 #include "farshore/actions/tail.h"
@@ -272,8 +273,36 @@ static enum fs_status record_conflicts(struct step_ctx *ctx, const struct copyin
     return step_keep_built(ctx, STEP_CONFLICTS, &value, err);
 }
 
+/*
+ * A copied rename lacks its purge. Count the old names in an object store, and purge at most so many.
+ * A name that a client has written since the failover stays.
+ */
+static enum fs_status purge_old_names(struct step_ctx *ctx, const struct copying_state *state,
+                                      size_t most, size_t *found, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    bool is_replaced = reads_tail_mirror(ctx) || step_has_planned(ctx, PLAN_IMPORTS);
+    const char *origin = is_replaced ? step->expect : step->stream;
+    if (strncmp(origin, OBJECT_STORE_PREFIX, strlen(OBJECT_STORE_PREFIX)) != 0 ||
+        state_of(ctx)->has_purged_names) {
+        return ST_OK;
+    }
+    bool is_far = step->expect_region != NULL;
+    const struct object_store store = {ctx->api, is_far ? step->expect_region : step->region,
+                                       step->expect, origin + strlen(OBJECT_STORE_PREFIX)};
+    uint64_t replicated = is_far ? state->boundary.seq : step_planned_u64(ctx, PLAN_SUCCESSOR_SEQ);
+    struct object_metadata metadata = {.live_seq = delivers(ctx) ? 0 : replicated + 1};
+    uint64_t purged = 0;
+    enum fs_status status =
+        object_purge_old_names(&store, &ctx->right, &metadata, most, &purged, err);
+    *found = metadata.old_count;
+    state_of(ctx)->has_purged_names = status == ST_OK && most > 0;
+    object_metadata_end(&metadata);
+    return status;
+}
+
 /* What must still follow the copy itself; NULL if nothing. */
-static const char *find_unfinished(const struct step_ctx *ctx, const struct copying_state *state)
+static const char *find_unfinished(struct step_ctx *ctx, const struct copying_state *state)
 {
     if (needs_record(state)) {
         return "the copy is not recorded";
@@ -281,7 +310,14 @@ static const char *find_unfinished(const struct step_ctx *ctx, const struct copy
     if (deletes_refused(ctx, state)) {
         return "their stream is not deleted";
     }
-    return purges_tail(ctx, state) ? "the tail mirror is not purged" : NULL;
+    if (purges_tail(ctx, state)) {
+        return "the tail mirror is not purged";
+    }
+    struct err err = {0};
+    size_t names = 0;
+    return purge_old_names(ctx, state, 0, &names, &err) != ST_OK || names > 0
+               ? "the old names of renamed objects are not purged"
+               : NULL;
 }
 
 /* Journal what is left for the run's result, and the record for a mirror that is created again. */
@@ -610,12 +646,14 @@ static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, s
         return status;
     }
     if (deletes_refused(ctx, &state)) {
-        return refused_stream_delete(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream,
-                                     reply, err);
+        status = refused_stream_delete(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream,
+                                       reply, err);
+    } else if (purges_tail(ctx, &state)) {
+        status = step_empty_tail(ctx, ctx->step->stream, state.held.last_seq, reply, err);
     }
-    return purges_tail(ctx, &state)
-               ? step_empty_tail(ctx, ctx->step->stream, state.held.last_seq, reply, err)
-               : ST_OK;
+    /* This comes last, because a comparison with the tail mirror would miss the purged copies. */
+    size_t names = 0;
+    return status == ST_OK ? purge_old_names(ctx, &state, SIZE_MAX, &names, err) : status;
 }
 
 void step_end_copying(struct step_ctx *ctx)

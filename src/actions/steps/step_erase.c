@@ -180,6 +180,19 @@ static enum fs_status keep_reconciled(struct step_ctx *ctx, struct err *err)
     return step_keep(ctx, STEP_RECONCILED, last, err);
 }
 
+/* Clients find an object store as soon as its copy exists, so that must not get the old names. */
+static void purge_old_names(struct step_ctx *ctx)
+{
+    const struct plan_step *step = ctx->step;
+    struct step_copy *copy = ctx->state;
+    struct api_reply reply = {0};
+    if (step->expect != NULL && stream_is_bucket(step->stream) && !stream_is_kv(step->stream)) {
+        step_purge_urgent_names(ctx, step->expect, &reply);
+    }
+    copy->has_purged_names = true;
+    api_reply_end(&reply);
+}
+
 /* Copy from the origin, then purge its tail mirror, so that no message is copied twice. */
 static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
@@ -188,6 +201,9 @@ static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, s
     status = status == ST_OK ? step_copy_all(ctx, err) : status;
     status = status == ST_OK ? step_save_conflicts(ctx, err) : status;
     status = status == ST_OK ? keep_reconciled(ctx, err) : status;
+    if (status == ST_OK) {
+        purge_old_names(ctx);
+    }
     if (status == ST_OK && step_planned_text(ctx, PLAN_TAIL, tail, sizeof(tail))) {
         status = step_empty_tail(ctx, tail, 0, reply, err);
         if (status == ST_OK && reply->outcome != OUTCOME_OK && reply->code != API_NO_STREAM) {
@@ -296,6 +312,10 @@ static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struc
 {
     const struct run_hooks *hooks = &ctx->options->hooks;
     bool responds = false;
+    const struct step_copy *copy = ctx->state;
+    if (!copy->has_purged_names) {
+        purge_old_names(ctx);
+    }
     enum fs_status status = prepare_delete(ctx, &responds, err);
     if (status == ST_OK && responds) {
         status = ctx->step->expect != NULL

@@ -28,6 +28,7 @@ struct step_copy {
     bool is_kept;               /* the servers have what it saved last, too */
     bool has_cloned;            /* ERASE: it has sent the create of the next step */
     bool was_fenced;            /* ERASE: the meta leader has listed the origin as fenced */
+    bool has_purged_names;      /* it has tried to purge the old names of renamed objects */
 };
 
 /* Copy the messages that only the step's stream has to `expect`, until none is missing. */
@@ -36,6 +37,11 @@ enum fs_status step_copy_all(struct step_ctx *ctx, struct err *err);
 enum fs_status step_save_conflicts(struct step_ctx *ctx, struct err *err);
 /* Append to the step's text which messages conflict, and where they are. */
 void step_append_conflicts(struct step_ctx *ctx);
+/*
+ * Purge the newest old names from `stream`, which is about to become the step's object store. A failure
+ * must not keep the store closed, so it is only described in reply: the run's last PRUNE tries again.
+ */
+void step_purge_urgent_names(struct step_ctx *ctx, const char *stream, struct api_reply *reply);
 /* Discard the comparison. */
 void step_end_copying(struct step_ctx *ctx);
 

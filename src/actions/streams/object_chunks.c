@@ -7,13 +7,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/small_json.h"
 #include "stream_reader.h"
 
 #define ID_BYTES 256
-#define OBJECT_SUBJECT_BYTES (STREAM_NAME_BYTES + ID_BYTES + 32)
+#define SEALED 10109
+#define PURGE_DENIED 10110
+#define TOKEN_BYTES 4096 /* a server's default limit for a whole protocol line */
+#define OBJECT_SUBJECT_BYTES (STREAM_NAME_BYTES + TOKEN_BYTES + 32)
 
 /* ---- sets ---- */
 
@@ -118,6 +122,13 @@ enum fs_status object_find_chunk(const struct object_store *store, const char *i
     return find_last(store, "C", id, seq, at_ns, err);
 }
 
+enum fs_status object_find_name(const struct object_store *store, const struct object_name *name,
+                                uint64_t *seq, struct err *err)
+{
+    int64_t at_ns = 0;
+    return find_last(store, "M", name->token, seq, &at_ns, err);
+}
+
 enum fs_status object_purge_chunks(const struct object_store *store, const struct api_right *right,
                                    const char *id, uint64_t last_seq, uint64_t *purged,
                                    struct err *err)
@@ -128,6 +139,92 @@ enum fs_status object_purge_chunks(const struct object_store *store, const struc
     *purged += json_u64(json_span_buf(&reply.body), "purged");
     api_reply_end(&reply);
     return status;
+}
+
+enum fs_status object_purge_name(const struct object_store *store, const struct api_right *right,
+                                 const struct object_name *name, uint64_t *purged, struct err *err)
+{
+    struct api_reply reply = {0};
+    const struct body body = {"filter", "M", name->token, "seq", name->seq + 1};
+    enum fs_status status = request(store, right, JS_STREAM_PURGE, &body, &reply, err);
+    *purged += json_u64(json_span_buf(&reply.body), "purged");
+    if (reply.code == SEALED ||
+        reply.code == PURGE_DENIED) { /* no client can purge chunks either */
+        err_reset(err);
+        status = ST_OK;
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+/* ---- names ---- */
+
+/* Reconcile may append copies out of order, but their ids end in the origin's sequence. 0 if it is no copy. */
+static uint64_t copied_seq(const struct stream_message *message)
+{
+    const char *id = stream_message_header(message, "Farshore-Copy-Of");
+    id = id != NULL ? id : stream_message_header(message, "Nats-Msg-Id");
+    const char *number = id != NULL && strncmp(id, "recon:", 6) == 0 ? strrchr(id, ':') + 1 : "";
+    uint64_t seq = 0;
+    return number_parse_u64(number, strlen(number), &seq) ? seq : 0;
+}
+
+static enum fs_status add_name(const struct stream_message *message, const char *token,
+                               const char *id, struct object_metadata *out, struct err *err)
+{
+    uint64_t copied = copied_seq(message);
+    bool is_live = copied == 0 && out->live_seq > 0 && message->seq >= out->live_seq;
+    if (is_live || id[0] == '\0' || strlen(token) >= TOKEN_BYTES || strpbrk(token, "*>") != NULL) {
+        return ST_OK;
+    }
+    if (out->name_count == out->name_capacity) {
+        size_t capacity = 2 * out->name_capacity + 64;
+        struct object_name *names = reallocarray(out->names, capacity, sizeof(*names));
+        if (names == NULL) {
+            return err_set(err, ST_NO_MEMORY, "out of memory");
+        }
+        out->names = names;
+        out->name_capacity = capacity;
+    }
+    struct object_name *name = &out->names[out->name_count++];
+    *name = (struct object_name){strdup(token), strdup(id), message->seq, copied, false};
+    return name->token != NULL && name->id != NULL ? ST_OK
+                                                   : err_set(err, ST_NO_MEMORY, "out of memory");
+}
+
+static int compare_by_id(const void *a, const void *b)
+{
+    const struct object_name *left = a, *right = b;
+    int order = strcmp(left->id, right->id);
+    return order != 0 ? order : (left->seq > right->seq) - (left->seq < right->seq);
+}
+
+static int compare_old_first(const void *a, const void *b)
+{
+    const struct object_name *left = a, *right = b;
+    return left->is_old != right->is_old ? right->is_old - left->is_old
+                                         : (left->seq < right->seq) - (left->seq > right->seq);
+}
+
+/* An ID belongs to the name of its last metadata, also if that says that the object is deleted. */
+static void find_old_names(struct object_metadata *out)
+{
+    struct object_name *names = out->names;
+    qsort(names, out->name_count, sizeof(*names), compare_by_id);
+    out->old_count = 0;
+    for (size_t first = 0, end = 0; first < out->name_count; first = end) {
+        const struct object_name *last = &names[first];
+        for (; end < out->name_count && text_equal(names[end].id, last->id); end++) {
+            if (names[end].copied_seq == 0 || names[end].copied_seq >= last->copied_seq) {
+                last = &names[end];
+            }
+        }
+        for (size_t i = first; i < end; i++) {
+            names[i].is_old = !text_equal(names[i].token, last->token);
+            out->old_count += names[i].is_old ? 1 : 0;
+        }
+    }
+    qsort(names, out->name_count, sizeof(*names), compare_old_first);
 }
 
 /* ---- lists ---- */
@@ -170,7 +267,8 @@ enum fs_status object_list_chunks(const struct object_store *store, struct objec
     return status;
 }
 
-static enum fs_status take_metadata(const struct stream_message *message,
+static enum fs_status take_metadata(const struct object_store *store,
+                                    const struct stream_message *message,
                                     struct object_metadata *out, struct err *err)
 {
     struct json_span object = json_span(message->body, message->length);
@@ -179,9 +277,12 @@ static enum fs_status take_metadata(const struct stream_message *message,
         out->last_seq = message->seq;
         out->last_ns = message->at_ns;
     }
-    return json_is_true(object, "deleted") || !json_get_text(object, "nuid", id, sizeof(id))
-               ? ST_OK
-               : add_id(&out->ids, id, err);
+    if (!json_get_text(object, "nuid", id, sizeof(id))) {
+        return ST_OK;
+    }
+    size_t prefix_length = strnlen(message->subject, strlen("$O..M.") + strlen(store->bucket));
+    enum fs_status status = add_name(message, message->subject + prefix_length, id, out, err);
+    return status != ST_OK || json_is_true(object, "deleted") ? status : add_id(&out->ids, id, err);
 }
 
 enum fs_status object_read_metadata(const struct object_store *store, struct object_metadata *out,
@@ -204,12 +305,39 @@ enum fs_status object_read_metadata(const struct object_store *store, struct obj
     if (status == ST_OK && range.last >= range.first) {
         status = stream_reader_open(&reader, store->api, &range, err);
         while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {
-            status = take_metadata(&message, out, err);
+            status = take_metadata(store, &message, out, err);
         }
         out->read_seq = status == ST_END ? range.last : out->read_seq;
         stream_reader_close(reader);
     }
     strbuf_destroy(&filter);
     sort_ids(&out->ids);
+    if (status == ST_END && out->name_count > 0) {
+        find_old_names(out);
+    }
     return status == ST_END ? ST_OK : status == ST_IO ? ST_TIMEOUT : status;
+}
+
+void object_metadata_end(struct object_metadata *metadata)
+{
+    for (size_t i = 0; i < metadata->name_count; i++) {
+        free(metadata->names[i].token);
+        free(metadata->names[i].id);
+    }
+    free(metadata->names);
+    object_ids_end(&metadata->ids);
+    *metadata =
+        (struct object_metadata){.until_seq = metadata->until_seq, .live_seq = metadata->live_seq};
+}
+
+enum fs_status object_purge_old_names(const struct object_store *store,
+                                      const struct api_right *right,
+                                      struct object_metadata *metadata, size_t most,
+                                      uint64_t *purged, struct err *err)
+{
+    enum fs_status status = object_read_metadata(store, metadata, err);
+    for (size_t i = 0; status == ST_OK && i < metadata->old_count && i < most; i++) {
+        status = object_purge_name(store, right, &metadata->names[i], purged, err);
+    }
+    return status;
 }

@@ -101,6 +101,7 @@ static const struct step_prefix {
     {"ended-schedules", PHASE_PROMOTE, false, STEP_ROLE_NONE},
     {"schedules", PHASE_PROMOTE, false, STEP_ROLE_NONE},
     {"chunks", PHASE_PROMOTE, false, STEP_ROLE_NONE},
+    {"renamed", PHASE_PROMOTE, false, STEP_ROLE_NONE},
     {"drop-mirror", PHASE_PROMOTE, false, STEP_ROLE_NONE},
     {"purge", PHASE_CONSUMERS, false, STEP_ROLE_NONE},
     {"interest", PHASE_CONSUMERS, false, STEP_ROLE_NONE},

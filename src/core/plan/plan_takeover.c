@@ -13,6 +13,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/promoted.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/wide.h"
 #include "plan_schedules.h"
 #include "plan_space.h"
@@ -303,10 +304,25 @@ static const char *with_settings(struct plan *plan, const char *config, const ch
     return plan_keep_end(plan, &text);
 }
 
+/* A client that replaces a renamed object's old name purges its chunks, so this cannot wait for the cleanup. */
+static void add_purge_of_names(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    if (stream_is_bucket(stream->origin) && !stream_is_kv(stream->origin) &&
+        text_equal(stream->successor, stream->origin)) {
+        struct plan_step *step =
+            STEP_OF(ctx, stream, DO_PRUNE, "renamed",
+                    "purge the old names of renamed objects from ", stream->origin);
+        step->stream = stream->origin;
+        step->expect = stream->mirror;
+        step_add_flag(ctx->plan, step, "only_names", true);
+    }
+}
+
 void takeover_add_opening(struct plan_ctx *ctx, const struct plan_stream *stream,
                           const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
+    add_purge_of_names(ctx, stream);
     struct plan_step *step =
         STEP_OF(ctx, stream, DO_PROMOTE, "promote", "promote ", stream->successor, " in ",
                 stream->mirror_region, ": give it the subjects of ", stream->origin, " in ",

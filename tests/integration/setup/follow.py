@@ -203,8 +203,18 @@ def put_object(client, bucket, name, nuid, replaced=None):
     finish_upload(client, bucket, name, nuid, replaced)
 
 
+def rename_object(client, bucket, old, new, nuid):
+    client.wait_for_sequence(f"OBJ_{bucket}_MIRROR", client.info("OBJ_" + bucket)["state"]["last_seq"])
+    finish_upload(client, bucket, new, nuid)
+    client.must(f"$JS.API.STREAM.PURGE.OBJ_{bucket}", {"filter": f"$O.{bucket}.M.{old}"})
+
+
 def chunks_in_mirror(client, bucket):
-    state = client.must(f"$JS.API.STREAM.INFO.OBJ_{bucket}_MIRROR", {"subjects_filter": f"$O.{bucket}.C.*"})["state"]
+    return tokens_in_mirror(client, bucket, "C")
+
+
+def tokens_in_mirror(client, bucket, kind):
+    state = client.must(f"$JS.API.STREAM.INFO.OBJ_{bucket}_MIRROR", {"subjects_filter": f"$O.{bucket}.{kind}.*"})["state"]
     return {subject.rsplit(".", 1)[1] for subject in state.get("subjects", ())}
 
 
@@ -217,11 +227,13 @@ def object_stores(site, east):
     observer = site.observe()
     for bucket in ("OLD", "LIVE"):
         upload(east, bucket, "unfinished")
-        put_object(east, bucket, "gone", "g1")
+        put_object(east, bucket, "draft", "g1")
+        rename_object(east, bucket, "draft", "gone", "g1")
         put_object(east, bucket, "model", "m1")
         finish_upload(east, bucket, "gone", "g1", "g1", deleted=True)
         put_object(east, bucket, "model", "m2", "m1")
     retry("a mirror without the replaced and the deleted object", lambda: chunks_in_mirror(east, "LIVE") == {"unfinished", "m2"})
+    expect("the old name of a renamed object is erased", tokens_in_mirror(east, "LIVE", "M") == {"gone", "model"})
     finish_upload(east, "LIVE", "slow", "unfinished")
     east.wait_for_sequence("OBJ_LIVE_MIRROR", east.info("OBJ_LIVE")["state"]["last_seq"])
     east.must("$JS.API.STREAM.PURGE.OBJ_LIVE")
