@@ -1,7 +1,7 @@
 /*
  * command_upkeep.c - `farshore orphans` and `farshore requeue`, which undo what a mirror does to applications.
  *
- * Rules: nothing is changed without --yes. Only the operator's logins are used.
+ * Rules: nothing is changed without --yes. Only the operator's logins make changes.
  * See:   farshore/actions/upkeep.h; tests/integration/setup/orphans.py
  */
 #include <stdio.h>
@@ -19,6 +19,8 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/lock_value.h"
+#include "farshore/core/view_alarms.h"
+#include "live_session.h"
 #include "session/session_state.h"
 #include "session/user_name.h"
 
@@ -26,7 +28,7 @@
 #define TEMPORARY_VARIABLE "FARSHORE_STATE_IS_TEMPORARY"
 
 struct upkeep_args {
-    bool yes;
+    bool yes, ignores_floors;
     const char *from_seq, *subject;
     struct requeue_options requeue; /* parsed from the command line */
 };
@@ -175,11 +177,51 @@ const struct command cmd_orphans = {
 
 /* ---- requeue ---- */
 
+/* Append the floors of the queue's alarm, if an observer has saved any. False after a signal. */
+static bool read_floors(const struct config *config, const struct requeue_options *queue,
+                        struct strbuf *out)
+{
+    /* As in a drill, nats.c must stay open for the operator's connections. */
+    const struct session_options session = {
+        .config = config, .mode = "status", .is_brief = true, .is_canary = true};
+    struct live_session live = {0};
+    struct alarm_view alarm;
+    struct err err = {0};
+    enum fs_status status = live_session_open(&live, session, &err);
+    if (status == ST_OK) {
+        status = live_session_look(&live, LIVE_SESSION_DEFAULT_NS, true, AGREE_FOR_STATUS, &err);
+    }
+    if (status == ST_OK) {
+        ev_run(live.loop, 0);
+    }
+    for (size_t at = 0; status == ST_OK && view_alarm(session_model(live.session), &at, &alarm);) {
+        if (alarm.floors != NULL && text_equal(alarm.account, queue->account) &&
+            text_equal(alarm.stream, queue->queue)) {
+            strbuf_put(out, alarm.floors);
+            break;
+        }
+    }
+    bool is_interrupted = live.is_interrupted;
+    live_session_close(&live);
+    return !is_interrupted;
+}
+
 static enum upkeep_result work_on_queue(const struct upkeep *upkeep, const struct config *config,
                                         const struct upkeep_args *args, struct err *err)
 {
-    (void)config;
-    return upkeep_requeue(upkeep, &args->requeue, err);
+    struct requeue_options options = args->requeue;
+    enum upkeep_result result = UPKEEP_FAILED;
+    struct strbuf floors;
+    strbuf_init(&floors, alloc_heap());
+    /* --subject is for a consumer whose filter was widened, and whose floor has passed the taken jobs. */
+    if (args->ignores_floors || args->subject != NULL || read_floors(config, &options, &floors)) {
+        options.floors = floors.text;
+        result = upkeep_requeue(upkeep, &options, err);
+    } else {
+        (void)err_set(err, ST_REFUSED, "interrupted; nothing was published");
+    }
+    strbuf_destroy(&floors);
+    return result;
 }
 
 static int run_requeue(const struct options *options)
@@ -195,7 +237,7 @@ static int run_requeue(const struct options *options)
         return usage_error("requeue needs one work queue, as ACCOUNT/QUEUE");
     }
     text_copy(account, (size_t)(slash - name) + 1, name);
-    args->requeue = (struct requeue_options){account, slash + 1, 1, args->subject};
+    args->requeue = (struct requeue_options){account, slash + 1, 1, args->subject, NULL};
     if (args->from_seq != NULL &&
         (!number_parse_u64(args->from_seq, strlen(args->from_seq), &args->requeue.from_seq) ||
          args->requeue.from_seq == 0)) {
@@ -212,6 +254,8 @@ static const struct option_spec requeue_table[] = {
     {"--subject", "FILTER",
      "take the jobs on these subjects, also those that are younger than their consumer",
      OWN(subject)},
+    {"--ignore-floors", NULL, "also take the jobs that are finished by their consumers' ack floors",
+     OWN(ignores_floors)},
     {"--yes", NULL, "publish the jobs", OWN(yes)},
     {0},
 };
@@ -226,7 +270,9 @@ const struct command cmd_requeue = {
         "A work queue's mirror removes the jobs that no consumer covers. Create the missing\n"
         "consumer first. This command then counts the mirror's jobs that are older than their\n"
         "consumer and no longer in the queue, and with --yes publishes them to the queue again.\n"
-        "A second run leaves them out (docs/tasks/repair.md). Exit codes:\n"
+        "A second run leaves them out. Until the alarm is acknowledged, it also leaves out the "
+        "jobs\n"
+        "that the observer saw finished (docs/tasks/repair.md). Exit codes:\n"
         "  0  no job is left to publish\n"
         "  1  there are jobs, and --yes was not given\n"
         "  2  refused, for example because a subject has no consumer\n"

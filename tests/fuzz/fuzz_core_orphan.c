@@ -1,5 +1,6 @@
 /*
- * fuzz_core_orphan.c - any two lines as the STREAM.INFO of a copy and of its origin.
+ * fuzz_core_orphan.c - any two lines as the STREAM.INFO of a copy and of its origin. The first
+ * is also read as a queue's floors.
  */
 #include <stdint.h>
 #include <string.h>
@@ -7,6 +8,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/core/auto_mark.h"
 #include "farshore/core/orphan.h"
+#include "farshore/core/queue_floors.h"
 #include "farshore/core/queue_mirror.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -36,5 +38,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     (void)orphan_put_saved(config, &out, NULL);
     strbuf_destroy(&out);
     (void)queue_find_uncovered(json_get(evidence.origin, "config"), is_covered, &config, subject);
+    uint64_t floor = 0;
+    (void)queue_floors_find(evidence.copy, "jobs.a", &floor);
+    FS_ASSERT(queue_floors_since_ns(evidence.copy) >= 0);
     return 0;
 }

@@ -49,6 +49,7 @@ struct requeue_options {
     const char *account, *queue;
     uint64_t from_seq;
     const char *subject; /* a filter: these jobs count whenever they were published; NULL none */
+    const char *floors;  /* which jobs are finished (core/queue_floors.h); NULL unknown */
 };
 
 /* Publish the jobs that only a work queue's mirror has to the queue again. err explains a failure. */

@@ -66,6 +66,7 @@ struct evt_past_stream {
     int64_t taken_at_ns; /* UTC: when its mirror could last take its jobs; 0 no alarm */
     uint64_t taken_after_seq; /* workers had finished the jobs up to this one */
     const char *sole_server;  /* the server of its only replica; NULL if it has several */
+    const char *taken_floors; /* with taken_at_ns: see core/queue_floors.h; NULL unknown */
 };
 
 /* What was seen when the region returned that a failover deleted this stream from. Times are UTC. */

@@ -65,6 +65,7 @@ struct alarm_view {
         *mirror; /* ALARM_JOBS_TAKEN, and ALARM_WRONG_READS, whose `region` has it; else NULL */
     const char *subject; /* ALARM_JOBS_TAKEN: that no consumer covers; NULL once all are covered */
     uint64_t from_seq;   /* ALARM_JOBS_TAKEN: no earlier job was taken */
+    const char *floors;  /* ALARM_JOBS_TAKEN: see core/queue_floors.h; NULL unknown */
     bool is_auto;        /* ALARM_WRONG_READS: the observer has created the mirror */
 };
 

@@ -2,8 +2,8 @@
  * requeue.c - publish the jobs that only a work queue's mirror has to the queue again.
  *
  * How:   a job counts as taken if the queue no longer has it, and the consumer for its subject is younger
- *        than the job. The mirror also stores each copy, whose id names the job's sequence, so a second
- *        run leaves that job out.
+ *        than the job, unless it is at or below its subject's ack floor. The mirror also stores each copy,
+ *        whose id names the job's sequence, so a second run leaves that job out.
  * Rules: nothing is published while a subject is uncovered, because the mirror would take the copies too.
  * See:   core/health/taken_jobs.h; tests/integration/setup/orphans.py
  */
@@ -21,6 +21,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/permission.h"
+#include "farshore/core/queue_floors.h"
 #include "farshore/core/queue_mirror.h"
 #include "farshore/core/small_json.h"
 #include "farshore/core/stream_info.h"
@@ -42,8 +43,9 @@ struct requeue {
     struct strbuf consumers;
     char id_stream[STREAM_NAME_BYTES + 16]; /* the stream's part of a copy's id */
     struct job *jobs;                       /* by sequence */
-    size_t count, capacity, sent;
-    uint64_t waiting_seq; /* the queue's next job, as last read */
+    size_t count, capacity, sent, finished;
+    struct json_span floors; /* missing if they are unknown */
+    uint64_t waiting_seq;    /* the queue's next job, as last read */
 };
 
 /* ---- the queue, its mirror and its consumers ---- */
@@ -209,13 +211,25 @@ static enum fs_status find_jobs(struct requeue *self, struct err *err)
     struct stream_message message;
     enum fs_status status = find_streams(self, err);
     status = status == ST_OK ? read_consumers(self, err) : status;
+    struct json_span floors = json_span_text(self->options->floors);
+    if (queue_floors_since_ns(floors) >= self->queue_info.created_ns) {
+        self->floors = floors; /* an earlier queue of this name had other sequences */
+    }
     if (status == ST_OK) {
         status = open_reader(self, self->options->from_seq, self->mirror_info.state.last_seq, true,
                              &reader, err);
     }
     while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {
         note_copy(self, &message);
-        status = had_no_worker(self, &message) ? add_unless_waiting(self, &message, err) : ST_OK;
+        if (!had_no_worker(self, &message)) {
+            continue;
+        }
+        uint64_t floor = 0;
+        if (queue_floors_find(self->floors, message.subject, &floor) && message.seq <= floor) {
+            self->finished++;
+        } else {
+            status = add_unless_waiting(self, &message, err);
+        }
     }
     stream_reader_close(reader);
     size_t count = 0;
@@ -322,6 +336,14 @@ static void report(const struct requeue *self)
 {
     char first[DURATION_TEXT_BYTES], last[DURATION_TEXT_BYTES];
     struct strbuf *out = self->upkeep->out;
+    if (self->finished > 0) {
+        strbuf_printf(out,
+                      "Finished jobs that are left out, by their consumers' ack floors: %zu.\n",
+                      self->finished);
+    } else if (self->count > 0 && self->floors.length == 0) {
+        strbuf_put(out,
+                   "No ack floors from an observer are used, so finished jobs may be included.\n");
+    }
     if (self->count == 0) {
         strbuf_printf(out, "The mirror %s has no job that is missing from %s.\n", self->mirror,
                       self->options->queue);

@@ -98,6 +98,7 @@ static void free_stream(struct model *model, uint32_t stream)
     model_free_text(model, &row->sole_server);
     model_free_text(model, &row->stuck_server);
     model_free_text(model, &row->taken.uncovered);
+    model_set_raw(model, &row->taken.floors, NULL);
     subject_forget(model, row);
     memset(row, 0, sizeof(*row));
     row->region = ROW_NONE;

@@ -203,7 +203,7 @@ static void apply_past_stream(struct model *model, const struct event *any)
         model_set_text(model, &row->moved_from, event->moved_from);
         row->moved_at_ns = event->moved_at_ns;
     }
-    taken_jobs_inherit(model, row, event->taken_at_ns, event->taken_after_seq);
+    taken_jobs_inherit(model, row, event);
     if (event->raw != NULL && config_ns > row->config_mono_ns) {
         config_keep(model, row, event->raw, config_ns);
         take_config(model, row, event->before != NULL ? event->before : event->raw);
@@ -301,6 +301,7 @@ static const struct event_field past_stream_fields[] = {
     I64("taken_at_ns", past_stream.taken_at_ns, UNIT_UTC_NS),
     U64("taken_after_seq", past_stream.taken_after_seq),
     TEXT("sole_server", past_stream.sole_server),
+    TEXT("taken_floors", past_stream.taken_floors),
 };
 
 static const struct event_info events[] = {

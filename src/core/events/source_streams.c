@@ -940,6 +940,7 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("split_mono_ns", split_mono_ns, STATE_TIME),
     COLUMN_ADDED("compared_ns", traits.compared_ns, STATE_I64),
     COLUMN_ADDED("sole_server", sole_server, STATE_TEXT),
+    COLUMN_ADDED("taken_floors", taken.floors, STATE_RAW),
 };
 #undef ROW
 

@@ -456,6 +456,7 @@ static bool read_of_stream(const struct model *model, enum alarm_kind kind,
         out->mirror = taken_jobs_holder(model, row)->stream;
         out->subject = row->taken.uncovered;
         out->from_seq = row->taken.after_seq + 1;
+        out->floors = row->taken.floors;
     } else if (kind == ALARM_WRONG_READS) {
         out->mirror = row->stream;
         out->stream = model->streams[model->mirrors[row->mirror].origin].stream;

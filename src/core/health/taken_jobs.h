@@ -17,8 +17,8 @@ void taken_jobs_note_consumer(struct model *model, const struct consumer_row *ro
                               int64_t created_ns);
 
 /* Take over what another process has seen. */
-void taken_jobs_inherit(struct model *model, struct stream_row *queue, int64_t at_ns,
-                        uint64_t after_seq);
+void taken_jobs_inherit(struct model *model, struct stream_row *queue,
+                        const struct evt_past_stream *event);
 
 /* Once an interval. */
 void taken_jobs_evaluate(struct model *model);

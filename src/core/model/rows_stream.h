@@ -101,6 +101,7 @@ struct taken_jobs {
     char *uncovered;    /* a subject that no consumer covers now; NULL none */
     int64_t at_ns;      /* UTC: when the mirror could last take a job; 0 never */
     uint64_t after_seq; /* workers had finished the jobs up to this one; 0 unknown */
+    char *floors;       /* raw: see core/queue_floors.h; NULL unknown */
     bool is_suspect;    /* the last sweep found an uncovered subject */
 };
 

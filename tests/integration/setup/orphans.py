@@ -196,6 +196,10 @@ def taken_jobs(site):
     command = re.search(r"`farshore (requeue .*?) --config", status["next"]["cost"])[1].split()
     done = site.farshore(*command)
     expect("the preview counts the jobs", done.returncode == 1 and "has: 20," in done.stdout, done.stdout)
+    done = site.farshore("requeue", "APP/JOBS")
+    expect("the observer's floors leave out the finished jobs", "has: 20," in done.stdout and "ack floors: 3." in done.stdout, done.stdout)
+    done = site.farshore("requeue", "APP/JOBS", "--ignore-floors")
+    expect("--ignore-floors includes them", "has: 23," in done.stdout, done.stdout)
     for _ in range(2):
         done = site.farshore(*command, "--yes")
         expect("requeue succeeds", done.returncode == 0, done.stdout)

@@ -9,6 +9,7 @@
 #include "farshore/core/fate.h"
 #include "farshore/core/orphan.h"
 #include "farshore/core/plan.h"
+#include "farshore/core/queue_floors.h"
 #include "farshore/core/view_orphans.h"
 #include "support/core/names_world.h"
 
@@ -249,6 +250,113 @@ static void taken_jobs_are_critical_until_they_are_acknowledged(void **state)
     assert_int_equal(alarms().all, 0);
 }
 
+/* The consumers of orders.a and orders.b. One that was never created does not exist. */
+static struct worker {
+    int64_t created_ns;
+    uint64_t ack_seq;
+} workers[2];
+
+static void pass_with_workers(unsigned seconds)
+{
+    static const char *const configs[] = {
+        "{\"ack_policy\":\"explicit\",\"durable_name\":\"a\",\"filter_subject\":\"orders.a\"}",
+        "{\"ack_policy\":\"explicit\",\"durable_name\":\"b\",\"filter_subjects\":[\"orders.b\"]}"};
+    for (; seconds > 0; seconds--) {
+        for (size_t i = 0; i < 2; i++) {
+            struct event event = {.type = EVT_CONSUMER,
+                                  .u.consumer = {.server = "rg1-n1",
+                                                 .cluster = "rg1",
+                                                 .account = "APP",
+                                                 .stream = "ORDERS",
+                                                 .consumer = i == 0 ? "a" : "b",
+                                                 .is_leader = true,
+                                                 .created_ns = workers[i].created_ns,
+                                                 .ack_seq = workers[i].ack_seq,
+                                                 .raw = configs[i]}};
+            if (workers[i].created_ns != 0) {
+                world_post(&world, &event);
+            }
+        }
+        pass(1);
+    }
+}
+
+/* The queue's last job is 107. */
+static void begin_workers(uint64_t floor_a, uint64_t floor_b)
+{
+    streams[ORIGIN].consumer = NULL;
+    streams[ORIGIN].subjects = "orders.a\",\"orders.b";
+    workers[0] = (struct worker){world.at_ns, floor_a};
+    workers[1] = (struct worker){world.at_ns, floor_b};
+    pass_with_workers(20);
+    streams[ORIGIN].more = ",\"retention\":\"workqueue\"";
+    pass_with_workers(3);
+    assert_int_equal(alarms().all, 0);
+}
+
+static void recreate_worker(size_t index, uint64_t floor)
+{
+    workers[index] = (struct worker){world.at_ns, floor};
+    pass_with_workers(3);
+}
+
+static void assert_floors(uint64_t from_seq, uint64_t floor_a, uint64_t floor_b)
+{
+    const struct alarm_view alarm = alarms().first[ALARM_JOBS_TAKEN];
+    uint64_t a = 0, b = 0;
+    assert_true(queue_floors_find(json_span_text(alarm.floors), "orders.a", &a));
+    assert_true(queue_floors_find(json_span_text(alarm.floors), "orders.b", &b));
+    assert_int_equal(a, floor_a);
+    assert_int_equal(b, floor_b);
+    assert_int_equal(alarm.from_seq, from_seq);
+}
+
+static void each_subject_keeps_the_floor_of_its_first_deleted_consumer(void **state)
+{
+    (void)state;
+    begin_workers(1, 50);
+    recreate_worker(0, 105);
+    workers[1].ack_seq = 100;
+    pass_with_workers(3);
+    recreate_worker(1, 106);
+    assert_floors(2, 1, 100);
+    recreate_worker(0, 0);
+    recreate_worker(1, 0);
+    assert_floors(2, 1, 100);
+}
+
+static void a_consumer_that_finished_no_job_gets_all_its_jobs_back(void **state)
+{
+    (void)state;
+    begin_workers(0, 100);
+    workers[0].created_ns = workers[1].created_ns = 0;
+    pass_with_workers(20);
+    assert_floors(1, 0, 100);
+}
+
+static void a_consumer_that_was_recreated_without_a_loss_keeps_its_floor(void **state)
+{
+    (void)state;
+    begin_workers(1, 107);
+    recreate_worker(1, 0);
+    assert_int_equal(alarms().all, 0);
+    recreate_worker(0, 0);
+    assert_floors(2, 1, 107);
+}
+
+static void a_subject_that_never_had_a_consumer_has_no_floor(void **state)
+{
+    (void)state;
+    uint64_t floor = 0;
+    begin_workers(90, 100);
+    recreate_worker(0, 0);
+    streams[ORIGIN].subjects = "orders.a\",\"orders.b\",\"orders.c";
+    pass_with_workers(3);
+    assert_floors(1, 90, 100);
+    assert_false(queue_floors_find(json_span_text(alarms().first[ALARM_JOBS_TAKEN].floors),
+                                   "orders.c", &floor));
+}
+
 static void a_run_may_delete_a_queues_consumers(void **state)
 {
     (void)state;
@@ -271,6 +379,10 @@ int main(void)
         TEST(a_process_that_starts_in_an_outage_does_not_promote_a_kept_mirror),
         TEST(a_wider_filter_covers_a_subject_and_a_narrower_one_does_not),
         TEST(taken_jobs_are_critical_until_they_are_acknowledged),
+        TEST(each_subject_keeps_the_floor_of_its_first_deleted_consumer),
+        TEST(a_consumer_that_finished_no_job_gets_all_its_jobs_back),
+        TEST(a_consumer_that_was_recreated_without_a_loss_keeps_its_floor),
+        TEST(a_subject_that_never_had_a_consumer_has_no_floor),
         TEST(a_run_may_delete_a_queues_consumers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
