@@ -32,7 +32,7 @@ PROGRAMS = {
     QUICK: {"FARSHORE_DNS_SERVERS": ["scripts/dns-servers"]},
     DEFAULT: {"FARSHORE_KUBERNETES": ["scripts/kubernetes"]},
     EXTENDED: {"FARSHORE_MOTO": ["scripts/moto"], "FARSHORE_PROMTOOL": ["scripts/promtool"], "FARSHORE_NSC": ["scripts/nsc"],
-               "FARSHORE_CLIENTS": ["scripts/clients"]},
+               "FARSHORE_CLIENTS": ["scripts/clients"], "FARSHORE_FRAMEWORKS": ["scripts/frameworks"]},
     FULL: {"FARSHORE_OPERATORS": ["scripts/operators", "all"]},
 }
 # The parts of --extended, each of at most an hour on 2 cores, and the CMake files that list their labs, as patterns.

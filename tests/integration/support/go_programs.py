@@ -28,4 +28,5 @@ def build(folder):
 
 if __name__ == "__main__":
     for module in sorted(pathlib.Path(__file__).resolve().parents[1].glob("**/go.mod")):
-        print(build(module.parent))
+        if module.parent.name != "framework_pods":  # scripts/frameworks builds it, and only for --extended
+            print(build(module.parent))

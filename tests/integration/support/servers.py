@@ -140,6 +140,8 @@ def connect(port, user=None, password=None, creds=None, ca=None, is_tls_first=Fa
 class Client:
     """The few words of the NATS protocol that a test needs. It takes the arguments of connect()."""
 
+    timeout_s = 5  # of a request
+
     def __init__(self, port, user=None, password=None, **login):
         self.socket, self.file = connect(port, user, password, **login)
         self.inbox, self.requests = "_INBOX." + os.urandom(8).hex(), 0
@@ -159,7 +161,7 @@ class Client:
         self.socket.sendall(text.encode())
 
     def request(self, subject, body):
-        """One answer as JSON; None when nothing came in 5 s."""
+        """One answer as JSON; None when nothing came in timeout_s."""
         answer = self.request_text(subject, body)
         return json.loads(answer) if answer and answer.strip() else None
 
@@ -173,7 +175,7 @@ class Client:
     def request_text(self, subject, body):
         """The same as it came."""
         data = json.dumps(body)
-        self.socket.settimeout(5)
+        self.socket.settimeout(self.timeout_s)
         self.requests += 1
         reply = f"{self.inbox}.{self.requests}"
         self.send(f"PUB {subject} {reply} {len(data)}\r\n{data}\r\n")
