@@ -112,8 +112,9 @@ static const struct verb_page pages[] = {
 
     {"repair",
      "NATS replicates no purge, message delete or changed limit to a mirror, so a failover would "
-     "bring erased data back. This verb changes only the copies, never an origin. Erased messages "
-     "cannot be restored.",
+     "bring erased data back. This verb erases only from the copies, and erased messages "
+     "cannot be restored. In an origin's config, it reverts what an earlier run has set and the "
+     "stream no longer needs.",
      .docs = "tasks/repair.md", .example = "--streams ORDERS",
      .heading = "Upkeep, while both regions are up"},
     {"nudge",

@@ -13,6 +13,7 @@
 #include "farshore/core/json.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/lifted_limits.h"
+#include "farshore/core/overrides.h"
 #include "farshore/core/reduced_mirror.h"
 
 /* Any note may be read, and a restored mirror no longer counts as reduced. */
@@ -28,6 +29,17 @@ static void reduce_and_restore(struct json_span config)
     }
     strbuf_destroy(&restored);
     strbuf_destroy(&reduced);
+}
+
+/* Whatever the record of overrides holds, the reverted config is valid JSON. */
+static void review_overrides(struct json_span report)
+{
+    const struct stream_info info = stream_info_of(report);
+    struct overrides_review review;
+    if (overrides_review(&info, alloc_heap(), &review)) {
+        FS_ASSERT(json_is_valid(json_span_buf(&review.config)));
+    }
+    overrides_review_end(&review);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -117,6 +129,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const char *text = (const char *)data;
     lift_and_restore(json_span(text, size));
     reduce_and_restore(json_span(text, size));
+    review_overrides(json_span(text, size));
     for (size_t i = 0; i < sizeof(sets) / sizeof(sets[0]); i++) {
         struct strbuf once;
         struct strbuf twice;

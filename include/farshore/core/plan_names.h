@@ -124,7 +124,8 @@
     STEP_KIND(DO_RECONNECT, reconnect, "RECONNECT")                                                \
     STEP_KIND(DO_SHRINK, shrink, "SHRINK")                                                         \
     STEP_KIND(DO_REJOIN, rejoin, "REJOIN")                                                         \
-    STEP_KIND(DO_ADMIT, admit, "ADMIT")
+    STEP_KIND(DO_ADMIT, admit, "ADMIT")                                                            \
+    STEP_KIND(DO_REVERT, revert, "REVERT")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

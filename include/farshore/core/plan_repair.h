@@ -31,10 +31,18 @@ struct plan_copy {
     bool is_trusted;                    /* despite an obstacle, limits may be raised */
 };
 
+/* A stream whose config has overrides (overrides.h). */
+struct plan_overridden {
+    const char *account, *stream;
+    const char *obsolete; /* lists those that have done their job; NULL if none has */
+};
+
 struct plan_copies {
     bool is_asked;
     const struct plan_copy *rows; /* sorted by account and mirror */
     size_t count;
+    const struct plan_overridden *overridden; /* only those whose leaders responded */
+    size_t overridden_count;
 };
 
 struct plan_repair {

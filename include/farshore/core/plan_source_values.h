@@ -12,5 +12,7 @@
 #define PLAN_IS_LIVE "is_live"
 /* ADVANCE: "true" if a failover may have recreated the sources. */
 #define PLAN_AFTER_FAILOVER "after_failover"
+/* REVERT: a failure is only reported, because the run has a more important job. */
+#define PLAN_MAY_FAIL "may_fail"
 
 #endif

@@ -72,6 +72,7 @@ struct ready_stream {
     struct queue_hazard hazard; /* of a mirror; meaningful only if the report had its consumers */
     struct ready_tail tail;
     const char *tail_obstacle; /* why it must not have a tail mirror; NULL: it can */
+    const char *override_info; /* its raw report, if it may have overrides (overrides.h); or NULL */
     bool has_counters, has_schedules, denies_purge;
     /* The operators' own thresholds, metadata io.nats.monitor.*; -1 not given. */
     int64_t lag_critical, seen_critical_ns, peer_expect;

@@ -19,6 +19,7 @@
 #include "farshore/core/account_tier.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/js_api.h"
+#include "farshore/core/overrides.h"
 #include "farshore/core/reduced_mirror.h"
 #include "farshore/core/stream_info.h"
 #include "farshore/core/stream_limits.h"
@@ -177,6 +178,10 @@ static enum fs_status send_limits(struct step_ctx *ctx, const char *config,
     strbuf_init(&body, alloc_heap());
     enum fs_status status =
         edit_object(wanted.raw.text, wanted.raw.length, edits, count, &body, err);
+    if (status == ST_OK && count > 0 && fit != FIT_PRESENT && !step_is_across_domains(ctx)) {
+        overrides_record_limits(wanted.raw, &body);
+        status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    }
     status = status == ST_OK ? step_send_body(ctx, body.text, reply, err) : status;
     strbuf_destroy(&body);
     return status;

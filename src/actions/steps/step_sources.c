@@ -19,6 +19,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/account.h"
 #include "farshore/core/edit.h"
+#include "farshore/core/overrides.h"
 #include "farshore/core/plan_source_values.h"
 #include "farshore/core/stream_info.h"
 #include "farshore/core/stream_ref.h"
@@ -103,10 +104,10 @@ static enum fs_status put_entry(struct json_span entry, const char *name, uint64
     return edit_object(entry.text, entry.length, edits, count, out, err);
 }
 
-/* Send the config of this STREAM.INFO with these edits. */
+/* Send the config of this STREAM.INFO with these edits, and record the starts that `sources` lacked. */
 static enum fs_status send_edited(struct step_ctx *ctx, const struct stream_info *info,
-                                  const struct edit *edits, size_t count, struct api_reply *reply,
-                                  struct err *err)
+                                  struct json_span sources, const struct edit *edits, size_t count,
+                                  struct api_reply *reply, struct err *err)
 {
     struct json_span config = info->config.raw;
     struct strbuf fresh, body;
@@ -115,6 +116,10 @@ static enum fs_status send_edited(struct step_ctx *ctx, const struct stream_info
     enum fs_status status = plan_read_config(config.text, config.length, &fresh, err);
     status =
         status == ST_OK ? edit_object(fresh.text, fresh.length, edits, count, &body, err) : status;
+    if (status == ST_OK) {
+        overrides_record_starts(sources, &body);
+        status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    }
     status = status == ST_OK ? step_change(ctx, ctx->step->subject, body.text, reply, err) : status;
     strbuf_destroy(&fresh);
     strbuf_destroy(&body);
@@ -210,33 +215,13 @@ static enum step_check check_relinked(struct step_ctx *ctx)
     return checked;
 }
 
-/* A report has the entry's transforms, but an empty destination where the entry has none. */
-static bool has_same_filters(struct json_span entry, struct json_span report)
-{
-    struct json_list own = json_list(entry, "subject_transforms");
-    struct json_list other = json_list(report, "subject_transforms");
-    while (json_list_object(&own)) {
-        if (!json_list_object(&other) || !has_same_text(own.item, "src", other.item, "src")) {
-            return false;
-        }
-    }
-    return !json_list_object(&other) &&
-           has_same_text(entry, "filter_subject", report, "filter_subject");
-}
-
 /*
  * The source's last stored sequence, which servers report from 2.15 on. It is 0 if the stream has stored
  * nothing since the source got its present identity.
  */
 static uint64_t reported_seq(const struct stream_info *info, struct json_span entry)
 {
-    for (struct json_list list = json_list(info->sources, ""); json_list_object(&list);) {
-        if (has_same_text(entry, "name", list.item, "name") && has_same_filters(entry, list.item) &&
-            has_same_text(entry, "external.api", list.item, "external.api")) {
-            return json_u64(list.item, "seq");
-        }
-    }
-    return 0;
+    return json_u64(overrides_find_link(info, entry), "seq");
 }
 
 /* Set *start to where the source must continue if its identity changes; 0 if the servers do not compare. */
@@ -291,8 +276,9 @@ static enum fs_status send_relinked(struct step_ctx *ctx, struct api_reply *repl
     strbuf_put_char(&sources, ']');
     const struct edit edit = {"sources", sources.text};
     if (status == ST_OK) {
-        status = to.has_failed || sources.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                                     : send_edited(ctx, &all, &edit, 1, reply, err);
+        status = to.has_failed || sources.has_failed
+                     ? err_set(err, ST_NO_MEMORY, "out of memory")
+                     : send_edited(ctx, &all, all.config.sources, &edit, 1, reply, err);
     }
     strbuf_destroy(&to);
     strbuf_destroy(&sources);
@@ -428,8 +414,9 @@ static enum fs_status execute_attach(struct step_ctx *ctx, struct api_reply *rep
     struct json_list subjects = json_list(origin.subjects, "");
     size_t count = ARRAY_COUNT(edits) - (json_list_string(&subjects) ? 1 : 0);
     if (status == ST_OK) {
-        status = sources.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                    : send_edited(ctx, &own_info, edits, count, reply, err);
+        status = sources.has_failed
+                     ? err_set(err, ST_NO_MEMORY, "out of memory")
+                     : send_edited(ctx, &own_info, origin.sources, edits, count, reply, err);
     }
     strbuf_destroy(&sources);
     api_reply_end(&own);
@@ -445,6 +432,7 @@ const struct step_ops step_ops_attach = {
 /*
  * A new leader starts at `opt_start_seq` if it has no message of the source, or only messages of the
  * source's predecessor. In the second case, an application's update may have removed that setting.
+ * In the first, a repair may have done so, while the stream still had such a message.
  */
 static enum fs_status find_advanced(struct step_ctx *ctx, const struct stream_info *info,
                                     struct json_span entry, uint64_t *start, struct err *err)
@@ -453,6 +441,13 @@ static enum fs_status find_advanced(struct step_ctx *ctx, const struct stream_in
     bool drops = info->state.first_seq > 1 || info->num_deleted > 0 || is_queue(info);
     *start = last > 0 && drops && json_has(entry, "opt_start_seq") ? last + 1 : 0;
     bool is_after_failover = json_is_true(step_planned(ctx, PLAN_AFTER_FAILOVER), "");
+    if (last > 0 && drops && *start == 0 && is_after_failover) {
+        struct position held = {0};
+        enum fs_status status =
+            is_queue(info) ? ST_OK : find_position(ctx, info, entry, &held, err);
+        *start = held.source_seq < last ? last + 1 : 0;
+        return status;
+    }
     return last == 0 && is_after_failover ? find_restart(ctx, info, entry, start, err) : ST_OK;
 }
 
@@ -477,8 +472,9 @@ static enum fs_status execute_advance(struct step_ctx *ctx, struct api_reply *re
     if (status == ST_OK && raised == 0) {
         reply->outcome = OUTCOME_OK;
     } else if (status == ST_OK) {
-        status = sources.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                    : send_edited(ctx, &all, &edit, 1, reply, err);
+        status = sources.has_failed
+                     ? err_set(err, ST_NO_MEMORY, "out of memory")
+                     : send_edited(ctx, &all, all.config.sources, &edit, 1, reply, err);
     }
     if (status == ST_OK && reply->outcome == OUTCOME_OK) {
         (void)snprintf(reply->text, sizeof(reply->text), "sources with a new opt_start_seq: %u",

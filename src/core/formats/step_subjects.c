@@ -189,6 +189,7 @@ DECLARE(fill, LIST(UPDATES, STREAM(SOMETIMES, "INFO.{source}"), FETCHES("{source
 DECLARE(relink, LIST(STREAM(REQUIRED, "INFO.{expect}"), STREAM(REQUIRED, "UPDATE.{expect}"),
                      FETCHES("{expect}")));
 DECLARE(advance, LIST(UPDATES, FETCHES("{stream}")));
+DECLARE(revert, LIST(STREAM(SOMETIMES, "INFO.{expect}"), STREAM(SOMETIMES, "UPDATE.{expect}")));
 DECLARE(reconnect,
         LIST(STREAM(SOMETIMES, "INFO.{expect}"), STREAM(SOMETIMES, "LEADER.STEPDOWN.{expect}")));
 DECLARE(attach, LIST(UPDATES, STREAM(SOMETIMES, "INFO.{source}"), FETCHES("{expect}")));

@@ -36,11 +36,23 @@ const struct guard guard_repairable = {
             "mirror denies the erasure; or it would exceed `--max-erase`.",
 };
 
+/* Such a plan erases nothing, so it can run while the former primary is still down. */
+static bool only_reverts(const struct plan *plan)
+{
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        if (plan->steps[i].kind != DO_REVERT) {
+            return false;
+        }
+    }
+    return plan->step_count > 0;
+}
+
 static void check_calm(struct guard_ctx *ctx)
 {
     const struct plan_moves *moves = &ctx->facts->moves;
     const uint32_t regions[] = {ctx->from, ctx->to};
-    for (size_t i = 0; i < 2; i++) {
+    bool needs_regions = !only_reverts(ctx->plan);
+    for (size_t i = 0; i < 2 && needs_regions; i++) {
         struct region_view view;
         view_region(ctx->model, regions[i], &view);
         if (view.verdict != VERDICT_OK) {
@@ -55,7 +67,8 @@ static void check_calm(struct guard_ctx *ctx)
              " is unfinished");
     }
     if (!guard_has_found(ctx)) {
-        FIND(ctx, GUARD_GO, 0, "both regions are OK, and no move is unfinished");
+        FIND(ctx, GUARD_GO, 0, needs_regions ? "both regions are OK" : "no mirror is changed",
+             ", and no move is unfinished");
     }
 }
 
@@ -69,5 +82,5 @@ const struct guard guard_calm = {
     .remedy =
         "Wait until `farshore status` shows both regions as OK, and finish the move that it names.",
     .go = "Both regions are OK, and no move is unfinished.",
-    .stop = "A region is not OK, or a move is unfinished.",
+    .stop = "A mirror would be changed while a region is not OK, or a move is unfinished.",
 };

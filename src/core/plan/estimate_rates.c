@@ -48,6 +48,7 @@ static const struct kind_rate {
     [DO_RESTORE] = {300, 6, 3},
     [DO_SOURCE] = {500, 6, 3},
     [DO_MOVE] = {2500, 20, 80},
+    [DO_REVERT] = {30, 3, 1},
     [DO_RESIZE] = {30, 3, 1},
     [DO_ADMIT] = {30, 4, 2},
     [DO_FOLLOW] = {1500, 20, 1},

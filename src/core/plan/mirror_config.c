@@ -18,6 +18,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/auto_mark.h"
 #include "farshore/core/edit.h"
+#include "farshore/core/overrides.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/promoted.h"
 #include "farshore/core/small_json.h"
@@ -27,7 +28,8 @@
 /* Drop what only an origin may have, and name the origin. */
 static enum fs_status as_mirror(const struct mirror_spec *spec, struct strbuf *out, struct err *err)
 {
-    static const struct edit notes[] = {{PROMOTED_KEY, NULL}, {AUTO_MARK_KEY, NULL}};
+    static const struct edit notes[] = {
+        {PROMOTED_KEY, NULL}, {AUTO_MARK_KEY, NULL}, {OVERRIDES_KEY, NULL}};
     struct strbuf wanted, config;
     strbuf_init(&wanted, out->alloc);
     strbuf_init(&config, out->alloc);

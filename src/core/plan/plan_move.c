@@ -20,6 +20,7 @@
 #include "farshore/core/promoted.h"
 #include "plan_clear.h"
 #include "plan_relocate.h"
+#include "plan_sources.h"
 #include "plan_space.h"
 #include "plan_unfinished.h"
 #include "plan_unpaired.h"
@@ -648,6 +649,7 @@ static void add_failback_steps(struct plan_ctx *ctx)
     plan_add_relocations(ctx);
     plan_add_cutover(ctx);
     plan_add_resizes(ctx);
+    plan_add_reverts(ctx);
     plan_add_follows(ctx);
 }
 

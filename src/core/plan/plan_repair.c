@@ -12,9 +12,12 @@
 
 #include "core/health/origin_break.h"
 #include "farshore/base/text.h"
+#include "farshore/core/overrides.h"
 #include "farshore/core/stream_ref.h"
+#include "farshore/core/view_account.h"
 #include "plan_accounts.h"
 #include "plan_select.h"
+#include "plan_sources.h"
 
 /* What only an earlier sample shows: the servers no longer do once the origin has written on. */
 static const char *find_known_obstacle(struct plan_ctx *ctx, const struct mirror_row *mirror)
@@ -63,6 +66,20 @@ static bool is_repairable(const struct plan_ctx *ctx, const struct mirror_row *m
     return !is_archive && (plan_is_asked(ctx, row) || plan_is_asked(ctx, origin));
 }
 
+static bool names_overridden(const struct model *model, const char *ref)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->account != NULL &&
+            stream_ref_matches(ref, row->account, view_account_key(model, row->account),
+                               row->stream) &&
+            overrides_are_recorded(json_span_text(row->raw_config))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void take_mirrors(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
@@ -75,7 +92,8 @@ static void take_mirrors(struct plan_ctx *ctx)
     }
     plan_name_mirrors(plan);
     for (size_t i = 0; i < ctx->request->stream_count && plan->lack == NULL; i++) {
-        if (!plan_resolve(plan, ctx->request->streams[i])) {
+        if (!plan_resolve(plan, ctx->request->streams[i]) &&
+            !names_overridden(model, ctx->request->streams[i])) {
             plan->lack = JOIN(plan, "no mirror in ", plan->to, " is named or mirrors ",
                               plan_keep_clean(plan, ctx->request->streams[i]),
                               ", apart from mirrors of queues and those under copies.archives");
@@ -203,6 +221,7 @@ static void add_repairs(struct plan_ctx *ctx)
     if (!ctx->facts->copies.is_asked && plan->stream_count > 0) {
         plan->lack =
             "the mirrors cannot be compared with their origins without an operator.app login";
+        plan_add_reverts(ctx); /* the draft's steps tell plan_fetch() which streams to query */
         return;
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
@@ -211,6 +230,7 @@ static void add_repairs(struct plan_ctx *ctx)
     }
     plan->repair.limit = request->has_limit ? request->limit : plan->repair.erased;
     share_limit(plan);
+    plan_add_reverts(ctx);
     if (plan->step_count == before) {
         plan->lack = left_out != NULL
                          ? JOIN(plan, left_out->name, " cannot be repaired: ", left_out->lack)

@@ -27,6 +27,9 @@ const struct stream_row *plan_moving_origin(const struct model *model, const str
 bool plan_can_update(const struct model *model, const struct plan_facts *facts,
                      const struct stream_row *row);
 
+/* In plan_revert.c. After all other steps that update streams. */
+void plan_add_reverts(struct plan_ctx *ctx);
+
 /* In plan_fan_in.c. row is the sourcing stream: {"name"}, and perhaps "account", "account_key" and "api". */
 struct plan_step *plan_add_relink(struct plan_ctx *ctx, const struct plan_stream *stream,
                                   struct json_span row, const char *id, bool is_pause,

@@ -1,11 +1,13 @@
 /*
- * plan_copies.c - compare each mirror of a repair's plan with its origin.
+ * plan_copies.c - compare each mirror of a repair's plan with its origin, and review the overrides.
  *
  * See: plan_query.h; core/plan_repair.h
  */
 #include <stdlib.h>
 
 #include "farshore/actions/copy_scan.h"
+#include "farshore/core/js_api.h"
+#include "farshore/core/overrides.h"
 #include "plan_each.h"
 #include "plan_query.h"
 
@@ -66,14 +68,53 @@ static void take_scan(struct plan_live_facts *received, const struct plan_stream
     }
 }
 
+/* False if no server replied. */
+static bool fetch_overridden(struct api *api, const struct plan_step *step,
+                             struct plan_live_facts *received)
+{
+    const struct api_request request = {.region = step->region,
+                                        .subject = JS_SUBJECT(JS_STREAM_INFO, step->expect)};
+    struct api_reply reply = {0};
+    struct overrides_review review;
+    bool is_silent =
+        api_read(api_in_account(api, step->account_key), &request, &reply, NULL) == ST_OK &&
+        reply.outcome == OUTCOME_UNKNOWN;
+    const struct stream_info info = stream_info_of(json_span_buf(&reply.body));
+    if (overrides_review(&info, alloc_heap(), &review) && info.is_led) {
+        received->overridden_rows[received->copies.overridden_count++] =
+            (struct plan_overridden){keep(received, step->account), keep(received, step->expect),
+                                     keep(received, review.obsolete.text)};
+    }
+    overrides_review_end(&review);
+    api_reply_end(&reply);
+    return !is_silent;
+}
+
+static void fetch_overrides(struct api *api, const struct plan *plan,
+                            struct plan_live_facts *received)
+{
+    received->overridden_rows = calloc(plan->step_count + 1, sizeof(*received->overridden_rows));
+    received->copies.overridden = received->overridden_rows;
+    for (uint32_t i = 0; i < plan->step_count && received->overridden_rows != NULL; i++) {
+        if (plan->steps[i].kind == DO_REVERT && !fetch_overridden(api, &plan->steps[i], received)) {
+            return;
+        }
+    }
+}
+
 void plan_fetch_copies(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
-    if (!verb_has(plan->verb, VERB_REPAIRS) || plan->stream_count == 0) {
+    if (!verb_has(plan->verb, VERB_REPAIRS)) {
+        return;
+    }
+    fetch_overrides(api, plan, received);
+    if (plan->stream_count == 0) {
         return;
     }
     struct copy_scan *scans = calloc(plan->stream_count, sizeof(*scans));
     received->copy_rows = calloc(plan->stream_count, sizeof(*received->copy_rows));
-    received->copies = (struct plan_copies){.is_asked = true, .rows = received->copy_rows};
+    received->copies.is_asked = true;
+    received->copies.rows = received->copy_rows;
     if (scans != NULL && received->copy_rows != NULL) {
         struct plan_each each = {.api = api, .plan = plan, .ask = scan_mirror, .context = scans};
         plan_query_each(&each, plan->stream_count);

@@ -317,6 +317,7 @@ void plan_live_facts_end(struct plan_live_facts *received)
     free(received->stores);
     free(received->assigned);
     free(received->copy_rows);
+    free(received->overridden_rows);
     free(received->move_rows);
     free(received->origins);
     free(received->owners);

@@ -31,8 +31,9 @@ struct plan_live_facts {
     const char *watcher_notes;
     struct plan_folder *deletable; /* replan */
     size_t deletable_count;
-    struct plan_copies copies;         /* replan */
-    struct plan_copy *copy_rows;       /* storage for `copies` */
+    struct plan_copies copies;   /* replan */
+    struct plan_copy *copy_rows; /* storage for `copies` */
+    struct plan_overridden *overridden_rows;
     struct plan_moves moves;           /* unfinished moves; replan */
     struct plan_move *move_rows;       /* storage for `moves` */
     struct plan_membership membership; /* replan */

@@ -16,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/monitor.h"
+#include "farshore/core/overrides.h"
 #include "farshore/core/own_names.h"
 #include "farshore/core/permission.h"
 #include "farshore/core/rehearsal.h"
@@ -222,6 +223,19 @@ static bool is_unclustered(const struct jsz *jsz, const struct jsz_stream *strea
                : !jsz->has_meta_group;
 }
 
+/* Releases up to 0.5.0 did not record the starts that they set. */
+static bool may_have_overrides(const struct ready_stream *row, struct json_span config)
+{
+    bool is_owners = row->sources != NULL && tail_mirror_origin(row->name) == NULL;
+    for (struct json_list list = json_list(config, "sources");
+         is_owners && json_list_object(&list);) {
+        if (json_has(list.item, "opt_start_seq")) {
+            return !json_is_true(config, "sealed");
+        }
+    }
+    return overrides_are_recorded(config);
+}
+
 /* start: at the object that `stream` was read from. NULL without memory. */
 static struct ready_stream *add_stream(const struct jsz *jsz, const struct jsz_stream *stream,
                                        struct json_reader start)
@@ -257,6 +271,10 @@ static struct ready_stream *add_stream(const struct jsz *jsz, const struct jsz_s
     if (row->origin == NULL && jsz->version[0] != '\0') {
         row->hazard = queue_mirror_hazard(stream->config, stream->consumers, jsz->version,
                                           jsz->version, row->is_unclustered);
+    }
+    if (may_have_overrides(row, stream->config)) {
+        struct json_reader whole = start;
+        row->override_info = survey_copy_json(facts, json_read_span(&whole));
     }
     if (tail_mirror_origin(name) != NULL) {
         take_tail(facts, json_read_span(&start), &row->tail);

@@ -1,6 +1,7 @@
 fs_lab_test(causes causes.py RUNS farshore)
 fs_lab_test(keep_names_subscribers subscribers.py RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_fan_in fan_in.py RUNS farshore)
+fs_lab_test(keep_names_overrides overrides.py RUNS farshore)
 fs_lab_test(keep_names_sourcing sourcing.py RUNS farshore)
 fs_lab_test(keep_names_sequence_gap sequence_gap.py RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_readers readers.py RUNS farshore)

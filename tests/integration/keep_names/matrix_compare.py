@@ -65,7 +65,8 @@ class State:
 
 def own_config(config):
     """Without the placement, the record of a promotion, and what the answering server adds."""
-    metadata = {key: value for key, value in config.get("metadata", {}).items() if not key.startswith(("_nats", "farshore.promoted"))}
+    metadata = {key: value for key, value in config.get("metadata", {}).items()
+                if not key.startswith(("_nats", "farshore.promoted", "farshore.overrides"))}
     inert = {"subject_delete_marker_ttl": None} if config.get("sealed") else {}  # with it, servers refuse every update
     return {**config, "placement": None, "metadata": metadata, **inert}
 

@@ -104,6 +104,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_RELINK] = "6 15 21 22",
     [DO_ATTACH] = "6 15 21 22",
     [DO_SCHEDULES] = "6 15 21 22",
+    [DO_REVERT] = "6 15 21 22",
     [DO_ADVANCE] = "6 15 21 22",
     [DO_RECONNECT] = "6 15 22",
     [DO_ALIGN] = "6 15 21 22",

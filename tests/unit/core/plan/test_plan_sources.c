@@ -184,6 +184,30 @@ static void a_sourcing_stream_reconnects_after_its_own_move_and_its_sources(void
     assert_non_null(strstr(make(), "advance-sources.AUDIT move.AUDIT "));
 }
 
+static void a_repair_reverts_overrides_and_keeps_its_phrase(void **state)
+{
+    (void)state;
+    const struct plan_copy copy = {.account = "APP", .mirror = "COPY", .messages = 9, .excess = 2};
+    const struct plan_overridden reports[] = {{"APP", "AUDIT", NULL},
+                                              {"APP", "AUDIT", "max_msgs 6"}};
+    begin_with("2.15.3");
+    put_origin(ASSIGNED_NS);
+    put_sourcing("APP", RG2, "JOBS", NULL, "{\"metadata\":{\"farshore.overrides\":\"{}\"}}");
+    for (size_t i = 0; i < 2; i++) {
+        struct strbuf phrase;
+        facts.copies = (struct plan_copies){true, &copy, 1, &reports[i], 1};
+        plan_destroy(plan);
+        plan = plan_make(world.model, &facts, &(struct plan_request){.verb = VERB_REPAIR},
+                         alloc_heap());
+        assert_int_equal(plan_find_step(plan, "revert.APP/AUDIT") != SIZE_MAX,
+                         reports[i].obsolete != NULL);
+        strbuf_init(&phrase, alloc_heap());
+        plan_phrase(plan, NULL, 0, &phrase);
+        assert_string_equal(phrase.text, "repair rg2 1 erase-up-to 2");
+        strbuf_destroy(&phrase);
+    }
+}
+
 static void older_servers_get_none_of_these_steps(void **state)
 {
     (void)state;
@@ -229,6 +253,7 @@ int main(void)
         TEST(another_account_is_repaired_with_a_login_and_else_named),
         TEST(a_sourcing_stream_reconnects_after_its_own_move_and_its_sources),
         TEST(a_failover_pauses_the_source_of_a_mirror_and_names_an_importer),
+        TEST(a_repair_reverts_overrides_and_keeps_its_phrase),
         TEST(older_servers_get_none_of_these_steps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

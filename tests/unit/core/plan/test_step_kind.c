@@ -71,6 +71,7 @@ static void planned_steps_agree_with_their_kind(void **state)
     is_seen[DO_PRUNE] = is_seen[DO_ALIGN] = true;    /* test_plan_reclaim.c */
     /* test_plan_reclaim.c */
     is_seen[DO_SCHEDULES] = is_seen[DO_FILL] = is_seen[DO_RELINK] = is_seen[DO_ATTACH] = true;
+    is_seen[DO_REVERT] = true;                            /* test_plan_sources.c */
     is_seen[DO_ADVANCE] = is_seen[DO_RECONNECT] = true;   /* test_plan_sources.c */
     is_seen[DO_DISCARD] = is_seen[DO_REMOVE_PEER] = true; /* test_plan_retire.c */
     is_seen[DO_SHRINK] = is_seen[DO_REJOIN] = true;       /* test_plan_shrink.c */
