@@ -103,6 +103,11 @@ static bool has_progressed(const struct model *model, const struct consumer_row 
         !before->is_from_leader) {
         return false;
     }
+    /* The run may have ended just now, and progress from before its end must not count. */
+    const char *region = model->regions[model->streams[before->stream].region].name;
+    if (move->ended_at_ns == 0 && text_equal(move->to, region)) {
+        return false;
+    }
     int64_t before_at_ns = wide_add(model->at_ns, before->mono_ns - model->mono_ns);
     return before_at_ns >= move->ended_at_ns &&
            (event->delivered_seq > before->delivered_seq || event->ack_seq > before->ack_seq);
@@ -316,8 +321,12 @@ static bool is_baseline(const struct model *model, const struct application_list
     int64_t life_at_ns = life_ns != NEVER ? wide_add(model->at_ns, life_ns - model->mono_ns)
                                           : move->begun_at_ns - UNSEEN_OUTAGE_NS;
     int64_t until_ns = life_at_ns < move->begun_at_ns ? life_at_ns : move->begun_at_ns;
-    return list != NULL && list->first_at_ns > 0 && list->first_at_ns <= move->begun_at_ns &&
-           time_between(move->begun_at_ns, list->at_ns) <= LATE_NS &&
+    if (list == NULL || list->first_at_ns <= 0 || list->first_at_ns > move->begun_at_ns) {
+        return false;
+    }
+    /* A run is followed from its first finished step on, which may wait for minutes. */
+    bool is_running = move->ended_at_ns == 0;
+    return (is_running || time_between(move->begun_at_ns, list->at_ns) <= LATE_NS) &&
            time_between(list->at_ns, until_ns) <= OUTDATED_NS;
 }
 

@@ -398,6 +398,26 @@ static void a_source_whose_origin_has_not_moved_is_not_compared(void **state)
     assert_text(SEV_OK, "2 of 2 consumers and 2 of 2 clients back in rg2");
 }
 
+static void a_run_whose_first_step_waits_has_a_baseline(void **state)
+{
+    (void)state;
+    const struct evt_run run = {.run = "20261123T031044Z-switchover-9f3a",
+                                .verb = "switchover",
+                                .from = "rg1",
+                                .to = "rg2",
+                                .state = ACT_RUNNING,
+                                .steps = 1};
+    for (int round = 0; round < 20; round++) {
+        world_post(&world, &(struct event){.type = EVT_RUN, .u.run = run});
+        pass_with_clients(2);
+    }
+    post_move("switchover", 10, "rg1", "rg2", ACT_RUNNING);
+    pass_with_clients(2);
+    post_move("switchover", 10, "rg1", "rg2", ACT_DONE);
+    pass_with_clients(2);
+    assert_string_equal(first(APPLICATION_STAYED).reason, "still in the former region");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, applications_begin, names_end)
 
 int main(void)
@@ -406,6 +426,7 @@ int main(void)
         TEST(those_that_have_not_returned_are_named),
         TEST(a_long_name_keeps_its_end_and_shows_where_it_is_cut),
         TEST(without_a_baseline_it_is_unknown),
+        TEST(a_run_whose_first_step_waits_has_a_baseline),
         TEST(the_baseline_reaches_a_process_that_starts_in_the_outage),
         TEST(a_process_that_starts_after_the_move_has_the_same_times),
         TEST(the_times_of_the_observer_take_precedence),
