@@ -20,6 +20,25 @@ static bool is_connecting(const struct stream_info *info)
     return false;
 }
 
+/* A new replica replays the Raft log under the present limits, and would drop what was written under
+ * higher ones. So the run keeps its lock, and no move can begin, until that log is compacted. */
+static void outlast_raft_log(const struct step_ctx *ctx, const struct stream_config *before,
+                             const struct stream_config *after)
+{
+    if (before->num_replicas <= 1 ||
+        (before->max_msgs == after->max_msgs && before->max_bytes == after->max_bytes)) {
+        return;
+    }
+    step_show_status(
+        ctx,
+        "waiting %d s until the servers have compacted the Raft log; applications keep working",
+        (int)(PLAN_COMPACTED_NS / NS_PER_S));
+    struct wait wait = wait_begin_for(WAIT_STOPPABLE, PLAN_COMPACTED_NS);
+    while (!wait_is_over(&wait) && !step_is_stopping(ctx)) {
+        (void)wait_pause(&wait);
+    }
+}
+
 static enum fs_status send_reverted(struct step_ctx *ctx, const struct stream_info *info,
                                     struct api_reply *reply, struct err *err)
 {
@@ -35,6 +54,8 @@ static enum fs_status send_reverted(struct step_ctx *ctx, const struct stream_in
         status = step_change(ctx, ctx->step->subject, body.text, reply, err);
     }
     if (status == ST_OK && (!has_obsolete || reply->outcome == OUTCOME_OK)) {
+        const struct stream_config reverted = stream_config_of(json_span_buf(&body));
+        outlast_raft_log(ctx, &info->config, &reverted);
         status = step_done(reply, "reverted %.200s%s%.200s",
                            has_obsolete ? review.obsolete.text : "nothing",
                            review.needed.length > 0 ? "; still needed: " : "", review.needed.text);
