@@ -40,10 +40,12 @@ struct json_span step_close_mirror(struct step_ctx *ctx, struct json_span config
     if (!step_has_planned(ctx, CLOSED_BY_STEP)) {
         return config;
     }
+    struct step_ctx own = *ctx;
+    own.api = api_for_step(ctx->api, DO_ADMIT);
     /* An account with tiers may have none for one replica. */
     uint64_t replicas = stream_config_of(config).num_replicas;
-    bool has_placeholder = create_placeholder(ctx, config, 1) ||
-                           (replicas > 1 && create_placeholder(ctx, config, replicas));
+    bool has_placeholder = create_placeholder(&own, config, 1) ||
+                           (replicas > 1 && create_placeholder(&own, config, replicas));
     return has_placeholder && closed_put(config, room, NULL) == ST_OK ? json_span_buf(room)
                                                                       : config;
 }

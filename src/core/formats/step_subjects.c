@@ -74,11 +74,11 @@ DECLARE(prove, LIST(PROVES(REQUIRED)), .failover = MIRROR, .recipe = RECIPE_REST
 DECLARE(cancel_move, LIST(UPDATES, CANCELS(REQUIRED)));
 DECLARE(fence, LIST(SETS_SUBJECTS, CANCELS(SOMETIMES)), .failover = ORIGIN, .reclaim = MIRROR);
 DECLARE(unfence, LIST(SETS_SUBJECTS));
-DECLARE(promote,
-        LIST(UPDATES, STREAM(SOMETIMES, "NAMES"), STREAM(SOMETIMES, "CREATE.{stream}"),
-             CONSUMER(SOMETIMES, "CREATE.{stream}.*")),
+DECLARE(promote, LIST(UPDATES, STREAM(SOMETIMES, "NAMES"), STREAM(SOMETIMES, "CREATE.{stream}")),
         .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_IN_PLACE);
-DECLARE(admit, LIST(UPDATES, CONSUMER(SOMETIMES, "DELETE.{stream}.*")));
+/* A promotion creates the placeholder under this entry, and goes on if that is denied. */
+DECLARE(admit, LIST(UPDATES, CONSUMER(SOMETIMES, "CREATE.{stream}.*"),
+                    CONSUMER(SOMETIMES, "DELETE.{stream}.*")));
 DECLARE(snapshot,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "SNAPSHOT.{stream}"),
              APP(REQUIRED, JS_SNAPSHOT_ACK "{stream}.>"), FETCHES("{stream}")),
