@@ -76,7 +76,7 @@ int64_t saved_sample_outlived_ns(const struct model *model, uint32_t stream, int
 {
     uint32_t region = stream != ROW_NONE ? model->streams[stream].region : ROW_NONE;
     if (region == ROW_NONE || !judge_is_dying(&model->regions[region])) {
-        return age_ns;
+        return -1;
     }
     return wide_count(age_ns - model_age(model, alive_until_ns(model, region)));
 }

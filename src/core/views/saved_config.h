@@ -18,7 +18,7 @@
  */
 int64_t saved_config_outdated_ns(const struct model *model, uint32_t stream);
 
-/* For how long the row's region outlived a sample of this age. That is the age, if it is still up. */
+/* For how long the row's region outlived a sample of this age. -1 if it is still up. */
 int64_t saved_sample_outlived_ns(const struct model *model, uint32_t stream, int64_t age_ns);
 
 /* True if the row has a config that is not outdated. */

@@ -316,13 +316,14 @@ void summary_add_loss(struct summary *summary)
     }
 }
 
+/* Consumers get the messages between their saved positions and the outage again. */
 void summary_add_repeats(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
     char age[DURATION_TEXT_BYTES];
     if (plan->positions_age_ns > 0 && !plan->is_virtual) {
         (void)duration_print_age(age, plan->positions_age_ns);
-        STRBUF_PUT(&summary->text, "resume at their positions of ", age, " before the outage");
+        STRBUF_PUT(&summary->text, "rewind ", age);
         summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "Consumers");
     }
 }

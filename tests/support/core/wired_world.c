@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/small_json.h"
 
 #define POST(wired, ...) world_post(&(wired)->world, &(struct event){__VA_ARGS__})
 
@@ -170,7 +171,7 @@ static void post_config(struct wired_world *wired, const struct wired_stream *st
                             .consumer = stream->consumer,
                             .is_leader = true,
                             .ack_seq = stream->last_seq,
-                            .raw = "{}"});
+                            .raw = JSON_BODY(JSON_TEXT("durable_name", stream->consumer))});
     }
 }
 

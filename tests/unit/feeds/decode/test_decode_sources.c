@@ -33,7 +33,8 @@ static void put_source(void *context, const struct event *event)
                       (long long)source->active_ns);
     } else if (event->type == EVT_READERS) {
         const struct evt_readers *readers = &event->u.readers;
-        strbuf_printf(context, "readers %s %lld %lld\n", or_dash(readers->source),
+        strbuf_printf(context, "%s %s %lld %lld\n",
+                      readers->are_ephemeral ? "ephemeral" : "readers", or_dash(readers->source),
                       (long long)readers->count, (long long)readers->settled);
     }
 }
@@ -82,7 +83,7 @@ static void ordered_consumers_that_are_in_use_are_counted(void **state)
         "{\"server\":{\"name\":\"west-n1\",\"id\":\"N1\",\"cluster\":\"west\"},\"data\":{"
         "\"account_details\":[{\"name\":\"APP\",\"stream_detail\":[{\"name\":\"A\","
         "\"consumer_detail\":[" ORDERED "," YOUNG "," ABANDONED "," ACKNOWLEDGED "]}]}]}}",
-        "readers - 2 1\n");
+        "readers - 2 1\nephemeral - 1 1\n");
 }
 
 int main(void)
