@@ -65,6 +65,10 @@ void ui_show_page(struct ui *ui, enum ui_page page)
     ui_set_page(&ui->state, page);
     ui->state.has_detail = false;
     ui->state.scroll = 0;
+    /* An application that was selected earlier may be back by now, far below those that are missing. */
+    if (page == PAGE_APPLICATIONS) {
+        ui->state.selected[page_list(page)].is_set = false;
+    }
 }
 
 static void toggle_page(struct ui *ui, enum ui_page page)

@@ -59,6 +59,7 @@ static void missing_ones_come_first(void **state)
     expect("a/audit\r", "orders-api", false);
     expect("aG\r", "audit-exporter in account APP", true);
     expect("a\r", "billing in ORDERS, account APP", true);
+    expect("aGaa\r", "billing in ORDERS, account APP", true);
 }
 
 static void edges_and_their_copies_have_kinds_of_their_own(void **state)
