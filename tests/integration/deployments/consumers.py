@@ -60,9 +60,8 @@ def observe(lab):
     lab.observe()
 
 
-def lose_east(lab, before=lambda: None):
+def lose_east(lab):
     observe(lab)
-    before()
     lab.kill("east")
     return lab.plan_once_dead()
 
@@ -287,7 +286,12 @@ def replies_fit_max_pending(lab):
     add(range(250, 800))
     report = lab.checks()["consumers"]
     expect("check does not claim to know 800", report["result"] == "UNKNOWN" and "max_pending" in report["remedy"], report)
-    plan = lose_east(lab, lambda: expect("no connection was closed", closed() == 0, closed()))
+    lab.move_meta_leader("west")
+    lab.spawn("observe")
+    lab.wait_until_saved(has_consumers=False)
+    expect("no connection was closed", closed() == 0, closed())
+    lab.kill("east")
+    plan = lab.plan_once_dead()
     expect("the config is still known", state_of(plan, "G7") == "GO", findings(plan, "G7"))
     expect("G25 says that they were not sampled", "not sampled" in evidence(plan), evidence(plan))
 

@@ -395,7 +395,7 @@ class Testbed:
         self.wait_until_saved()
         return child
 
-    def wait_until_saved(self, *texts, who=None):
+    def wait_until_saved(self, *texts, who=None, has_consumers=True):
         """Waits until the state bucket, and its copy in each other region that responds, have only facts newer than this call.
 
         These are the servers, applications and workloads, each stream's counts, each origin's config and write rate, and the positions
@@ -403,6 +403,8 @@ class Testbed:
         The saved streams or consumers must also contain the texts. who reads the bucket: by default its account, or the user app.
         """
         since_ns, before = time.time_ns() + IN_FLIGHT_NS, saved_state.take_inventory(self, self.regions)
+        if not has_consumers:  # their list is too large to be sampled
+            before.consumers.clear()
         stores = before.stores()
         if not stores:
             sys.exit("no server that responds has the state bucket")
