@@ -71,9 +71,14 @@ static bool is_ordered(const struct application_row *row)
     return row->stream != NULL && strcmp(row->name, APPLICATION_ORDERED) == 0;
 }
 
+static bool is_ephemeral(const struct application_row *row)
+{
+    return row->stream != NULL && text_equal(row->name, APPLICATION_EPHEMERAL);
+}
+
 static bool is_counted(const struct application_row *row)
 {
-    return is_ordered(row) || (row->stream != NULL && text_equal(row->name, APPLICATION_EPHEMERAL));
+    return is_ordered(row) || is_ephemeral(row);
 }
 
 static bool is_share(const struct application_row *row)
@@ -214,28 +219,35 @@ void applications_note_server(struct model *model, const char *server)
     }
 }
 
+/* For how long a row's last report still counts. A client's ephemeral consumer ends with it. */
+static int64_t report_lasts_ns(const struct model *model, uint32_t region,
+                               const struct application_row *row)
+{
+    int64_t samples_ns =
+        wide_scale(judge_streams_interval(model, region), CONSUMER_IDLE_INTERVALS, 1);
+    return wide_later(is_ephemeral(row) ? CLIENT_IDLE_NS : CONSUMER_IDLE_NS, samples_ns);
+}
+
 /* Lower the counts of the region's rows that were not seen lately. */
 static void age_rows(struct model *model, uint32_t region, enum application_kind kind)
 {
     const struct region_row *home = &model->regions[region];
-    int64_t sampled_ns =
-        wide_later(CONSUMER_IDLE_NS,
-                   wide_scale(judge_streams_interval(model, region), CONSUMER_IDLE_INTERVALS, 1));
     bool is_sampled = kind == APPLICATION_CONSUMER || kind == APPLICATION_EDGE_COPY;
-    int64_t idle_ns = kind == APPLICATION_CLIENT     ? CLIENT_IDLE_NS
-                      : kind == APPLICATION_CONSUMER ? sampled_ns
-                                                     : wide_later(EDGE_IDLE_NS, sampled_ns);
-    bool may_fall = home->verdict <= VERDICT_DEGRADED && home->since.mono_ns != NEVER &&
-                    model_age(model, home->since.mono_ns) > idle_ns;
+    bool is_healthy = home->verdict <= VERDICT_DEGRADED && home->since.mono_ns != NEVER;
     for (uint32_t i = 0; i < model->applications.count; i++) {
         struct application_row *row = &model->applications.rows[i];
         if (strcmp(row->region, home->name) != 0 || application_kind_of(row) != kind) {
             continue;
         }
+        int64_t sampled_ns = report_lasts_ns(model, region, row);
+        int64_t idle_ns = kind == APPLICATION_CLIENT     ? CLIENT_IDLE_NS
+                          : kind == APPLICATION_CONSUMER ? sampled_ns
+                                                         : wide_later(EDGE_IDLE_NS, sampled_ns);
         if (time_between(row->seen_at_ns, model->at_ns) >
             (is_sampled ? sampled_ns : SAME_LIST_NS)) {
             row->count = 0;
         }
+        bool may_fall = is_healthy && model_age(model, home->since.mono_ns) > idle_ns;
         if (may_fall && time_between(row->usual_at_ns, model->at_ns) > idle_ns) {
             row->usual = row->count < row->usual ? row->count : row->usual;
         }

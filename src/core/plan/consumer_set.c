@@ -88,6 +88,7 @@ void consumer_set_begin(struct consumer_set *set, const struct model *model,
                                             .keeps_name = pair->keeps_name,
                                             .is_adopted = pair->is_adopted,
                                             .is_empty = is_empty},
+                                 .ephemeral_age_ns = -1,
                                  .age_ns = -1};
     if (origin != NULL && target->is_empty) {
         target->origin_config =
@@ -172,7 +173,12 @@ static void add_sampled(struct consumer_set *set, const struct consumer_row *row
                                         .has_backlog = !row->is_from_leader || row->pending > 0 ||
                                                        row->unacked > 0,
                                         .is_from_leader = row->is_from_leader});
-    set->age_ns = wide_later(set->age_ns, model_age(set->model, row->mono_ns));
+    int64_t age_ns = model_age(set->model, row->mono_ns);
+    if (!consumer_is_ephemeral(json_span_text(config))) {
+        set->age_ns = wide_later(set->age_ns, age_ns);
+    } else if (set->ephemeral_age_ns < 0 || age_ns < set->ephemeral_age_ns) {
+        set->ephemeral_age_ns = age_ns;
+    }
 }
 
 void consumer_set_add_sampled(struct consumer_set *set)
@@ -277,6 +283,9 @@ static bool is_before(const void *rows, uint32_t a, uint32_t b)
 
 void consumer_set_fit(struct consumer_set *set)
 {
+    if (set->pair.keeps_name && set->age_ns < 0) {
+        set->age_ns = set->ephemeral_age_ns;
+    }
     table_sort(set->rows, set->count, sizeof(*set->rows), is_before);
     if (!consumer_fit(&set->target, set->rows, set->count, set->alloc)) {
         set->has_failed = true;

@@ -35,6 +35,9 @@ struct consumer_set {
     struct consumer_fit *rows; /* by name, after consumer_set_fit() */
     uint32_t count, capacity;
     struct text_chunk *texts;
+    /* Of the newest sample of an ephemeral consumer, for a stream without a durable one; -1 if none.
+     * One with an older sample has expired or lost its server, and has made no progress since. */
+    int64_t ephemeral_age_ns;
     int64_t age_ns; /* of the oldest sampled position; -1 if none */
     /* An ephemeral consumer that is not in `rows`, because the stream is not recreated; or NULL. */
     const char *abandoned;

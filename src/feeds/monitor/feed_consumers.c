@@ -135,7 +135,10 @@ void feed_consumers_keep_fresh(struct feed_region *region)
     struct feed_pace *pace = &region->pace[ASK_CONFIGS];
     int64_t consumers = 0;
     for (int i = 0; i < listing->server_count; i++) {
-        consumers = wide_later(consumers, listing->servers[i].consumers);
+        const struct feed_lister *server = &listing->servers[i];
+        if (expected_bytes(listing, server) <= budget_bytes(region)) {
+            consumers = wide_later(consumers, server->consumers);
+        }
     }
     if (region->feed->saves_positions && consumers > 0) {
         int64_t interval_ns = hand_over_positions_interval_ns(consumers, region->streams);

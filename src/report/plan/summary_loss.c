@@ -335,6 +335,16 @@ static bool moves_only_mirrors(const struct plan *plan)
            plan_count_relocated(plan) == plan->stream_count;
 }
 
+static bool has_only_reverts(const struct plan *plan)
+{
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        if (plan->steps[i].kind != DO_REVERT) {
+            return false;
+        }
+    }
+    return plan->step_count > 0;
+}
+
 void summary_add_undo(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
@@ -342,6 +352,9 @@ void summary_add_undo(struct summary *summary)
                           ? plan->strategy->words->failover_undo
                       : moves_only_mirrors(plan) ? "not needed: no stream is deleted"
                                                  : NULL;
+    if (verb_has(plan->verb, VERB_REPAIRS) && has_only_reverts(plan)) {
+        own = "not needed: the streams get their owners' values back";
+    }
     if (count_deleted(plan).count > 0 && !plan_promotes_only_orphans(plan)) {
         strbuf_printf(&summary->text, "%s's old streams are DELETED", plan->from);
         summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "No undo");

@@ -223,8 +223,23 @@ def switchover(farshore, stop_at):
             subscriber.check_has("before", "after")
 
 
+def last_seconds(farshore, stop_at):
+    """A process that watches, like a console, learns from the observer what happened after its own last sample."""
+    with Incident(farshore, stop_at, servers=1, origins=plain("NEWS"), consumers={("NEWS", "worker"): {}}, has_tails=False) as site:
+        site.wait_until_saved()
+        watching = site.machine().start("plan", "failover", "--for", "25s", "--json")
+        time.sleep(4)  # it has read the saved state, and samples again after 10 s
+        Subscriber.create(site, "NEWS", name="newest").connect("east")
+        retry("the new consumer's position", lambda: any(line.get("consumer") == "newest" for line in site.stored_lines("positions")))
+        site.kill("east")
+        plan = watching.wait().json()
+        steps = [step["id"] for step in plan["steps"]]
+        check("the plan recreates the newest consumer", "consumer.NEWS.newest" in steps, steps)
+        check(f"the plan states the positions' age, {plan.get('positions_age_ms')} ms", plan.get("positions_age_ms"))
+
+
 def main(farshore, stop_at):
-    for part in parts.select([failover, switchover]):
+    for part in parts.select([failover, switchover, last_seconds]):
         if server_version() < (2, 15):
             print("before nats-server 2.15, a promoted mirror is not closed: skipped")
             sys.exit(77)

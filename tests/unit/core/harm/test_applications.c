@@ -418,6 +418,36 @@ static void a_run_whose_first_step_waits_has_a_baseline(void **state)
     assert_string_equal(first(APPLICATION_STAYED).reason, "still in the former region");
 }
 
+static void use_ephemerals(unsigned server, int64_t count, unsigned seconds)
+{
+    const struct evt_readers readers = {.server = world_server_name(server),
+                                        .account = "APP",
+                                        .stream = "ORDERS",
+                                        .count = count,
+                                        .settled = count,
+                                        .are_ephemeral = true};
+    for (unsigned second = 0; second < seconds; second += 2) {
+        world_post(&world, &(struct event){.type = EVT_READERS, .u.readers = readers});
+        pass_with_clients(2);
+    }
+}
+
+static void ephemeral_consumers_are_compared_with_those_of_the_last_minute(void **state)
+{
+    (void)state;
+    use_ephemerals(0, 3, 10);
+    use_ephemerals(0, 2, 70);
+    kill_rg1();
+    fail_over_to_rg2();
+    bring_all_back();
+    use_ephemerals(3, 1, 360);
+    assert_text(
+        SEV_WARN,
+        "1 of 2 consumers and 2 of 2 clients back in rg2; missing: ORDERS/ephemeral consumers");
+    use_ephemerals(3, 2, 2);
+    assert_true(applications().is_working);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, applications_begin, names_end)
 
 int main(void)
@@ -426,6 +456,7 @@ int main(void)
         TEST(those_that_have_not_returned_are_named),
         TEST(a_long_name_keeps_its_end_and_shows_where_it_is_cut),
         TEST(without_a_baseline_it_is_unknown),
+        TEST(ephemeral_consumers_are_compared_with_those_of_the_last_minute),
         TEST(a_run_whose_first_step_waits_has_a_baseline),
         TEST(the_baseline_reaches_a_process_that_starts_in_the_outage),
         TEST(a_process_that_starts_after_the_move_has_the_same_times),
