@@ -54,7 +54,8 @@ def main() -> None:
     with Deployment(args.farshore, servers=3, origins=origins, has_tails=False, has_arbiter=False) as site:
         with site.client(ACCOUNT, "east") as client:
             for number in range(args.consumers):
-                stream, config = f"S{number % STREAMS}", {"durable_name": f"c{number}", "ack_policy": "explicit", "num_replicas": args.replicas}
+                stream = f"S{number % STREAMS}"
+                config = {"durable_name": f"c{number}", "ack_policy": "explicit", "num_replicas": args.replicas}
                 client.request_ok(f"$JS.API.CONSUMER.DURABLE.CREATE.{stream}.c{number}", {"stream_name": stream, "config": config})
         time.sleep(15)
         gaps, oldest = watch_saves(site, args.key, args.seconds)

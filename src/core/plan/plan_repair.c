@@ -221,7 +221,7 @@ static void add_repairs(struct plan_ctx *ctx)
     if (!ctx->facts->copies.is_asked && plan->stream_count > 0) {
         plan->lack =
             "the mirrors cannot be compared with their origins without an operator.app login";
-        plan_add_reverts(ctx); /* the draft's steps tell plan_fetch() which streams to query */
+        plan_add_reverts(ctx); /* plan_fetch() queries the streams of the draft's steps */
         return;
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {

@@ -128,7 +128,7 @@ class Story:
         self.publish("ORDERS", "east")
         self.publish("QUIET", "east")
         self.audit("after the failback")
-        site.finish("repair", "--streams", "PURGED", "--max-erase", "1000", retry_on=AFTER_RESTART)
+        site.finish("repair", "--streams", "PURGED", "--max-erase", str(self.omitted["PURGED"]), retry_on=AFTER_RESTART)
         self.expect_overridden("at the end", set())
 
     def recreate_source(self):
