@@ -179,6 +179,7 @@ def taken_jobs(site):
     add_worker(east)
     set_up(site, "--tail-mirrors")
     east.publish("jobs.a", 3)
+    west.wait_for_sequence("JOBS_MIRROR", 3)  # a new mirror never gets the jobs that are finished before it connects
     work(east, 3)
     observer = site.observe()
     expect("a covered queue is no alarm", site.json("status")["exit_code"] == 0)
