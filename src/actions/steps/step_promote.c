@@ -685,7 +685,7 @@ static bool is_probe_routed(struct step_ctx *ctx)
 }
 
 /* Without a probe, the meta leader shows that the stream has the subject. */
-static enum step_check check_routed(struct step_ctx *ctx)
+static enum step_check check_listed(struct step_ctx *ctx)
 {
     enum step_check checked = step_query_listed(ctx, ctx->step->subject);
     if (checked == STEP_CHECK_NO) {
@@ -707,10 +707,12 @@ static enum step_check check_owner(struct step_ctx *ctx)
     }
     if (step->subject[0] != '$' && ctx->options != NULL && !ctx->options->has_no_system_account &&
         is_probe_routed(ctx)) {
-        return check_routed(ctx);
+        return check_listed(ctx);
     }
     if (api_probe(ctx->api, step->region, step->subject, &reply, &err) != ST_OK) {
         checked = step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
+    } else if (reply.is_denied) {
+        checked = check_listed(ctx);
     } else if (reply.outcome != OUTCOME_OK) {
         step_note(ctx, "%s", reply.text);
         checked = reply.outcome == OUTCOME_UNKNOWN || reply.is_unsent ? STEP_CHECK_NO_RESPONSE

@@ -687,7 +687,8 @@ const struct guard guard_verify = {
     .remedy = "Accept it with --waive G16, and publish a test message after the run.",
     .console_remedy = "Publish a test message after the run.",
     .go = "Each promoted stream gets a write probe, which stores nothing. With `no_ack` or "
-          "MQTT, or for a bucket that keeps its name, the config is read instead.",
+          "MQTT, or for a bucket that keeps its name, the config is read instead. So it is if the "
+          "operator may not publish to the stream's subjects.",
     .warn = "A stream has no subject that can be probed.",
 };
 

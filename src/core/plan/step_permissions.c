@@ -122,9 +122,6 @@ void plan_search_needs(const struct need_search *search, const struct plan_step 
         for (enum subject_login by = 0; by < LOGIN_KINDS; by++) {
             const struct login_permissions *login =
                 find_login(search, by, step->region, plan_step_key(step));
-            if (by == SUBJECT_BY_APP && declared->probes && step->subject != NULL) {
-                test_need(search, &(struct step_need){step, login, step->subject, true});
-            }
             if (login == NULL || login == unlimited[step->kind][by]) {
                 continue;
             }

@@ -52,7 +52,6 @@ static void a_subject_that_a_step_needs_stops_the_plan(void **state)
            "$JS.API.CONSUMER.DURABLE.CREATE.AGENTESE_MIRROR.agents");
     expect("2.10.27", DENY("$JS.SNAPSHOT.RESTORE.AGENTESE_MIRROR.*"), "{}", GUARD_STOP,
            "restore.AGENTESE needs");
-    expect("2.15.2", DENY("agentese.>"), "{}", GUARD_STOP, "agentese.farshore-probe");
     expect("2.15.2", DENY("$KV.FARSHORE_LOCK.*"), "{}", GUARD_STOP, "every run needs");
 }
 
@@ -72,6 +71,12 @@ static void what_the_plan_does_not_send_is_not_required(void **state)
     expect("2.15.2", DENY("$JS.API.STREAM.UPDATE.OTHER"), "{}", GUARD_GO, "permitted");
 }
 
+static void a_denied_write_probe_stops_nothing(void **state)
+{
+    (void)state;
+    expect("2.15.2", DENY("agentese.>"), "{}", GUARD_GO, "permitted");
+}
+
 static void permissions_that_are_not_reported_are_not_checked(void **state)
 {
     (void)state;
@@ -84,6 +89,7 @@ int main(void)
         cmocka_unit_test(a_subject_that_a_step_needs_stops_the_plan),
         cmocka_unit_test(a_subject_that_only_some_situations_need_is_a_warning),
         cmocka_unit_test(what_the_plan_does_not_send_is_not_required),
+        cmocka_unit_test(a_denied_write_probe_stops_nothing),
         cmocka_unit_test(permissions_that_are_not_reported_are_not_checked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
