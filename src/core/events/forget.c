@@ -7,7 +7,7 @@
  * Rules: nothing is concluded while a server of the region is silent. A mirror whose origin is
  *        silent stays indefinitely, because it was the only copy. In leaders-only lists, a
  *        leaderless stream looks deleted: that takes three rounds, and the message names both
- *        causes. A server is forgotten when it was removed, never because it crashed.
+ *        causes. A JetStream server is forgotten when it was removed, never because it crashed.
  * See:   tests/unit/core/sources/test_model_forget.c
  */
 #include "forget.h"
@@ -25,9 +25,10 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 
-#define FORGET_NS (60 * NS_PER_S)            /* how long what is gone is still shown */
-#define FORGET_MIRROR_NS (600 * NS_PER_S)    /* a mirror: it was part of what a failover needs */
-#define FORGET_LEADERLESS_NS (60 * NS_PER_S) /* an election takes seconds */
+#define FORGET_NS (60 * NS_PER_S)         /* how long what is gone is still shown */
+#define FORGET_MIRROR_NS (600 * NS_PER_S) /* a mirror: it was part of what a failover needs */
+#define FORGET_CLIENT_SERVER_NS (600 * NS_PER_S) /* a crashed server is restarted sooner */
+#define FORGET_LEADERLESS_NS (60 * NS_PER_S)     /* an election takes seconds */
 #define REGIONS 16
 #define GONE_TEXT "deleted: its servers no longer list it"
 #define LEADERLESS_TEXT "deleted, or without a leader: no server leads it"
@@ -379,8 +380,15 @@ static void forget_server(struct model *model, uint32_t at)
     model->free_server = server;
 }
 
-/* True if the server was removed from the meta group. One that is still a peer, has no JetStream,
- * or was removed by a failover may be expected back, and stays. */
+/* A server without JetStream is never removed from a group, so only its shutdown or its absence ends it. */
+static bool is_scaled_down(const struct model *model, const struct server_row *row)
+{
+    return row->has_shut_down ||
+           (row->id != NULL && model_age(model, row->since.mono_ns) > FORGET_CLIENT_SERVER_NS);
+}
+
+/* True if the server is away, and no peer of the meta group. One that a failover removed is expected
+ * back, and stays. */
 static bool has_left(const struct model *model, uint32_t server)
 {
     const struct server_row *row = &model->servers[server];
@@ -391,8 +399,8 @@ static bool has_left(const struct model *model, uint32_t server)
     if (model->regions[row->region].is_retired && row->state != SERVER_UP) {
         return judge_lists_peer(model, server) == TRI_NO;
     }
-    return is_away && row->has_jetstream && judge_answers(model, row->region) &&
-           judge_lists_peer(model, server) == TRI_NO;
+    return is_away && (row->has_jetstream || is_scaled_down(model, row)) &&
+           judge_answers(model, row->region) && judge_lists_peer(model, server) == TRI_NO;
 }
 
 void forget_sweep(struct model *model)

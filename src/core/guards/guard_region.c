@@ -642,6 +642,33 @@ const struct guard guard_quorum = {
     .stop = "The quorum is lost or unknown: a request sent now could be executed much later.",
 };
 
+/* Any silent server is a warning, but only the JetStream servers decide the streams' quorum. */
+static void check_servers(struct guard_ctx *ctx, uint32_t region, int64_t age_ns)
+{
+    const struct model *model = ctx->model;
+    struct region_view view;
+    struct ready_number up, all;
+    uint32_t peers = 0, peers_up = 0;
+    view_region(model, region, &view);
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->region == region &&
+            (row->has_jetstream || row->id == NULL || judge_is_member(model, i) == TRI_YES)) {
+            peers++;
+            peers_up += row->state == SERVER_UP ? 1 : 0;
+        }
+    }
+    if (2 * peers_up <= peers) {
+        FIND(ctx, GUARD_STOP, age_ns, ready_print(&up, peers_up), " of ", ready_print(&all, peers),
+             peers < view.servers ? " JetStream servers of " : " servers of ", view.name,
+             " respond: its streams have no quorum");
+    } else {
+        FIND(ctx, view.servers_up < view.servers ? GUARD_WARN : GUARD_GO, age_ns,
+             ready_print(&up, view.servers_up), " of ", ready_print(&all, view.servers),
+             " servers of ", view.name, " respond");
+    }
+}
+
 static void check_standby(struct guard_ctx *ctx)
 {
     const struct model *model = ctx->model;
@@ -649,8 +676,6 @@ static void check_standby(struct guard_ctx *ctx)
     uint32_t region = verb_has(ctx->plan->verb, VERB_ONLY_UNFENCES) ? ctx->from : ctx->to;
     const struct region_row *row = &model->regions[region];
     struct region_view view;
-    struct ready_number up;
-    struct ready_number all;
     struct ready_number age;
     view_region(model, region, &view);
     /* The age includes time when this process was suspended: data goes stale then too. */
@@ -665,13 +690,7 @@ static void check_standby(struct guard_ctx *ctx)
         check_stream_leaders(ctx, region);
         return;
     }
-    ready_print(&up, view.servers_up);
-    ready_print(&all, view.servers);
-    enum guard_state state = 2 * view.servers_up <= view.servers ? GUARD_STOP
-                             : view.servers_up < view.servers    ? GUARD_WARN
-                                                                 : GUARD_GO;
-    FIND(ctx, state, age_ns, up.text, " of ", all.text, " servers of ", view.name, " respond",
-         state == GUARD_STOP ? ": its streams have no quorum" : "");
+    check_servers(ctx, region, age_ns);
 }
 
 const struct guard guard_standby = {
@@ -693,7 +712,7 @@ const struct guard guard_standby = {
     .not_checked = "There is no system account, and every stream of the region has a leader.",
     .warn = "Some of these servers are silent. Without the system account: some streams have no "
             "leader.",
-    .stop = "At most half of these servers respond, or none did in the last 5 s.",
+    .stop = "At most half of those with JetStream respond, or none did in the last 5 s.",
 };
 
 /* ---- plans that need both regions ---- */
@@ -701,8 +720,7 @@ const struct guard guard_standby = {
 static void check_both(struct guard_ctx *ctx)
 {
     struct region_view view;
-    struct ready_number up;
-    struct ready_number all;
+    struct ready_number left;
     view_region(ctx->model, ctx->from, &view);
     if (view.verdict != VERDICT_OK && view.verdict != VERDICT_DEGRADED) {
         FIND(ctx, GUARD_STOP, ctx->life_age_ns, view.name, " is ",
@@ -714,19 +732,14 @@ static void check_both(struct guard_ctx *ctx)
     if (is_home && ctx->verdict.clear_left_ns >= 0) {
         FIND(ctx, GUARD_STOP, ctx->life_age_ns, view.name,
              " is back, but may fail again: it must stay healthy for another ",
-             ready_print_time(&up, ctx->verdict.clear_left_ns));
+             ready_print_time(&left, ctx->verdict.clear_left_ns));
         return;
     }
     if (!model_has_system_account(ctx->model)) {
         check_stream_leaders(ctx, ctx->from);
         return;
     }
-    enum guard_state state = 2 * view.servers_up <= view.servers ? GUARD_STOP
-                             : view.servers_up < view.servers    ? GUARD_WARN
-                                                                 : GUARD_GO;
-    FIND(ctx, state, ctx->life_age_ns, ready_print(&up, view.servers_up), " of ",
-         ready_print(&all, view.servers), " servers of ", view.name, " respond",
-         state == GUARD_STOP ? ": its streams have no quorum" : "");
+    check_servers(ctx, ctx->from, ctx->life_age_ns);
 }
 
 const struct guard guard_both = {
