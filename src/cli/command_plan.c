@@ -160,6 +160,7 @@ static int print_plan(struct plan_command *cmd)
     }
     dns_records_print(cmd->records, plan);
     guard_evaluate(model, &gathered.facts, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_find_offer(model, &gathered.facts, &cmd->asked->request, plan, &report);
     int code = print_with_tails(cmd, plan, &report);
     guard_report_end(&report);
     plan_destroy(plan);
@@ -314,6 +315,10 @@ static const struct option_spec plan_table[] = {
      "only these streams of --from, as STREAM or ACCOUNT/STREAM; \\, is a comma in a name; may be "
      "repeated (default: all that have a mirror)",
      SHARED(stream_names)},
+    {"--except", "A,B",
+     "leave these streams behind, and do everything else, including DNS and workloads; may be "
+     "repeated",
+     SHARED(excepted)},
     {"--mirror", "NAME",
      "promote this mirror instead of the most complete one of its origin; may be repeated",
      SHARED(mirrors)},

@@ -43,7 +43,7 @@ struct options {
 
     /* plan and run */
     const char *from, *to, *region, *recipe, *assert_death, *unknown_floors;
-    struct option_list stream_names, waive, stream_configs, imports, mirrors, empties;
+    struct option_list stream_names, waive, stream_configs, imports, mirrors, empties, excepted;
     const char *backup, *remove_server;
     struct option_number max_erase;
     bool without_dns, without_kubernetes, without_steps, keep_names, no_keep_names;

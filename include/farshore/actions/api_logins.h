@@ -88,6 +88,10 @@ struct api_accounts {
  */
 void api_accounts(struct api *api, const char *region, struct api_accounts *out);
 
+/* True if the region has URLs, and they reach no server within a second. A server that refuses a login
+ * was reached. */
+bool api_is_unconnected(struct api *api, const char *region, char why[ERR_TEXT_BYTES]);
+
 /* The permissions of the operator logins that are connected. It owns the rows and their texts. */
 struct api_permissions {
     struct login_permissions *rows;

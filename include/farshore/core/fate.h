@@ -54,6 +54,7 @@ enum fate_reason {
     FATE_EMPTIED_OVER, /* it has more messages than its limit in failover.accept */
     FATE_NO_QUORUM,    /* replicas of its mirror have stopped */
     FATE_MIRROR_SEALED,
+    FATE_EXCEPTED, /* by --except; set only in plans */
     FATE_REASONS,
 };
 extern const struct name_table names_fate_reason; /* stored in journals and printed in JSON */

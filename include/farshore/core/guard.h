@@ -70,6 +70,13 @@ struct guard_reason {
     const char *subject; /* the stream or DNS record; NULL: it is about the whole plan */
 };
 
+/* The streams that a finding concerns. All zero: the whole plan. */
+struct guard_scope {
+    const char *account; /* NULL: any */
+    const char *stream;  /* an origin or its mirror; NULL: any */
+    bool is_of_largest;  /* it is about their space, so it may end without the largest of them */
+};
+
 /* One result of a guard; several may share an id. The strings live as long as the report. */
 struct guard_finding {
     char id[GUARD_ID_BYTES]; /* "G4", or "G23:JOBS" if streams are waived one by one */
@@ -77,6 +84,7 @@ struct guard_finding {
     enum guard_state state;
     enum guard_check check;
     struct guard_reason reason;
+    struct guard_scope scope;
     enum guard_retry retry;
     struct guard_day day;
     bool is_root_cause;
@@ -101,13 +109,20 @@ struct guard_finding {
 
 struct text_chunk;
 
+/* A failover that no STOP prevents, because the streams that the STOPs concern stay behind. */
+struct guard_offer {
+    const char *except; /* those streams, as a value of --except; NULL if there is no offer */
+    uint32_t staying, moving;
+};
+
 struct guard_report {
     const struct fs_alloc *alloc;
     struct guard_finding *rows; /* in the table's order */
     uint32_t count, capacity;
     struct text_chunk *texts;
-    enum guard_state worst; /* among the findings that are not waived */
-    bool has_failed;        /* memory ran out: worst is STOP */
+    struct guard_offer offer; /* set by guard_find_offer() */
+    enum guard_state worst;   /* among the findings that are not waived */
+    bool has_failed;          /* memory ran out: worst is STOP */
 };
 
 #define GUARD_ALL SIZE_MAX
@@ -121,6 +136,10 @@ void guard_evaluate(const struct model *model, const struct plan_facts *facts,
 void guard_evaluate_death(const struct model *model, const struct plan_facts *facts,
                           const struct plan *plan, size_t step, const struct fs_alloc *alloc,
                           struct guard_report *out);
+/* Set report->offer, for a report on the whole plan that was made of these facts and this request. */
+void guard_find_offer(const struct model *model, const struct plan_facts *facts,
+                      const struct plan_request *request, const struct plan *plan,
+                      struct guard_report *report);
 /* True if the guards of this step need plan_facts.owners for the step's stream. */
 bool guard_needs_owners(const struct plan *plan, size_t step);
 /* True if a guard of the whole plan reads plan_facts.owners. */

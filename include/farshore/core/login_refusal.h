@@ -9,6 +9,9 @@
 /* Ends the reason of a login that the server refused only after seconds, or never answered. */
 #define LOGIN_UNANSWERED_TEXT "an auth callout service or account resolver may not be responding"
 
+/* In the reason of a connection that ends in another region: precedes its name and a comma. */
+#define CONN_ELSEWHERE_TEXT "its URL connects to cluster "
+
 enum login_refusal {
     LOGIN_NOT_REFUSED, /* there is no reason, or the connection itself failed */
     LOGIN_REJECTED,    /* the credentials are wrong */

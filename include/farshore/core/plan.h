@@ -37,7 +37,8 @@
 #define PLAN_EXPIRES_NS (300 * INT64_C(1000000000)) /* counted from plan_make() */
 
 #define PLAN_CLUSTERS_MOST 16
-#define PLAN_MOVES_MOST 256 /* streams that the servers move at a time; also the default */
+#define PLAN_STREAMS_MOST 1024 /* names in --streams, or in --except */
+#define PLAN_MOVES_MOST 256    /* streams that the servers move at a time; also the default */
 
 /* The entries of kubernetes.steps. */
 enum {
@@ -68,6 +69,8 @@ struct plan_request {
     size_t mirror_count;
     const char *const *empties; /* --create-empty */
     size_t empty_count;
+    const char *const *excepted; /* --except: the origins that stay in `from` */
+    size_t excepted_count;
     const char *removed_server; /* --remove-server, or NULL */
     bool is_without_dns;        /* do not change DNS records after moving the streams */
     bool keeps_names;           /* set only if the verb has VERB_TAKES_KEEP_NAMES */
@@ -214,6 +217,7 @@ struct plan {
     bool is_without_dns, is_without_kubernetes, keeps_names;
     bool assumes_death, omits_consumers; /* as requested */
 
+    bool is_resumed;    /* plan_take_up() has narrowed it to the streams of a run */
     bool has_gates;     /* every JetStream server of `from` starts through a gate */
     bool is_virtual;    /* a failover of virtual streams; `streams` are the writable ones in `to` */
     bool awaits_server; /* a server that a failover removed is no member of the meta group yet */

@@ -86,6 +86,8 @@ struct plan_logins {
     const char *unknown; /* why a login's account is unknown; NULL if all are known */
     const struct login_permissions *permissions; /* plan_permissions.h */
     size_t permission_count;
+    /* A region that the plan sends requests through, and whose URLs reach no server; else NULL. */
+    const char *unconnected, *why_unconnected;
 };
 
 /* An account's reply to $JS.API.INFO. */

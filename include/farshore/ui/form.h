@@ -72,6 +72,7 @@ enum ui_form_answer {
 /* FORM_CHOICE keys for the control keys, which work in every form and cannot be typed as text. */
 #define FORM_KEY_COPY 'y'   /* ^Y */
 #define FORM_KEY_NAMES 'n'  /* ^N */
+#define FORM_KEY_OTHERS 'O' /* ^O */
 #define FORM_KEY_CHECKS 'G' /* ^G */
 #define FORM_KEY_STEPS 'R'  /* ^R */
 

@@ -17,11 +17,14 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/js_api.h"
+#include "farshore/core/login_refusal.h"
 
 #define RETRY_NS (300 * NS_PER_MS) /* between two requests about one connection */
 /* api_accounts() waits this long to connect, and again for a reply */
 #define IDENTIFY_TIMEOUT_NS (5 * NS_PER_S)
 #define FIRST_CONNECT_NS (2 * NS_PER_S) /* one-time wait for a connection's first attempt */
+#define RECONNECT_NS                                                                               \
+    NS_PER_S /* a lost connection finds another server of its region in this time */
 
 /* ---- establishing accounts ---- */
 
@@ -270,6 +273,34 @@ const char *api_route_beside(struct api *api, const char *region)
     }
     pthread_mutex_unlock(&api->pool->mutex);
     return other;
+}
+
+/* Why the region's connections fail; NULL if it has none, or one is up, refused or on its first attempt. */
+static const char *find_connect_error(const struct api_pool *pool, const char *region)
+{
+    const char *error = NULL;
+    for (size_t i = 0; i < pool->link_count; i++) {
+        const struct api_link *link = &pool->links[i];
+        if (!text_equal(link->region, region) || link->nats.conn == NULL) {
+            continue;
+        }
+        error = link->status.reason;
+        if (link->is_up || error[0] == '\0' || login_refusal_of(error) != LOGIN_NOT_REFUSED) {
+            return NULL;
+        }
+    }
+    return error;
+}
+
+bool api_is_unconnected(struct api *api, const char *region, char why[ERR_TEXT_BYTES])
+{
+    int64_t until_ns = clock_mono_ns() + RECONNECT_NS;
+    pthread_mutex_lock(&api->pool->mutex);
+    while (find_connect_error(api->pool, region) != NULL && api_wait_until(api->pool, until_ns)) {
+    }
+    text_copy(why, ERR_TEXT_BYTES, find_connect_error(api->pool, region));
+    pthread_mutex_unlock(&api->pool->mutex);
+    return why[0] != '\0';
 }
 
 /* ---- the accounts of all logins ---- */

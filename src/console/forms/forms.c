@@ -168,6 +168,8 @@ static void choose_in_plan(struct forms *forms, char key)
 {
     if (key == FORM_KEY_NAMES) {
         planning_toggle_names(forms);
+    } else if (key == FORM_KEY_OTHERS) {
+        planning_take_offer(forms);
     } else if (key == FORM_KEY_COPY) {
         copy_plan(forms);
     } else {

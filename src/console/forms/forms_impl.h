@@ -195,6 +195,7 @@ struct planning {
     char reason[ARM_REASON_BYTES], unrecorded[256];
     int64_t inputs_boot_ns, shown_boot_ns; /* when the facts of the job, and of `pages`, arrived */
     struct ui_form pages[PLAN_PAGES];
+    char *offered; /* the streams that `pages` offer to except, or NULL */
     bool has_pages;
 };
 
@@ -241,6 +242,7 @@ void forms_watch(struct forms *forms);   /* start the one-second timer if it is 
 
 /* forms_plan.c */
 void forms_open_plan(struct forms *forms, enum action action, const char *words);
+void planning_take_offer(struct forms *forms);   /* opens the form of guard_report.offer, if any */
 void planning_toggle_names(struct forms *forms); /* discards the typed text and the facts */
 void planning_start(struct forms *forms);        /* plan again, unless the worker is busy */
 bool planning_fill(struct forms *forms);         /* set forms->shown; true if it can be confirmed */

@@ -10,6 +10,7 @@
  * See:   plan_form.c; docs/tasks/console.md "Acting from the console"
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "config/config.h"
@@ -142,6 +143,23 @@ void planning_toggle_names(struct forms *forms)
     }
 }
 
+void planning_take_offer(struct forms *forms)
+{
+    struct planning *planning = &forms->planning;
+    struct strbuf words;
+
+    if (!planning->has_pages || planning->offered == NULL) {
+        return;
+    }
+    strbuf_init(&words, alloc_heap());
+    STRBUF_PUT(&words, "except ", planning->offered, " ", planning->words);
+    if (!words.has_failed && words.length < sizeof(planning->words)) {
+        text_copy(planning->words, sizeof(planning->words), words.text);
+        begin_form(forms);
+    }
+    strbuf_destroy(&words);
+}
+
 /* ---- the worker ---- */
 
 static void take_inputs(struct forms *forms)
@@ -190,6 +208,9 @@ static void take_pages(struct forms *forms)
     memcpy(forms->hash, job->hash, sizeof(forms->hash));
     forms->reasons = job->reasons;
     job->reasons = spare;
+    free(planning->offered);
+    planning->offered = job->offered;
+    job->offered = NULL;
     planning->has_pages = true;
     planning->shown_boot_ns = planning->inputs_boot_ns;
 }
@@ -254,5 +275,7 @@ void planning_finish(struct forms *forms)
     worker_join(forms->planning.worker);
     forms->planning.worker = NULL;
     plan_destroy(forms->planning.job.plan);
+    free(forms->planning.job.offered);
+    free(forms->planning.offered);
     strbuf_destroy(&forms->planning.job.reasons);
 }

@@ -257,7 +257,8 @@ void run_choose(struct forms *forms, char key)
         ui_run_line(forms->host.ui, session_model(forms->host.session), action_name(ACTION_NEXT));
         return;
     }
-    if (key == FORM_KEY_NAMES || key == FORM_KEY_CHECKS) { /* keys of the plan's form */
+    if (key == FORM_KEY_NAMES || key == FORM_KEY_OTHERS ||
+        key == FORM_KEY_CHECKS) { /* keys of the plan's form */
         return;
     }
     if (approval_form_open(forms, key, "")) {

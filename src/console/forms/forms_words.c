@@ -1,8 +1,8 @@
 /*
  * forms_words.c - parse the arguments of a console command such as `:failover`.
  *
- * How:   [waive IDS] [create-empty STREAMS] [import FILES] [[from] REGION] [without-kubernetes]
- *        [without-steps] [append-conflicts] [dead REASON | STREAMS | OBJECTS | BACKUP].
+ * How:   [waive IDS] [create-empty STREAMS] [except STREAMS] [import FILES] [[from] REGION]
+ *        [without-kubernetes] [without-steps] [append-conflicts] [dead REASON | STREAMS | OBJECTS | BACKUP].
  *        Without "from", REGION is the one that the confirmation phrase names.
  *        Before all that may come the marked streams, ended by a line feed.
  * See:   docs/tasks/console.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
@@ -19,7 +19,7 @@ _Static_assert(sizeof(((struct ask *)NULL)->given) >= (size_t)ACTION_WORDS_BYTES
 _Static_assert(ACTION_STREAMS_MOST <= PLAN_STREAMS_MOST, "a plan must take every marked stream");
 
 /* Parse a leading "WORD A,B " in place, if there is one. Returns the remaining text. */
-static char *take_list(const char *word, const char **rows, size_t *count, char *words)
+static char *take_list(const char *word, const char **rows, size_t *count, size_t most, char *words)
 {
     char *rest = words;
     size_t length = strlen(word);
@@ -31,24 +31,30 @@ static char *take_list(const char *word, const char **rows, size_t *count, char 
     char *list = strsep(&rest, " ");
     for (char *item = stream_ref_next(&list, ","); item != NULL;
          item = stream_ref_next(&list, ",")) {
-        if (item[0] != '\0' && *count < OPTIONS_LIST) {
+        if (item[0] != '\0' && *count < most) {
             rows[(*count)++] = item;
         }
     }
     return rest != NULL ? rest : words + strlen(words);
 }
 
-/* Two passes, so that the lists may come in either order. */
+/* The lists may come in any order, and may be repeated. */
 static char *take_lists(struct ask *out, enum plan_verb verb, char *words)
 {
+    struct plan_request *request = &out->asked.request;
     out->waived_count = out->import_count = 0;
-    out->asked.request.empties = out->empties;
-    for (int i = 0; i < 2; i++) {
-        words = take_list("waive", out->waived, &out->waived_count, words);
+    request->empties = out->empties;
+    request->excepted = out->asked.excepted;
+    for (const char *before = NULL; before != words;) {
+        before = words;
+        words = take_list("waive", out->waived, &out->waived_count, OPTIONS_LIST, words);
         if (verb == VERB_FAILOVER) {
-            words = take_list("create-empty", out->empties, &out->asked.request.empty_count, words);
+            words =
+                take_list("create-empty", out->empties, &request->empty_count, OPTIONS_LIST, words);
+            words = take_list("except", out->asked.excepted, &request->excepted_count,
+                              PLAN_STREAMS_MOST, words);
         } else if (verb_has(verb, VERB_AFTER_FAILOVER)) {
-            words = take_list("import", out->imports, &out->import_count, words);
+            words = take_list("import", out->imports, &out->import_count, OPTIONS_LIST, words);
         }
     }
     return words;

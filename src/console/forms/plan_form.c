@@ -297,7 +297,10 @@ static void add_blank(struct ui_form *out)
 /* The rows come in up to three blocks: STOPs, facts and the other checks. */
 static int block_of(enum summary_kind kind)
 {
-    return kind == SUMMARY_STOP ? 0 : kind == SUMMARY_FACT || kind == SUMMARY_NAMES ? 1 : 2;
+    if (kind == SUMMARY_STOP || kind == SUMMARY_OFFER) {
+        return 0;
+    }
+    return kind == SUMMARY_FACT || kind == SUMMARY_NAMES ? 1 : 2;
 }
 
 /* These verbs change no stream, so the form names what they do change. */
@@ -323,7 +326,7 @@ static void add_summary_row(void *context, const struct summary_row *row)
         return;
     }
     if (form->line_count > 0 && block_of(row->kind) != block_of(summary->last)) {
-        if (summary->last != SUMMARY_STOP) {
+        if (block_of(summary->last) != block_of(SUMMARY_STOP)) {
             add_targets(plan, form);
         }
         add_blank(form);
@@ -332,6 +335,8 @@ static void add_summary_row(void *context, const struct summary_row *row)
     strbuf_init(&text, alloc_heap());
     if (row->kind == SUMMARY_NAMES && plan_has_names_choice(plan)) {
         STRBUF_PUT(&text, plan->keeps_names ? "[x] " : "[ ] ", row->text, " (^N)");
+    } else if (row->kind == SUMMARY_OFFER) {
+        STRBUF_PUT(&text, row->text, ": press ^O");
     } else {
         STRBUF_PUT(&text, row->text, row->kind == SUMMARY_CHECKS ? " (^G)" : "");
     }
@@ -438,8 +443,9 @@ static void set_locked(const struct plan *plan, const struct guard_report *repor
     }
     const char *verb = name_of(&names_plan_verb, plan->verb);
     if (!obstacle->is_waivable || obstacle->state != GUARD_STOP) {
-        (void)snprintf(out->locked, sizeof(out->locked), "the check \"%.40s\" failed",
-                       obstacle->title);
+        (void)snprintf(out->locked, sizeof(out->locked), "the check \"%.40s\" failed%s",
+                       obstacle->title,
+                       report->offer.except != NULL ? "; ^O plans the other streams" : "");
     } else if (ids.length > WAIVERS_BYTES) {
         char number[8];
         text_copy(number, sizeof(number), obstacle->id);

@@ -5,6 +5,7 @@
  */
 #include "plan_job.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "farshore/core/guard_accepted.h"
@@ -44,6 +45,9 @@ static void make_form(struct plan_job *job)
     short_phrase(job->plan, &report, GUARD_WARN, &phrase);
     short_phrase_confirm(job->plan, &report, phrase.text);
     remember_reasons(job, &report);
+    guard_find_offer(job->model, &job->facts, &job->request, job->plan, &report);
+    free(job->offered);
+    job->offered = report.offer.except != NULL ? strdup(report.offer.except) : NULL;
     write_pages(job, &report, phrase.has_failed ? "" : phrase.text);
     guard_report_end(&report);
     strbuf_destroy(&phrase);

@@ -10,8 +10,10 @@
 
 #include "core/model/model_impl.h"
 #include "core/model/wiring.h"
+#include "core/util/line.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
+#include "farshore/core/login_refusal.h"
 #include "farshore/core/scaling.h"
 #include "farshore/core/view_account_api.h"
 #include "readiness_impl.h"
@@ -51,6 +53,19 @@ static bool is_configured(const struct ready_ctx *ctx, const char *name)
     return false;
 }
 
+/* True if the region's URLs reach no server, or one that would die with the primary. */
+static bool lacks_connection(const struct ready_ctx *ctx, const struct region_view *region)
+{
+    char in_primary[READY_NAME_BYTES] = "";
+    if (region->conn_reason == NULL || ctx->primary == NULL ||
+        ready_has_no_urls(ctx, region->name)) {
+        return false;
+    }
+    LINE_ADD(in_primary, sizeof(in_primary), CONN_ELSEWHERE_TEXT, ctx->primary, ",");
+    return region->conn == CONN_UP ? strstr(region->conn_reason, in_primary) != NULL
+                                   : login_refusal_of(region->conn_reason) == LOGIN_NOT_REFUSED;
+}
+
 static void judge_region(struct ready_ctx *ctx, const struct region_view *region)
 {
     struct ready_number up;
@@ -58,6 +73,19 @@ static void judge_region(struct ready_ctx *ctx, const struct region_view *region
     enum ready_result result = result_of(region->verdict);
     if (result == READY_GO && region->servers_up < region->servers) {
         result = READY_WARN; /* a server that never responded does not affect the verdict */
+    }
+    bool is_running = region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED ||
+                      region->verdict == VERDICT_UNREACHABLE;
+    if (is_running && text_equal(region->name, ready_acting_region(ctx)) &&
+        lacks_connection(ctx, region)) {
+        ctx->cause = (struct ready_cause){
+            .consequence =
+                "This machine has no connection to {regions}, so it cannot run a failover.",
+            .fix = "restore its access, such as a VPN or port-forward, or correct the region's "
+                   "nats.urls",
+            .is_first = true};
+        ITEM(ctx, READY_STOP, region->name, region->conn_reason);
+        return;
     }
     if (result == READY_GO && ready_has_no_urls(ctx, region->name)) {
         ITEM(ctx, READY_GO, region->name, "OK, queried through the other regions: it has no URLs");

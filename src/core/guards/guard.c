@@ -108,6 +108,10 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_
     row->state = state;
     row->reason = (struct guard_reason){reason.kind, store_text(report, reason.account),
                                         store_text(report, reason.subject)};
+    if (reason.account != NULL) {
+        row->scope =
+            (struct guard_scope){.account = row->reason.account, .stream = row->reason.subject};
+    }
     row->is_waivable = is_waivable(ctx->guard, state);
     row->step = ctx->next_step;
     row->age_ns = age_ns;
@@ -195,6 +199,16 @@ void guard_set_uncheckable(struct guard_ctx *ctx)
     if (!report->has_failed) {
         struct guard_finding *last = &report->rows[report->count - 1];
         last->is_uncheckable = last->check == GUARD_NOT_CHECKED;
+    }
+}
+
+void guard_set_scope(struct guard_ctx *ctx, struct guard_scope scope)
+{
+    struct guard_report *report = ctx->report;
+    scope.account = store_text(report, scope.account);
+    scope.stream = store_text(report, scope.stream);
+    if (!report->has_failed) {
+        report->rows[report->count - 1].scope = scope;
     }
 }
 
@@ -393,6 +407,10 @@ static void evaluate(const struct model *model, const struct plan_facts *facts,
             judge(&ctx);
         } else {
             NOT_APPLICABLE(&ctx, ctx.guard->variant.not_applicable);
+        }
+        if (ctx.guard->replaces_others && guard_has_found(&ctx)) {
+            out->rows[0] = out->rows[ctx.first_finding];
+            out->count = 1;
         }
     }
     apply_waivers(plan, facts, out);

@@ -135,6 +135,7 @@ static void report_shortage(struct guard_ctx *ctx, enum guard_state state, const
                 "the streams need ", ready_print_bytes(&need, needed), " of disk space",
                 state == GUARD_WARN ? " on servers that NATS chooses" : "", ", and ", where,
                 " has ", ready_print_bytes(&room, left), " free");
+    guard_set_scope(ctx, (struct guard_scope){.is_of_largest = true});
 }
 
 static void check_region(struct guard_ctx *ctx, uint32_t index)

@@ -232,7 +232,7 @@ static bool stays_mirror(const struct guard_ctx *ctx, const struct stream_row *m
             return fate->action == FATE_LEAVE_OUT;
         }
     }
-    return false;
+    return plan->is_resumed && verb_has(plan->verb, VERB_LOSES_MESSAGES); /* its run left it out */
 }
 
 static void find_unprobed(struct guard_ctx *ctx)

@@ -53,6 +53,7 @@ struct guard {
     enum guard_retry retry;
     bool is_about_origins; /* skipped once the origin is deleted (steps with PLAN_INTERIM) */
     bool needs_usage;      /* also evaluated once the rescue lets a run read the accounts' usage */
+    bool replaces_others;  /* if it has a finding, the guards before it lacked their facts */
     bool is_root_cause;    /* reported before other findings of the same state */
     /* Default advice, shorter than GUARD_REMEDY_BYTES. SET_REMEDY() overrides it. */
     const char *remedy;
@@ -131,7 +132,8 @@ struct guard {
     GUARD(disks)                                                                                   \
     GUARD(unrecovered_folders)                                                                     \
     GUARD(versions)                                                                                \
-    GUARD(lasting_quorum)
+    GUARD(lasting_quorum)                                                                          \
+    GUARD(connection)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST
@@ -190,6 +192,9 @@ void guard_set_uncheckable(struct guard_ctx *ctx);
 #define UNCHECKABLE(ctx, ...) (FIND((ctx), GUARD_GO, -1, __VA_ARGS__), guard_set_uncheckable(ctx))
 #define NOT_APPLICABLE(ctx, ...)                                                                   \
     (FIND((ctx), GUARD_GO, 0, __VA_ARGS__), guard_set_check((ctx), GUARD_NOT_APPLICABLE))
+
+/* Say which streams the last finding concerns, if not the stream of its reason. The texts are copied. */
+void guard_set_scope(struct guard_ctx *ctx, struct guard_scope scope);
 
 /* Make the last finding, a GO, a note. `check` shows it too, unless its day.check is NULL. */
 void guard_set_note(struct guard_ctx *ctx);

@@ -41,6 +41,8 @@ static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
         } else if (reason == FATE_SOURCE_PARTIAL || reason == FATE_SOURCE_SKIPS) {
             SET_SHELL_REMEDY(ctx, "Accept it with --waive G4. The messages stay in ",
                              ctx->plan->from, ".");
+        } else if (reason == FATE_EXCEPTED) {
+            SET_REMEDY(ctx, "Remove what stops the stream, and then fail over again.");
         } else if (reason == FATE_NO_LOGIN) {
             guard_day(ctx)->check = "logins";
             SET_REMEDY(ctx, "Add credentials for that account to operator.app, or accept it with ",
@@ -164,6 +166,7 @@ const struct guard guard_loss = {
     .go = "Each stream loses only its mirror's lag, and no lost message is older than "
           "`objectives.rpo`.",
     .warn = "The loss is older or unknown; a stream has no mirror, or one that lacks more than its "
-            "lag or transforms subjects; sourcing would end; or the operator has no credentials "
+            "lag or transforms subjects; sourcing would end; `--except` leaves a stream out; or "
+            "the operator has no credentials "
             "for a stream's account. Each stream and reason is one finding.",
 };

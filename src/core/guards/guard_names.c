@@ -177,14 +177,17 @@ static struct need space_needed(const struct plan *plan, bool is_in_memory, cons
     return need;
 }
 
-static void find_shortage(struct guard_ctx *ctx, const char *who, const char *name, int64_t needed,
-                          int64_t left)
+/* account is NULL if the servers lack the space. */
+static void find_shortage(struct guard_ctx *ctx, const char *who, const char *account,
+                          int64_t needed, int64_t left)
 {
+    const char *name = account != NULL ? account : ctx->plan->to;
     struct ready_number need, room;
     if (needed > left) {
         FIND_REASON(ctx, "no-room", NULL, name, GUARD_STOP, 0, "the second copies need ",
                     ready_print_bytes(&need, needed), ", and ", who, name, " has ",
                     ready_print_bytes(&room, wide_count(left)), " free");
+        guard_set_scope(ctx, (struct guard_scope){.account = account, .is_of_largest = true});
     }
 }
 
@@ -201,6 +204,7 @@ static void find_over_limit(struct guard_ctx *ctx, const char *account, struct j
             FIND_REASON(ctx, "no-tier", NULL, account, GUARD_STOP, 0, "the tier R",
                         ready_print(&count, replicas), " of account ", account,
                         " does not exist, and a stream would get that many replicas");
+            guard_set_scope(ctx, (struct guard_scope){.account = account});
         } else if (left >= 0 && need.stored > 0) {
             find_shortage(ctx, "account ", account, need.stored, left);
         }
@@ -224,7 +228,7 @@ static void find_full_servers(struct guard_ctx *ctx, bool is_in_memory)
 {
     struct space_shortage lack;
     if (plan_space_is_short(ctx->plan, ctx->facts->room.servers, is_in_memory, &lack)) {
-        find_shortage(ctx, lack.who, ctx->plan->to, lack.needed, lack.left);
+        find_shortage(ctx, lack.who, NULL, lack.needed, lack.left);
     }
 }
 

@@ -3,6 +3,8 @@
  *
  * See: include/farshore/core/step_subjects.h; tests/unit/core/access/test_guard_permissions.c
  */
+#include <string.h>
+
 #include "core/util/store.h"
 #include "farshore/base/hash.h"
 #include "farshore/core/plan_permissions.h"
@@ -34,6 +36,20 @@ static bool is_new(struct findings *findings, const struct step_need *need)
     return true;
 }
 
+/* A subject without the stream's name is denied for all of its account. */
+static struct guard_scope scope_of(const struct plan *plan, const struct step_need *need)
+{
+    const struct plan_stream *stream =
+        need->step != NULL ? plan_find_stream_of(plan, need->step) : NULL;
+    if (stream == NULL || !text_equal(need->login->account_key, stream->account_key)) {
+        return (struct guard_scope){0};
+    }
+    bool is_named = strstr(need->subject, stream->origin) != NULL ||
+                    (stream->mirror != NULL && strstr(need->subject, stream->mirror) != NULL);
+    return (struct guard_scope){.account = stream->account,
+                                .stream = is_named ? stream->origin : NULL};
+}
+
 static void take_need(void *context, const struct step_need *need)
 {
     struct findings *findings = context;
@@ -45,6 +61,7 @@ static void take_need(void *context, const struct step_need *need)
         plan_describe_denied(need, &text);
         FIND_REASON(findings->ctx, "denied", need->step != NULL ? need->step->account : NULL,
                     need->subject, need->is_required ? GUARD_STOP : GUARD_WARN, 0, text.text);
+        guard_set_scope(findings->ctx, scope_of(findings->ctx->plan, need));
         strbuf_destroy(&text);
     }
 }

@@ -187,6 +187,9 @@ static const char *first_account(const struct ready_ctx *ctx, enum ready_login_k
     if (login == NULL || login->account == NULL) {
         login = ready_first_login(ctx, ready_lock_region(ctx), kind);
     }
+    if (login == NULL || login->account == NULL) { /* this machine may not reach the standby */
+        login = ready_first_login(ctx, ctx->primary, kind);
+    }
     return login != NULL && !ready_is_in_wrong_account(ctx, login) ? login->account : NULL;
 }
 

@@ -94,7 +94,9 @@ const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names
       "delete the mirror, and create it again while its origin is up")                             \
     X(MIRROR_SEALED, "mirror-sealed", CHANGE, "sealed mirror",                                     \
       "{s} is left out: its mirror {m} is sealed, and would refuse every write",                   \
-      "delete the mirror, and run `farshore setup --mirrors` while its origin is up")
+      "delete the mirror, and run `farshore setup --mirrors` while its origin is up")            \
+    X(EXCEPTED, "excepted", CHANGE, "excepted",                                                    \
+      "{s} is left out as requested: its writes fail until it is failed over, or its region returns", "")
 
 #define AS_NAME(id, word, level, label, explanation, remedy) [FATE_##id] = (word),
 #define AS_ROW(id, word, level, label, explanation, remedy)                                           \

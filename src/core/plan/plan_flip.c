@@ -554,9 +554,10 @@ void plan_take_virtual(struct plan_ctx *ctx)
     plan->is_virtual = true;
     plan->keeps_names = false; /* no stream is renamed */
     plan->strategy = plan->strategy->without_names;
-    if (ctx->request->stream_count > 0 || ctx->request->mirror_count > 0) {
-        plan->lack =
-            "a failover of virtual streams only flips DNS: leave out --streams and --mirror";
+    if (ctx->request->stream_count + ctx->request->excepted_count + ctx->request->mirror_count >
+        0) {
+        plan->lack = "a failover of virtual streams only flips DNS: leave out --streams, --except "
+                     "and --mirror";
         return;
     }
     plan_take_writers(ctx);

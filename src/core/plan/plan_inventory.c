@@ -14,6 +14,7 @@
 #include "farshore/core/listed.h"
 #include "farshore/core/stream_limits.h"
 #include "plan_accounts.h"
+#include "plan_select.h"
 
 struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *stream)
 {
@@ -139,8 +140,9 @@ void plan_check_mirrors(struct plan_ctx *ctx)
     }
 }
 
-static void add_fate(struct plan *plan, const struct stream_fate *fate)
+static void add_fate(struct plan_ctx *ctx, const struct stream_fate *fate)
 {
+    struct plan *plan = ctx->plan;
     struct stream_fate *copy = table_add(plan->alloc, (void **)&plan->fates, &plan->fate_count,
                                          &plan->capacities[3], sizeof(*plan->fates));
     if (copy == NULL) {
@@ -156,6 +158,11 @@ static void add_fate(struct plan *plan, const struct stream_fate *fate)
         *texts[i] = *texts[i] != NULL ? plan_keep(plan, *texts[i]) : NULL;
     }
     copy->to = plan->to;
+    if ((fate->action == FATE_PROMOTE || fate->action == FATE_EMPTY) &&
+        plan_is_excepted(ctx, fate->account, fate->stream)) {
+        copy->reasons = 0; /* they describe a move that does not take place */
+        fate_leave_out(copy, FATE_EXCEPTED);
+    }
 }
 
 bool plan_fate_of_listed(const struct plan_ctx *ctx, const struct plan_origin *row,
@@ -182,7 +189,7 @@ static void add_listed(struct plan_ctx *ctx)
         struct stream_fate fate;
         if (plan_fate_of_listed(ctx, row, &fate) &&
             (stream == NULL || (fate.action == FATE_EMPTY && !plan_continues(stream)))) {
-            add_fate(ctx->plan, &fate);
+            add_fate(ctx, &fate);
         }
     }
 }
@@ -242,7 +249,7 @@ static void take_fates(struct plan_ctx *ctx)
             plan_is_foreign(ctx, row->account)) {
             fate_leave_out(&fate, FATE_NO_LOGIN);
         }
-        add_fate(plan, &fate);
+        add_fate(ctx, &fate);
     }
     if (is_all) {
         add_listed(ctx);

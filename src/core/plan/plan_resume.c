@@ -113,6 +113,7 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
 {
     bool had_streams = plan->stream_count > 0;
     bool moves_or_creates = false;
+    plan->is_resumed = true;
     plan_index_drop(plan);
     drop_other_streams(plan, steps, count);
     for (size_t i = 0; i < count; i++) {

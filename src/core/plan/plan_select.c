@@ -1,5 +1,5 @@
 /*
- * plan_select.c - resolve the names in --streams and --waive against the streams of a plan, and
+ * plan_select.c - resolve the names in --streams, --except and --waive against the streams of a plan, and
  * order those by failover.priority.
  *
  * Rules: a bare name that fits streams of several accounts selects none of them.
@@ -15,6 +15,52 @@
 #include "farshore/core/view_account.h"
 #include "plan_index.h"
 
+bool plan_is_excepted(const struct plan_ctx *ctx, const char *account, const char *stream)
+{
+    for (size_t i = 0; i < ctx->request->excepted_count; i++) {
+        if (stream_ref_matches(ctx->request->excepted[i], account,
+                               view_account_key(ctx->model, account), stream)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The origins of `from` that a reference names. An unfinished move may have deleted the origin. */
+static uint32_t count_origins(const struct plan_ctx *ctx, const char *ref)
+{
+    uint32_t origins = 0, moves = 0;
+    for (uint32_t i = 0; i < ctx->plan->fate_count; i++) {
+        const struct stream_fate *fate = &ctx->plan->fates[i];
+        const char *key = view_account_key(ctx->model, fate->account);
+        origins += stream_ref_matches(ref, fate->account, key, fate->stream) ? 1 : 0;
+    }
+    for (size_t i = 0; i < ctx->facts->moves.count; i++) {
+        const struct move_head *move = &ctx->facts->moves.rows[i].head;
+        const char *account = view_account_name(ctx->model, move->account_key);
+        moves += stream_ref_matches(ref, account, move->account_key, move->stream) ? 1 : 0;
+    }
+    return origins > 0 ? origins : moves;
+}
+
+void plan_check_exceptions(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    if (ctx->request->excepted_count > 0 && ctx->request->stream_count > 0) {
+        plan->lack = "choose either the streams that move, or those that are excepted";
+    }
+    for (size_t i = 0; i < ctx->request->excepted_count && plan->lack == NULL; i++) {
+        const char *ref = ctx->request->excepted[i];
+        uint32_t count = count_origins(ctx, ref);
+        if (count != 1) {
+            plan->lack =
+                JOIN(plan, "cannot except ", plan_keep_clean(plan, ref), ": ", plan->from,
+                     count == 0 ? " has no origin of that name"
+                                : " has that name in several accounts; write ACCOUNT/NAME");
+        }
+    }
+}
+
 bool plan_is_named(const struct plan_ctx *ctx, const char *account, const char *key,
                    const char *stream)
 {
@@ -24,7 +70,8 @@ bool plan_is_named(const struct plan_ctx *ctx, const char *account, const char *
             return true;
         }
     }
-    return request->stream_count == 0 && !coverage_is_own(stream);
+    return request->stream_count == 0 && !coverage_is_own(stream) &&
+           !plan_is_excepted(ctx, account, stream);
 }
 
 bool plan_is_asked(const struct plan_ctx *ctx, const struct stream_row *row)

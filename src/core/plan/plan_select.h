@@ -6,12 +6,17 @@
 
 #include "plan_impl.h"
 
-/* True if --streams names this stream. By default, true for all but farshore's own. */
+/* True if --streams names this stream. By default, true for all but farshore's own and those of --except. */
 bool plan_is_asked(const struct plan_ctx *ctx, const struct stream_row *row);
 
 /* Like plan_is_asked(), for a stream that may not be in the model. */
 bool plan_is_named(const struct plan_ctx *ctx, const char *account, const char *key,
                    const char *stream);
+
+bool plan_is_excepted(const struct plan_ctx *ctx, const char *account, const char *stream);
+
+/* Set plan->lack unless each --except names exactly one origin. Call it once the plan has its fates. */
+void plan_check_exceptions(struct plan_ctx *ctx);
 
 /* The --streams arguments as one comma-separated list (stream_ref.h), or NULL if there are none. */
 const char *plan_join_asked(struct plan *plan, const struct plan_request *request);

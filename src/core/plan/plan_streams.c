@@ -459,6 +459,11 @@ const char *plan_lack_of_news(struct plan_ctx *ctx)
     }
     uint32_t region = unreported == plan->to ? ctx->to : ctx->from;
     const char *reason = region != ROW_NONE ? ctx->model->regions[region].conn_reason : NULL;
+    if (reason != NULL && login_refusal_of(reason) == LOGIN_NOT_REFUSED &&
+        ctx->model->regions[region].conn != CONN_UP) {
+        return JOIN(plan, "no connection to ", unreported, ": ", reason,
+                    "; check its nats.urls, and your VPN or port-forward");
+    }
     return login_refusal_of(reason) != LOGIN_NOT_REFUSED
                ? JOIN(plan, "no stream list from ", unreported,
                       ", whose servers refuse nats.view: ", reason)
@@ -593,6 +598,9 @@ static const char *explain_empty(struct plan_ctx *ctx, const char *foreign)
     if (lack != NULL || plan_has_cancels(ctx)) {
         return lack;
     }
+    if (ctx->request->excepted_count > 0) {
+        return "without the excepted streams, none is left to fail over";
+    }
     return verb_has(plan->verb, VERB_AFTER_FAILOVER)
                ? JOIN(plan, "no stream of ", plan->from, " was failed over to ", plan->to,
                       ": there is nothing to ",
@@ -664,5 +672,6 @@ void plan_take_streams(struct plan_ctx *ctx)
     }
     plan_check_mirrors(ctx);
     plan_take_inventory(ctx);
+    plan_check_exceptions(ctx);
     plan_share_space(ctx);
 }

@@ -111,6 +111,9 @@ static void put_options(const struct options *options, struct strbuf *out)
     for (size_t i = 0; i < options->empties.count; i++) {
         put_text(out, "--create-empty", options->empties.rows[i]);
     }
+    for (size_t i = 0; i < options->excepted.count; i++) {
+        put_text(out, "--except", options->excepted.rows[i]);
+    }
     put_text(out, "--remove-server", options->remove_server);
     strbuf_put(out, options->append_conflicts ? " --append-conflicts" : "");
     put_text(out, "--unknown-floors", options->unknown_floors);

@@ -227,6 +227,27 @@ static void fetch_logins(void *context, size_t part)
     }
 }
 
+static bool sends_through(const struct plan *plan, const char *region)
+{
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        if (plan->steps[i].stream != NULL && text_equal(plan->steps[i].region, region)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void test_connection(const struct fetch *fetch, const char *region)
+{
+    struct plan_logins *logins = &fetch->out->logins;
+    char why[ERR_TEXT_BYTES];
+    if (logins->unconnected == NULL && sends_through(fetch->plan, region) &&
+        api_is_unconnected(fetch->api, region, why)) {
+        logins->unconnected = ready_text(&fetch->out->texts, region);
+        logins->why_unconnected = ready_text(&fetch->out->texts, why);
+    }
+}
+
 static void fetch_for_plan(struct fetch *fetch)
 {
     struct api *api = fetch->api;
@@ -235,6 +256,12 @@ static void fetch_for_plan(struct fetch *fetch)
     api_together(api, 2, fetch_logins, fetch);
     out->logins.permissions = out->permissions.rows;
     out->logins.permission_count = out->permissions.count;
+    test_connection(fetch, plan->to);
+    if (!verb_has(plan->verb, VERB_NEEDS_DEATH)) {
+        test_connection(fetch, plan->from);
+    } else if (out->logins.unconnected != NULL && fetch->run == NULL) {
+        return; /* every other query would only wait for its timeout */
+    }
     plan_fetch_configs(api, plan, out);
     plan_fetch_consumers(api, plan, out);
     plan_fetch_origins(api, plan, out);

@@ -41,25 +41,37 @@ static enum fs_status take_region(const struct config *config, const char *name,
     return option_unknown_word("region", name, names, config->regions.count, err);
 }
 
-/* Split one --streams value in place. `given` is its unchanged text, for messages. */
-static enum fs_status take_list(char *rest, const char *given, struct plan_asked *out,
+/* Where the names of --streams or --except go. */
+struct name_list {
+    const char *option;
+    const char **rows;
+    size_t *count;
+};
+
+/* Split one value in place. `given` is its unchanged text, for messages. */
+static enum fs_status take_list(char *rest, const char *given, struct name_list list,
                                 struct err *err)
 {
     for (char *ref = stream_ref_next(&rest, ","); ref != NULL; ref = stream_ref_next(&rest, ",")) {
         if (ref[0] == '\0') {
-            return err_set(err, ST_INVALID, "--streams needs names separated by commas: %s", given);
+            return err_set(err, ST_INVALID, "%s needs names separated by commas: %s", list.option,
+                           given);
         }
-        if (out->request.stream_count == PLAN_STREAMS_MOST) {
-            return err_set(err, ST_INVALID, "--streams takes at most %d names", PLAN_STREAMS_MOST);
+        if (*list.count == PLAN_STREAMS_MOST) {
+            return err_set(err, ST_INVALID, "%s takes at most %d names", list.option,
+                           PLAN_STREAMS_MOST);
         }
-        out->streams[out->request.stream_count++] = ref;
+        list.rows[(*list.count)++] = ref;
     }
     return ST_OK;
 }
 
-static enum fs_status take_streams(const struct option_list *lists, struct plan_asked *out,
-                                   struct err *err)
+static enum fs_status take_streams(const struct option_list *lists, struct name_list list,
+                                   struct plan_asked *out, struct err *err)
 {
+    if (out->names != NULL) {
+        return err_set(err, ST_INVALID, "give either --streams or --except, not both");
+    }
     size_t bytes = 1;
     for (size_t i = 0; i < lists->count; i++) {
         bytes += strlen(lists->rows[i]) + 1;
@@ -73,7 +85,7 @@ static enum fs_status take_streams(const struct option_list *lists, struct plan_
     for (size_t i = 0; i < lists->count && status == ST_OK; i++) {
         bytes = strlen(lists->rows[i]) + 1;
         memcpy(copy, lists->rows[i], bytes);
-        status = take_list(copy, lists->rows[i], out, err);
+        status = take_list(copy, lists->rows[i], list, err);
         copy += bytes;
     }
     return status;
@@ -207,7 +219,12 @@ enum fs_status plan_ask(const struct options *options, struct plan_asked *out, s
         status = parse_name("recipe", options->recipe, &names_plan_recipe, &recipe, err);
     }
     if (status == ST_OK && options->stream_names.count > 0) {
-        status = take_streams(&options->stream_names, out, err);
+        const struct name_list list = {"--streams", out->streams, &out->request.stream_count};
+        status = take_streams(&options->stream_names, list, out, err);
+    }
+    if (status == ST_OK && options->excepted.count > 0) {
+        const struct name_list list = {"--except", out->excepted, &out->request.excepted_count};
+        status = take_streams(&options->excepted, list, out, err);
     }
     out->request.verb = (enum plan_verb)verb;
     out->request.recipe = (enum plan_recipe)recipe;
@@ -216,6 +233,7 @@ enum fs_status plan_ask(const struct options *options, struct plan_asked *out, s
     out->request.from = options->from;
     out->request.to = options->to;
     out->request.streams = out->streams;
+    out->request.excepted = out->excepted;
     for (size_t i = 0; i < options->waive.count; i++) {
         out->waivers[i].id = options->waive.rows[i];
     }

@@ -14,13 +14,11 @@
 #include "plan_files.h"
 #include "session/run_history.h"
 
-#define PLAN_STREAMS_MOST 1024
-
 struct plan_asked {
     struct plan_request request;
-    const char *streams[PLAN_STREAMS_MOST];
+    const char *streams[PLAN_STREAMS_MOST], *excepted[PLAN_STREAMS_MOST];
     struct plan_waiver waivers[OPTIONS_LIST];
-    char *names; /* storage for the names of --streams */
+    char *names; /* storage for the names of --streams or --except */
     struct plan_files *files;
     struct custom_problems problems; /* errors found in request.custom */
 };

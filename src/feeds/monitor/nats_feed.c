@@ -16,6 +16,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/js_api.h"
+#include "farshore/core/login_refusal.h"
 #include "farshore/core/promoted.h"
 #include "feed_impl.h"
 
@@ -48,7 +49,7 @@ static void report_conn(struct feed_region *region, const char *reason)
     (void)snprintf(elsewhere, sizeof(elsewhere),
                    region->feed->is_stretched
                        ? "its URL connects to a server in %s, without the tag %s"
-                       : "its URL connects to cluster %s, not to %s",
+                       : CONN_ELSEWHERE_TEXT "%s, not to %s",
                    region->elsewhere, region->feed->is_stretched ? region->tag : region->name);
     emit(region->feed,
          &(struct event){

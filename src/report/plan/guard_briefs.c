@@ -23,6 +23,7 @@ static const struct brief warnings[] = {
     {"G4", "unknown", "the loss is UNKNOWN"},
     {"G4", "chained", "left out, as a mirror of another stream"},
     {"G4", "no-login", "left out, for lack of the account's credentials"},
+    {"G4", "excepted", "left out as requested; writes keep failing"},
     {"G4", "recreated", "recreated; the mirror has the OLD messages, not the new"},
     {"G4", "rolled-back", "rolled back; the mirror lacks what was written since"},
     {"G4", "filter", "filtered mirror; the other subjects are lost"},

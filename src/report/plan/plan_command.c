@@ -54,10 +54,10 @@ size_t plan_command_waivers(const struct guard_report *report, struct plan_waive
     return count;
 }
 
-void plan_put_command(const struct plan *plan, const struct guard_report *report,
-                      struct strbuf *out)
+/* `farshore plan` or `farshore run`, with the options that make this plan. */
+static void put_request(const char *command, const struct plan *plan, struct strbuf *out)
 {
-    strbuf_printf(out, "farshore run %s", name_of(&names_plan_verb, plan->verb));
+    strbuf_printf(out, "farshore %s %s", command, name_of(&names_plan_verb, plan->verb));
     if (verb_has(plan->verb, VERB_ONLY_DNS)) {
         put_records(plan, out);
     }
@@ -79,6 +79,19 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
         put_option("--recipe", name_of(&names_plan_recipe, plan->recipe), out);
     }
     strbuf_put(out, plan->options != NULL ? plan->options : "");
+}
+
+void plan_put_offer_command(const struct plan *plan, const struct guard_report *report,
+                            struct strbuf *out)
+{
+    put_request("plan", plan, out);
+    put_option("--except", report->offer.except, out);
+}
+
+void plan_put_command(const struct plan *plan, const struct guard_report *report,
+                      struct strbuf *out)
+{
+    put_request("run", plan, out);
     struct plan_waiver waivers[OPTIONS_LIST];
     size_t count = plan_command_waivers(report, waivers, OPTIONS_LIST);
     count = count < OPTIONS_LIST ? count : OPTIONS_LIST;

@@ -15,6 +15,7 @@
 
 enum summary_kind {
     SUMMARY_STOP,    /* a cause that blocks the plan; the caller adds its remedy */
+    SUMMARY_OFFER,   /* after the STOPs: guard_report.offer; the caller adds how to take it */
     SUMMARY_FACT,    /* "This will", "You lose", "No undo", "Takes" */
     SUMMARY_NAMES,   /* the fact that depends on keep_names */
     SUMMARY_WARNING, /* a WARN, an accepted risk, or a note that can lose messages */

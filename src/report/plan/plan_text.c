@@ -78,8 +78,9 @@ static void print_summary_row(void *context, const struct summary_row *row)
 {
     struct summary_out *summary = context;
     struct strbuf *out = row->kind == SUMMARY_DETAIL ? &summary->details : summary->out;
-    strbuf_put(out, summary->follows_stop && row->kind != SUMMARY_STOP ? "\n" : "");
-    summary->follows_stop = row->kind == SUMMARY_STOP;
+    bool is_of_stop = row->kind == SUMMARY_STOP || row->kind == SUMMARY_OFFER;
+    strbuf_put(out, summary->follows_stop && !is_of_stop ? "\n" : "");
+    summary->follows_stop = is_of_stop;
     print_row(row->label, row->text, out);
     if (row->kind == SUMMARY_STOP) {
         strbuf_printf(out, " (%s)\n", row->ids);
@@ -446,6 +447,11 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
         print_dns_records(plan, out);
     } else if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         plan_kube_text(plan, false, out);
+    }
+    if (report->offer.except != NULL) {
+        strbuf_put(out, "\nTO PLAN THE FAILOVER OF THE OTHER STREAMS\n     ");
+        plan_put_offer_command(plan, report, out);
+        strbuf_put_char(out, '\n');
     }
     if (can_run(report)) {
         print_run_command(plan, report, out);

@@ -14,7 +14,8 @@
 #include "guard_groups.h"
 #include "summary_impl.h"
 
-#define NAMES_BYTES 24  /* several streams are named only if their list is this short */
+#define NAMES_BYTES 24 /* several streams are named only if their list is this short */
+#define OFFER_NAMES_BYTES 120
 #define REMEDIES_MOST 3 /* rows for the STOPs of one group */
 
 /* True if the finding is the first of a group with this severity. */
@@ -176,6 +177,21 @@ static void add_stop_group(struct summary *summary, uint32_t first)
     }
 }
 
+static void add_offer(struct summary *summary, const struct guard_offer *offer)
+{
+    struct strbuf *out = &summary->text;
+    strbuf_put(out, "fail over ");
+    phase_put_count(offer->moving, "other stream", out);
+    strbuf_put(out, " now, and leave ");
+    if (offer->staying == 1 || strlen(offer->except) <= OFFER_NAMES_BYTES) {
+        strbuf_put(out, offer->except);
+    } else {
+        phase_put_count(offer->staying, "stream", out);
+    }
+    STRBUF_PUT(out, " in ", summary->plan->from);
+    summary_end_row(summary, SUMMARY_OFFER, SEV_WARN, "You can");
+}
+
 void summary_add_stops(struct summary *summary)
 {
     const struct guard_report *report = summary->report;
@@ -186,6 +202,9 @@ void summary_add_stops(struct summary *summary)
                 add_stop_group(summary, i);
             }
         }
+    }
+    if (report->offer.except != NULL) {
+        add_offer(summary, &report->offer);
     }
 }
 

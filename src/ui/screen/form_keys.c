@@ -338,6 +338,7 @@ static bool handle_control_key(struct ui *ui, const char *key)
         bool resets_scroll; /* replaces the lines, so scroll to the top */
     } keys[] = {{"<Ctrl-y>", {FORM_KEY_COPY}, false},
                 {"<Ctrl-n>", {FORM_KEY_NAMES}, false},
+                {"<Ctrl-o>", {FORM_KEY_OTHERS}, false},
                 {"<Ctrl-g>", {FORM_KEY_CHECKS}, true},
                 {"<Ctrl-r>", {FORM_KEY_STEPS}, true}};
 

@@ -4,6 +4,8 @@ fs_lab_test(inventory inventory.py RUNS farshore PARTS DEFAULT release:every_kin
 fs_lab_test(random_streams random_streams.py RUNS farshore core_fate_property)
 fs_lab_test(topologies topologies.py RUNS farshore PARTS EXTENDED release:single_servers_with_the_same_name@2.9)
 fs_lab_test(virtual_streams virtual_streams.py RUNS farshore PARTS EXTENDED release:write_and_read_streams@2.9)
+fs_lab_test(addresses addresses.py RUNS farshore)
+fs_lab_test(excepted excepted.py RUNS farshore)
 fs_lab_test(limits limits.py RUNS farshore PARTS)
 fs_lab_test(settings settings.py RUNS farshore PARTS
             DEFAULT release:the_table_has_every_field EXTENDED release:the_table_has_every_field@2.12 release:differences@2.10)

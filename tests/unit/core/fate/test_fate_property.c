@@ -158,7 +158,7 @@ static void check_deployment(void)
 static void stated_loss_contains_the_truth_and_check_agrees_with_the_plan(void **state)
 {
     const uint32_t not_generated = 1u << FATE_ORIGIN_DELETED | 1u << FATE_EXTERNAL |
-                                   1u << FATE_BUCKET | 1u << FATE_NO_LOGIN |
+                                   1u << FATE_BUCKET | 1u << FATE_NO_LOGIN | 1u << FATE_EXCEPTED |
                                    1u << FATE_ROLLED_BACK | 1u << FATE_CHAINED |
                                    1u << FATE_NO_QUORUM | 1u << FATE_MIRROR_SEALED;
     const uint32_t in_test_sourcing = 1u << FATE_VIRTUAL | 1u << FATE_DERIVED |

@@ -1,0 +1,147 @@
+/*
+ * guard_offer.c - find the failover of all other streams, when the STOPs concern only some.
+ *
+ * How:   the streams in the STOPs' scopes are excepted, and the plan is made again, until it has no STOP.
+ *        For lack of space, each round excepts twice as many of the largest streams.
+ * Rules: only a plan that was evaluated without a STOP is offered.
+ * See:   docs/tasks/fail-over.md "When some streams cannot fail over"; tests/unit/core/guard/test_guard_offer.c
+ */
+#include <string.h>
+
+#include "farshore/core/stream_ref.h"
+#include "guard_impl.h"
+
+#define ROUNDS_MOST 5
+
+struct search {
+    struct guard_report *owner; /* stores the names */
+    struct plan_request request;
+    const char *excepted[PLAN_STREAMS_MOST];
+    unsigned round;
+};
+
+static bool is_in_scope(const struct plan_stream *stream, const struct guard_scope *scope)
+{
+    return (scope->account == NULL || text_equal(scope->account, stream->account)) &&
+           (scope->stream == NULL || text_equal(scope->stream, stream->origin) ||
+            text_equal(scope->stream, stream->mirror));
+}
+
+/* Is the stream among the `count` largest of the scope? Of equal ones, the plan's last counts as largest. */
+static bool is_among_largest(const struct plan *plan, const struct plan_stream *stream,
+                             const struct guard_scope *scope, uint32_t count)
+{
+    for (uint32_t i = 0; i < plan->stream_count && count > 0; i++) {
+        const struct plan_stream *other = &plan->streams[i];
+        bool is_larger = other->naming.bytes > stream->naming.bytes ||
+                         (other->naming.bytes == stream->naming.bytes && other > stream);
+        count -= is_larger && is_in_scope(other, scope) ? 1 : 0;
+    }
+    return count > 0;
+}
+
+/* Mark the streams that the STOP concerns. False if it concerns the whole plan, or none of its streams. */
+static bool mark_streams(const struct search *search, const struct plan *plan,
+                         const struct guard_scope *scope, bool *marks)
+{
+    bool has_marked = false;
+    if (scope->account == NULL && !scope->is_of_largest) {
+        return false;
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (is_in_scope(stream, scope) &&
+            (!scope->is_of_largest || is_among_largest(plan, stream, scope, 1U << search->round))) {
+            marks[i] = has_marked = true;
+        }
+    }
+    return has_marked;
+}
+
+static bool add_exception(struct search *search, const struct plan_stream *stream)
+{
+    /* In the console's commands, a space would end the list. */
+    const char *account =
+        strchr(stream->account, ' ') != NULL ? stream->account_key : stream->account;
+    if (search->request.excepted_count == PLAN_STREAMS_MOST) {
+        return false;
+    }
+    search->excepted[search->request.excepted_count++] =
+        guard_store_parts(search->owner, TEXT_PARTS(account, "/", stream->origin));
+    return true;
+}
+
+/* Add the streams of the report's STOPs to the request. False if that cannot end them all. */
+static bool except_stopped(struct search *search, const struct plan *plan,
+                           const struct guard_report *report)
+{
+    if (plan->lack != NULL || plan->has_failed || report->has_failed || plan->stream_count < 2) {
+        return false;
+    }
+    bool *marks = alloc_zeroed(report->alloc, plan->stream_count, sizeof(*marks));
+    if (marks == NULL) {
+        return false;
+    }
+    bool is_possible = true;
+    for (uint32_t i = 0; i < report->count && is_possible; i++) {
+        const struct guard_finding *row = &report->rows[i];
+        if (row->state == GUARD_STOP && !row->is_waived) {
+            is_possible = mark_streams(search, plan, &row->scope, marks);
+        }
+    }
+    for (uint32_t i = 0; i < plan->stream_count && is_possible; i++) {
+        is_possible = !marks[i] || add_exception(search, &plan->streams[i]);
+    }
+    alloc_release(report->alloc, marks, plan->stream_count * sizeof(*marks));
+    return is_possible;
+}
+
+/* `first` is the number of exceptions that the operator had asked for. */
+static void set_offer(struct search *search, size_t first, const struct plan *others)
+{
+    struct guard_offer *offer = &search->owner->offer;
+    struct strbuf list;
+    strbuf_init(&list, search->owner->alloc);
+    for (size_t i = first; i < search->request.excepted_count; i++) {
+        strbuf_put(&list, i > first ? "," : "");
+        stream_ref_put(&list, search->excepted[i]);
+        offer->staying++;
+    }
+    for (uint32_t i = 0; i < others->stream_count; i++) {
+        offer->moving += plan_takes_over(&others->streams[i]) ? 1 : 0;
+    }
+    offer->except =
+        list.has_failed ? NULL : guard_store_parts(search->owner, TEXT_PARTS(list.text));
+    strbuf_destroy(&list);
+}
+
+void guard_find_offer(const struct model *model, const struct plan_facts *facts,
+                      const struct plan_request *request, const struct plan *plan,
+                      struct guard_report *report)
+{
+    if (report->worst != GUARD_STOP || plan->verb != VERB_FAILOVER || plan->asked != NULL) {
+        return;
+    }
+    struct search search = {.owner = report, .request = *request};
+    struct plan_facts unconfirmed = *facts;
+    unconfirmed.is_dry = true;
+    search.request.excepted = search.excepted;
+    for (size_t i = 0; i < request->excepted_count; i++) {
+        search.excepted[i] = request->excepted[i];
+    }
+    bool continues = except_stopped(&search, plan, report);
+    while (continues && search.round++ < ROUNDS_MOST) {
+        struct guard_report rest;
+        struct plan *others = plan_make(model, facts, &search.request, report->alloc);
+        if (others == NULL) {
+            return;
+        }
+        guard_evaluate(model, &unconfirmed, others, GUARD_ALL, report->alloc, &rest);
+        if (rest.worst != GUARD_STOP) {
+            set_offer(&search, request->excepted_count, others);
+        }
+        continues = rest.worst == GUARD_STOP && except_stopped(&search, others, &rest);
+        guard_report_end(&rest);
+        plan_destroy(others);
+    }
+}
