@@ -233,10 +233,24 @@ static int print_for_domains(const struct options *options, const struct config 
     return is_whole ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
 }
 
-/* Users that lack an account or a stream's subjects would fail only during a failover. */
+/* Only the observer's probes depend on the streams, so the users can be printed during an outage. */
+static void warn_of_unknown_streams(const char *owner, const char *why)
+{
+    fprintf(stderr,
+            "farshore: setup: warning: the streams of %s are not all known (%s), so the observer's "
+            "user lacks their probes' subjects. Keep those that it has. The other users are "
+            "complete.\n",
+            owner, why);
+}
+
+/* Users that lack an account would fail only during a failover. */
 static void check_for_users(struct setup_ctx *ctx, const struct setup_state *state)
 {
     const struct setup_facts *facts = &state->facts;
+    if (state->query_error[0] != '\0' && !text_equal(facts->region, ctx->args->region)) {
+        warn_of_unknown_streams(facts->region, state->query_error);
+        return;
+    }
     if (state->query_error[0] != '\0') {
         (void)err_set(&ctx->err, ST_TIMEOUT, "%s: %s", facts->region, state->query_error);
     }
@@ -249,8 +263,7 @@ static void check_for_users(struct setup_ctx *ctx, const struct setup_state *sta
     for (size_t i = 0; i < facts->account_count; i++) {
         const struct setup_account *account = &facts->accounts[i];
         if (account->lacks_subjects) {
-            (void)err_set(&ctx->err, ST_TIMEOUT, "cannot list the subjects of account %s: %s",
-                          account->name, account->list_error);
+            warn_of_unknown_streams(account->name, account->list_error);
         } else if (account->has_streams && !account->has_login) {
             fprintf(stderr,
                     "farshore: setup: account %s is left out: it has no operator.app login\n",

@@ -97,19 +97,14 @@ static void put_declared(enum subject_login login, const struct strategy *strate
     }
 }
 
-/* The observer probes a stream's first subject. The operator also republishes its lost messages. */
-static void put_stream_subjects(enum setup_role role, const struct ready_stream *stream,
-                                struct strbuf *out)
+/* The observer probes a stream's first subject. */
+static void put_probe_subject(const struct ready_stream *stream, struct strbuf *out)
 {
     char subject[PERMISSION_SUBJECT_BYTES], probe[SUBJECT_BYTES];
     struct json_list subjects = json_list(json_span_text(stream->config), "subjects");
     while (!coverage_is_own(stream->name) && json_list_string(&subjects)) {
         if (!json_get_text(subjects.item, "", subject, sizeof(subject)) || subject[0] == '\0' ||
             subject_is_parking(subject, strlen(subject))) {
-            continue;
-        }
-        if (role == SETUP_OPERATOR_APP) {
-            put_line(out, subject);
             continue;
         }
         if (subject_of_probe(subject, probe) == SUBJECT_KNOWN) {
@@ -122,9 +117,14 @@ static void put_stream_subjects(enum setup_role role, const struct ready_stream 
 void setup_stream_subjects(enum setup_role role, const struct setup_account *account,
                            struct strbuf *out)
 {
-    bool publishes_messages = role != SETUP_ACCOUNT_VIEW && role != SETUP_DOMAIN_WATCHER;
-    for (size_t i = 0; account != NULL && publishes_messages && i < account->stream_count; i++) {
-        put_stream_subjects(role, &account->streams[i], out);
+    bool probes = role == SETUP_OBSERVE || role == SETUP_ACCOUNT_OBSERVE;
+    for (size_t i = 0; account != NULL && probes && i < account->stream_count; i++) {
+        put_probe_subject(&account->streams[i], out);
+    }
+    /* The operator probes and refills every stream, also one that is created tomorrow. The subjects
+     * before this one stay listed for a team that replaces it with its streams' subjects. */
+    if (role == SETUP_OPERATOR_APP) {
+        put_line(out, ">");
     }
 }
 
@@ -159,15 +159,11 @@ void setup_subscribe_subjects(enum setup_role role, struct strbuf *out)
     }
 }
 
-void setup_link_test_subjects(const struct setup_facts *facts, const struct setup_account *account,
-                              bool is_home, struct strbuf *publish, struct strbuf *subscribe)
+void setup_link_test_subjects(bool is_home, struct strbuf *publish, struct strbuf *subscribe)
 {
     strbuf_put(publish, is_home ? LEAF_RESULT_SUBJECT "\n" LEAF_RESULT_GET "\n" : "");
-    strbuf_put(subscribe, LEAF_PROBE_SUBJECTS("\n") "\n");
-    setup_stream_subjects(SETUP_OPERATOR_APP, account, subscribe);
-    if (facts->far != NULL) {
-        setup_stream_subjects(SETUP_OPERATOR_APP, setup_find_twin(facts->far, account), subscribe);
-    }
+    /* The test also subscribes to each stream's subjects. */
+    strbuf_put(subscribe, LEAF_PROBE_SUBJECTS("\n") "\n>\n");
 }
 
 /* The first subject covers CREATE, UPDATE, DELETE, PURGE and RESTORE, and the second MSG.DELETE. */

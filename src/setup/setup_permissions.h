@@ -43,8 +43,7 @@ void setup_stream_subjects(enum setup_role role, const struct setup_account *acc
                            struct strbuf *out);
 void setup_subscribe_subjects(enum setup_role role, struct strbuf *out);
 /* Across domains: what `check` needs of operator.app to test the link, and to store the result. */
-void setup_link_test_subjects(const struct setup_facts *facts, const struct setup_account *account,
-                              bool is_home, struct strbuf *publish, struct strbuf *subscribe);
+void setup_link_test_subjects(bool is_home, struct strbuf *publish, struct strbuf *subscribe);
 /* Those that change farshore's own streams, which an application in their account must be denied. */
 void setup_denied_subjects(const struct setup_facts *facts, struct strbuf *out);
 

@@ -59,7 +59,8 @@ static const struct setup_account *choose_home(const struct setup_facts *facts)
     }
     const struct setup_account *twin =
         facts->far != NULL ? setup_find_twin(facts->far, first) : NULL;
-    return first->stream_count > 0 || (twin != NULL && twin->stream_count > 0) ? own : first;
+    bool may_be_used = first->stream_count > 0 || first->lacks_subjects;
+    return may_be_used || (twin != NULL && twin->stream_count > 0) ? own : first;
 }
 
 /* The accounts with a login, the home account first. Start with *at = 0; NULL after the last. */
@@ -240,7 +241,7 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role, const c
     }
     setup_subscribe_subjects(role, &subscribe);
     if (role == SETUP_OPERATOR_APP && account != NULL && ctx->facts->domain != NULL) {
-        setup_link_test_subjects(ctx->facts, account, is_home, &publish, &subscribe);
+        setup_link_test_subjects(is_home, &publish, &subscribe);
     }
     if (ctx->is_nsc) {
         put_nsc_user(ctx->out, account_name, user, publish.text, subscribe.text);
@@ -425,13 +426,13 @@ static void put_home_advice(const struct advice_ctx *ctx)
 static void put_login(const struct advice_ctx *ctx, const char *prefix, enum setup_role role,
                       const struct setup_account *account)
 {
-    char user[USER_BYTES], variable[VARIABLE_BYTES];
+    char user[USER_BYTES];
     user_name(ctx, role, account, user);
-    password_variable(user, variable);
     if (ctx->is_nsc) {
         strbuf_printf(ctx->out, "# %s {creds_file: %s.creds}\n", prefix, user);
     } else {
-        strbuf_printf(ctx->out, "# %s {user: %s, password_env: %s}\n", prefix, user, variable);
+        strbuf_printf(ctx->out, "# %s {user: %s, password_file: %s.password}\n", prefix, user,
+                      user);
     }
 }
 
@@ -485,6 +486,9 @@ void setup_advise_users(const struct setup_facts *facts, struct strbuf *out)
             out,
             "# Then use these logins in farshore's configuration. Keep nats.tls, or add it if\n"
             "# your CA or client certificate came from a context:\n");
+    }
+    if (!ctx.is_nsc) {
+        strbuf_put(out, "# Each password goes into its file, beside that configuration.\n");
     }
     strbuf_put(out, "# nats:\n");
     put_login(&ctx, "  view:", SETUP_VIEW, facts->has_no_system_account ? home : NULL);

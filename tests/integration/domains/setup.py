@@ -74,7 +74,8 @@ def check_users(site):
     code, said = run(site, "setup", "users")
     check("setup users asks for a region", code == 64 and "--region east or --region west" in said, said)
     code, said = run(site, "setup", "users", "--region", "west")
-    check("the standby's users may publish to the subjects of the primary's streams", code == 0 and "'orders.>'" in said, said)
+    check("the standby's users may publish to the subjects of the primary's streams", code == 0 and "--allow-pub '>'" in said and
+          "--allow-pub orders.farshore-probe" in said, said)
 
 
 def check_nudge(site):

@@ -255,7 +255,7 @@ def operator_mode_with_the_printed_permissions(site: Testbed) -> None:
                           if "--allow-pub" in line] for name in ("ORDERS", "BILLING")}
         words = ("drill", "canary", "--account", "BILLING", "--confirm", "canary east west BILLING", "--reason", "a test")
         for account, subject in (("BILLING", "farshore.canary.load"), ("ORDERS", "$KV.FARSHORE_STATE.canary")):
-            done = farshore({**printed, account: [one for one in printed[account] if one != subject]}, *words)
+            done = farshore({**printed, account: [one for one in printed[account] if one not in (subject, ">")]}, *words)
             expect(f"a login without {subject} is refused first", done.returncode == 3 and subject in done.stdout, done.stdout)
         expect("nothing was journaled", not glob.glob(site.env["XDG_STATE_HOME"] + "/farshore/canary/*"))
         done = farshore(printed, *words)

@@ -15,12 +15,15 @@ USER_INFO = "$SYS.REQ.USER.INFO"
 
 
 def deploy(scenario):
-    """ORDERS with a consumer and a mirror. Returns the printed publish permissions of operator.app and operator.sys."""
+    """ORDERS with a consumer and a mirror. Returns the printed publish permissions of operator.app and operator.sys.
+
+    The stream's subject replaces `>`, as the security page allows.
+    """
     east, _ = scenario.standard()
     scenario.mirrored("ORDERS")
     east.must("$JS.API.CONSUMER.DURABLE.CREATE.ORDERS.worker",
               {"stream_name": "ORDERS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
-    advice = scenario.farshore("setup", "users").stdout
+    advice = scenario.farshore("setup", "users").stdout.replace('">"', '"orders.>"')
     lists = dict(re.findall(r'user: "farshore-operator-(\w+)".*?publish: { allow: \[(.*?)\]', advice, re.DOTALL))
     return ([json.loads(line) for line in lists[user].split()] for user in ("app", "sys"))
 

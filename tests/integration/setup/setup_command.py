@@ -251,6 +251,10 @@ def create():
         code, out = farshore(nats, "setup", "--yes")
         expect("with the primary dead, and max_bytes required, the streams are created",
                code == 0 and names(nats, "STRICT") == OWN, code, out)
+        use_accounts(nats, "STRICT", "ORDERS")
+        code, out = farshore(nats, "setup", "users")
+        expect("the users are printed although the streams are dead",
+               code == 0 and "--name farshore-operator-orders" in out and "are not all known" in out, code, out)
 
 
 # ---- users ----
@@ -306,8 +310,9 @@ def switch_to_advice(nats, more):
     configure(nats, f"nats:\n  view: {login('sys')}\n  operator: {{sys: {login('sys')}, app: [{login('shop')}, {login('rnd')}]}}\n")
     code, nats.advice = farshore(nats, "setup", "users")
     expect("the users are server configuration", code == 0 and "accounts {" in nats.advice, code, nats.advice)
-    for variable in re.findall(r"password: \$(\w+)", nats.advice):
+    for user, variable in re.findall(r'user: "(\S+)", password: \$(\w+)', nats.advice):
         os.environ[variable] = nats.env[variable] = "secret" + os.urandom(8).hex()
+        write_private(f"{nats.dir}/{user}.password", nats.env[variable])
     for region in nats.regions:
         nats.kill(region, signal.SIGTERM)
     for region, (name,) in nats.regions.items():

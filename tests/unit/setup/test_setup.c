@@ -666,13 +666,14 @@ static void nsc_commands_quote_names_and_subjects(void **state)
     (void)state;
     take(setup_take_accountz, "{`data`:{`system_account`:`" SYSTEM_KEY "`}}");
     take(setup_take_accountz, "{`data`:{`account_detail`:{`decoded_jwt`:{`name`:`my sys`}}}}");
-    add_stream("east", "`name`:`A`,`subjects`:[`a.*`,`b,\\`$(c)`]");
+    add_stream("east", "`name`:`A`,`subjects`:[`a.*`]");
+    add_stream("east", "`name`:`B`,`subjects`:[`b,\\`$(c).*`]");
     setup_advise_users(&setup.facts, &out);
     expect_text("add_user --account 'my sys' --name farshore-operator-sys \\\n");
     expect_text("add_user --account 'R&D'\\''s' --name farshore-observe-rds \\\n");
     expect_text("add_user --account FARSHORE_GATE --name farshore-gate \\\n");
     expect_text("--allow-pub a.farshore-probe \\\n");
-    expect_text("--allow-pub '\"b,\"\"$(c)\"' \\\n");
+    expect_text("--allow-pub '\"b,\"\"$(c).farshore-probe\"' \\\n");
     expect_text("add_import FARSHORE_VIEW 'my sys' '$SYS.REQ.SERVER.PING'\n");
     assert_null(strstr(out.text, "LOGS"));
 }
@@ -683,13 +684,27 @@ static void server_configuration_quotes_them_too(void **state)
     take(setup_take_accountz, "{`data`:{`system_account`:`SYS`}}");
     setup_account_of(&setup.facts, "rd\"s")->has_login = true;
     setup_account_of(&setup.facts, "$G")->has_login = true;
-    add_stream("east", "`name`:`A`,`subjects`:[`b\\`c`]");
+    add_stream("east", "`name`:`A`,`subjects`:[`b\\`c.*`]");
     setup_advise_users(&setup.facts, &out);
     expect_text("  \"R&D's\": {\n");
     expect_text("  'rd\"s': {\n");
-    expect_text("\"b\\\"c\"\n");
+    expect_text("\"b\\\"c.farshore-probe\"\n");
     expect_text("user: \"farshore-observe-rds-2\", password: $FARSHORE_OBSERVE_RDS_2_PASSWORD");
     expect_text("authorization {\n    users: [\n      { user: \"farshore-observe-g\"");
+}
+
+static void only_the_operator_may_publish_to_a_future_stream(void **state)
+{
+    (void)state;
+    take(setup_take_accountz, "{`data`:{`system_account`:`SYS`}}");
+    setup_advise_users(&setup.facts, &out);
+    const char *wildcard = strstr(out.text, "\">\"");
+    const char *last_user = strstr(out.text, "\"farshore-operator-rds\"");
+    assert_non_null(wildcard);
+    assert_non_null(last_user);
+    assert_true(last_user < wildcard && wildcard < strstr(last_user, "subscribe"));
+    assert_null(strstr(wildcard + 1, "\">\""));
+    expect_text("{user: farshore-view, password_file: farshore-view.password}");
 }
 
 static void only_a_new_lock_gets_an_account_of_its_own(void **state)
@@ -1102,6 +1117,7 @@ int main(void)
         TEST(the_servers_bound_an_account_without_limits),
         TEST(a_tail_mirror_leaves_budget_for_later_streams),
         TEST(the_observer_copies_a_work_queue_only_by_the_opt_in),
+        TEST(only_the_operator_may_publish_to_a_future_stream),
         TEST(only_a_new_lock_gets_an_account_of_its_own),
         TEST(the_unit_runs_an_installed_program),
         TEST(a_pattern_that_matches_no_stream_is_reported),
