@@ -8,7 +8,9 @@
 #include <string.h>
 
 #include "config/config.h"
+#include "config/config_edit.h"
 #include "farshore/base/assert.h"
+#include "farshore/base/text_file.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -17,6 +19,18 @@ static const char *lookup(const char *name)
     static const char *const values[] = {"rg1", "2s", "h:1, tls://i", "", "true", "a${B}\n"};
     size_t index = (size_t)(name[0] - 'A');
     return index < sizeof(values) / sizeof(values[0]) ? values[index] : NULL;
+}
+
+static void edit(const uint8_t *data, size_t size)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    strbuf_put_bytes(&text, (const char *)data, size);
+    if (text_file_decode(&text, NULL) == ST_OK) {
+        (void)config_edit_set(&text, "/nats", "view", "{\n  anonymous: true}", NULL);
+        (void)config_edit_set(&text, "/regions/0", "nats", "{}", NULL);
+    }
+    strbuf_destroy(&text);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -40,5 +54,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     config_destroy(&config);
     strbuf_destroy(&shown);
+    edit(data, size);
     return 0;
 }

@@ -1,4 +1,5 @@
 fs_test(config_check)
+fs_test(config_edit)
 fs_test(config_forms)
 fs_test(config_kube)
 fs_test(config_load)
