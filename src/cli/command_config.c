@@ -124,7 +124,7 @@ static const char *next_command(const struct discovery *found)
         return "plan failover";
     }
     /* `setup` puts the lock into the first login's account for good, so that one should be farshore's own. */
-    return found->is_by_domain ? "setup" : "setup users";
+    return found->is_by_domain ? "setup" : "setup logins";
 }
 
 static void print_report(const struct discovery *found, const struct options *options,

@@ -33,6 +33,8 @@
 #include "setup/setup_extra.h"
 #include "setup/setup_fit.h"
 #include "setup/setup_gate.h"
+#include "setup/setup_login_files.h"
+#include "setup/setup_logins.h"
 #include "setup/setup_nack.h"
 #include "setup/setup_query.h"
 #include "setup/setup_report.h"
@@ -46,7 +48,8 @@
 
 struct setup_args {
     bool yes, repair, mirrors, tail_mirrors, unattended, erase_replaced, extra_server;
-    struct option_list streams;
+    bool needed_tail_mirrors, with_operator;
+    struct option_list streams, accounts;
     const char *tail_mirror_size, *region, *store;
     struct option_number max_erase;
 };
@@ -61,6 +64,9 @@ static const struct option_spec own_table[] = {
     {"--tail-mirrors", NULL,
      "also create a tail mirror beside each origin that has a mirror (failover.keep_names)",
      OWN(tail_mirrors)},
+    {"--needed-tail-mirrors", NULL,
+     "as --tail-mirrors, but only for streams that no gate and watcher protect",
+     OWN(needed_tail_mirrors)},
     {"--tail-mirror-size", "SIZE",
      "max_bytes of each new tail mirror (default: by its origin's rate and the free space)",
      OWN(tail_mirror_size)},
@@ -82,6 +88,10 @@ static const struct option_spec own_table[] = {
      OWN(region)},
     {"--store", "DIR", "gate: the servers' store_dir, for systemd (" SETUP_GATE_STORE ")",
      OWN(store)},
+    {"--account", "NAME",
+     "logins, users: also this account, which has no login yet; may be repeated", OWN(accounts)},
+    {"--with-operator", NULL,
+     "logins, folders: from now on, give the observer the operator's logins", OWN(with_operator)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
@@ -96,6 +106,7 @@ struct setup_ctx {
     struct api *api;
     struct setup_state state, far; /* see setup_state.far */
     char user[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES], run[JOURNAL_RUN_BYTES];
+    char root[FILE_PATH_BYTES]; /* see setup_make_root() */
     struct strbuf out;
     struct err err;
 };
@@ -157,6 +168,22 @@ static int print_unit(const char *name)
     return is_whole ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
 }
 
+/* The engineer may reach a region through a tunnel, which the servers' hosts do not have. */
+static void warn_of_loopback(const struct config *config)
+{
+    struct login *logins = login_files_open(config, &(struct config_login){.place.line = 1}, NULL);
+    for (size_t i = 0; logins != NULL && i < config->regions.count; i++) {
+        if (login_files_has_loopback(&logins[i])) {
+            fprintf(
+                stderr,
+                "farshore: setup: warning: %s has a loopback URL, which other hosts cannot use. "
+                "Set that region's service_urls, and repeat this command.\n",
+                logins[i].region->name);
+        }
+    }
+    login_files_close(logins, config->regions.count);
+}
+
 static int print_gate(const struct options *options, const struct config *config)
 {
     static const char *const parts[] = {[SETUP_GATE_CONFIG] = "config",
@@ -187,6 +214,9 @@ static int print_gate(const struct options *options, const struct config *config
         code = flush_text(&out) ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
         if (err.status != ST_OK) {
             fprintf(stderr, "farshore: setup gate: warning: %s\n", err.text);
+        }
+        if (gate.part == SETUP_GATE_CONFIG || gate.part == SETUP_GATE_ALL) {
+            warn_of_loopback(config);
         }
     } else {
         fprintf(stderr, "farshore: setup gate: %s\n", err.text);
@@ -266,27 +296,53 @@ static void check_for_users(struct setup_ctx *ctx, const struct setup_state *sta
             warn_of_unknown_streams(account->name, account->list_error);
         } else if (account->has_streams && !account->has_login) {
             fprintf(stderr,
-                    "farshore: setup: account %s is left out: it has no operator.app login\n",
+                    "farshore: setup: account %s is left out: it has no operator.app login. Name "
+                    "it with --account to include it.\n",
                     account->name);
         }
     }
 }
 
-static int print_users(struct setup_ctx *ctx)
+/* Returns the facts of the region whose users are wanted; NULL after an error. */
+static const struct setup_facts *find_users(struct setup_ctx *ctx)
 {
-    const struct setup_facts *facts = &ctx->state.facts;
+    bool is_far = ctx->state.far != NULL && text_equal(ctx->args->region, ctx->state.facts.primary);
+    struct setup_facts *facts = is_far ? &ctx->far.facts : &ctx->state.facts;
+    for (size_t i = 0; i < ctx->args->accounts.count; i++) {
+        (void)setup_query_new_account(ctx->api, facts, ctx->args->accounts.rows[i], &ctx->err);
+    }
     check_for_users(ctx, &ctx->state);
     if (ctx->state.far != NULL) {
         check_for_users(ctx, &ctx->far);
     }
-    if (ctx->err.status != ST_OK) {
-        return fail(ctx, ctx->err.status);
+    return ctx->err.status == ST_OK ? facts : NULL;
+}
+
+static int finish(struct setup_ctx *ctx, enum fs_status status)
+{
+    bool is_whole = flush_text(&ctx->out);
+    return status != ST_OK ? fail(ctx, status == ST_TIMEOUT ? status : ST_REFUSED)
+           : is_whole      ? SETUP_EXIT_DONE
+                           : SETUP_EXIT_UNKNOWN;
+}
+
+static int print_users(struct setup_ctx *ctx)
+{
+    const struct setup_facts *facts = find_users(ctx);
+    if (facts != NULL) {
+        setup_advise_users(facts, &ctx->out);
     }
-    if (ctx->state.far != NULL && text_equal(ctx->args->region, facts->primary)) {
-        facts = &ctx->far.facts;
+    return finish(ctx, ctx->err.status);
+}
+
+static int write_logins(struct setup_ctx *ctx)
+{
+    const struct setup_facts *facts = find_users(ctx);
+    if (facts != NULL) {
+        (void)setup_logins(ctx->config, facts, ctx->root, ctx->args->yes, &ctx->out, &ctx->err);
     }
-    setup_advise_users(facts, &ctx->out);
-    return flush_text(&ctx->out) ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
+    int code = finish(ctx, ctx->err.status);
+    return code == SETUP_EXIT_DONE && !ctx->args->yes ? SETUP_EXIT_MISSING : code;
 }
 
 /* NULL when it was not confirmed. */
@@ -404,7 +460,7 @@ static bool find_copies(const struct setup_ctx *ctx, struct setup_state *state)
         return false;
     }
     setup_mirrors_limit(&state->tails, &state->patterns);
-    if (state->is_unattended) {
+    if (state->is_unattended || state->skips_optional_tails) {
         setup_tails_drop_optional(&state->tails);
     }
     return true;
@@ -794,10 +850,16 @@ static bool is_for_domains(const char *word)
     return text_equal(word, "link") || text_equal(word, "mapping");
 }
 
-/* Returns 0 or EXIT_USAGE. */
-static int check_usage(const struct options *options, const char *word)
+static bool is_for_hosts(const char *word)
 {
-    static const char *const words[] = {"users", "unit", "gate", "link", "mapping", "nack"};
+    return text_equal(word, "logins") || text_equal(word, "folders");
+}
+
+/* Returns 0 or EXIT_USAGE. */
+static int check_subcommand(const struct options *options, const char *word)
+{
+    static const char *const words[] = {"users",   "unit", "gate",   "link",
+                                        "mapping", "nack", "logins", "folders"};
     static const char *const nack_parts[] = {"missing", "all"};
     const struct setup_args *args = options->own;
     bool is_gate = text_equal(word, "gate"), is_nack = text_equal(word, "nack");
@@ -819,18 +881,35 @@ static int check_usage(const struct options *options, const char *word)
         return usage_error("setup: only `setup gate` takes --region and --store, and `setup users` "
                            "and `setup nack` --region, as does --extra-server");
     }
+    if (args->accounts.count > 0 && !text_equal(word, "users") && !text_equal(word, "logins")) {
+        return usage_error("setup: only `setup logins` and `setup users` take --account");
+    }
+    if (args->with_operator && !is_for_hosts(word)) {
+        return usage_error("setup: only `setup logins` and `setup folders` take --with-operator");
+    }
+    return 0;
+}
+
+/* Returns 0 or EXIT_USAGE. */
+static int check_work(const struct setup_args *args, const char *word)
+{
+    bool has_tails = args->tail_mirrors || args->needed_tail_mirrors;
+    if (is_for_hosts(word) && (args->mirrors || has_tails)) {
+        return usage_error("setup %s creates no mirrors: run \"farshore setup --mirrors\" after it",
+                           word);
+    }
     if (args->extra_server &&
-        (word != NULL || args->yes || args->mirrors || args->tail_mirrors || args->repair)) {
+        (word != NULL || args->yes || args->mirrors || has_tails || args->repair)) {
         return usage_error("setup --extra-server only prints: it excludes the other work");
     }
     if (args->repair ? word != NULL : args->max_erase.is_given) {
         return usage_error("setup: --repair takes no subcommand, and --max-erase needs --repair");
     }
-    if (word != NULL && (args->yes || args->mirrors)) {
+    if (word != NULL && !is_for_hosts(word) && (args->yes || args->mirrors)) {
         return usage_error("setup %s only prints: it takes neither --yes nor --mirrors", word);
     }
     if (args->streams.count > 0 &&
-        (args->repair || !(is_nack || args->mirrors || args->tail_mirrors))) {
+        (args->repair || !(text_equal(word, "nack") || args->mirrors || has_tails))) {
         return usage_error(
             "setup: --streams needs --mirrors or --tail-mirrors, and excludes --repair");
     }
@@ -839,11 +918,10 @@ static int check_usage(const struct options *options, const char *word)
         return usage_error(
             "setup: --unattended needs --mirrors and --yes, and excludes --streams and --repair");
     }
-    if (args->erase_replaced &&
-        (!args->yes || args->mirrors || args->tail_mirrors || args->repair)) {
+    if (args->erase_replaced && (!args->yes || args->mirrors || has_tails || args->repair)) {
         return usage_error("setup: --erase-replaced needs --yes, and excludes the other work");
     }
-    if (word != NULL && args->tail_mirrors) {
+    if (word != NULL && has_tails) {
         return usage_error("setup %s only prints: it does not take --tail-mirrors", word);
     }
     return 0;
@@ -878,8 +956,30 @@ static void end_state(struct setup_state *state)
     setup_facts_end(&state->facts);
 }
 
+/* `setup logins` goes on to the folders, with the configuration that it has changed. */
+static int set_up_hosts(struct setup_ctx *ctx, struct config *config, const char *word)
+{
+    int code = finish(ctx, setup_make_root(config, ctx->root, &ctx->err));
+    if (code == 0 && text_equal(word, "logins")) {
+        code = take_config(ctx, config);
+        code = code == 0 ? connect_and_run(ctx, write_logins) : code;
+        config_destroy(config);
+        code = code == 0 ? load_config(ctx->options, config) : code;
+    }
+    if (code != 0) {
+        return code;
+    }
+    code = finish(ctx,
+                  setup_folders(config, ctx->root, ctx->args->with_operator, &ctx->out, &ctx->err));
+    warn_of_loopback(config);
+    return code;
+}
+
 static int run_with_config(struct setup_ctx *ctx, struct config *config, const char *word)
 {
+    if (is_for_hosts(word)) {
+        return set_up_hosts(ctx, config, word);
+    }
     if (text_equal(word, "gate")) {
         return print_gate(ctx->options, config);
     }
@@ -906,13 +1006,14 @@ static int run_setup(const struct options *options)
 {
     const struct setup_args *args = options->own;
     const char *word = options->operand_count > 0 ? options->operands[0] : NULL;
-    int code = check_usage(options, word);
+    int code = check_subcommand(options, word);
+    code = code == 0 ? check_work(args, word) : code;
     if (code != 0) {
         return code;
     }
     const char *size = args->tail_mirror_size;
     int64_t tail_bytes = 0;
-    if (size != NULL && !args->tail_mirrors) {
+    if (size != NULL && !args->tail_mirrors && !args->needed_tail_mirrors) {
         return usage_error("setup: --tail-mirror-size needs --tail-mirrors");
     }
     if (size != NULL && (!number_parse_bytes(size, strlen(size), &tail_bytes) ||
@@ -926,13 +1027,15 @@ static int run_setup(const struct options *options)
     struct config config = {0};
     char *patterns[OPTIONS_LIST];
     size_t pattern_count = 0;
-    struct setup_ctx ctx = {.options = options,
-                            .args = args,
-                            .config = &config,
-                            .state = {.wants_mirrors = args->mirrors || text_equal(word, "nack"),
-                                      .is_unattended = args->unattended,
-                                      .wants_tails = args->tail_mirrors,
-                                      .tail_bytes = tail_bytes}};
+    struct setup_ctx ctx = {
+        .options = options,
+        .args = args,
+        .config = &config,
+        .state = {.wants_mirrors = args->mirrors || text_equal(word, "nack"),
+                  .is_unattended = args->unattended,
+                  .wants_tails = args->tail_mirrors || args->needed_tail_mirrors,
+                  .skips_optional_tails = args->needed_tail_mirrors && !args->tail_mirrors,
+                  .tail_bytes = tail_bytes}};
     strbuf_init(&ctx.out, alloc_heap());
     code = take_patterns(&args->streams, patterns, &pattern_count);
     ctx.state.patterns = (struct config_list){patterns, pattern_count};
@@ -950,7 +1053,7 @@ static int run_setup(const struct options *options)
 
 const struct command cmd_setup = {
     .name = "setup",
-    .arguments = "[users|unit|link|mapping|gate|nack [PART]]",
+    .arguments = "[logins|folders|users|unit|link|mapping|gate|nack [PART]]",
     .summary = "create the buckets, the journal and mirrors",
     .details =
         "Shows what is missing: the KV buckets FARSHORE_LOCK and FARSHORE_STATE, the stream\n"
@@ -961,7 +1064,11 @@ const struct command cmd_setup = {
         "region.\n"
         "Creates it after --yes, or after \"yes\" is typed on a terminal. Existing streams\n"
         "change only with --repair or --erase-replaced, so it is safe to run again.\n"
-        "The subcommands only print files:\n"
+        "Two subcommands write into farshore.d, beside farshore.yaml:\n"
+        "  logins   farshore's own users; with --yes, create them with nsc, test them, put them\n"
+        "           into the configuration, and write the folders\n"
+        "  folders  a folder with install.sh for each region's servers, and one for the observer\n"
+        "The others only print files:\n"
         "  users    least-privilege users, as nsc commands or as server configuration\n"
         "  unit     a systemd unit: the observer's (observe, the default), the wallboard's "
         "(wall),\n"

@@ -77,7 +77,8 @@ struct config_region {
     const char *domain;     /* its JetStream domain, where leaf nodes join the regions; NULL none */
     const char *aws_region; /* or "none"; NULL not given */
     struct config_nats nats;
-    struct config_list probes; /* struct config_probe */
+    struct config_list probes;       /* struct config_probe */
+    struct config_list service_urls; /* const char *: for the gates and the observer */
 };
 
 struct config_control {

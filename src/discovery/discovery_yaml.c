@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "config/config.h"
+#include "config/config_edit.h"
 #include "discovery.h"
 #include "farshore/base/text.h"
 
@@ -67,11 +68,11 @@ static void put_login(struct strbuf *out, const char *indent, const char *prefix
     put_secret(out, "nkey", &source->nkey);
     put_secret(out, "creds", &source->creds);
     if (login->use == DISCOVERY_SYSTEM) {
-        strbuf_put(out, "}  # the system account\n");
+        strbuf_put(out, "}  " CONFIG_NOTE_SYSTEM "\n");
     } else if (login->account.key[0] == '\0') {
         strbuf_put(out, "}  # its account is unknown\n");
     } else {
-        strbuf_put(out, "}  # account ");
+        strbuf_put(out, "}  " CONFIG_NOTE_ACCOUNT);
         discovery_put_quoted(out, login->account.name);
         strbuf_put(out, "\n");
     }
@@ -122,8 +123,7 @@ static void put_logins(const struct discovery *found, size_t jetstream, const ch
                       indent, indent, indent);
         return;
     }
-    strbuf_printf(out, "%sobserve:  # farshore's buckets are in the first account: keep it first\n",
-                  indent);
+    strbuf_printf(out, "%sobserve:  " CONFIG_NOTE_FIRST "\n", indent);
     put_app_logins(found, jetstream, indent, "  - ", out);
     strbuf_printf(out, "%soperator:\n", indent);
     if (system != NULL) {
@@ -250,7 +250,8 @@ static void put_failover(const struct discovery *found, struct strbuf *out)
               "origin's name.\n"
             : "\n# With keep_names, streams get their own names back in the standby, so that\n"
               "# consumers, KV buckets and object stores work unchanged. A failover deletes the\n"
-              "# dead origins for that: run `farshore setup --tail-mirrors` first.\n");
+              "# dead origins for that: install the gates, or run `farshore setup "
+              "--tail-mirrors`.\n");
     if (found->old_version[0] == '\0') {
         strbuf_put(out, "failover:\n  keep_names: true\n");
         return;

@@ -55,7 +55,10 @@ bool setup_is_queue(const struct ready_stream *stream)
 
 bool setup_is_gated(const struct setup_facts *facts, const struct ready_stream *origin)
 {
-    return !text_equal(origin->storage, "memory") &&
+    /* The files of such a counter have only its last increments. */
+    const struct stream_config config = stream_config_of_text(origin->config);
+    bool drops_increments = config.allow_msg_counter && config.max_msgs_per_subject > 0;
+    return !text_equal(origin->storage, "memory") && !drops_increments &&
            ((facts->primary_has_gates && text_equal(origin->region, facts->primary)) ||
             (facts->standby_has_gates && text_equal(origin->region, facts->standby)));
 }

@@ -10,19 +10,17 @@
 #include "setup_gate.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "config/config.h"
 #include "config/version.h"
-#include "connect/login.h"
 #include "connect/operator.h"
-#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/replaced.h"
 #include "farshore/core/self_fence.h"
+#include "setup_login_files.h"
 #include "setup_permissions.h"
 
 #define FOLDER "/etc/farshore-gate"
@@ -37,144 +35,22 @@ static bool is_fenced_on_return(const struct config *config)
 
 /* ---- the configuration ---- */
 
-/* A file that the configuration names. */
-struct login_file {
-    const char *key, *name, *content;
-    size_t path_at, text_at; /* in struct nats_login; the same if there is only one */
-    bool is_tls;             /* else its name follows that of a login */
-};
-
-#define AT(member) offsetof(struct nats_login, member)
-
-static const struct login_file files[] = {
-    {"creds_file", ".creds", "the creds", AT(creds_file), AT(creds), false},
-    {"nkey_file", ".nk", "the nkey seed", AT(nkey_file), AT(nkey), false},
-    {"user_file", ".user", "the user name", AT(user), AT(user), false},
-    {"password_file", ".password", "the password", AT(password), AT(password), false},
-    {"token_file", ".token", "the token", AT(token), AT(token), false},
-    {"ca", "ca.pem", "the CA certificates", AT(ca_file), AT(ca_file), true},
-    {"cert", "cert.pem", "the client certificate", AT(cert_file), AT(cert_file), true},
-    {"key", "key.pem", "the certificate's key", AT(key_file), AT(key_file), true},
-};
-
-static const char *member_of(const struct login *login, size_t offset)
-{
-    const char *text = NULL;
-    memcpy(&text, (const char *)&login->login + offset, sizeof(text));
-    return text;
-}
-
-/* A path or a secret, only to be compared; NULL if the login needs no such file. */
-static const char *source_of(const struct login *login, const struct login_file *file)
-{
-    const char *path = member_of(login, file->path_at);
-    return login->url_count == 0 ? NULL : path != NULL ? path : member_of(login, file->text_at);
-}
-
-/* The first region whose file has the same source. With `source` NULL: that has such a file at all. */
-static size_t first_with(const struct login *logins, const struct login_file *file,
-                         const char *source)
-{
-    size_t at = 0;
-    while (source_of(&logins[at], file) == NULL ||
-           (source != NULL && strcmp(source_of(&logins[at], file), source) != 0)) {
-        at++;
-    }
-    return at;
-}
-
-/* Regions share a file where they can. One that differs from the first has its region's name. */
-static void put_file_name(const struct login *logins, size_t region, const struct login_file *file,
-                          const char *login, struct strbuf *out)
-{
-    size_t owner = first_with(logins, file, source_of(&logins[region], file));
-    if (owner != first_with(logins, file, NULL)) {
-        STRBUF_PUT(out, logins[owner].region->name, ".");
-    }
-    STRBUF_PUT(out, file->is_tls ? "" : login, file->name);
-}
-
-static void put_file_list(const struct login *logins, size_t count, const char *login,
-                          struct strbuf *out)
-{
-    for (size_t region = 0; region < count; region++) {
-        for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
-            const char *source = source_of(&logins[region], &files[i]);
-            if (source == NULL || first_with(logins, &files[i], source) != region) {
-                continue;
-            }
-            const char *path = member_of(&logins[region], files[i].path_at);
-            strbuf_put(out, "#   ");
-            put_file_name(logins, region, &files[i], login, out);
-            STRBUF_PUT(out, ": ", files[i].content);
-            if (text_equal(login, "view") && files[i].path_at == AT(creds_file)) {
-                strbuf_put(out, ", a copy of farshore-gate.creds");
-            } else if (files[i].is_tls && path != NULL && text_is_clean(path, strlen(path))) {
-                STRBUF_PUT(out, ", here in ", path);
-            }
-            strbuf_put(out, "\n");
-        }
-    }
-}
-
-/* The files of a login, or with NULL those of TLS. Returns whether there are any. */
-static bool put_files(const struct login *logins, size_t region, const char *login,
-                      struct strbuf *out)
-{
-    bool is_tls = login == NULL;
-    bool has_any = false;
-    for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
-        if (files[i].is_tls == is_tls && source_of(&logins[region], &files[i]) != NULL) {
-            STRBUF_PUT(out, has_any ? ", " : "", files[i].key, ": \"");
-            put_file_name(logins, region, &files[i], login, out);
-            strbuf_put(out, "\"");
-            has_any = true;
-        }
-    }
-    return has_any;
-}
-
-/* A context's URL may have a login before its host. */
-static void put_url(const char *url, struct strbuf *out)
-{
-    const char *scheme_end = strstr(url, "://");
-    const char *login_end = strrchr(url, '@');
-    struct strbuf bare;
-    strbuf_init(&bare, out->alloc);
-    if (login_end != NULL && scheme_end != NULL && scheme_end < login_end) {
-        strbuf_put_bytes(&bare, url, (size_t)(scheme_end - url) + strlen("://"));
-    }
-    strbuf_put(&bare, login_end != NULL ? login_end + 1 : url);
-    strbuf_put_json(out, bare.text);
-    out->has_failed = out->has_failed || bare.has_failed;
-    strbuf_destroy(&bare);
-}
-
-static void put_login(const struct login *logins, size_t region, const char *name,
-                      struct strbuf *out)
-{
-    strbuf_put(out, "{");
-    bool has_files = put_files(logins, region, name, out);
-    strbuf_put(out, has_files ? "}\n" : "anonymous: true}\n");
-}
-
 /* A login for each of the operator's accounts, of the same kind as the view login. */
 static void put_account_logins(const struct login *logins, size_t region, struct strbuf *out)
 {
     size_t count = logins[region].region->nats.operator_login.app.count;
-    strbuf_put(out, "      operator:\n        app:\n");
+    strbuf_put(out, "      operator:\n        app:");
     for (size_t i = 0; i == 0 || i < count; i++) {
         char name[32];
         (void)snprintf(name, sizeof(name), "account%zu", i + 1);
-        strbuf_put(out, "          - ");
-        put_login(logins, region, name, out);
+        strbuf_put(out, "\n          - ");
+        login_files_put_login(logins, region, name, out);
     }
 }
 
 static void put_region(const struct login *logins, size_t at, struct strbuf *out)
 {
     const struct login *login = &logins[at];
-    const struct nats_login *nats = &login->login;
     STRBUF_PUT(out, "  - name: \"", login->region->name,
                "\"\n    role: ", name_of(&names_region_role, login->region->role), "\n");
     if (login->url_count == 0) {
@@ -185,24 +61,17 @@ static void put_region(const struct login *logins, size_t at, struct strbuf *out
         strbuf_put_json(out, login->region->domain);
         strbuf_put(out, "\n");
     }
-    strbuf_put(out, "    nats:\n      urls: [");
-    for (size_t i = 0; i < login->url_count; i++) {
-        strbuf_put(out, i > 0 ? ", " : "");
-        put_url(login->urls[i], out);
-    }
-    strbuf_put(out, "]\n");
+    strbuf_put(out, "    nats:\n      ");
+    login_files_put_urls(login, out);
+    strbuf_put(out, "\n");
     if (login->region->domain != NULL) {
         put_account_logins(logins, at, out);
     } else {
         strbuf_put(out, "      view: ");
-        put_login(logins, at, "view", out);
+        login_files_put_login(logins, at, "view", out);
     }
-    if (nats->use_tls || nats->tls_first || nats->ca_file != NULL || nats->cert_file != NULL) {
-        strbuf_put(out, "      tls: {");
-        bool has_files = put_files(logins, at, NULL, out);
-        STRBUF_PUT(out, nats->tls_first && has_files ? ", " : "",
-                   nats->tls_first ? "handshake_first: true" : "", "}\n");
-    }
+    login_files_put_tls(logins, at, "\n      ", out);
+    strbuf_put(out, "\n");
     if (login->inbox_prefix != NULL) {
         strbuf_put(out, "      # The context's inbox prefix is not carried over: allow _INBOX.>\n");
     }
@@ -288,7 +157,7 @@ static void put_head(const struct config *config, const struct login *logins, st
                "# The URLs must work from the servers' hosts.\n",
                is_fencing ? account_logins : system_login,
                "# Put these files beside it, readable only by the server's user:\n");
-    put_file_list(logins, config->regions.count, is_fencing ? "accountN" : "view", out);
+    login_files_put_list(logins, config->regions.count, is_fencing ? "accountN" : "view", out);
     strbuf_put(out, "version: 1\n");
     if (is_fencing) {
         return;
@@ -299,37 +168,21 @@ static void put_head(const struct config *config, const struct login *logins, st
     put_gate_section(config, out, warning);
 }
 
-static enum fs_status put_config(const struct config *config, struct strbuf *out, struct err *err)
+static enum fs_status put_config(const struct setup_gate *gate, struct strbuf *out, struct err *err)
 {
-    const struct config_region *regions = config->regions.rows;
-    size_t count = config->regions.count;
-    struct login *logins = calloc(count, sizeof(*logins));
+    size_t count = gate->config->regions.count;
+    struct login *logins = login_files_open(gate->config, gate->login, err);
     if (logins == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return ST_INVALID;
     }
-    enum fs_status status = ST_OK;
-    for (size_t i = 0; status == ST_OK && i < count; i++) {
-        logins[i] = (struct login){.region = &regions[i], .cancel_fd = -1};
-        if (config_region_has_urls(&regions[i]) &&
-            (regions[i].domain != NULL || !is_fenced_on_return(config))) {
-            login_resolve(&logins[i], config->path);
-        }
-        if (logins[i].status != ST_OK) {
-            status = err_set(err, logins[i].status, "cannot read the view login of %s: %s",
-                             regions[i].name, logins[i].err.text);
-        }
-    }
-    if (status == ST_OK) {
-        put_head(config, logins, out, err);
-        strbuf_put(out, "regions:\n");
-        for (size_t i = 0; i < count; i++) {
-            put_region(logins, i, out);
-        }
-    }
+    enum fs_status status =
+        gate->folder != NULL ? login_files_write(logins, count, "view", gate->folder, err) : ST_OK;
+    put_head(gate->config, logins, out, err);
+    strbuf_put(out, "regions:\n");
     for (size_t i = 0; i < count; i++) {
-        login_forget(&logins[i]);
+        put_region(logins, i, out);
     }
-    free(logins);
+    login_files_close(logins, count);
     return status;
 }
 
@@ -608,9 +461,8 @@ enum fs_status setup_gate_put(const struct setup_gate *gate, struct strbuf *out,
         return err_set(err, ST_UNSUPPORTED,
                        "a gate needs the system account's services, and no_system_account is set");
     }
-    enum fs_status status = begin_part(gate, SETUP_GATE_CONFIG, "config", "", out)
-                                ? put_config(gate->config, out, err)
-                                : ST_OK;
+    enum fs_status status =
+        begin_part(gate, SETUP_GATE_CONFIG, "config", "", out) ? put_config(gate, out, err) : ST_OK;
     for (size_t i = 0; status == ST_OK && i < gate->config->regions.count; i++) {
         const char *name = regions[i].name;
         if (gate->region != NULL ? !text_equal(name, gate->region)

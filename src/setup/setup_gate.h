@@ -21,8 +21,10 @@ enum setup_gate_part {
 struct setup_gate {
     const struct config *config;
     enum setup_gate_part part;
-    const char *region;          /* NULL: the primary and every standby */
-    const char *store, *program; /* paths on a server's host, for systemd */
+    const char *region;               /* NULL: the primary and every standby */
+    const char *store, *program;      /* paths on a server's host, for systemd */
+    const struct config_login *login; /* the gates'; NULL: one of the same kind as `view` */
+    const char *folder; /* gets the files that the configuration names; NULL: none are written */
 };
 
 /* Returns ST_INVALID if the region or the store is wrong, or the part needs a region. */

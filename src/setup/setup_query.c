@@ -19,6 +19,7 @@
 #include "farshore/core/jsz.h"
 #include "farshore/core/small_json.h"
 #include "farshore/core/watcher_report.h"
+#include "farshore/feeds/survey.h"
 
 #define JSZ_BODY "{\"accounts\":true,\"streams\":true,\"limit\":20000}"
 #define JSZ_FIRST_NS NS_PER_S
@@ -298,4 +299,42 @@ enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct er
     return facts->is_out_of_memory || facts->inventory.has_failed
                ? err_set(err, ST_NO_MEMORY, "out of memory")
                : status;
+}
+
+enum fs_status setup_query_new_account(struct api *api, struct setup_facts *facts, const char *name,
+                                       struct err *err)
+{
+    struct setup_account *account = NULL;
+    for (size_t i = 0; i < facts->account_count; i++) {
+        if (text_equal(facts->accounts[i].name, name) || text_equal(facts->accounts[i].key, name)) {
+            account = &facts->accounts[i];
+        }
+    }
+    if (account == NULL) {
+        return err_set(err, ST_REFUSED,
+                       "no server reports a stream in an account %s: check the name, or create "
+                       "the account's first stream",
+                       name);
+    }
+    if (account->has_login) {
+        return ST_OK;
+    }
+    struct api_reply reply = {0};
+    const struct api_request request = {.region = facts->region,
+                                        .is_system = true,
+                                        .subject = SYS_PING_JSZ,
+                                        .body = JSON_BODY(JSON_TEXT("account", account->key),
+                                                          JSON_BOOL("streams", true),
+                                                          JSON_BOOL("config", true)),
+                                        .wait_ns = JSZ_SECOND_NS,
+                                        .is_gathered = true};
+    enum fs_status status = api_read(api, &request, &reply, err);
+    for (size_t at = 0, length; status == ST_OK && at < reply.body.length; at += length + 1) {
+        length = strcspn(reply.body.text + at, "\n");
+        (void)survey_decode_jsz(reply.body.text + at, length, NULL, &facts->inventory);
+    }
+    api_reply_end(&reply);
+    account->has_login = true;
+    setup_facts_settle(facts);
+    return status;
 }

@@ -228,7 +228,10 @@ static void report_tails(const struct setup_state *state, struct strbuf *out)
                       "ok", optional, optional == 1 ? "stream" : "streams");
     }
     if (state->wants_tails && tails->existing + tails->count == 0) {
-        strbuf_printf(out, LINE "no tail mirror is needed: no origin has a mirror\n", "ok");
+        strbuf_printf(out, LINE "no tail mirror is needed: %s\n", "ok",
+                      state->skips_optional_tails
+                          ? "no mirrored stream lacks the protection of a gate"
+                          : "no origin has a mirror");
     }
     for (size_t i = 0; state->wants_tails && i < tails->count; i++) {
         report_tail(&tails->rows[i], out);
@@ -284,9 +287,13 @@ static void report_accounts(const struct setup_state *state, struct strbuf *out)
                           account->list_error);
         } else if (account->has_streams && !account->has_login) {
             strbuf_printf(out,
-                          LINE "account %s has streams but no working login; add one to "
-                               "nats.operator.app and nats.observe\n",
-                          "warning", account->name);
+                          LINE
+                          "account %s has streams but no working login; add one to "
+                          "nats.operator.app and nats.observe with: farshore setup %s --account ",
+                          "warning", account->name,
+                          state->facts.region != NULL ? "users --region REGION" : "logins");
+            strbuf_put_shell(out, account->name);
+            strbuf_put(out, "\n");
         }
     }
     if (facts->login_error[0] != '\0') {
@@ -463,7 +470,9 @@ static void put_creation(const struct setup_state *state, const char *config, st
     struct strbuf words;
     strbuf_init(&words, out->alloc);
     STRBUF_PUT(&words, "setup --yes", state->wants_mirrors ? " --mirrors" : "",
-               state->wants_tails ? " --tail-mirrors" : "");
+               state->skips_optional_tails ? " --needed-tail-mirrors"
+               : state->wants_tails        ? " --tail-mirrors"
+                                           : "");
     if (state->tail_bytes > 0) {
         bool is_mib = state->tail_bytes % MIB == 0;
         strbuf_printf(&words, " --tail-mirror-size %" PRId64 "%s",
@@ -485,6 +494,10 @@ void setup_report_next(const struct setup_state *state, const char *config, stru
         put_creation(state, config, out);
     } else {
         strbuf_put(out, "\nNext:\n");
+        if (state->erases_origins && !state->facts.has_no_system_account &&
+            !(state->facts.primary_has_gates && state->facts.standby_has_gates)) {
+            put_command(out, config, "setup folders", "the gates and watchers, for each server");
+        }
         put_command(out, config, "observe", "keep it running outside the primary");
         put_command(out, config, "check", "would a failover work now?");
     }

@@ -35,6 +35,7 @@ struct setup_state {
     struct setup_mirrors reservations; /* across domains */
     bool wants_mirrors;                /* --mirrors */
     bool wants_tails;                  /* --tail-mirrors */
+    bool skips_optional_tails;         /* those that gates and watchers make unnecessary */
     bool is_unattended;                /* the budget applies, and a failover's space is spared */
     int64_t share;                     /* copies.auto_mirror_share */
     struct config_list may_take_jobs;  /* copies.auto_mirror_may_take_jobs */

@@ -2,7 +2,7 @@
  * setup_users.c - print the least-privilege users as nsc commands or as server configuration.
  *
  * Rules: names and subjects come from the servers, so each is quoted for where it is written. Names of
- *        users, files and variables are built from letters and digits alone. No secret is printed.
+ *        users, files and variables are built from letters and digits alone. Only a visitor supplies secrets.
  * See:   setup_permissions.c has the subjects, and setup_shares.c what joins the accounts; docs/reference/security.md
  */
 #include <ctype.h>
@@ -24,6 +24,8 @@ struct advice_ctx {
     const struct setup_account *home; /* for the lock and the state; NULL: it is unknown */
     struct share_names names;
     bool is_nsc;
+    setup_user_visitor *visit; /* may be NULL */
+    void *context;
     struct strbuf *out;
 };
 
@@ -176,7 +178,8 @@ static void put_nsc_user(struct strbuf *out, const char *account, const char *us
     setup_put_nsc_subjects(out, "--allow-sub", subscribe);
     strbuf_put(out, "\nnsc generate creds --account ");
     strbuf_put_shell(out, account);
-    strbuf_printf(out, " --name %s >%s.creds\n\n", user, user);
+    /* A failure must not empty the creds that are in use. */
+    strbuf_printf(out, " --name %s >farshore.new\nmv farshore.new %s.creds\n\n", user, user);
 }
 
 /* ---- server configuration ---- */
@@ -199,12 +202,18 @@ void setup_put_conf_subjects(struct strbuf *out, const char *key, const char *li
     strbuf_put(out, "        ] }\n");
 }
 
-static void put_conf_user(struct strbuf *out, const char *user, const char *publish,
-                          const char *subscribe)
+static void put_conf_user(struct strbuf *out, const char *user, const char *password,
+                          const char *publish, const char *subscribe)
 {
     char variable[VARIABLE_BYTES];
     password_variable(user, variable);
-    strbuf_printf(out, "      { user: \"%s\", password: $%s, permissions: {\n", user, variable);
+    STRBUF_PUT(out, "      { user: \"", user, "\", password: ");
+    if (password != NULL) {
+        setup_put_conf_text(out, password, strlen(password));
+    } else {
+        STRBUF_PUT(out, "$", variable);
+    }
+    strbuf_put(out, ", permissions: {\n");
     setup_put_conf_subjects(out, "publish", publish);
     setup_put_conf_subjects(out, "subscribe", subscribe);
     strbuf_put(out, "      } }\n");
@@ -227,12 +236,15 @@ static void put_conf_key(struct strbuf *out, const char *name)
 static void put_user(const struct advice_ctx *ctx, enum setup_role role, const char *account_name,
                      const struct setup_account *account)
 {
-    char user[USER_BYTES];
+    char user[USER_BYTES], variable[VARIABLE_BYTES];
     struct strbuf publish, subscribe;
     bool is_home = account != NULL && account == ctx->home;
     strbuf_init(&publish, ctx->out->alloc);
     strbuf_init(&subscribe, ctx->out->alloc);
     user_name(ctx, role, account, user);
+    password_variable(user, variable);
+    const char *password =
+        ctx->visit != NULL ? ctx->visit(ctx->context, role, user, variable) : NULL;
     setup_publish_subjects(role, is_home, strategy_choose(ctx->facts->region != NULL, true),
                            &publish);
     setup_stream_subjects(role, account, &publish);
@@ -246,7 +258,7 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role, const c
     if (ctx->is_nsc) {
         put_nsc_user(ctx->out, account_name, user, publish.text, subscribe.text);
     } else {
-        put_conf_user(ctx->out, user, publish.text, subscribe.text);
+        put_conf_user(ctx->out, user, password, publish.text, subscribe.text);
     }
     ctx->out->has_failed = ctx->out->has_failed || publish.has_failed || subscribe.has_failed;
     strbuf_destroy(&subscribe);
@@ -347,7 +359,9 @@ static void put_conf(const struct advice_ctx *ctx)
     STRBUF_PUT(
         out,
         "# Least-privilege NATS users for farshore. Merge these entries into the accounts\n"
-        "# of every server, set the password variables in its environment, and restart it.\n",
+        "# of every server, ",
+        ctx->visit != NULL ? "" : "set the password variables in its environment, ",
+        "and restart it.\n",
         ctx->facts->has_no_system_account
             ? ""
             : "# If the system account has a user farshore-view or farshore-gate, remove it.\n",
@@ -405,10 +419,10 @@ static void put_denials(const struct advice_ctx *ctx)
 static void put_home_advice(const struct advice_ctx *ctx)
 {
     if (strcmp(ctx->home->name, SHARE_HOME_NAME) == 0) {
-        strbuf_put(
-            ctx->out,
-            "# The account " SHARE_HOME_NAME " is for farshore's lock, state and journal. Give no\n"
-            "# application a user there, and use the logins below for `farshore setup`.\n\n");
+        strbuf_put(ctx->out,
+                   "# The account " SHARE_HOME_NAME
+                   " is for farshore's lock, state and journal. Give no\n"
+                   "# application a user there, and use these users for `farshore setup`.\n\n");
         return;
     }
     STRBUF_PUT(
@@ -459,18 +473,32 @@ static struct share_names name_accounts(const struct setup_facts *facts,
     return names;
 }
 
-void setup_advise_users(const struct setup_facts *facts, struct strbuf *out)
+static struct advice_ctx begin_advice(const struct setup_facts *facts, struct strbuf *out)
 {
     const struct setup_account *home = choose_home(facts);
-    const struct advice_ctx ctx = {.facts = facts,
-                                   .home = home,
-                                   .names = name_accounts(facts, home),
-                                   .is_nsc = setup_is_operator_mode(facts),
-                                   .out = out};
+    return (struct advice_ctx){.facts = facts,
+                               .home = home,
+                               .names = name_accounts(facts, home),
+                               .is_nsc = setup_is_operator_mode(facts),
+                               .out = out};
+}
+
+void setup_put_users(const struct setup_facts *facts, setup_user_visitor *visit, void *context,
+                     struct strbuf *out)
+{
+    struct advice_ctx ctx = begin_advice(facts, out);
+    ctx.visit = visit;
+    ctx.context = context;
     (ctx.is_nsc ? put_script : put_conf)(&ctx);
-    if (home != NULL) {
+    if (ctx.home != NULL) {
         put_home_advice(&ctx);
     }
+}
+
+void setup_advise_users(const struct setup_facts *facts, struct strbuf *out)
+{
+    const struct advice_ctx ctx = begin_advice(facts, out);
+    setup_put_users(facts, NULL, NULL, out);
     if (facts->region != NULL) {
         strbuf_printf(
             out,
@@ -491,7 +519,7 @@ void setup_advise_users(const struct setup_facts *facts, struct strbuf *out)
         strbuf_put(out, "# Each password goes into its file, beside that configuration.\n");
     }
     strbuf_put(out, "# nats:\n");
-    put_login(&ctx, "  view:", SETUP_VIEW, facts->has_no_system_account ? home : NULL);
+    put_login(&ctx, "  view:", SETUP_VIEW, facts->has_no_system_account ? ctx.home : NULL);
     strbuf_put(out, "#   observe:\n");
     put_logins(&ctx, "    -", SETUP_OBSERVE);
     strbuf_put(out, "#   operator:\n");

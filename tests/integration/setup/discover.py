@@ -82,7 +82,7 @@ def healthy(nats, all_three):
     expect("each region has its own URLs", urls(text) == {name: sorted(nats.urls(name)) for name in ROLES}, text)
     expect("each account has a login", listed(text) == ["billing-east", "orders-east"], text)
     expect("no secret is copied", "SEED" not in text and ".creds" not in text, text)
-    expect("the next command is named", "Next: farshore --config " in said and said.endswith(" setup users\n"), said)
+    expect("the next command is named", "Next: farshore --config " in said and said.endswith(" setup logins\n"), said)
     written = ["--config", os.path.join(nats.dir, "written.yaml")]
     expect("the file passes config check", run(nats, *written, "config", "check")[0] == 0)
     check_verdicts(nats, "the file works unedited", dict.fromkeys(ROLES, "OK"), *written)

@@ -259,6 +259,40 @@ def server_configuration():
         check_reply_subjects(site)
 
 
+def written_passwords():
+    """`setup logins` changes the configuration only once the servers have its users."""
+    with Site() as site:
+        site.add_stream("app", "east", "ORDERS", subjects=["orders.>"])
+        done = site.farshore("setup", "logins", "--yes")
+        expect("regions with their own logins are refused", done.returncode == 2 and "its own logins" in done.stderr, done)
+        settings = json.loads(read(site.config))
+        for region in settings["regions"]:
+            settings["nats"], region["nats"] = region["nats"], {"urls": region["nats"].pop("urls")}
+        settings["regions"][0]["service_urls"] = ["nats://east.invalid:4222"]
+        before, root = "# Our own comment.\n" + json.dumps(settings, indent=2), os.path.splitext(site.config)[0] + ".d"
+        os.remove(site.config)
+        os.symlink(write_private(f"{site.dir}/linked.yaml", before), site.config)
+
+        done = site.farshore("setup", "logins", "--yes")
+        expect("users that the servers lack leave the file unchanged", done.returncode == 2 and "Merge users.conf" in done.stderr and
+               read(site.config) == before and not glob.glob(f"{site.dir}/linked.yaml.*"), done)
+        expect("the engineer's logins reach no folder", site.farshore("setup", "folders").returncode == 2)
+        site.printed = dict.fromkeys(site.regions, read(root + "/logins/users.conf"))
+        site.install()
+        done = site.farshore("setup", "logins", "--yes")
+        check("then the logins are written", done.returncode == 0 and "farshore-view.password" in read(site.config), done)
+        expect("the link, the comment and the old file stay", os.path.islink(site.config) and
+               read(site.config).startswith("# Our own comment.") and read(root + "/before-logins.yaml") == before)
+        expect("only a loopback URL has a warning", "west has a loopback" in done.stderr and "east has" not in done.stderr, done)
+        for path in (root + "/gate-west/etc/gate.yaml", root + "/observer/etc/farshore.yaml"):
+            expect(f"{path} is complete, and has the service's URL", site.urls("east")[0] not in read(path) and
+                   "east.invalid" in read(path) and site.farshore("config", "check", config=path).returncode == 0, read(path))
+        done = site.farshore("setup", "logins", "--account", "NONE", "--yes")
+        expect("an unknown account is refused", done.returncode == 2 and "account NONE" in done.stderr, done)
+        done = site.farshore("setup", "--yes", "--mirrors", "--needed-tail-mirrors")
+        expect("without watchers, a tail mirror is needed", done.returncode == 0 and "FARSHORE_TAIL_ORDERS" in site.names("app"), done)
+
+
 def check_import(site):
     """The folder's last message gets a subject of another stream."""
     site.add_stream("app", "west", "FLAGS", subjects=["orders-flags"])
@@ -338,6 +372,6 @@ def domains():
         site.expect_no_violation()
 
 
-for part in parts.select([server_configuration, operator_mode, domains]):
+for part in parts.select([server_configuration, written_passwords, operator_mode, domains]):
     part()
 finish()
