@@ -632,6 +632,8 @@ static int set_up(struct setup_ctx *ctx)
     }
     if (status == ST_OK && !ctx->args->repair) {
         setup_report_differences(&state->facts, &ctx->config->copies.archives, &ctx->out);
+        setup_name_root(ctx->config, ctx->root);
+        state->folders = dir_has(ctx->root, "observer/install.sh") ? ctx->root : NULL;
         setup_report_next(state, ctx->options->config, &ctx->out);
     }
     if (!flush_text(&ctx->out)) {

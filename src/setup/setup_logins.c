@@ -50,6 +50,13 @@ static bool has_own_logins(const struct config_nats *own, const struct config_na
            own->operator_login.app.rows != shared->operator_login.app.rows;
 }
 
+void setup_name_root(const struct config *config, char root[FILE_PATH_BYTES])
+{
+    const char *ending = strrchr(path_name(config->path), '.');
+    int length = ending != NULL ? (int)(ending - config->path) : (int)strlen(config->path);
+    (void)snprintf(root, FILE_PATH_BYTES, "%.*s.d", length, config->path);
+}
+
 enum fs_status setup_make_root(const struct config *config, char root[FILE_PATH_BYTES],
                                struct err *err)
 {
@@ -62,9 +69,7 @@ enum fs_status setup_make_root(const struct config *config, char root[FILE_PATH_
                            regions[i].name);
         }
     }
-    const char *ending = strrchr(path_name(config->path), '.');
-    int length = ending != NULL ? (int)(ending - config->path) : (int)strlen(config->path);
-    (void)snprintf(root, FILE_PATH_BYTES, "%.*s.d", length, config->path);
+    setup_name_root(config, root);
     return dir_make_private(root, err);
 }
 
@@ -241,7 +246,7 @@ static void prove(const struct logins_ctx *ctx, const struct config_region *regi
     }
 }
 
-static enum fs_status prove_draft(const struct logins_ctx *ctx, const char *path)
+static enum fs_status prove_file(const struct logins_ctx *ctx, const char *path)
 {
     char gate_path[FILE_PATH_BYTES];
     struct config_login gate;
@@ -333,7 +338,7 @@ static enum fs_status replace_config(const struct logins_ctx *ctx, const struct 
                       fchown(draft.fd, before->st_uid, before->st_gid) == 0 &&
                       fchmod(draft.fd, before->st_mode & ACCESSPERMS) == 0;
     enum fs_status status =
-        is_written ? prove_draft(ctx, draft.temp_path)
+        is_written ? prove_file(ctx, draft.temp_path)
                    : err_set(ctx->err, ST_IO, "cannot change %s: %s", name, strerror(errno));
     if (status == ST_OK && (stat(path, &now) != 0 || now.st_mtim.tv_sec != before->st_mtim.tv_sec ||
                             now.st_mtim.tv_nsec != before->st_mtim.tv_nsec)) {
@@ -346,8 +351,8 @@ static enum fs_status replace_config(const struct logins_ctx *ctx, const struct 
         status = err_set(ctx->err, ST_IO, "cannot change %s: %s", name, strerror(errno));
     }
     if (status == ST_OK) {
-        STRBUF_PUT(ctx->out, "Wrote the logins into ", name, "; the old file is ", ctx->root,
-                   "/" BACKUP "\n");
+        STRBUF_PUT(ctx->out, "Wrote the logins into ", name, "; the old file is ", ctx->root, "/",
+                   BACKUP, "\n");
     }
     file_draft_discard(&draft);
     return status;
@@ -365,8 +370,9 @@ static enum fs_status apply(struct logins_ctx *ctx)
     strbuf_put(&text, old.text);
     status = status == ST_OK ? set_logins(ctx, &text) : status;
     status = status == ST_OK && ctx->is_nsc ? run_script(ctx) : status;
-    if (status == ST_OK && !text_equal(old.text, text.text)) {
-        status = replace_config(ctx, &info, &old, &text);
+    if (status == ST_OK) {
+        status = text_equal(old.text, text.text) ? prove_file(ctx, ctx->config->path)
+                                                 : replace_config(ctx, &info, &old, &text);
     }
     strbuf_destroy(&text);
     strbuf_destroy(&old);

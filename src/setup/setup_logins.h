@@ -13,6 +13,8 @@
 #include "farshore/base/file.h"
 #include "setup_facts.h"
 
+void setup_name_root(const struct config *config, char root[FILE_PATH_BYTES]);
+
 /* Create that folder. ST_REFUSED unless all regions share the logins of the top-level `nats` section. */
 enum fs_status setup_make_root(const struct config *config, char root[FILE_PATH_BYTES],
                                struct err *err);

@@ -301,6 +301,11 @@ enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct er
                : status;
 }
 
+static void take_stream(void *inventory, const struct jsz_account *account, struct json_reader *in)
+{
+    (void)survey_decode_stream(json_read_span(in), account->key, inventory);
+}
+
 enum fs_status setup_query_new_account(struct api *api, struct setup_facts *facts, const char *name,
                                        struct err *err)
 {
@@ -328,10 +333,13 @@ enum fs_status setup_query_new_account(struct api *api, struct setup_facts *fact
                                                           JSON_BOOL("config", true)),
                                         .wait_ns = JSZ_SECOND_NS,
                                         .is_gathered = true};
+    const struct jsz_visitor visitor = {.context = &facts->inventory, .on_stream = take_stream};
+    struct jsz_summary summary;
     enum fs_status status = api_read(api, &request, &reply, err);
     for (size_t at = 0, length; status == ST_OK && at < reply.body.length; at += length + 1) {
         length = strcspn(reply.body.text + at, "\n");
-        (void)survey_decode_jsz(reply.body.text + at, length, NULL, &facts->inventory);
+        (void)jsz_decode(json_get(json_span(reply.body.text + at, length), "data"), &visitor,
+                         &summary);
     }
     api_reply_end(&reply);
     account->has_login = true;

@@ -498,8 +498,17 @@ void setup_report_next(const struct setup_state *state, const char *config, stru
             !(state->facts.primary_has_gates && state->facts.standby_has_gates)) {
             put_command(out, config, "setup folders", "the gates and watchers, for each server");
         }
-        put_command(out, config, "observe", "keep it running outside the primary");
+        if (state->folders != NULL) {
+            strbuf_put(out, "  sh ");
+            strbuf_put_shell(out, state->folders);
+            strbuf_put(out, "/observer/install.sh HOST  # at first, and for a new account\n");
+        } else {
+            put_command(out, config, "observe", "keep it running outside the primary");
+        }
         put_command(out, config, "check", "would a failover work now?");
+    }
+    if (state->folders != NULL) {
+        return;
     }
     bool is_nsc = setup_is_operator_mode(&state->facts);
     if (state->far != NULL) {

@@ -43,6 +43,7 @@ struct setup_state {
     int64_t tail_bytes;                /* --tail-mirror-size; 0 not given */
     struct config_list patterns;       /* --streams; none: every stream */
     struct accept_list accept;         /* failover.accept */
+    const char *folders;               /* where `setup folders` has written; NULL: it has not */
     /* From setup_fit(). */
     unsigned own_servers;        /* the replicas of farshore's own new streams */
     int64_t own_bytes;           /* the most that each reserves; 0 not decided */

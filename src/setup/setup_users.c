@@ -357,8 +357,7 @@ static void put_conf(const struct advice_ctx *ctx)
     struct strbuf *out = ctx->out;
     const struct setup_account *account = NULL, *global = NULL;
     STRBUF_PUT(
-        out,
-        "# Least-privilege NATS users for farshore. Merge these entries into the accounts\n"
+        out, "# Least-privilege NATS users for farshore. Merge these entries into the accounts\n",
         "# of every server, ",
         ctx->visit != NULL ? "" : "set the password variables in its environment, ",
         "and restart it.\n",

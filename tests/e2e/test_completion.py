@@ -62,7 +62,7 @@ class Completion(unittest.TestCase):
             listed = re.findall(r"^ +(?:-\w, )?(--[a-z-]+)(?:[ ,]\S*)*  ", self.output(*command.split(), "--help"), flags=re.M)
             self.assertEqual(set(self.candidates(f"{command} --".strip())), {*listed, "--help"}, command)
         for line, expected in (("config ", "check init show rbac schema"), ("config check ", "<files>"), ("config show x", ""),
-                               ("setup ", "users unit link mapping gate nack"), ("drill reg", "region-loss region-retire"),
+                               ("setup ", "logins folders users unit link mapping gate nack"), ("drill reg", "region-loss region-retire"),
                                ("drill sp", "split-brain"), ("drill li", "list"),
                                ("completion ", "bash zsh fish"), ("help ve", "verify"),
                                ("help plan fail", "failover failback"), ("help status fail", ""),

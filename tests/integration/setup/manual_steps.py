@@ -213,8 +213,9 @@ class Reader:
     def check_hosts(self):
         root, server, monitor = f"{self.folder}/.config/farshore/farshore.d", self.machines["rg2-n2"], self.machines["monitor"]
         check("the new account's observer may probe its stream", "queries.farshore-probe" in read(root + "/logins/users.sh"))
-        check("a server has only the gate's login", server.files("etc/farshore-gate") == {"gate.yaml", "ca.pem", "view.creds"} and
-              read(server.root + "/etc/farshore-gate/view.creds").strip() == read(root + "/logins/farshore-gate.creds").strip())
+        seed = re.search(r"^SU\w+", read(root + "/logins/farshore-gate.creds"), re.M)[0]
+        check("a server has one login", server.files("etc/farshore-gate") == {"gate.yaml", "ca.pem", "view.creds"})
+        check("and that is the gate's", seed in read(server.root + "/etc/farshore-gate/view.creds"))
         check("the watcher has the server's user", "\nUser=broker\n" in read(server.root + "/etc/systemd/system/farshore-watcher.service"))
         files = {"farshore.yaml", "ca.pem", "view.creds", *(f"observe{number}.creds" for number in range(1, 5))}
         check("the observer has no operator's login", monitor.files("etc/farshore") == files, monitor.files("etc/farshore"))

@@ -90,7 +90,7 @@ class Site(Testbed):
                 check("the users are printed", done.returncode == 0, done.stderr)
             self.printed[region] = done.stdout
         self.install()
-        view, *others = (self.login(user) for user in re.findall(r"farshore-[\w-]+", done.stdout.partition("# nats:")[2]))
+        view, *others = (self.login(user) for user in re.findall(r"{\w+: (farshore-[\w-]+)", done.stdout.partition("# nats:")[2]))
         self.use({"view": view, "observe": others[:2], "operator": {"sys": others[2], "app": others[3:]}})
 
     def gate_words(self, name, *words, logins=None):

@@ -316,6 +316,19 @@ static void keep_names_without_the_option_is_only_a_warning(void **state)
                 "and watchers\n");
 }
 
+static void a_gate_protects_neither_memory_nor_a_counter_s_dropped_increments(void **state)
+{
+    (void)state;
+    const struct setup_facts facts = {.primary = "east", .primary_has_gates = true};
+    struct ready_stream origin = {.region = "east", .config = "{\"allow_msg_counter\":true}"};
+    assert_true(setup_is_gated(&facts, &origin));
+    origin.storage = "memory";
+    assert_false(setup_is_gated(&facts, &origin));
+    origin.storage = "file";
+    origin.config = "{\"allow_msg_counter\":true,\"max_msgs_per_subject\":1}";
+    assert_false(setup_is_gated(&facts, &origin));
+}
+
 static void gates_count_only_with_a_working_watcher_on_each_server(void **state)
 {
     (void)state;
@@ -1090,6 +1103,7 @@ int main(void)
         TEST(a_work_queue_with_unknown_consumers_is_unknown),
         TEST(one_server_before_2_10_rules_out_tail_mirrors),
         TEST(keep_names_without_the_option_is_only_a_warning),
+        TEST(a_gate_protects_neither_memory_nor_a_counter_s_dropped_increments),
         TEST(gates_count_only_with_a_working_watcher_on_each_server),
         TEST(a_tail_mirror_holds_15_minutes_within_its_origins_limits),
         TEST(tail_mirrors_share_half_of_what_a_failover_leaves),
