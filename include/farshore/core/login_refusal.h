@@ -6,11 +6,16 @@
 #ifndef FARSHORE_CORE_LOGIN_REFUSAL_H
 #define FARSHORE_CORE_LOGIN_REFUSAL_H
 
+#include <stdbool.h>
+
 /* Ends the reason of a login that the server refused only after seconds, or never answered. */
 #define LOGIN_UNANSWERED_TEXT "an auth callout service or account resolver may not be responding"
 
 /* In the reason of a connection that ends in another region: precedes its name and a comma. */
 #define CONN_ELSEWHERE_TEXT "its URL connects to cluster "
+
+/* Begins the reason of a connection that either side refused in TLS. */
+#define LOGIN_TLS_TEXT "TLS handshake failed"
 
 enum login_refusal {
     LOGIN_NOT_REFUSED, /* there is no reason, or the connection itself failed */
@@ -25,5 +30,8 @@ enum login_refusal login_refusal_of(const char *reason);
 
 /* What the operator can do about a refusal that is no fault of the credentials; else NULL. */
 const char *login_refusal_remedy(const char *reason);
+
+/* Does the reason, which may be NULL, begin with LOGIN_TLS_TEXT? */
+bool login_failed_in_tls(const char *reason);
 
 #endif

@@ -145,7 +145,7 @@ void nats_conn_stop(struct nats_conn *conn);
 /*
  * Stop, and wait at most wait_ms, plus for any running callback. Accepts NULL.
  * Returns ST_OK, or ST_TIMEOUT if the thread is in a blocking connect: it is abandoned and frees
- * itself, and its login source is still in use.
+ * itself. Its login source counts as a callback, so cancel a slow fetch first.
  */
 enum fs_status nats_conn_close(struct nats_conn *conn, int wait_ms);
 

@@ -50,7 +50,7 @@ void nats_login_clear(struct nats_login *login);
 /* Where a login comes from, so that a changed secret is picked up without a restart. Both callbacks
  * run on the connection's thread, may block, and are never nested. */
 struct nats_login_source {
-    void *context; /* outlives the connection, even an abandoned one */
+    void *context; /* in use until nats_conn_close() returns */
     /* Fill *out with the current login; its strings are borrowed until forget(). Sets err on
      * failure. */
     enum fs_status (*fetch)(void *context, struct nats_login *out, struct err *err);

@@ -5,6 +5,7 @@
  */
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
+#include "farshore/core/login_refusal.h"
 #include "farshore/core/wide.h"
 #include "source.h"
 
@@ -59,6 +60,9 @@ static void apply_conn(struct model *model, const struct event *any)
         row->life_mono_ns = model->mono_ns;
     }
     row->is_met = is_met;
+    if (login_failed_in_tls(event->reason) && !login_failed_in_tls(row->conn_reason)) {
+        CHANGE(model, SEV_WARN, "cannot connect to ", row->name, ": ", event->reason);
+    }
     model_set_text(model, &row->conn_reason, event->reason);
     if (was_up && event->state != CONN_UP) {
         bool has_reason = reason_of_lost_connection(event->reason) != NULL;

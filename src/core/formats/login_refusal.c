@@ -45,6 +45,11 @@ enum login_refusal login_refusal_of(const char *reason)
                : LOGIN_NOT_REFUSED;
 }
 
+bool login_failed_in_tls(const char *reason)
+{
+    return reason != NULL && strncmp(reason, LOGIN_TLS_TEXT, strlen(LOGIN_TLS_TEXT)) == 0;
+}
+
 const char *login_refusal_remedy(const char *reason)
 {
     switch (login_refusal_of(reason)) {

@@ -9,6 +9,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/login_refusal.h"
 #include "witness_impl.h"
 
 #define CONNECTION_LOST "connection lost"
@@ -96,20 +97,21 @@ static void put_servers(const struct model *model, struct region_row *row, uint3
             continue;
         }
         bool is_broken = row->conn != CONN_UP && row->conn_mono_ns != NEVER;
+        const char *lost = login_failed_in_tls(row->conn_reason) ? LOGIN_TLS_TEXT : CONNECTION_LOST;
         if (witness_is_login_wrong(row) && servers->says == SAYS_NOTHING) {
             put(row, "up, but ");
             put(row, row->conn_reason);
         } else if (!model_has_system_account(model)) {
             put(row, servers->of == 0                  ? "its account API has not responded yet"
                      : servers->says == SAYS_UP        ? "its account API responds"
-                     : row->is_configured && is_broken ? CONNECTION_LOST
+                     : row->is_configured && is_broken ? lost
                                                        : "its account API does not respond");
         } else if (servers->of == 0) {
             put(row, "no server has responded yet");
         } else if (witness_has_left(model, region)) {
             put(row, "all servers were shut down");
         } else if (servers->says == SAYS_SILENT && row->is_configured && is_broken) {
-            put(row, CONNECTION_LOST);
+            put(row, lost);
         } else if (row->verdict == VERDICT_UNREACHABLE) {
             put(row, "no server responds from here");
         } else {

@@ -22,6 +22,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
+#include "nats_tls.h"
 #include "nats_trust.h"
 
 static struct {
@@ -62,22 +63,36 @@ __attribute__((constructor)) static void find_libssl(void)
  * The server name (SNI) selects among a server's certificates, so it must be the name that the
  * certificate is checked for. Before 3.9 nats.c sends none, and later the URL's host, even an address.
  */
-static void send_server_name(const SSL *seen, int where, int result)
+static void send_server_name(const SSL *seen)
 {
     union {
         const SSL *seen;
         SSL *ssl; /* OpenSSL passes its own, mutable object */
     } connection = {seen};
     unsigned char address[sizeof(struct in6_addr)];
-    (void)result;
-    if (where != SSL_CB_HANDSHAKE_START || SSL_is_server(seen)) {
-        return;
-    }
     char *host = X509_VERIFY_PARAM_get0_host(SSL_get0_param(connection.ssl), 0);
     /* RFC 6066 forbids an address as the name. */
     bool is_name =
         host != NULL && strchr(host, ':') == NULL && inet_pton(AF_INET, host, address) != 1;
     (void)SSL_set_tlsext_host_name(connection.ssl, is_name ? host : NULL);
+}
+
+static _Thread_local bool was_refused;
+
+bool nats_tls_take_refusal(void)
+{
+    bool result = was_refused;
+    was_refused = false;
+    return result;
+}
+
+static void on_tls_event(const SSL *ssl, int where, int result)
+{
+    if (where == SSL_CB_HANDSHAKE_START && !SSL_is_server(ssl)) {
+        send_server_name(ssl);
+    } else if ((where & SSL_CB_ALERT) != 0 && result >> 8 == SSL3_AL_FATAL) {
+        was_refused = true;
+    }
 }
 
 /* The bundle takes 0.8 MB once it is parsed, so it is added only if the other sources do not suffice. */
@@ -108,7 +123,7 @@ static int verify_with_bundle(X509_STORE_CTX *check, void *context)
 int REPLACED(SSL_CTX_set_default_verify_paths)(SSL_CTX *ctx)
 {
     (void)SSL_CTX_set_options(ctx, SSL_OP_IGNORE_UNEXPECTED_EOF);
-    SSL_CTX_set_info_callback(ctx, send_server_name);
+    SSL_CTX_set_info_callback(ctx, on_tls_event);
     X509_STORE *store = SSL_CTX_get_cert_store(ctx);
     X509_LOOKUP *folder = X509_STORE_add_lookup(store, X509_LOOKUP_hash_dir());
     X509_LOOKUP *uri = X509_STORE_add_lookup(store, X509_LOOKUP_store());
@@ -137,7 +152,7 @@ static _Thread_local struct {
 static pthread_mutex_t *lock(const SSL *ssl)
 {
     if (NATS_VERSION_NUMBER >= 0x030b00 ||
-        SSL_CTX_get_info_callback(SSL_get_SSL_CTX(ssl)) != send_server_name) {
+        SSL_CTX_get_info_callback(SSL_get_SSL_CTX(ssl)) != on_tls_event) {
         return NULL;
     }
     pthread_mutex_t *mutex = &locks[(uintptr_t)ssl % ARRAY_COUNT(locks)];

@@ -20,8 +20,6 @@
 
 #define PING_INTERVAL_MS 2000
 #define PINGS_OUT 2
-#define RECONNECT_WAIT_MS 500
-#define RECONNECT_JITTER_MS 100
 #define WRITE_DEADLINE_MS 2000
 #define LOGIN_TEXTS 11
 
@@ -171,12 +169,6 @@ static natsStatus set_timing(natsOptions *options)
     }
     if (status == NATS_OK) {
         status = natsOptions_SetMaxReconnect(options, -1);
-    }
-    if (status == NATS_OK) {
-        status = natsOptions_SetReconnectWait(options, RECONNECT_WAIT_MS);
-    }
-    if (status == NATS_OK) {
-        status = natsOptions_SetReconnectJitter(options, RECONNECT_JITTER_MS, RECONNECT_JITTER_MS);
     }
     if (status == NATS_OK) {
         status = natsOptions_SetWriteDeadline(options, WRITE_DEADLINE_MS);

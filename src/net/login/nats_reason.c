@@ -51,7 +51,7 @@ void nats_reason_copy(char *out, size_t size, const char *text)
     text_copy(out, size, reason[0] == '\0' ? "connection lost" : reason);
     if (strstr(reason, "unable to get local issuer certificate") != NULL) {
         text_copy(out, size,
-                  "SSL handshake error: the server's certificate is not signed by a trusted CA "
+                  "the server's certificate is not signed by a trusted CA "
                   "(unable to get local issuer certificate); name its CA with tls.ca, the "
                   "context's ca or --tlsca");
     }

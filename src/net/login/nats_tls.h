@@ -13,4 +13,7 @@
 /* Turn TLS on with the login's CA, certificate and handshake order. */
 enum fs_status nats_tls_set(natsOptions *options, const struct nats_login *login, struct err *err);
 
+/* True if this thread has sent or received a fatal TLS alert since its last call. */
+bool nats_tls_take_refusal(void);
+
 #endif

@@ -6,7 +6,7 @@
  * How:   the task connects, subscribes, publishes from a queue, and tears down. It is scheduled
  *        when there is work, and runs on one thread at a time, called the owner thread here.
  *        nats.c's callbacks report through the same handler; report_mutex keeps reports in order.
- * Rules: conn_call_begin() and conn_call_end() enclose every call of the handler, and
+ * Rules: conn_call_begin() and conn_call_end() enclose every call of the handler or the source, and
  *        nats_conn_close() waits for those. Lock report_mutex before mutex. The last owner frees:
  *        nats_conn_close(), or the thread that it abandoned. Secrets are wiped first.
  * See:   src/net/login/nats_options.c; docs/develop/architecture.md "Threads"
@@ -27,6 +27,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/number.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
@@ -40,6 +41,8 @@
 
 #define RETRY_NS NS_PER_S
 #define EAGER_RETRY_MS 100
+#define REDIAL_MS 500
+#define REDIAL_JITTER_MS 100
 #define TEARDOWN_NS (2 * NS_PER_S)
 #define URL_BYTES 256
 #define LOGIN_URL_BYTES 4096 /* with its login, which may be a long token */
@@ -82,6 +85,7 @@ struct nats_conn {
     size_t url_count;
     bool is_eager, gathers_writes;
     struct nats_login login;         /* owner thread, once it runs */
+    natsOptions *options;            /* owner thread: made from the last files that were usable */
     int keys_fd;                     /* owner thread: the creds that nats.c reads; -1 none */
     struct nats_login_source source; /* supplies the next login */
     unsigned refusals;               /* owner thread: logins refused in a row */
@@ -109,6 +113,7 @@ struct nats_conn {
     bool has_unwanted; /* a subscription may have to be ended */
     bool is_scheduled; /* the task is queued, runs, or has finished for good */
     bool is_closed;    /* nats.c gave the connection up, or we closed it */
+    bool is_outdated;  /* a redial failed in TLS, so the files must be read again */
     unsigned calls;    /* handler calls in progress */
     bool is_done;
     bool is_orphan;
@@ -192,9 +197,7 @@ static void report_up(struct nats_conn *conn, natsConnection *handle)
 static void report_down(struct nats_conn *conn, const char *reason, bool is_refused)
 {
     char clean[REASON_BYTES];
-    char text[REASON_BYTES];
-    nats_reason_copy(text, sizeof(text), reason);
-    text_clean(clean, sizeof(clean), text, strlen(text));
+    text_clean(clean, sizeof(clean), reason, strlen(reason));
     report_state(conn,
                  &(struct nats_conn_report){.state = conn->was_up ? CONN_LOST : CONN_CONNECTING,
                                             .reason = clean,
@@ -246,6 +249,25 @@ static void on_closed(natsConnection *handle, void *closure)
     conn->is_closed = true;
     wake_owner(conn);
     pthread_mutex_unlock(&conn->mutex);
+}
+
+/*
+ * Returns the pause in milliseconds, on the thread that redials. nats.c would repeat a refused
+ * handshake for ever with the certificates that it has loaded, and report nothing.
+ */
+static int64_t on_redial(natsConnection *handle, int attempts, void *closure)
+{
+    (void)handle;
+    (void)attempts;
+    struct nats_conn *conn = conn_of(closure);
+    if (conn != NULL && nats_tls_take_refusal()) {
+        pthread_mutex_lock(&conn->mutex);
+        conn->is_outdated = true;
+        wake_owner(conn);
+        pthread_mutex_unlock(&conn->mutex);
+    }
+    return conn != NULL && conn->is_eager ? EAGER_RETRY_MS
+                                          : REDIAL_MS + clock_mono_ns() / 1000 % REDIAL_JITTER_MS;
 }
 
 /* Messages that a subscription has lost since the last call. Found by subject: the handle is the owner thread's. */
@@ -367,7 +389,7 @@ static enum fs_status renew_login(struct nats_conn *conn, struct err *err)
 {
     struct nats_login borrowed = {0};
     struct nats_login fresh = {0};
-    if (!conn->is_login_old || conn->source.fetch == NULL) {
+    if (!conn->is_login_old || conn->source.fetch == NULL || !conn_call_begin(conn)) {
         return ST_OK;
     }
     enum fs_status status = conn->source.fetch(conn->source.context, &borrowed, err);
@@ -375,28 +397,35 @@ static enum fs_status renew_login(struct nats_conn *conn, struct err *err)
         status = err_set(err, ST_NO_MEMORY, "no memory");
     }
     conn->source.forget(conn->source.context);
+    conn_call_end(conn);
     if (status != ST_OK) {
         nats_login_clear(&fresh);
         return status;
     }
     nats_login_clear(&conn->login);
     conn->login = fresh;
-    conn->is_login_old = false;
     return ST_OK;
 }
 
-/* The options of the next attempt, with the login that the source holds now. */
-static enum fs_status conn_create_options(struct nats_conn *conn, natsOptions **out,
-                                          struct err *err)
+/* Make the options of the next attempt from what the files hold now. A failure keeps the old ones. */
+static enum fs_status renew_options(struct nats_conn *conn, struct err *err)
 {
-    if (conn->keys_fd >= 0) {
-        close(conn->keys_fd);
-        conn->keys_fd = -1;
-    }
+    natsOptions *options = NULL;
+    int keys_fd = -1;
     enum fs_status status = renew_login(conn, err);
-    return status != ST_OK ? status
-                           : nats_options_make(out, conn->name, (const char *const *)conn->urls,
-                                               conn->url_count, &conn->login, &conn->keys_fd, err);
+    if (status == ST_OK) {
+        status = nats_options_make(&options, conn->name, (const char *const *)conn->urls,
+                                   conn->url_count, &conn->login, &keys_fd, err);
+    }
+    if (status != ST_OK) {
+        file_close(keys_fd);
+        return status;
+    }
+    natsOptions_Destroy(conn->options);
+    file_close(conn->keys_fd);
+    conn->options = options;
+    conn->keys_fd = keys_fd;
+    return ST_OK;
 }
 
 /*
@@ -476,7 +505,8 @@ static bool explain_unresolved(const struct nats_conn *conn, struct err *err)
 }
 
 /* Why an attempt failed, right after nats.c returned status. The text holds no secret. */
-static void conn_explain(const struct nats_conn *conn, natsStatus status, struct err *err)
+static void conn_explain(const struct nats_conn *conn, natsStatus status, bool is_tls,
+                         struct err *err)
 {
     bool is_silence = status == NATS_TIMEOUT || status == NATS_CONNECTION_CLOSED;
     if (is_silence && !conn->login.tls_first && has_failed_in("_processExpectedInfo") &&
@@ -491,9 +521,11 @@ static void conn_explain(const struct nats_conn *conn, natsStatus status, struct
     }
     natsStatus last = NATS_OK;
     const char *text = status == NATS_NO_SERVER ? NULL : nats_GetLastError(&last);
-    err_set(err, ST_REFUSED, "%s",
-            text != NULL && text[0] != '\0' ? text : natsStatus_GetText(status));
-    nats_reason_redact(err->text, &conn->login);
+    char reason[ERR_TEXT_BYTES];
+    nats_reason_copy(reason, sizeof(reason),
+                     text != NULL && text[0] != '\0' ? text : natsStatus_GetText(status));
+    nats_reason_redact(reason, &conn->login);
+    err_set(err, ST_REFUSED, "%s%s", is_tls ? LOGIN_TLS_TEXT ": " : "", reason);
 }
 
 /* ---- the send queue: on the owner thread ---- */
@@ -573,6 +605,9 @@ static natsStatus set_callbacks(natsOptions *options, struct conn_attempt *attem
         status = natsOptions_SetReconnectedCB(options, on_reconnected, attempt);
     }
     if (status == NATS_OK) {
+        status = natsOptions_SetCustomReconnectDelay(options, on_redial, attempt);
+    }
+    if (status == NATS_OK) {
         status = natsOptions_SetClosedCB(options, on_closed, attempt);
     }
     if (status == NATS_OK) {
@@ -646,19 +681,18 @@ static void tear_down(struct nats_conn *conn)
 /* One attempt. Returns how long to wait before the next one, 0 when connected. */
 static int64_t connect_once(struct nats_conn *conn, struct err *err)
 {
-    natsOptions *options = NULL;
-    if (conn_create_options(conn, &options, err) != ST_OK) {
-        return conn_refused(conn); /* a file that is missing or wrong */
+    struct err broken = {0}; /* a file that is missing or wrong */
+    if (renew_options(conn, &broken) != ST_OK && conn->options == NULL) {
+        *err = broken;
+        return conn_refused(conn);
     }
+    natsOptions *options = conn->options;
+    conn->is_login_old = false;
     pthread_mutex_lock(&conn->mutex);
-    conn->is_closed = false;
+    conn->is_closed = conn->is_outdated = false;
     pthread_mutex_unlock(&conn->mutex);
     conn->losses = 0;
     natsStatus status = set_callbacks(options, conn_attempt_begin(conn));
-    if (status == NATS_OK && conn->is_eager) {
-        (void)natsOptions_SetReconnectWait(options, EAGER_RETRY_MS);
-        (void)natsOptions_SetReconnectJitter(options, 0, 0);
-    }
     if (status == NATS_OK && conn->gathers_writes) {
         (void)natsOptions_SetSendAsap(options, false);
     }
@@ -666,7 +700,7 @@ static int64_t connect_once(struct nats_conn *conn, struct err *err)
     if (status == NATS_OK) {
         status = conn_dial(conn, options, &took_ns);
     }
-    natsOptions_Destroy(options);
+    bool is_tls = nats_tls_take_refusal() || status == NATS_SSL_ERROR;
     if (status == NATS_OK) {
         status = subscribe(conn);
         if (status == NATS_OK) {
@@ -683,8 +717,16 @@ static int64_t connect_once(struct nats_conn *conn, struct err *err)
         tear_down(conn);
         return is_refused ? 2 * RETRY_NS : RETRY_NS; /* a longer wait is reported as a refusal */
     }
-    conn_explain(conn, status, err);
+    conn_explain(conn, status, is_tls, err);
     tear_down(conn);
+    if (broken.status != ST_OK && (is_tls || conn_is_login_refused(status))) {
+        size_t length = strlen(err->text);
+        (void)snprintf(err->text + length, sizeof(err->text) - length, "; %.200s", broken.text);
+    }
+    if (is_tls && conn->was_up) {
+        return 2 *
+               RETRY_NS; /* certificates are being replaced, and a watcher's lease may be running */
+    }
     return conn_is_login_refused(status) ? conn_refused(conn)
            : conn->is_eager              ? EAGER_RETRY_MS * NS_PER_MS
                                          : RETRY_NS;
@@ -731,7 +773,8 @@ static bool drain_queue(struct nats_conn *conn)
 {
     for (;;) {
         pthread_mutex_lock(&conn->mutex);
-        bool is_serving = !conn->is_closed && !atomic_load(&conn->is_stopping);
+        bool is_serving =
+            !conn->is_closed && !conn->is_outdated && !atomic_load(&conn->is_stopping);
         if (is_serving && conn->has_unwanted) {
             conn->has_unwanted = false;
             pthread_mutex_unlock(&conn->mutex);
@@ -763,9 +806,7 @@ static void conn_free(struct nats_conn *conn)
     while (conn->queue.count > 0) { /* queued while the connection was closing */
         destroy_publish(publish_queue_take(&conn->queue));
     }
-    if (conn->keys_fd >= 0) {
-        close(conn->keys_fd);
-    }
+    file_close(conn->keys_fd);
     free(conn->attempt);
     free(conn->urls);
     free(conn->subscriptions);
@@ -780,6 +821,7 @@ static void conn_free(struct nats_conn *conn)
 
 static void finish_task(struct nats_conn *conn)
 {
+    natsOptions_Destroy(conn->options);
     nats_ReleaseThreadMemory();
     OPENSSL_thread_stop();
     sender_release();
