@@ -29,6 +29,9 @@ static enum fs_status fetch(struct login *login, const struct config_secret *sec
                             const char *config_path, const char **out)
 {
     char *text = NULL;
+    if (login->skips_commands && secret->source == SECRET_COMMAND) {
+        return ST_OK;
+    }
     enum fs_status status = secret_fetch(secret, config_path, login->cancel_fd, &text, &login->err);
     if (text != NULL) {
         *out = own_text(login, text);
@@ -235,7 +238,8 @@ void login_forget(struct login *login)
 static enum fs_status fetch_again(void *context, struct nats_login *out, struct err *err)
 {
     struct login_renewal *renewal = context;
-    renewal->login = (struct login){.region = renewal->region, .cancel_fd = renewal->cancel_fd};
+    renewal->login = (struct login){
+        .region = renewal->region, .which = renewal->which, .cancel_fd = renewal->cancel_fd};
     login_resolve(&renewal->login, renewal->config_path);
     *out = renewal->login.login;
     enum fs_status status = renewal->login.status;

@@ -22,6 +22,7 @@ struct login {
     const struct config_region *region;
     const struct config_login *which; /* instead of the region's view; NULL: view */
     int cancel_fd;                    /* becomes readable to cancel the fetch; -1 if none */
+    bool skips_commands;              /* leave out the secrets that commands supply */
     enum fs_status status;
     struct err err; /* why it is not usable; never a secret */
     const char *const *urls;
@@ -59,10 +60,11 @@ struct nats_endpoint login_region(const struct login *login,
 struct nats_endpoint login_shared_region(const struct login *login,
                                          const struct nats_login_source *source);
 
-/* Fetches a region's view login again after a server has refused it. It must outlive the connection. */
+/* Fetches a region's login again after a server has refused it. It must outlive the connection. */
 struct login_renewal {
     struct login login;
     const struct config_region *region;
+    const struct config_login *which; /* as in struct login; set it after login_renewal_begin() */
     const char *config_path;
     int cancel_fd;
 };

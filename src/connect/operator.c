@@ -11,6 +11,8 @@
 #include <string.h>
 
 #include "config/config.h"
+#include "farshore/base/file.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/net/nats_lib.h"
@@ -18,6 +20,7 @@
 
 struct operator_login {
     struct login login;
+    struct login_renewal renewal;
     enum api_use use;
     const char *config_path;
     pthread_t thread;
@@ -26,6 +29,7 @@ struct operator_login {
 
 struct operator_link {
     struct api *api;
+    int cancel_fd; /* ends the secret commands of a renewal */
     size_t count;
     struct operator_login logins[];
 };
@@ -109,6 +113,10 @@ static enum fs_status connect_all(struct operator_link *link,
                                        .login = login->login,
                                        .inbox_prefix = login->inbox_prefix,
                                        .failure = login->status != ST_OK ? login->err.text : NULL};
+        struct login_renewal *renewal = &link->logins[i].renewal;
+        logins[i].source =
+            login_renewal_begin(renewal, login->region, options->config->path, link->cancel_fd);
+        renewal->which = login->which;
         logins[i].is_hub =
             wanted.strategy->scope(login->region->name) != NULL && login->region->domain == NULL;
         is_any_usable = is_any_usable || (is_operator && login->status == ST_OK);
@@ -141,6 +149,7 @@ enum fs_status operator_open(struct operator_link **out, const struct operator_o
             add_region(link, options, &regions[i]);
         }
     }
+    link->cancel_fd = system_event_open();
     fetch_all(link);
     enum fs_status status = connect_all(link, options, logins, err);
     free(logins);
@@ -165,6 +174,8 @@ void operator_close(struct operator_link *link)
     if (link == NULL) {
         return;
     }
+    system_event_raise(link->cancel_fd);
     api_close(link->api);
+    file_close(link->cancel_fd);
     free(link);
 }
