@@ -102,23 +102,14 @@ static int check_regions(const struct config *config, const char *own)
 {
     const struct config_region *regions = config->regions.rows;
     const char *names[CONFIG_MAX_REGIONS];
-    bool is_known = false, has_route = false;
+    struct err err = {0};
     for (size_t i = 0; i < config->regions.count; i++) {
-        bool is_own = strcmp(regions[i].name, own) == 0;
         names[i] = regions[i].name;
-        is_known = is_known || is_own;
-        has_route = has_route || (!is_own && config_region_has_urls(&regions[i]));
     }
-    if (!is_known) {
+    if (gate_check_config(config, own, &err) == ST_NOT_FOUND) {
         return unknown_word("region", own, names, config->regions.count);
     }
-    if (config->has_no_system_account || !has_route) {
-        return command_fail(EXIT_CONFIG,
-                            "gate: %s needs the URLs of another region, and a view login that may "
-                            "query the servers; `farshore setup gate` prints such a configuration",
-                            config->path);
-    }
-    return 0;
+    return err.status == ST_OK ? 0 : command_fail(EXIT_CONFIG, "gate: %s", err.text);
 }
 
 static void print_line(const char *line)
@@ -161,6 +152,7 @@ static int pass_gate(const struct options *options, const char *key, bool is_wat
                                       .region = args->region,
                                       .name = args->name,
                                       .key = key,
+                                      .key_file = args->key_file,
                                       .pid_file = args->pid_file,
                                       .wait_ns = args->wait_ns > 0 ? args->wait_ns : WAIT_NS,
                                       .is_strict = args->strict,
@@ -306,7 +298,7 @@ const struct command cmd_gate = {
         "  0    the server may start, or the export is complete\n"
         "  1    there is nothing to export\n"
         "  2    the server must not start, or the export or the copy is incomplete\n"
-        "  78   the configuration, its login or the store's key is missing or wrong\n"
+        "  78   the configuration, a login's variable or the store's key is missing or wrong\n"
         "  127  PROGRAM cannot be executed\n",
     .options = {&own_options},
     .needs_config_file = true,

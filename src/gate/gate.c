@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/file.h>
 
+#include "config/config.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
@@ -111,6 +112,27 @@ int64_t gate_lease_ns(const struct config *config)
     return self_fence_lease_ns(config->gate.self_fence_ns, config->regions.count);
 }
 
+enum fs_status gate_check_config(const struct config *config, const char *region, struct err *err)
+{
+    const struct config_region *regions = config->regions.rows;
+    bool is_known = false, has_route = false;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        bool is_own = strcmp(regions[i].name, region) == 0;
+        is_known = is_known || is_own;
+        has_route = has_route || (!is_own && config_region_has_urls(&regions[i]));
+    }
+    if (!is_known) {
+        return err_set(err, ST_NOT_FOUND, "%s has no region %s", config->path, region);
+    }
+    if (config->has_no_system_account || !has_route) {
+        return err_set(err, ST_INVALID,
+                       "%s needs the URLs of another region, and a view login that may "
+                       "query the servers; `farshore setup gate` prints such a configuration",
+                       config->path);
+    }
+    return ST_OK;
+}
+
 /* A server that fences itself when it is cut off must not start while it is. */
 static bool is_strict(const struct gate *gate)
 {
@@ -139,7 +161,8 @@ static const char *find_reason_to_start(const struct gate *gate)
 static void report_wait(const struct gate *gate, const char *obstacle, int64_t left_ns)
 {
     char left[DURATION_TEXT_BYTES] = "";
-    const char *problem = gate_query_problem(gate->query);
+    char problem[ERR_TEXT_BYTES];
+    gate_query_explain(gate->query, problem);
     bool has_problem = problem[0] != '\0' && gate_replies_count_others(&gate->replies) == 0;
     if (has_limit(gate)) {
         (void)duration_print_clock(left, left_ns);
@@ -304,7 +327,9 @@ static enum fs_status ask_and_act(struct gate *gate, struct err *err)
     }
     const char *obstacle = await_other_regions(gate);
     if (gate_query_lacks_login(gate->query)) {
-        return err_set(err, ST_INVALID, "the view login of %s", gate_query_problem(gate->query));
+        char problem[ERR_TEXT_BYTES];
+        gate_query_explain(gate->query, problem);
+        return err_set(err, ST_INVALID, "the view login %s", problem);
     }
     if (is_running(gate)) {
         return err_set(err, ST_REFUSED,

@@ -25,17 +25,21 @@ struct gate_options {
     const char *region;   /* the server's */
     const char *name;     /* its server_name; NULL if unknown */
     const char *key;      /* of an encrypted store; NULL if none */
+    const char *key_file; /* where it was read; NULL if not from a file */
     const char *pid_file; /* the server's, for the watcher; NULL if none */
     int64_t wait_ns;      /* for the other regions */
     bool is_strict;       /* wait for them without a limit */
     FILE *out;            /* gets a line for each finding and each change */
 };
 
+/* Can a gate of this region use the configuration? ST_NOT_FOUND: it lacks the region; or ST_INVALID. */
+enum fs_status gate_check_config(const struct config *config, const char *region, struct err *err);
+
 /* Returns ST_OK if the server may start. Otherwise it must not, and err says why;
  * ST_INVALID is an error of the configuration. */
 enum fs_status gate_run(const struct gate_options *options, struct err *err);
 
-/* Stay beside the server until *is_ending is set. It fails only at its start. */
+/* Stay beside the server until *is_ending is set, and follow the files. It fails only at its start. */
 enum fs_status gate_watch(const struct gate_options *options,
                           const volatile sig_atomic_t *is_ending, struct err *err);
 

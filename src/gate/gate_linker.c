@@ -48,6 +48,7 @@ struct gate_linker {
     size_t folder_count;
     bool has_lost_root;
     struct gate_judging judging;
+    char lock_account[WATCHER_NAME_BYTES];                /* this thread's copy of the report's */
     struct err open_problem, judge_problem;               /* the first: also why it polls */
     int64_t ticked_ns, repair_ns, judge_ns, consumers_ns; /* the last three: when each is due */
 
@@ -225,6 +226,10 @@ static void judge(struct gate_linker *linker, int64_t before_ns)
     judging->doubt_ns = began_ns - DOUBT_NS;
     linker->links.has_removed = false;
     linker->judge_problem = (struct err){0};
+    pthread_mutex_lock(&linker->mutex);
+    text_copy(linker->lock_account, WATCHER_NAME_BYTES, linker->report.lock_account);
+    pthread_mutex_unlock(&linker->mutex);
+    judging->lock_account = text_unless_empty(linker->lock_account);
     (void)gate_judge_removed(judging, &linker->judge_problem);
     if (is_early && bytes > judging->left_bytes) {
         linker->links.released_early_bytes += bytes - judging->left_bytes;
@@ -338,11 +343,11 @@ struct gate_linker *gate_linker_start(const struct gate_options *options)
     linker->judging = (struct gate_judging){.store = options->store,
                                             .region = options->region,
                                             .key = options->key,
-                                            .lock_account = options->config->gate.lock_account,
                                             .out = options->out};
     atomic_init(&linker->proof_ns, -GATE_PROOF_NS);
     linker->stop_fd = system_event_open();
     pthread_mutex_init(&linker->mutex, NULL);
+    gate_linker_set_lock_account(linker, options->config->gate.lock_account);
     if (linker->stop_fd < 0 || thread_start(&linker->thread, follow_store, linker, NULL) != ST_OK) {
         file_close(linker->stop_fd);
         free(linker);
@@ -372,6 +377,13 @@ void gate_linker_stop(struct gate_linker *linker)
 void gate_linker_prove(struct gate_linker *linker, int64_t at_ns)
 {
     atomic_store(&linker->proof_ns, at_ns);
+}
+
+void gate_linker_set_lock_account(struct gate_linker *linker, const char *account)
+{
+    pthread_mutex_lock(&linker->mutex);
+    text_copy(linker->report.lock_account, WATCHER_NAME_BYTES, account);
+    pthread_mutex_unlock(&linker->mutex);
 }
 
 void gate_note_stall(struct watcher_report *report, int64_t ran_ns, const char *work)

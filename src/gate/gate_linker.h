@@ -22,6 +22,9 @@ void gate_linker_stop(struct gate_linker *linker); /* NULL is fine */
 /* No failover had happened at this time of clock_mono_ns(). */
 void gate_linker_prove(struct gate_linker *linker, int64_t at_ns);
 
+/* Set gate.lock_account, which is copied; NULL for none. */
+void gate_linker_set_lock_account(struct gate_linker *linker, const char *account);
+
 /* Mark the report as stalled if the thread that does `work` last ran long before now, at ran_ns. */
 void gate_note_stall(struct watcher_report *report, int64_t ran_ns, const char *work);
 

@@ -17,8 +17,11 @@
 
 #include "config/config.h"
 #include "connect/login.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
+#include "farshore/base/system.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/json_out.h"
@@ -31,7 +34,15 @@
 #define MAX_BYTES (256 * 1024 * 1024)
 #define PING_NS (2 * NS_PER_S) /* a later reply does not count */
 #define SCOUTS 5               /* as many as a large region has servers */
+#define PING_ALL_BODY "{\"js-enabled-only\":true}"
 #define FIRST_SCOUTS_NS (2 * NS_PER_S)
+
+/* Where a connection really ends. A name such as nats.nats.svc leads to the local region everywhere. */
+enum link_end {
+    END_UNKNOWN,
+    END_OWN_REGION,
+    END_ELSEWHERE,
+};
 
 struct gate_link {
     struct nats_link nats;
@@ -42,24 +53,28 @@ struct gate_link {
     char problem[ERR_TEXT_BYTES]; /* of its login or its requests; "" once a server has replied */
     /* When the last ping was sent that the own region answered, and that another one did. */
     int64_t own_ns, other_ns;
+    enum link_end end; /* as the connected server itself has reported */
+    bool is_required;  /* by gate_query_require() */
 };
 
 /* Connections that are closed together. */
 struct gate_pool {
     struct nats_client *client;
     struct nats_queue *queue;
+    int cancel_fd; /* ends their secret commands */
     size_t count;
     struct gate_link links[];
 };
 
 struct gate_query {
     const struct config *config;
-    const char *region, *server;
+    const char *region;
+    const char *server;        /* NULL in a gate, which sends no pings */
     struct gate_pool *regions; /* a link for each */
     unsigned round;
     int64_t round_limit_ns;
     bool has_login; /* one was fetched, or failed for a reason that may pass */
-    char problem[ERR_TEXT_BYTES];
+    bool requires_other_region;
     struct gate_contact contact;
     int64_t direct_ns; /* as contact.relayed_ns, but only through the own region's usual link */
     char witness
@@ -73,17 +88,12 @@ struct gate_query {
 
 static void close_pool(struct gate_pool *pool)
 {
-    /* An abandoned connection may still fetch its login. */
-    static struct gate_pool *volatile abandoned;
-    if (pool == NULL) {
-        return;
-    }
-    nats_queue_close(pool->queue);
-    if (nats_client_close(pool->client, CLOSE_MS) == ST_OK) {
+    if (pool != NULL) {
+        system_event_raise(pool->cancel_fd);
+        nats_queue_close(pool->queue);
+        (void)nats_client_close(pool->client, CLOSE_MS);
+        file_close(pool->cancel_fd);
         free(pool);
-    } else {
-        abandoned = pool;
-        (void)abandoned;
     }
 }
 
@@ -93,14 +103,19 @@ static struct gate_pool *open_pool(size_t count)
     const struct nats_client_options options = {
         .name = "farshore gate", .max_msgs = MAX_MSGS, .max_bytes = MAX_BYTES, .is_eager = true};
     struct gate_pool *pool = calloc(1, sizeof(*pool) + count * sizeof(pool->links[0]));
-    if (pool != NULL && nats_client_open(&pool->client, &options, NULL) == ST_OK) {
+    if (pool == NULL) {
+        return NULL;
+    }
+    pool->cancel_fd = system_event_open();
+    if (nats_client_open(&pool->client, &options, NULL) == ST_OK) {
         pool->queue = nats_queue_open(pool->client);
     }
-    if (pool == NULL || pool->queue == NULL) {
+    if (pool->queue == NULL) {
         close_pool(pool);
         return NULL;
     }
     pool->count = count;
+    nats_queue_watch_links(pool->queue);
     return pool;
 }
 
@@ -116,7 +131,6 @@ struct gate_query *gate_query_open(const struct config *config, const char *regi
     }
     query->config = config;
     query->region = region;
-    nats_queue_watch_links(query->regions->queue);
     return query;
 }
 
@@ -130,18 +144,9 @@ void gate_query_close(struct gate_query *query)
     }
 }
 
-static bool is_in_own_region(const struct gate_query *query, const struct gate_link *link)
+static bool is_for_own_region(const struct gate_query *query, const struct gate_link *link)
 {
     return strcmp(link->region->name, query->region) == 0;
-}
-
-static void note_problem(struct gate_query *query, const struct config_region *region,
-                         const char *text)
-{
-    if (text[0] != '\0') {
-        (void)snprintf(query->problem, sizeof(query->problem), "%.100s: %.400s", region->name,
-                       text);
-    }
 }
 
 /* url: the only one to use; NULL for all of the login's. */
@@ -149,13 +154,27 @@ static void connect_link(const struct gate_query *query, struct gate_pool *pool,
                          struct gate_link *link, struct login *login, const char *const *url)
 {
     const struct nats_login_source source =
-        login_renewal_begin(&link->renewal, link->region, query->config->path, -1);
+        login_renewal_begin(&link->renewal, link->region, query->config->path, pool->cancel_fd);
     struct nats_endpoint endpoint = login_region(login, &source);
     if (url != NULL) {
         endpoint.urls = url;
         endpoint.url_count = 1;
     }
     (void)nats_client_connect(pool->client, &link->nats, &endpoint, link, &login->err);
+}
+
+/* A file may appear later, but a variable cannot. */
+static bool lacks_variable(const struct config_login *login)
+{
+    const struct config_secret secrets[] = {login->user, login->password, login->token, login->nkey,
+                                            login->creds};
+    for (size_t i = 0; i < ARRAY_COUNT(secrets); i++) {
+        const char *value = secrets[i].source == SECRET_ENV ? getenv(secrets[i].text) : NULL;
+        if (secrets[i].source == SECRET_ENV && (value == NULL || value[0] == '\0')) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void connect_region(struct gate_query *query, size_t index)
@@ -165,16 +184,15 @@ static void connect_region(struct gate_query *query, size_t index)
     struct gate_link *link = &query->regions->links[index];
     link->region = region;
     struct login other = {0};
-    struct login *login = is_in_own_region(query, link) ? &query->own_login : &other;
+    struct login *login = is_for_own_region(query, link) ? &query->own_login : &other;
     login_forget(login);
     *login = (struct login){.region = region, .cancel_fd = -1};
     login_resolve(login, query->config->path);
     if (login->status == ST_OK) {
         connect_link(query, query->regions, link, login, NULL);
     }
-    query->has_login = query->has_login || login->status != ST_NOT_FOUND;
+    query->has_login = query->has_login || !lacks_variable(&region->nats.view);
     text_copy(link->problem, sizeof(link->problem), login->err.text);
-    note_problem(query, region, login->err.text);
     login_forget(&other);
 }
 
@@ -230,21 +248,22 @@ void gate_query_scout(struct gate_query *query, bool is_allowed)
 
 /* ---- pings ---- */
 
-static void ping_pool(const struct gate_query *query, struct gate_pool *pool, const char *body,
-                      bool is_narrow)
+/* A link asks all servers until its own one has replied, and until a problem is over. */
+static void ping_pool(struct gate_pool *pool, const char *body, bool is_narrow)
 {
     const unsigned no_round = 0;
-    const struct nats_request_options options = {.replies = is_narrow ? NATS_REPLIES_ONE
-                                                                      : NATS_REPLIES_MANY,
-                                                 .timeout_ns = PING_NS,
-                                                 .tag = &no_round,
-                                                 .tag_bytes = sizeof(no_round)};
     for (size_t i = 0; pool != NULL && i < pool->count; i++) {
         struct gate_link *link = &pool->links[i];
-        if (atomic_load(&link->nats.is_up) && (!is_narrow || is_in_own_region(query, link))) {
-            (void)nats_queue_send(
-                pool->queue, &link->nats,
-                &(struct nats_outgoing){.subject = SYS_PING_HEALTHZ, .body = body}, &options);
+        bool asks_all = !is_narrow || link->end == END_UNKNOWN || link->problem[0] != '\0';
+        const struct nats_outgoing ping = {.subject = SYS_PING_HEALTHZ,
+                                           .body = asks_all ? PING_ALL_BODY : body};
+        const struct nats_request_options options = {.replies = asks_all ? NATS_REPLIES_MANY
+                                                                         : NATS_REPLIES_ONE,
+                                                     .timeout_ns = PING_NS,
+                                                     .tag = &no_round,
+                                                     .tag_bytes = sizeof(no_round)};
+        if (atomic_load(&link->nats.is_up) && (asks_all || link->end == END_OWN_REGION)) {
+            (void)nats_queue_send(pool->queue, &link->nats, &ping, &options);
         }
     }
 }
@@ -256,13 +275,13 @@ void gate_query_ping(struct gate_query *query, const char *server, bool is_calm)
     strbuf_init(&body, alloc_heap());
     struct json_out json = json_out_object(&body);
     json_bool(&json, "js-enabled-only", true); /* the server then checks no stream */
-    json_text_if_any(&json, "server_name", is_narrow ? query->witness : NULL);
+    json_text(&json, "server_name", query->witness);
     json_bool(&json, "exact_match", true);
     json_close(&json, '}');
     query->server = server;
     if (!body.has_failed) {
-        ping_pool(query, query->regions, body.text, is_narrow);
-        ping_pool(query, query->scouts, body.text, is_narrow);
+        ping_pool(query->regions, body.text, is_narrow);
+        ping_pool(query->scouts, body.text, is_narrow);
     }
     strbuf_destroy(&body);
 }
@@ -280,12 +299,12 @@ static bool is_other_region(const struct gate_query *query, const char *cluster)
 
 /*
  * When the last ping was sent that crossed the region's border on this link, in both directions.
- * Another region's URLs may be a name that leads to the own one, so there both sides must have replied.
+ * Unless the link is known to end in the own region, both sides must have replied.
  */
-static int64_t crossed_ns(const struct gate_query *query, const struct gate_link *link)
+static int64_t crossed_ns(const struct gate_link *link)
 {
-    return is_in_own_region(query, link) || link->other_ns < link->own_ns ? link->other_ns
-                                                                          : link->own_ns;
+    return link->end == END_OWN_REGION || link->other_ns < link->own_ns ? link->other_ns
+                                                                        : link->own_ns;
 }
 
 /* Returns true if it is from another region, or shows contact with one. */
@@ -300,7 +319,12 @@ static bool take_pong(struct gate_query *query, const struct nats_event *event,
     }
     bool is_other = is_other_region(query, reply.server.cluster);
     bool is_own = strcmp(reply.server.cluster, query->region) == 0;
-    bool is_inside = is_in_own_region(query, link);
+    struct nats_link_status status;
+    nats_link_status(&link->nats, &status);
+    if (strcmp(reply.server.id, status.server_id) == 0) {
+        link->end = is_own ? END_OWN_REGION : END_ELSEWHERE;
+    }
+    bool is_inside = link->end == END_OWN_REGION;
     contact->replied_ns =
         is_other ? wide_later(contact->replied_ns, event->mono_ns) : contact->replied_ns;
     link->other_ns = is_other ? wide_later(link->other_ns, sent_ns) : link->other_ns;
@@ -309,7 +333,7 @@ static bool take_pong(struct gate_query *query, const struct nats_event *event,
         query->direct_ns = sent_ns;
         text_copy(query->witness, sizeof(query->witness), reply.server.name);
     }
-    int64_t proof_ns = crossed_ns(query, link);
+    int64_t proof_ns = crossed_ns(link);
     if (proof_ns > contact->relayed_ns) {
         contact->since_ns = proof_ns - contact->relayed_ns > PING_NS ? proof_ns : contact->since_ns;
         contact->relayed_ns = proof_ns;
@@ -373,7 +397,6 @@ static bool take_event(struct gate_query *query, const struct nats_event *event,
                        struct gate_replies *replies)
 {
     struct gate_link *link = event->link->context;
-    bool is_own = is_in_own_region(query, link);
     unsigned round = 0;
     memcpy(&round, event->request.tag, sizeof(round));
     const char *problem =
@@ -382,13 +405,10 @@ static bool take_event(struct gate_query *query, const struct nats_event *event,
             ? "no server responds to the view login; use farshore-gate and its account from "
               "`farshore setup users`"
             : NULL;
-    if (event->kind == NATS_EVENT_STATE && !is_own) {
-        struct nats_link_status status;
-        nats_link_status(event->link, &status);
-        note_problem(query, link->region, status.reason);
+    if (event->kind == NATS_EVENT_STATE) {
+        link->end = END_UNKNOWN;
     } else if (problem != NULL) {
         text_copy(link->problem, sizeof(link->problem), problem);
-        note_problem(query, link->region, problem);
     } else if (event->kind == NATS_EVENT_REPLY) {
         link->problem[0] = '\0';
         if (round == 0) {
@@ -399,6 +419,16 @@ static bool take_event(struct gate_query *query, const struct nats_event *event,
         }
     }
     return false;
+}
+
+static void drain_pool(struct gate_query *query, struct gate_pool *pool,
+                       struct gate_replies *replies)
+{
+    struct nats_event *event = NULL;
+    while (pool != NULL && nats_queue_next(pool->queue, 0, &event) == ST_OK) {
+        (void)take_event(query, event, replies);
+        free(event);
+    }
 }
 
 void gate_query_wait(struct gate_query *query, int64_t until_ns, struct gate_replies *replies)
@@ -418,10 +448,7 @@ void gate_query_wait(struct gate_query *query, int64_t until_ns, struct gate_rep
         has_pong = take_event(query, event, replies);
         free(event);
     }
-    while (query->scouts != NULL && nats_queue_next(query->scouts->queue, 0, &event) == ST_OK) {
-        (void)take_event(query, event, replies);
-        free(event);
-    }
+    drain_pool(query, query->scouts, replies);
 }
 
 /* ---- problems ---- */
@@ -431,25 +458,85 @@ bool gate_query_lacks_login(const struct gate_query *query)
     return !query->has_login;
 }
 
-const char *gate_query_problem(const struct gate_query *query)
+/* False, with out unchanged, if the link works or its region has no URLs. */
+static bool explain_link(const struct gate_query *query, const struct gate_link *link,
+                         char out[ERR_TEXT_BYTES])
 {
-    return query->problem;
+    struct nats_link_status status;
+    if (link->region == NULL) {
+        return false;
+    }
+    nats_link_status(&link->nats, &status);
+    bool is_own = is_for_own_region(query, link);
+    const char *why = status.reason[0] != '\0'   ? status.reason
+                      : link->problem[0] != '\0' ? link->problem
+                      : status.state != CONN_UP  ? "it is not connected yet"
+                      : link->end == END_UNKNOWN && query->server != NULL
+                          ? "the connected server has not replied yet"
+                      : link->end == END_OWN_REGION && !is_own
+                          ? "its URL leads to this server's own region"
+                      : link->end == END_ELSEWHERE && is_own ? "its URL leads to another cluster"
+                                                             : NULL;
+    if (why != NULL) {
+        (void)snprintf(out, ERR_TEXT_BYTES, "cannot query %.80s: %.400s", link->region->name, why);
+    }
+    return why != NULL;
 }
 
-void gate_query_explain(const struct gate_query *query, char *out, size_t out_bytes)
+void gate_query_explain(const struct gate_query *query, char out[ERR_TEXT_BYTES])
 {
-    char text[2 * ERR_TEXT_BYTES] = "";
-    for (size_t i = 0; i < query->config->regions.count && text[0] == '\0'; i++) {
+    out[0] = '\0';
+    for (size_t i = 0; i < query->regions->count; i++) {
         const struct gate_link *link = &query->regions->links[i];
-        struct nats_link_status status;
-        if (link->region == NULL || (atomic_load(&link->nats.is_up) && link->problem[0] == '\0')) {
-            continue;
+        if (explain_link(query, link, out) && !is_for_own_region(query, link)) {
+            return;
         }
-        nats_link_status(&link->nats, &status);
-        (void)snprintf(text, sizeof(text), "cannot query %.100s: %s", link->region->name,
-                       status.reason[0] != '\0'   ? status.reason
-                       : link->problem[0] != '\0' ? link->problem
-                                                  : "it is not connected yet");
     }
-    (void)text_clean(out, out_bytes, text, strlen(text));
+}
+
+bool gate_query_leaves_region(const struct gate_query *query)
+{
+    for (size_t i = 0; i < query->regions->count; i++) {
+        if (query->regions->links[i].end == END_ELSEWHERE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- a changed configuration ---- */
+
+void gate_query_require(struct gate_query *trial, const struct gate_query *old)
+{
+    char ignored[ERR_TEXT_BYTES];
+    trial->requires_other_region |= gate_query_leaves_region(old);
+    for (size_t i = 0; i < old->regions->count; i++) {
+        const struct gate_link *before = &old->regions->links[i];
+        bool works = before->region != NULL && !explain_link(old, before, ignored);
+        for (size_t k = 0; works && k < trial->regions->count; k++) {
+            struct gate_link *link = &trial->regions->links[k];
+            link->is_required |=
+                link->region != NULL && text_equal(link->region->name, before->region->name);
+        }
+    }
+}
+
+bool gate_query_take_over(struct gate_query *trial, const struct gate_query *old,
+                          char why[ERR_TEXT_BYTES])
+{
+    drain_pool(trial, trial->regions, NULL);
+    gate_query_ping(trial, old->server, true);
+    for (size_t i = 0; i < trial->regions->count; i++) {
+        const struct gate_link *link = &trial->regions->links[i];
+        if (link->is_required && explain_link(trial, link, why)) {
+            return false;
+        }
+    }
+    if (trial->requires_other_region && !gate_query_leaves_region(trial)) {
+        gate_query_explain(trial, why);
+        return false;
+    }
+    trial->contact = old->contact;
+    gate_query_begin(trial, old->round_limit_ns);
+    return true;
 }

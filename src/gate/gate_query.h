@@ -5,6 +5,7 @@
 #define FARSHORE_GATE_GATE_QUERY_H
 
 #include "config/config_types.h"
+#include "farshore/base/err.h"
 #include "gate_replies.h"
 
 /* A watcher pings each second, so contact that is older than this was interrupted. */
@@ -54,13 +55,21 @@ void gate_query_ping(struct gate_query *query, const char *server, bool is_calm)
 /* Valid until gate_query_close(). */
 const struct gate_contact *gate_query_contact(const struct gate_query *query);
 
-/* True if no region has a connection, because the files or variables of its login are missing. */
+/* True if no region has a connection, because a variable of its login is not set. */
 bool gate_query_lacks_login(const struct gate_query *query);
 
-/* Why another region cannot be queried, as far as known; else "". Valid until the next wait. */
-const char *gate_query_problem(const struct gate_query *query);
+/* Which region cannot be queried now, and why; "" if all can. Other regions come before the own one. */
+void gate_query_explain(const struct gate_query *query, char out[ERR_TEXT_BYTES]);
 
-/* Which region cannot be queried now, and why; "" if all can. */
-void gate_query_explain(const struct gate_query *query, char *out, size_t out_bytes);
+/* True if pings have shown that a connection ends in another cluster. A gate needs one. */
+bool gate_query_leaves_region(const struct gate_query *query);
+
+/* After gate_query_connect(trial): it must reach those of its regions that `old` reaches now. */
+void gate_query_require(struct gate_query *trial, const struct gate_query *old);
+
+/* Ping through the trial, without waiting. Once it meets that requirement, it continues the contact and
+ * the round of `old`. Until then this returns false, with the reason. */
+bool gate_query_take_over(struct gate_query *trial, const struct gate_query *old,
+                          char why[ERR_TEXT_BYTES]);
 
 #endif

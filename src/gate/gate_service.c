@@ -270,11 +270,9 @@ void gate_service_close(struct gate_service *service)
     struct nats_conn *conn = service->conn;
     service->conn = NULL;
     pthread_mutex_unlock(&service->mutex);
-    enum fs_status status = nats_conn_close(conn, CLOSE_MS);
+    (void)nats_conn_close(conn, CLOSE_MS);
     gate_folders_close(service->folders);
-    if (status == ST_OK) { /* an abandoned connection may still fetch its login */
-        file_close(service->cancel_fd);
-        pthread_mutex_destroy(&service->mutex);
-        free(service);
-    }
+    file_close(service->cancel_fd);
+    pthread_mutex_destroy(&service->mutex);
+    free(service);
 }

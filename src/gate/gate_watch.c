@@ -14,6 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "config/secret.h"
+#include "connect/config_files.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
@@ -42,8 +44,23 @@ struct logged_problem {
     int64_t since_ns; /* 0: there is no problem */
 };
 
+/* Changed files, which replace those in use once their connections work. */
+struct trial {
+    struct config *config;
+    struct gate_query *query;
+    int64_t began_ns;
+    char problem[ERR_TEXT_BYTES];
+};
+
 struct watcher {
-    const struct gate_options *options;
+    struct gate_options *options; /* its config is the one in use */
+    struct config *reloaded;      /* owns that one; NULL while it is the caller's */
+    struct config_files files;
+    struct err key_problem;
+    struct trial trial;
+    int64_t files_ns;   /* when to read the files again */
+    int64_t outside_ns; /* when a connection last ended in another region, or no gateway worked */
+
     struct gate_linker *linker;
     struct gate_query *query;
     struct gate_service *service; /* NULL until the server's name is known */
@@ -132,7 +149,7 @@ static bool read_store(struct watcher *watcher)
     struct err err = {0};
     gate_store_end(&watcher->store);
     bool is_read = gate_store_locate(&watcher->store, options->store, &err) == ST_OK;
-    watcher->store.lock_account = options->config->gate.lock_account;
+    watcher->store.lock_account = text_unless_empty(watcher->report.lock_account);
     is_read = is_read && gate_store_read(&watcher->store, options->key, &err) == ST_OK;
     const char *other = gate_find_other_region(&watcher->store, options);
     bool is_damaged = has_lasting_damage(watcher, began_ns);
@@ -333,7 +350,106 @@ static void check_lease(struct watcher *watcher, int64_t now_ns)
     }
 }
 
+/* ---- the files ---- */
+
+static void apply_settings(struct watcher *watcher)
+{
+    const struct config *config = watcher->options->config;
+    watcher->report.self_fence_ns = gate_lease_ns(config);
+    text_copy(watcher->report.lock_account, WATCHER_NAME_BYTES, config->gate.lock_account);
+    gate_linker_set_lock_account(watcher->linker, config->gate.lock_account);
+    if (watcher->report.self_fence_ns != config->gate.self_fence_ns) {
+        gate_print(watcher->options->out,
+                   "WARNING: gate.self_fence is ignored, because the configuration "
+                   "has no arbiter; add the arbiter's region, or remove the key");
+    }
+}
+
+static void end_trial(struct trial *trial)
+{
+    gate_query_close(trial->query);
+    config_files_free(trial->config);
+    *trial = (struct trial){0};
+}
+
+static void read_files(struct watcher *watcher)
+{
+    const struct gate_options *options = watcher->options;
+    struct trial *trial = &watcher->trial;
+    struct err err = {0};
+    char *key = NULL;
+    err_reset(&watcher->key_problem);
+    if (options->key_file != NULL) {
+        const struct config_secret source = {.source = SECRET_FILE, .text = options->key_file};
+        (void)secret_fetch(&source, NULL, -1, &key, &watcher->key_problem);
+        secret_forget(key);
+    }
+    struct config *changed = config_files_reload(&watcher->files, options->config->path);
+    if (changed != NULL) {
+        end_trial(trial);
+        trial->config = changed;
+        trial->began_ns = clock_mono_ns();
+        if (gate_check_config(changed, options->region, &err) == ST_OK) {
+            trial->query = gate_query_open(changed, options->region);
+        }
+        text_copy(trial->problem, sizeof(trial->problem), err.text);
+    }
+    if (trial->query != NULL) {
+        gate_query_connect(trial->query);
+        gate_query_require(trial->query, watcher->query);
+    }
+}
+
+/* The links, the lease and an open round continue, so a change leaves no gap in the protection. */
+static void follow_files(struct watcher *watcher)
+{
+    struct trial *trial = &watcher->trial;
+    if (clock_mono_ns() >= watcher->files_ns) {
+        read_files(watcher);
+        watcher->files_ns = clock_mono_ns() + CONFIG_FILES_POLL_S * NS_PER_S;
+    }
+    if (trial->query == NULL || watcher->files.problem.status != ST_OK ||
+        !gate_query_take_over(trial->query, watcher->query, trial->problem)) {
+        return;
+    }
+    gate_service_close(watcher->service);
+    watcher->service = NULL;
+    gate_query_close(watcher->query);
+    config_files_free(watcher->reloaded);
+    watcher->options->config = watcher->reloaded = trial->config;
+    watcher->query = trial->query;
+    *trial = (struct trial){0};
+    gate_print(watcher->options->out, "reloaded %s and its login files", watcher->reloaded->path);
+    apply_settings(watcher);
+}
+
 /* ---- the report ---- */
+
+/* The next gate reads the same files, and cannot rely on the gateways of a region that is down. */
+static void report_login_problem(struct watcher *watcher, int64_t now_ns)
+{
+    char unreachable[ERR_TEXT_BYTES], text[2 * ERR_TEXT_BYTES];
+    const char *lead = "", *why = unreachable;
+    gate_query_explain(watcher->query, unreachable);
+    if (gate_query_leaves_region(watcher->query) ||
+        now_ns - gate_query_contact(watcher->query)->relayed_ns >= GATE_PROOF_NS) {
+        watcher->outside_ns = now_ns;
+    }
+    if (watcher->files.problem.status != ST_OK) {
+        lead = WATCHER_GATE_FAULT ": ";
+        why = watcher->files.problem.text;
+    } else if (watcher->key_problem.status != ST_OK) {
+        lead = WATCHER_GATE_FAULT " without its --key-file: ";
+        why = watcher->key_problem.text;
+    } else if (watcher->trial.config != NULL && now_ns - watcher->trial.began_ns >= QUIET_NS) {
+        lead = WATCHER_GATE_FAULT " with its changed files: ";
+        why = watcher->trial.problem;
+    } else if (now_ns - watcher->outside_ns >= QUIET_NS) {
+        lead = WATCHER_GATE_FAULT ", because no connection ends in another region: ";
+    }
+    (void)snprintf(text, sizeof(text), "%s%s", lead, why);
+    (void)text_clean(watcher->report.login_problem, WATCHER_PROBLEM_BYTES, text, strlen(text));
+}
 
 static void log_problem(const struct watcher *watcher, struct logged_problem *logged,
                         const char *problem, int64_t now_ns)
@@ -372,7 +488,7 @@ static void report(struct watcher *watcher, int64_t now_ns)
     if (report->store_problem[0] == '\0') {
         text_copy(report->store_problem, WATCHER_PROBLEM_BYTES, watcher->finding);
     }
-    gate_query_explain(watcher->query, report->login_problem, WATCHER_PROBLEM_BYTES);
+    report_login_problem(watcher, now_ns);
     text_copy(report->server_problem, WATCHER_PROBLEM_BYTES, find_server_problem(watcher));
     if (watcher->service == NULL && report->server[0] != '\0') {
         watcher->service = gate_service_open(
@@ -434,34 +550,34 @@ static void take_step(struct watcher *watcher)
 enum fs_status gate_watch(const struct gate_options *options,
                           const volatile sig_atomic_t *is_ending, struct err *err)
 {
-    struct watcher watcher = {.options = options,
-                              .report.self_fence_ns = gate_lease_ns(options->config),
+    struct gate_options current = *options;
+    struct watcher watcher = {.options = &current,
+                              .files.reader = READER_WATCHER,
+                              .outside_ns = clock_mono_ns(),
                               .is_unchecked = true,
                               .round_limit_ns = FIRST_ROUND_NS};
     text_copy(watcher.report.region, WATCHER_NAME_BYTES, options->region);
     text_copy(watcher.report.server, WATCHER_NAME_BYTES,
               options->name != NULL ? options->name : "");
-    const char *lock_account = options->config->gate.lock_account;
-    text_copy(watcher.report.lock_account, WATCHER_NAME_BYTES,
-              lock_account != NULL ? lock_account : "");
+    (void)config_files_inspect(&watcher.files, options->config);
     enum fs_status status = gate_store_locate(&watcher.store, options->store, err);
     watcher.linker = status == ST_OK ? gate_linker_start(options) : NULL;
     watcher.query =
         watcher.linker != NULL ? gate_query_open(options->config, options->region) : NULL;
     if (watcher.query != NULL) {
         gate_print(options->out, "watching %s", watcher.store.root);
+        apply_settings(&watcher);
     } else if (status == ST_OK) {
         status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    if (status == ST_OK && watcher.report.self_fence_ns != options->config->gate.self_fence_ns) {
-        gate_print(options->out, "WARNING: gate.self_fence is ignored, because the configuration "
-                                 "has no arbiter; add the arbiter's region, or remove the key");
-    }
     while (status == ST_OK && *is_ending == 0) {
         take_step(&watcher);
+        follow_files(&watcher);
     }
     gate_service_close(watcher.service);
     gate_query_close(watcher.query);
+    end_trial(&watcher.trial);
+    config_files_free(watcher.reloaded);
     gate_linker_stop(watcher.linker);
     if (watcher.round_ns != 0) {
         gate_replies_end(&watcher.replies);

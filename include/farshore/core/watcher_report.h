@@ -31,13 +31,13 @@ struct watcher_disk {
 /* Each problem is a sentence without a full stop, and "" if there is none. */
 struct watcher_report {
     char server[WATCHER_NAME_BYTES], region[WATCHER_NAME_BYTES];
-    int64_t self_fence_ns;                      /* the lease; 0: it does not fence its server */
-    uint64_t streams;                           /* stream folders that it keeps links to */
-    uint64_t held_bytes;                        /* of files that only its links keep */
-    uint64_t held_bytes_most;                   /* the bound for those */
-    uint64_t released_early_bytes;              /* given up to keep that bound, since it started */
-    char store_problem[WATCHER_PROBLEM_BYTES];  /* it cannot link, read or set aside the store */
-    char login_problem[WATCHER_PROBLEM_BYTES];  /* it cannot query another region directly */
+    int64_t self_fence_ns;                     /* the lease; 0: it does not fence its server */
+    uint64_t streams;                          /* stream folders that it keeps links to */
+    uint64_t held_bytes;                       /* of files that only its links keep */
+    uint64_t held_bytes_most;                  /* the bound for those */
+    uint64_t released_early_bytes;             /* given up to keep that bound, since it started */
+    char store_problem[WATCHER_PROBLEM_BYTES]; /* it cannot link, read or set aside the store */
+    char login_problem[WATCHER_PROBLEM_BYTES]; /* a region cannot be queried, or a file is broken */
     char server_problem[WATCHER_PROBLEM_BYTES]; /* it cannot find or signal its server's process */
     char lock_account[WATCHER_NAME_BYTES];      /* its gate.lock_account; "" if it has none */
     bool is_stalled; /* it still responds, but its work has stopped; store_problem says so too */
@@ -49,5 +49,11 @@ void watcher_report_put(const struct watcher_report *report, struct strbuf *out)
 
 /* Accepts any bytes, and cleans the texts. False, with out zeroed, if they are no report. */
 bool watcher_report_parse(struct json_span object, struct watcher_report *out);
+
+/* Begins a login_problem that the server's next gate would meet too. It is stored, so it never changes. */
+#define WATCHER_GATE_FAULT "the gate would not work"
+
+/* problem may be NULL. */
+bool watcher_is_gate_fault(const char *problem);
 
 #endif

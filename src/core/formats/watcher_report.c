@@ -5,7 +5,14 @@
  */
 #include "farshore/core/watcher_report.h"
 
+#include <string.h>
+
 #include "farshore/core/json_out.h"
+
+bool watcher_is_gate_fault(const char *problem)
+{
+    return problem != NULL && strncmp(problem, WATCHER_GATE_FAULT, strlen(WATCHER_GATE_FAULT)) == 0;
+}
 
 void watcher_report_put(const struct watcher_report *report, struct strbuf *out)
 {

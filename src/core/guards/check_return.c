@@ -16,6 +16,7 @@
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_return.h"
 #include "farshore/core/view_run.h"
+#include "farshore/core/watcher_report.h"
 #include "farshore/core/wide.h"
 
 #define RATE_WINDOW_NS NS_PER_MINUTE
@@ -126,6 +127,23 @@ bool ready_is_replaced(const struct ready_ctx *ctx, const struct ready_stream *s
            ready_is_application(ctx, stream) && !subjects_are_fenced(stream->subjects);
 }
 
+/* A watcher reads the same files as its server's gate. */
+static void list_faulty_gates(struct ready_ctx *ctx)
+{
+    static const struct ready_cause cause = {
+        .consequence = "At the next restart, {servers} may stay down or start unchecked, because "
+                       "the gate would not work."};
+    for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
+        const struct ready_server *server = &ctx->facts->servers[i];
+        if (server->has_gate && watcher_is_gate_fault(server->watcher.login_problem)) {
+            ctx->cause = cause;
+            ITEM(ctx, READY_WARN, server->name, server->watcher.login_problem);
+            ready_add_remedy_once(
+                ctx, "correct gate.yaml and the files beside it before a server restarts");
+        }
+    }
+}
+
 static void check_gate(struct ready_ctx *ctx)
 {
     struct ready_number count;
@@ -161,6 +179,7 @@ static void check_gate(struct ready_ctx *ctx)
         EVIDENCE(ctx, "; after a failover, ", ctx->primary,
                  " must not restart by itself: follow `plan return`");
     }
+    list_faulty_gates(ctx);
 }
 
 const struct ready_check_def ready_check_gate = {

@@ -76,7 +76,10 @@ static void judge_problems(struct ready_ctx *ctx, const struct ready_server *ser
     }
     if (watcher->login_problem != NULL) {
         WARN_OF(ctx, server, "correct the URLs and the view login in the gate's configuration",
-                "its watcher cannot query the other regions: ", watcher->login_problem);
+                watcher_is_gate_fault(watcher->login_problem)
+                    ? ""
+                    : "its watcher cannot query the other regions: ",
+                watcher->login_problem);
     }
     if (watcher->server_problem != NULL) {
         WARN_OF(ctx, server, "run the watcher as the server's user, in its PID namespace",

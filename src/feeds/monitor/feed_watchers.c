@@ -78,10 +78,11 @@ void nats_feed_poll_watchers(struct nats_feed *feed)
 
 static const char *first_problem(const struct watcher_report *report)
 {
-    return report->store_problem[0] != '\0'    ? report->store_problem
-           : report->server_problem[0] != '\0' ? report->server_problem
-           : report->login_problem[0] != '\0'  ? report->login_problem
-                                               : NULL;
+    return watcher_is_gate_fault(report->login_problem) ? report->login_problem
+           : report->store_problem[0] != '\0'           ? report->store_problem
+           : report->server_problem[0] != '\0'          ? report->server_problem
+           : report->login_problem[0] != '\0'           ? report->login_problem
+                                                        : NULL;
 }
 
 void feed_watchers_take_reply(struct nats_feed *feed, const struct feed_request *request,

@@ -112,9 +112,15 @@ def denied(farshore):
         site.bring_back("east")
         watchers.start("east")
         check("a watcher that may not fence says so", retry("its log", lambda: "ORDERS in east HAS ITS SUBJECTS" in watchers.log("east")))
+        config = pathlib.Path(watchers.folder, "gate.yaml")
+        config.unlink()
+        check("it outlasts a missing gate.yaml", retry("its log", lambda: "keeps its old settings" in watchers.log("east")))
+        Watchers(site)
+        os.rename(config.with_name("account1.creds"), config.with_name("new.creds"))
+        config.write_text(config.read_text(encoding="utf-8").replace("account1.creds", "new.creds"), encoding="utf-8")
+        check("with the printed permissions it fences, without a restart",
+              retry("the fences", lambda: fenced_in(site, "east") == set(STREAMS)))
         watchers.stop("east")
-        Watchers(site).start("east")
-        check("with the printed permissions it fences", retry("the fences", lambda: fenced_in(site, "east") == set(STREAMS)))
 
 
 if __name__ == "__main__":

@@ -175,8 +175,8 @@ def check_ordinary_restart(site):
           done.returncode == 0 and "waiting" not in done.stdout and files(site, "west-n1") == before, done)
     creds = site.accounts["SYS"].creds
     os.rename(creds, creds + ".away")
-    done = gate(site, "west-n1")
-    check("a missing login is an error of the configuration", done.returncode == 78 and "view login" in done.stdout, done)
+    done = gate(site, "west-n1", "--wait", "2s")
+    check("a missing login file does not keep the server down", done.returncode == 0, done)
     os.rename(creds + ".away", creds)
     site.start("west")
     site.wait_for_meta_leader()
