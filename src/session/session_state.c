@@ -14,11 +14,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <ev.h>
+
 #include "config/config.h"
 #include "config/version.h"
+#include "connect/config_files.h"
 #include "connect/logins.h"
 #include "farshore/core/view.h"
 #include "farshore/feeds/state_store.h"
+#include "farshore/net/worker.h"
 #include "feed.h"
 
 struct session_state {
@@ -26,6 +30,9 @@ struct session_state {
     struct state_store *store;
     struct logins *logins;
     bool is_ready;
+    ev_timer files_timer; /* only an observer's runs */
+    struct worker *files_worker;
+    struct config_files files; /* the worker's while there is one */
 };
 
 const struct config_region *session_lock_region(const struct config *config)
@@ -88,6 +95,36 @@ static void on_event(void *context, const struct event *event)
     state_store_note(state->store, event);
 }
 
+static void read_files(void *context)
+{
+    struct session_state *state = context;
+    config_files_free(config_files_reload(&state->files, state->env->config->path));
+}
+
+static void report_files(void *context)
+{
+    struct session_state *state = context;
+    const struct err *problem = &state->files.problem;
+    bool is_broken = problem->status != ST_OK;
+    worker_join(state->files_worker);
+    state->files_worker = NULL;
+    if (state_store_report_file(state->store, problem->text)) {
+        session_note(state->env->session, is_broken ? SEV_WARN : SEV_INFO, "files",
+                     is_broken ? problem->text : "all are usable again");
+    }
+}
+
+static void on_files_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    struct session_state *state = timer->data;
+    const struct worker_job job = {read_files, report_files, state};
+    (void)loop;
+    (void)events;
+    if (state->files_worker == NULL) {
+        (void)worker_start(&state->files_worker, state->env->loop_queue, &job, NULL);
+    }
+}
+
 static enum fs_status open_state(const struct feed_env *env, void **out, struct err *err)
 {
     const struct config_region *region = session_lock_region(env->config);
@@ -122,6 +159,13 @@ static enum fs_status open_state(const struct feed_env *env, void **out, struct 
     if (status == ST_OK) {
         status = bus_add_sink(env->bus, (struct event_sink){state, on_event}, err);
     }
+    if (status == ST_OK && env->options->is_observer && env->config->path != NULL) {
+        state->files.reader = READER_OBSERVER;
+        ev_timer_init(&state->files_timer, on_files_timer, CONFIG_FILES_POLL_S,
+                      CONFIG_FILES_POLL_S);
+        state->files_timer.data = state;
+        ev_timer_start(env->loop, &state->files_timer);
+    }
     return status == ST_OK ? logins_start(&state->logins, &logins, err) : status;
 }
 
@@ -143,6 +187,9 @@ static bool needs_time(const void *context)
 static void stop_state(void *context)
 {
     struct session_state *state = context;
+    ev_timer_stop(state->env->loop, &state->files_timer);
+    worker_join(state->files_worker);
+    state->files_worker = NULL;
     logins_stop(state->logins);
     state_store_stop(state->store);
 }

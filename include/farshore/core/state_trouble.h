@@ -14,6 +14,9 @@
 #define STATE_TROUBLE_SILENT "bucket FARSHORE_STATE does not respond"
 #define STATE_TROUBLE_UNCONNECTED "the observe login cannot connect to read bucket FARSHORE_STATE"
 
+/* Begins the `trouble` of a heartbeat. */
+#define STATE_TROUBLE_FILE "it has a broken file: "
+
 /* Why a bucket that the servers list cannot be read, as a static text. NULL if there is no such trouble yet. */
 const char *view_state_trouble(const struct model *model);
 

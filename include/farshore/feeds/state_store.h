@@ -80,6 +80,9 @@ void state_store_confirm_role(struct state_store *store);
 /* Set a warning of the observer's heartbeat; "" ends it. The text is copied. Accepts a NULL store. */
 void state_store_warn(struct state_store *store, enum observer_warning kind, const char *text);
 
+/* Report a broken file in the heartbeat; "" ends that. The text is copied. True if it is news. */
+bool state_store_report_file(struct state_store *store, const char *problem);
+
 /* Begin to store an EVT_ACKNOWLEDGED, which every process reads within 10 s. Not for an observer. */
 void state_store_acknowledge(struct state_store *store, const char *by, int64_t until_ns);
 

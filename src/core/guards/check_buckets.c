@@ -12,6 +12,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/own_names.h"
+#include "farshore/core/state_trouble.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/wide.h"
 #include "readiness_impl.h"
@@ -305,6 +306,9 @@ static void check_observer(struct ready_ctx *ctx)
         .consequence = "If {primary} fails, a failover may lack the streams' configs and the "
                        "consumers' positions, because no observer saves them.",
         .list = ""};
+    static const struct ready_cause broken_file = {
+        .consequence = "The observer may fail at its next restart, login or notification, because "
+                       "one of its files is broken."};
     struct observer_view observer;
     view_observer(ctx->model, &observer);
     ready_note_age(ctx, observer.age_ns);
@@ -315,6 +319,11 @@ static void check_observer(struct ready_ctx *ctx)
         if (observer.severity != SEV_OK) {
             REMEDY(ctx,
                    "free disk space for the observer's recordings, or change recording.folder");
+        }
+        if (observer.trouble != NULL && strstr(observer.trouble, STATE_TROUBLE_FILE) != NULL) {
+            ready_raise_for(ctx, READY_WARN, broken_file);
+            ADD_REMEDY(ctx,
+                       "correct that file on the observer's host; the observer needs no restart");
         }
         return;
     case OBSERVER_OLD:

@@ -160,6 +160,7 @@ struct state_store {
     char also[STATE_WRITER_BYTES]; /* the standby's host */
     struct strbuf history;         /* lines of EVT_VERDICT */
     bool has_new_history;
+    char file_trouble[ERR_TEXT_BYTES];                        /* "" none */
     char warnings[OBSERVER_WARNINGS][OBSERVER_WARNING_BYTES]; /* "" none */
 
     pthread_mutex_t mutex; /* shared, from here on */

@@ -18,6 +18,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/state_trouble.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_watchers.h"
 #include "state_impl.h"
@@ -66,12 +67,27 @@ static struct event heartbeat_of(const struct state_store *store)
                                          .also = has_other ? store->also : NULL,
                                          .started_ns = store->started_ns,
                                          .recording = recorder.health,
-                                         .trouble = recorder.reason,
+                                         .trouble = store->file_trouble[0] != '\0'
+                                                        ? store->file_trouble
+                                                        : recorder.reason,
                                          .has_seen_watcher = view_has_seen_watcher(store->model)}};
     for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
         event.u.observer.warnings[kind] = text_unless_empty(store->warnings[kind]);
     }
     return event;
+}
+
+bool state_store_report_file(struct state_store *store, const char *problem)
+{
+    char text[ERR_TEXT_BYTES] = "";
+    if (problem[0] != '\0') {
+        (void)snprintf(text, sizeof(text), STATE_TROUBLE_FILE "%.400s", problem);
+    }
+    bool is_news = strcmp(store->file_trouble, text) != 0;
+    for (struct state_store *one = store; one != NULL; one = one->next) {
+        text_copy(one->file_trouble, sizeof(one->file_trouble), text);
+    }
+    return is_news;
 }
 
 static void put_history(struct state_store *store)
