@@ -10,6 +10,7 @@
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
 #include "farshore/core/view_return.h"
+#include "farshore/core/view_watchers.h"
 
 /* What starts and stops the region's servers. */
 enum return_host {
@@ -36,5 +37,8 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
 
 /* Append everything: the current stage, each server's state, the steps and the commands. */
 void return_text(const struct model *model, size_t region, struct strbuf *out);
+
+/* Would the return rely on a gate that is known not to work? out: as view_faulty_gate(). */
+bool return_has_faulty_gate(const struct model *model, size_t region, struct watcher_view *out);
 
 #endif

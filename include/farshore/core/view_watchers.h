@@ -45,4 +45,8 @@ bool view_watcher_warning(const struct model *model, char out[WATCHER_WARNING_BY
 /* Would another poll tell more about a server with a gate? One miss is enough unless wants_verdict. */
 bool view_awaits_watchers(const struct model *model, bool wants_verdict);
 
+/* Find a server of the region that is down, and whose watcher last reported that its gate would not
+ * work. Only `server` and `problem` are set. False if there is none. */
+bool view_faulty_gate(const struct model *model, size_t region, struct watcher_view *out);
+
 #endif

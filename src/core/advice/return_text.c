@@ -161,6 +161,14 @@ static void put_misplaced(const struct return_view *view, struct strbuf *out)
     strbuf_put(out, "\n\n");
 }
 
+bool return_has_faulty_gate(const struct model *model, size_t region, struct watcher_view *out)
+{
+    struct return_view view;
+    view_return(model, region, &view);
+    return view.has_gates && (view.moment == RETURN_READY || view.moment == RETURN_UNDER_WAY) &&
+           view_faulty_gate(model, region, out);
+}
+
 void return_advice(const struct model *model, size_t region, struct strbuf *out)
 {
     struct return_view view;
@@ -169,6 +177,12 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
         STRBUF_PUT(out, "start no server yet: the placement of ", view.misplaced, " names ",
                    view.region,
                    " again, so the stream would move back by itself. Cancel that move first");
+        return;
+    }
+    struct watcher_view gate;
+    if (return_has_faulty_gate(model, region, &gate)) {
+        STRBUF_PUT(out, "correct the gates' files before you start a server. The watcher of ",
+                   gate.server, " last reported that ", gate.problem);
         return;
     }
     if (view.is_domain && advice_of_domain(view.moment) != NULL) {
@@ -357,7 +371,9 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
 {
     struct return_view view;
     view_return(model, region, &view);
-    bool is_held_back = view.moment == RETURN_READY && view.misplaced != NULL;
+    struct watcher_view gate;
+    bool is_held_back = view.moment == RETURN_READY &&
+                        (view.misplaced != NULL || return_has_faulty_gate(model, region, &gate));
     STRBUF_PUT(out, "return ", view.region, ": ",
                is_held_back ? "NOT READY" : name_of(&names_return_moment, view.moment), "\n");
     return_advice(model, region, out);

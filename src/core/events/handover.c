@@ -22,6 +22,7 @@
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_coverage.h"
+#include "farshore/core/watcher_report.h"
 #include "farshore/core/wide.h"
 #include "farshore/core/witness.h"
 #include "handover_applications.h"
@@ -285,6 +286,16 @@ static void emit_servers(const struct model *model, const struct event_sink *out
                               .sole_durables = row->sole_durables,
                               .lacks_consumers = row->consumers_mono_ns == 0}};
         emit(model, out, &event);
+        /* `plan return` needs this when the watcher can no longer be asked. */
+        const struct watcher_row *watcher = row->state != SERVER_UP ? watcher_of(model, row) : NULL;
+        if (watcher != NULL && watcher_is_gate_fault(watcher->problem)) {
+            event = (struct event){.type = EVT_WATCHER,
+                                   .u.watcher = {.server = watcher->server,
+                                                 .region = watcher->region,
+                                                 .problem = watcher->problem,
+                                                 .free_bytes = -1}};
+            emit(model, out, &event);
+        }
     }
 }
 
@@ -345,6 +356,7 @@ static const struct {
     {EVT_PAST_APPLICATION, {0}},
     {EVT_EDGE_LIST, {0}},
     {EVT_PAST_EDGE, {0}},
+    {EVT_WATCHER, {0}},
 };
 
 static void add_age(struct event *event, size_t offset, int64_t passed_ns)

@@ -9,6 +9,7 @@
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/watcher_report.h"
 
 #define CURRENT_NS (45 * NS_PER_S) /* longer than the polls that make a watcher silent */
 
@@ -57,6 +58,21 @@ bool view_watcher(const struct model *model, size_t server, struct watcher_view 
         out->folder_streams = row->folder_streams;
     }
     return true;
+}
+
+bool view_faulty_gate(const struct model *model, size_t region, struct watcher_view *out)
+{
+    for (uint32_t i = 0; i < model->server_order_count; i++) {
+        const struct server_row *server = &model->servers[model->server_order[i]];
+        const struct watcher_row *row = server->region == region && server->state != SERVER_UP
+                                            ? watcher_of(model, server)
+                                            : NULL;
+        if (row != NULL && watcher_is_gate_fault(row->problem)) {
+            *out = (struct watcher_view){.server = server->name, .problem = row->problem};
+            return true;
+        }
+    }
+    return false;
 }
 
 bool view_watcher_warning(const struct model *model, char out[WATCHER_WARNING_BYTES])

@@ -179,6 +179,7 @@ static bool belongs_to(enum state_key key, enum event_type type)
         {STATE_CONSUMERS, EVT_CONSUMER},
         {STATE_POSITIONS, EVT_CONSUMER},
         {STATE_SERVERS, EVT_PAST_SERVER},
+        {STATE_SERVERS, EVT_WATCHER},
         {STATE_KUBERNETES, EVT_KUBE_LIST},
         {STATE_KUBERNETES, EVT_KUBE_WORKLOAD},
         {STATE_APPLICATIONS, EVT_APPLICATIONS},

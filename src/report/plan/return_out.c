@@ -160,7 +160,8 @@ int return_print_plan(bool is_json, const struct model *model, size_t region)
         return EXIT_UNKNOWN;
     }
     view_return(model, region, &view);
-    int code = exit_code_of(&view);
+    struct watcher_view gate;
+    int code = return_has_faulty_gate(model, region, &gate) ? 1 : exit_code_of(&view);
     strbuf_init(&out, alloc_heap());
     if (is_json) {
         put_json(model, region, code, &out);
