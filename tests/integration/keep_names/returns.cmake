@@ -17,6 +17,7 @@ fs_lab_test(keep_names_reconcile_special reconcile_special.py RUNS farshore EXTE
 fs_lab_test(keep_names_watcher watcher.py RUNS farshore PARTS)
 fs_lab_test(keep_names_disks disks.py RUNS farshore)
 fs_lab_test(keep_names_gate_leaderless gate_leaderless.py RUNS farshore EXTENDED release)
+fs_lab_test(keep_names_rotation rotation.py RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_tags gate_tags.py RUNS farshore)
 fs_lab_test(keep_names_gate_fetch gate_fetch.py RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_export gate_export.py RUNS farshore EXTENDED asan release@2.10)
