@@ -12,6 +12,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
+#include "farshore/base/wall_clock.h"
 
 static int64_t read_clock(clockid_t clock)
 {
@@ -48,7 +49,7 @@ int64_t clock_suspended_ns(void)
     return least_ns;
 }
 
-int64_t clock_wall_ns(void)
+int64_t wall_clock_local_ns(void)
 {
     return read_clock(CLOCK_REALTIME);
 }

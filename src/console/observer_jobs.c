@@ -20,6 +20,7 @@
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/base/wall_clock.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_orphans.h"
@@ -190,8 +191,8 @@ static void run_expiry(struct observer_jobs *self)
     self->snapshots.count = 0;
     err_reset(&self->snapshots.err);
     if (state_folder(ORPHAN_SNAPSHOTS_FOLDER, folder, sizeof(folder))) {
-        (void)orphan_snapshots_expire(folder,
-                                      clock_wall_ns() - self->config->copies.keep_deleted_ns,
+        int64_t now_ns = clock_wall_ns() - wall_clock_local_lag_ns();
+        (void)orphan_snapshots_expire(folder, now_ns - self->config->copies.keep_deleted_ns,
                                       &self->snapshots.count, &self->snapshots.err);
     }
 }

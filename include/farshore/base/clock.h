@@ -26,7 +26,7 @@ static inline int64_t clock_boot_ns(void)
     return clock_mono_ns() + clock_suspended_ns();
 }
 
-/* Nanoseconds since 1970, UTC; may jump. */
+/* Nanoseconds since 1970, UTC, by the NATS servers once one has replied (wall_clock.h); may jump. */
 int64_t clock_wall_ns(void);
 
 /* Block the calling thread. Returns false if a signal ended the sleep early. */

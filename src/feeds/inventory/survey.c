@@ -19,6 +19,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/wall_clock.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/permission.h"
@@ -153,7 +154,7 @@ bool survey_send(struct survey_link *link, const char *subject, const char *body
                  const struct survey_request *request)
 {
     struct survey_request tag = *request;
-    tag.sent_wall_ns = clock_wall_ns();
+    tag.sent_wall_ns = wall_clock_local_ns();
     const struct nats_request_options options = {
         .replies = NATS_REPLIES_MANY, .tag = &tag, .tag_bytes = sizeof(tag)};
     return nats_queue_send(link->survey->queue, &link->nats,

@@ -11,6 +11,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/base/wall_clock.h"
 #include "farshore/core/js_api.h"
 #include "feed_impl.h"
 #include "feeds/decode/decode.h"
@@ -45,6 +46,15 @@ struct reply_summary {
     int64_t net_ns;
     struct feed_sizes sizes;
 };
+
+/* Edges may share the system account, and must not outvote the regions' servers. */
+static void note_server_time(const struct nats_reply *reply, const struct decode_result *result)
+{
+    if (result->has_server && !result->is_foreign) {
+        wall_clock_note(result->server.name, result->server.time_ns, reply->request->sent_ns,
+                        reply->message->mono_ns);
+    }
+}
 
 void feed_on_reply(void *context, const struct nats_reply *reply)
 {
@@ -91,6 +101,7 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
     if (message->length > 0) {
         decode_reply(message->data, message->length, &decoding, &sink, &result);
     }
+    note_server_time(reply, &result);
     struct reply_summary summary = {
         .is_empty = message->length == 0,
         .has_server = result.has_server,

@@ -18,6 +18,7 @@
 #include "dns_write.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/wall_clock.h"
 #include "providers/provider_impl.h"
 #include "providers/set_draft.h"
 #include "providers/zone_text.h"
@@ -90,7 +91,7 @@ static enum fs_status sign(struct provider *provider, struct exchange *exchange,
     }
     strbuf_destroy(&key);
     if (status == ST_OK &&
-        !tsig_sign(&exchange->tsig, &exchange->message, clock_wall_ns() / NS_PER_S)) {
+        !tsig_sign(&exchange->tsig, &exchange->message, wall_clock_local_ns() / NS_PER_S)) {
         status = err_set(err, ST_INVALID, "provider %s: key_name is not a valid DNS name",
                          provider->options.name);
     }
@@ -124,8 +125,9 @@ static enum fs_status receive(struct exchange *exchange, struct err *err)
         const struct strbuf *answer = &exchange->answer;
         if (wire_begin(&exchange->header, answer->text, answer->length) &&
             exchange->header.is_reply && exchange->header.id == exchange->id) {
-            exchange->signature = tsig_verify(&exchange->tsig, answer->text, answer->length,
-                                              clock_wall_ns() / NS_PER_S, &exchange->tsig_error);
+            exchange->signature =
+                tsig_verify(&exchange->tsig, answer->text, answer->length,
+                            wall_clock_local_ns() / NS_PER_S, &exchange->tsig_error);
             return ST_OK;
         }
     }

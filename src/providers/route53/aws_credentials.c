@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "aws.h"
-#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/wall_clock.h"
 
 #define MARGIN_NS (5 * NS_PER_MINUTE)
 #define UNDATED_NS (15 * NS_PER_MINUTE) /* for a process that states no expiry */
@@ -224,7 +224,7 @@ static bool is_whole(const struct provider_credentials *credentials)
 
 static int64_t aws_now_ns(const struct provider *provider)
 {
-    return clock_wall_ns() + provider->clock_off_ns;
+    return wall_clock_local_ns() + provider->clock_off_ns;
 }
 
 static enum fs_status from_chain(struct provider *provider, struct provider_credentials *out,

@@ -11,8 +11,8 @@
 #include "aws.h"
 #include "aws_credentials.h"
 #include "farshore/base/array.h"
-#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/wall_clock.h"
 #include "providers/provider_http.h"
 
 #define CLOCK_OFF_NS (60 * NS_PER_S) /* a smaller difference causes no refusal */
@@ -83,7 +83,7 @@ static enum fs_status sign_and_send(struct provider *provider, const struct aws_
     }
     memcpy(host, scheme_end + 3, host_length);
     const char *path = scheme_end + 3 + host_length;
-    sigv4_print_time(time, clock_wall_ns() + provider->clock_off_ns);
+    sigv4_print_time(time, wall_clock_local_ns() + provider->clock_off_ns);
     const struct sigv4_signer signer = {.region = request->region,
                                         .service = request->service,
                                         .key_id = credentials->key_id.text,
@@ -138,7 +138,7 @@ static bool correct_clock(struct provider *provider, const struct http_call_answ
     if (date == NULL || !sigv4_read_date(date, length, &at_ns)) {
         return false;
     }
-    int64_t off_ns = at_ns - clock_wall_ns();
+    int64_t off_ns = at_ns - wall_clock_local_ns();
     bool is_off = llabs(off_ns - provider->clock_off_ns) > CLOCK_OFF_NS;
     provider->clock_off_ns = is_off ? off_ns : provider->clock_off_ns;
     return is_off;

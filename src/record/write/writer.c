@@ -17,6 +17,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
+#include "farshore/base/wall_clock.h"
 #include "farshore/core/json_out.h"
 #include "state_lines.h"
 
@@ -395,8 +396,9 @@ static void retain(struct writer *writer, int64_t now_ns)
         return;
     }
     writer_set_busy(writer, true);
-    uint64_t removed = outfile_retain(&writer->file, writer->folder, writer->limits.keep_ns,
-                                      writer->limits.keep_bytes, now_ns);
+    uint64_t removed =
+        outfile_retain(&writer->file, writer->folder, writer->limits.keep_ns,
+                       writer->limits.keep_bytes, now_ns - wall_clock_local_lag_ns());
     writer_set_busy(writer, false);
     pthread_mutex_lock(&writer->relay.mutex);
     writer->relay.removed += removed;
