@@ -13,6 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
+#include "farshore/base/wall_clock.h"
 
 #define FILE_REFRESH_NS NS_PER_MINUTE
 #define EARLY_REFRESH_NS NS_PER_MINUTE   /* before the expiry */
@@ -40,7 +41,7 @@ static void set_times(struct kube_auth *auth, int64_t now_ns)
     auth->expires_at_ns = INT64_MAX;
     auth->refresh_at_ns = auth->has_files ? now_ns + FILE_REFRESH_NS : INT64_MAX;
     if (auth->current.expires_at_ns != 0) {
-        int64_t life_ns = auth->current.expires_at_ns - clock_wall_ns();
+        int64_t life_ns = auth->current.expires_at_ns - wall_clock_local_ns();
         life_ns = life_ns > MIN_LIFETIME_NS ? life_ns : MIN_LIFETIME_NS;
         auth->expires_at_ns = now_ns + life_ns;
         auth->refresh_at_ns =

@@ -13,6 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/base/wall_clock.h"
 #include "farshore/core/json_decode.h"
 
 #define MAX_RETRY_AFTER_S 3600
@@ -221,7 +222,7 @@ static void explain_unauthorized(struct kube_exchange *exchange)
     int64_t cert_end_ns = exchange->credentials.cert_expires_at_ns;
     if (refresh.status != ST_OK) {
         append_message(exchange->response, "; cannot refresh the credentials: ", refresh.text);
-    } else if (cert_end_ns != 0 && cert_end_ns < clock_wall_ns()) {
+    } else if (cert_end_ns != 0 && cert_end_ns < wall_clock_local_ns()) {
         char time[DURATION_TEXT_BYTES];
         (void)time_print_iso(time, cert_end_ns);
         append_message(exchange->response, "; the client certificate expired at ", time);

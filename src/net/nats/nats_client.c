@@ -25,8 +25,10 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/base/wall_clock.h"
 #include "farshore/core/account.h"
 #include "farshore/core/js_api.h"
+#include "farshore/core/jsz.h"
 #include "nats_client_impl.h"
 #include "nats_share.h"
 
@@ -350,6 +352,17 @@ static bool is_answer_of_leaf(const struct request_entry *entry, const struct na
                                         entry->request.link->status.server_id);
 }
 
+/* A process that does not poll the servers learns their time when it asks for its account. */
+static void note_server_time(const struct request_entry *entry, const struct nats_message *message)
+{
+    struct jsz_server server = {0};
+    if (strcmp(entry->subject, SYS_USER_INFO) == 0 &&
+        json_decode(json_get(json_span(message->data, message->length), "server"),
+                    jsz_server_fields, &server)) {
+        wall_clock_note(server.name, server.time_ns, entry->request.sent_ns, message->mono_ns);
+    }
+}
+
 /* Give a message for the inbox to its queue. True, with a copy of the request, when it is the handler's. */
 static bool route_reply(struct nats_link *link, size_t inbox, const struct nats_message *message,
                         struct nats_request *request)
@@ -366,6 +379,7 @@ static bool route_reply(struct nats_link *link, size_t inbox, const struct nats_
     if (entry != NULL) {
         entry->request.state = NATS_REQUEST_SENT; /* on_sent may be slower than the reply */
         *request = entry->request;
+        note_server_time(entry, message);
         if (!is_for_handler) {
             nats_queue_put_reply(entry, message);
         }

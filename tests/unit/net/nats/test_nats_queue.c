@@ -4,10 +4,12 @@
 #include "support/cmocka_all.h"
 
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/wall_clock.h"
 #include "farshore/net/nats_queue.h"
 #include "support/net/fake_conn.h"
 
@@ -206,6 +208,28 @@ static void a_stream_queue_numbers_replies_and_breaks_at_a_gap(void **state)
     nats_queue_close(writer);
 }
 
+static void ask_server(const char *subject, const char *server_id)
+{
+    char body[128];
+    assert_int_equal(nats_queue_send(test.queue, &test.links[0],
+                                     &(struct nats_outgoing){.subject = subject},
+                                     &(struct nats_request_options){0}),
+                     ST_OK);
+    (void)snprintf(body, sizeof(body),
+                   "{\"server\":{\"id\":\"%s\",\"time\":\"1970-01-01T01:00:00Z\"}}", server_id);
+    fake_reply(fake_nats.message_count - 1, body);
+}
+
+static void the_connections_own_server_sets_the_time_but_no_leaf_or_application(void **state)
+{
+    (void)state;
+    ask_server("orders.new", "N1");
+    ask_server("$SYS.REQ.USER.INFO", "LEAF");
+    assert_int_equal(wall_clock_earliest_ns(), 0);
+    ask_server("$SYS.REQ.USER.INFO", "N1");
+    assert_in_range(wall_clock_earliest_ns() / NS_PER_MINUTE, 59, 70);
+}
+
 int main(void)
 {
 #define ONE(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -218,6 +242,8 @@ int main(void)
         ONE(a_closed_queue_forgets_its_requests),
         ONE(a_watching_queue_gets_states_and_errors),
         ONE(a_stream_queue_numbers_replies_and_breaks_at_a_gap),
+        cmocka_unit_test_setup_teardown(
+            the_connections_own_server_sets_the_time_but_no_leaf_or_application, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
