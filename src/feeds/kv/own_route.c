@@ -9,8 +9,11 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/wall_clock.h"
 
-#define HEAD_START_NS NS_PER_S /* of the lock's region, which may only be reconnecting */
+#define HEAD_START_NS NS_PER_S      /* of the lock's region, which may only be reconnecting */
+#define TIME_WAIT_NS (2 * NS_PER_S) /* for the servers' time, which some logins never learn */
+#define TIME_POLL_S 0.005
 
 static bool is_usable(const struct own_route_link *link)
 {
@@ -36,13 +39,34 @@ static struct own_route_link *choose_link(struct own_route *route)
     return NULL;
 }
 
+/* Each value's age is computed once, when it is read, so the first read waits for the servers' time. */
+static bool awaits_time(struct own_route *route)
+{
+    if (route->time_due_ns == 0) {
+        route->time_due_ns = clock_mono_ns() + TIME_WAIT_NS;
+    }
+    return route->used == NULL && !wall_clock_is_settled() && clock_mono_ns() < route->time_due_ns;
+}
+
 static void update_route(struct own_route *route, bool has_changed)
 {
     struct own_route_link *used = choose_link(route);
+    if (used != NULL && awaits_time(route)) {
+        ev_timer_again(route->loop, &route->time_poll);
+        return;
+    }
+    ev_timer_stop(route->loop, &route->time_poll);
     if (has_changed || used != route->used) {
         route->used = used;
         route->on_change(route->context, used != NULL, used != NULL ? used->max_payload : 0);
     }
+}
+
+static void on_time_poll(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    (void)loop;
+    (void)events;
+    update_route(timer->data, false);
 }
 
 static void on_state(void *context, struct nats_link *nats, const struct nats_link_status *status)
@@ -78,6 +102,9 @@ static void on_error(void *context, struct nats_link *nats, const struct nats_er
 enum fs_status own_route_open(struct own_route *route, struct nats_client_options options,
                               struct err *err)
 {
+    route->loop = options.loop;
+    ev_timer_init(&route->time_poll, on_time_poll, 0., TIME_POLL_S);
+    route->time_poll.data = route;
     route->link_count = 1;
     route->lost_ns = clock_mono_ns();
     options.context = route->context;
@@ -97,6 +124,12 @@ enum fs_status own_route_connect(struct own_route *route, const struct nats_endp
     link->route = route;
     route->link_count += is_first ? 0 : 1;
     return nats_client_connect(route->client, &link->link, region, link, err);
+}
+
+void own_route_stop(struct own_route *route)
+{
+    ev_timer_stop(route->loop, &route->time_poll);
+    nats_client_stop(route->client);
 }
 
 void own_route_tick(struct own_route *route)

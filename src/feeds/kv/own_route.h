@@ -5,7 +5,7 @@
  * It is a NATS client with one link for each region that has a login, and looks like one link to its user.
  *
  * Choice   the lock's region while its link is up. After a second without it, the first other link that is
- *          up and was not denied a request.
+ *          up and was not denied a request. The first link is used once the servers' time is known.
  * Thread   the loop's.
  */
 #ifndef FARSHORE_SRC_FEEDS_OWN_ROUTE_H
@@ -14,6 +14,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include <ev.h>
 
 #include "farshore/feeds/nats_feed.h"
 
@@ -32,11 +34,14 @@ struct own_route {
     void (*on_denied)(void *context, const char *subject);
     void *context; /* also of the client's hooks */
 
-    struct nats_client *client;                     /* the caller stops and closes it */
+    struct nats_client *client;                     /* the caller closes it */
     struct own_route_link links[NATS_FEED_REGIONS]; /* the first is that of the lock's region */
     size_t link_count;
     struct own_route_link *used; /* NULL none */
     int64_t lost_ns;             /* when the first link went down */
+    struct ev_loop *loop;
+    ev_timer time_poll;
+    int64_t time_due_ns; /* when the wait for the servers' time ends; 0 before it begins */
 };
 
 /* options: context, on_state and on_error are set here. Returns as nats_client_open(). */
@@ -49,6 +54,9 @@ enum fs_status own_route_open(struct own_route *route, struct nats_client_option
  */
 enum fs_status own_route_connect(struct own_route *route, const struct nats_endpoint *region,
                                  bool is_first, struct err *err);
+
+/* As nats_client_stop(). Call it before the client is closed. */
+void own_route_stop(struct own_route *route);
 
 /* Call it at least once a second. */
 void own_route_tick(struct own_route *route);

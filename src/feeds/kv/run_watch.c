@@ -575,7 +575,7 @@ void run_watch_stop(struct run_watch *watch)
     for (; watch != NULL && !watch->is_stopped; watch = watch->twin) {
         watch->is_stopped = true;
         ev_timer_stop(watch->loop, &watch->ticker);
-        nats_client_stop(watch->route.client);
+        own_route_stop(&watch->route);
     }
 }
 

@@ -4,7 +4,7 @@
  * Why:   in an outage the meta group may have no leader, so only direct gets and publishes work.
  * How:   replies are decoded on nats.c's threads, because thousands of origins take tens of
  *        milliseconds and the loop's budget is 5 ms. A reply after its timeout is ignored.
- * Rules: a value's age comes from its writer's clock. The polled heartbeat uses ours too: a new one
+ * Rules: a value's age is by the servers' time. The polled heartbeat is also timed here: a new one
  *        is no older than the last poll, and an unchanged one keeps aging.
  * See:   src/feeds/kv/state_impl.h "Flow"; src/feeds/probe/write_decode.h for replies to a put
  */
@@ -19,6 +19,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/stream_message.h"
 #include "farshore/core/wide.h"
 #include "feeds/probe/write_decode.h"
 #include "state_impl.h"
@@ -26,6 +27,7 @@
 #define BUCKET "FARSHORE_STATE"
 #define MAPPED_GET "farshore.told.state"
 #define KEY_BYTES 64
+#define HEADER_BYTES 1024
 #define SOURCE "state bucket"
 #define INBOX_MSGS 4096
 #define INBOX_BYTES (64 << 20) /* what ten thousand origins may need */
@@ -206,6 +208,30 @@ static void put_own(void *context, const struct event *event)
     }
 }
 
+/*
+ * An observer of 0.5.0 or older stamps a value by its own clock, so the time at which a server stored
+ * the value counts instead. That is unknown in a copy, which stamps even an old value anew.
+ */
+static int64_t written_at(const struct state_head *head, const struct nats_message *message)
+{
+    char headers[HEADER_BYTES];
+    const struct stream_message stored = {
+        .headers = headers,
+        .header_bytes = nats_message_headers(message, headers, sizeof(headers))};
+    if (head->has_server_time || stored.header_bytes > sizeof(headers)) {
+        return head->at_ns;
+    }
+    const char *name = NULL, *value = NULL, *stamp = "";
+    for (size_t at = 0; stream_message_next(&stored, &at, &name, &value);) {
+        if (strcmp(name, "Nats-Stream-Source") == 0) {
+            return head->at_ns;
+        }
+        stamp = strcmp(name, "Nats-Time-Stamp") == 0 ? value : stamp;
+    }
+    int64_t at_ns = 0;
+    return time_parse_rfc3339(stamp, strlen(stamp), &at_ns) ? at_ns : head->at_ns;
+}
+
 static void read_value(struct state_store *store, const struct nats_message *message,
                        const struct event_sink *out, struct state_answer *answer)
 {
@@ -217,7 +243,7 @@ static void read_value(struct state_store *store, const struct nats_message *mes
         answer->result = status == ST_UNSUPPORTED ? STATE_NEWER : STATE_ABSENT;
         return;
     }
-    int64_t passed_ns = clock_wall_ns() - head.at_ns;
+    int64_t passed_ns = clock_wall_ns() - wide_count(written_at(&head, message));
     struct key_filter key_filter = {.out = out, .key = answer->request.key};
     const struct event_sink own = {&key_filter, put_own};
     pthread_mutex_lock(&store->mutex);

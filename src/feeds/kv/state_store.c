@@ -251,7 +251,7 @@ void state_store_stop(struct state_store *store)
     for (; store != NULL && !store->is_stopped; store = store->next) {
         store->is_stopped = true;
         ev_timer_stop(store->loop, &store->ticker);
-        nats_client_stop(store->route.client);
+        own_route_stop(&store->route);
     }
 }
 

@@ -89,6 +89,9 @@ void state_parts_print(const struct state_parts *parts, size_t part, const struc
     json_int(&json, "at_ns", head->at_ns);
     json_int(&json, "started_ns", head->started_ns);
     json_text(&json, "writer", head->writer);
+    if (head->has_server_time) {
+        json_bool(&json, "has_server_time", true);
+    }
     json_close(&json, '}');
     strbuf_put_char(out, '\n');
     if (part < parts->count) {
@@ -106,6 +109,7 @@ static const struct json_field head_fields[] = {
     {"at_ns", JSON_AS_I64(struct state_head, at_ns)},
     {"started_ns", JSON_AS_I64(struct state_head, started_ns)},
     {"writer", JSON_AS_TEXT(struct state_head, writer)},
+    {"has_server_time", JSON_AS_BOOL(struct state_head, has_server_time)},
     {0},
 };
 

@@ -28,6 +28,7 @@ struct state_head {
     int64_t at_ns;                   /* the writer's wall clock; the lines' ages are as of then */
     int64_t started_ns;              /* distinguishes two writers on one host */
     char writer[STATE_WRITER_BYTES]; /* its host */
+    bool has_server_time;            /* at_ns is by the servers' clocks */
 };
 
 /* Collects lines into values of at most `limit` bytes each, header included. */

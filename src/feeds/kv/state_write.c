@@ -18,6 +18,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/wall_clock.h"
 #include "farshore/core/state_trouble.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_watchers.h"
@@ -186,7 +187,9 @@ static bool put_part(struct state_store *store)
 
 static void begin_round(struct state_store *store, int64_t now_ns, enum state_key key)
 {
-    store->head = (struct state_head){.at_ns = clock_wall_ns(), .started_ns = store->started_ns};
+    store->head = (struct state_head){.at_ns = clock_wall_ns(),
+                                      .started_ns = store->started_ns,
+                                      .has_server_time = wall_clock_is_settled()};
     text_copy(store->head.writer, sizeof(store->head.writer), store->host);
     store->round_ns = now_ns;
     store->changes = model_changes(store->model);

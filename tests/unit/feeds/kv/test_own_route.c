@@ -20,8 +20,15 @@ static int64_t now_ns;
 static struct own_route route;
 static enum conn_state state_told;
 static unsigned told, denied;
+static bool is_time_known;
 
 int64_t __wrap_clock_mono_ns(void);
+bool __wrap_wall_clock_is_settled(void);
+
+bool __wrap_wall_clock_is_settled(void)
+{
+    return is_time_known;
+}
 
 int64_t __wrap_clock_mono_ns(void)
 {
@@ -82,6 +89,7 @@ static int begin(void **state)
     (void)state;
     fake_nats_reset();
     told = denied = 0;
+    is_time_known = true;
     now_ns = 100 * NS_PER_S;
     loop = ev_loop_new(EVFLAG_AUTO);
     route = (struct own_route){.on_change = on_change, .on_denied = on_denied};
@@ -154,12 +162,37 @@ static void who_may_not_ask_is_as_if_not_there(void **state)
     assert_string_equal(asks_by(), "two");
 }
 
+static void the_first_read_waits_for_the_servers_time(void **state)
+{
+    (void)state;
+    is_time_known = false;
+    becomes(1, CONN_UP);
+    assert_null(asks_by());
+    is_time_known = true;
+    while (told == 0) {
+        ev_run(loop, EVRUN_ONCE);
+    }
+    assert_string_equal(asks_by(), "two");
+}
+
+static void the_buckets_are_read_even_if_no_server_reports_its_time(void **state)
+{
+    (void)state;
+    is_time_known = false;
+    becomes(1, CONN_UP);
+    pass(2 * NS_PER_S);
+    assert_string_equal(asks_by(), "two");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_locks_region_has_a_head_start, begin, end),
         cmocka_unit_test_setup_teardown(another_one_is_used_while_it_is_down, begin, end),
         cmocka_unit_test_setup_teardown(who_may_not_ask_is_as_if_not_there, begin, end),
+        cmocka_unit_test_setup_teardown(the_first_read_waits_for_the_servers_time, begin, end),
+        cmocka_unit_test_setup_teardown(the_buckets_are_read_even_if_no_server_reports_its_time,
+                                        begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

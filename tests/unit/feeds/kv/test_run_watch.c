@@ -18,6 +18,7 @@
 #include "farshore/net/nats_conn.h"
 #include "feeds/kv/run_watch_impl.h"
 #include "support/net/fake_conn.h"
+#include "support/server_time.h"
 
 #define ID "20261123T031244Z-failover-9f3a"
 #define AT "2026-11-23T03:13:00Z"
@@ -324,5 +325,6 @@ int main(void)
         cmocka_unit_test(a_silence_that_lasts_has_the_reason_of_the_moment),
         cmocka_unit_test(of_two_domains_the_later_value_counts),
     };
+    server_time_is_local();
     return cmocka_run_group_tests_name("feeds_run_watch", tests, NULL, NULL);
 }

@@ -13,16 +13,29 @@
 #include "farshore/core/state_trouble.h"
 #include "feeds/kv/state_impl.h"
 #include "support/net/fake_conn.h"
+#include "support/server_time.h"
 
 static struct ev_loop *loop;
 static struct model *model;
 static struct state_store *store;
 static int64_t passed_ns; /* beyond the clock */
 static char said[256];    /* the last note */
+static char headers[128]; /* of every reply */
+static size_t header_bytes;
+static int64_t heartbeat_age_ns;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 int64_t __wrap_clock_mono_ns(void);
 int64_t __real_clock_mono_ns(void);
+size_t __wrap_nats_message_headers(const struct nats_message *message, char *out, size_t out_bytes);
+
+size_t __wrap_nats_message_headers(const struct nats_message *message, char *out, size_t out_bytes)
+{
+    (void)message;
+    assert_true(header_bytes <= out_bytes);
+    memcpy(out, headers, header_bytes);
+    return header_bytes;
+}
 
 int64_t __wrap_clock_mono_ns(void)
 {
@@ -49,6 +62,8 @@ static void take(void *context, const struct event *event)
         (void)snprintf(said, sizeof(said), "%s", event->u.note.text);
     } else if (event->type == EVT_OBSERVER && store->model == NULL) {
         (void)snprintf(said, sizeof(said), "%s", event->u.observer.trouble);
+    } else if (event->type == EVT_OBSERVER) {
+        heartbeat_age_ns = event->u.observer.age_ns;
     }
 }
 
@@ -335,6 +350,42 @@ static void a_reader_polls_the_heartbeat_each_second_while_a_plan_may_wait(void 
     assert_int_equal(count_requests(GET), 20 - 6);
 }
 
+/* The age in hours of a heartbeat that was stamped five hours ago, and stored one hour ago. */
+static int64_t read_age(const char *more_head, const char *other_header)
+{
+    const int64_t hour_ns = 60 * NS_PER_MINUTE;
+    char stored[64], value[512];
+    (void)time_print_iso(stored, clock_wall_ns() - hour_ns);
+    header_bytes = 1 + (size_t)snprintf(headers, sizeof(headers), "Nats-Time-Stamp%c%s%c%s%cx", 0,
+                                        stored, 0, other_header, 0);
+    (void)snprintf(
+        value, sizeof(value),
+        "{\"type\":\"state_part\",\"format\":1,\"part\":1,\"parts\":1,\"at_ns\":%lld%s}\n"
+        "{\"type\":\"observer\",\"seq\":0,\"mono_ns\":0,\"at_ns\":1,\"age_ns\":0}\n",
+        (long long)(clock_wall_ns() - 5 * hour_ns), more_head);
+    store->word = (struct state_heartbeat){.seq = 1};
+    heartbeat_age_ns = -1;
+    assert_true(state_get(store, STATE_OBSERVER, 1));
+    fake_reply(fake_nats.message_count - 1, value);
+    while (heartbeat_age_ns < 0) {
+        ev_run(loop, EVRUN_ONCE);
+    }
+    return heartbeat_age_ns / hour_ns;
+}
+
+static void the_server_dates_the_values_of_an_older_observer(void **state)
+{
+    (void)state;
+    assert_int_equal(read_age("", "Nats-Stream"), 1);
+}
+
+static void a_value_that_was_copied_or_stored_late_does_not_become_fresh(void **state)
+{
+    (void)state;
+    assert_int_equal(read_age("", "Nats-Stream-Source"), 5);
+    assert_int_equal(read_age(",\"has_server_time\":true", "Nats-Stream"), 5);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -359,6 +410,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             the_workloads_are_written_and_read_only_where_kubernetes_is_configured, begin, end),
         cmocka_unit_test_setup_teardown(the_workloads_skip_rounds_until_they_are_due, begin, end),
+        cmocka_unit_test_setup_teardown(the_server_dates_the_values_of_an_older_observer, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(
+            a_value_that_was_copied_or_stored_late_does_not_become_fresh, begin, end),
     };
+    server_time_is_local();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
