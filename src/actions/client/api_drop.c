@@ -12,6 +12,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/wall_clock.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/move.h"
@@ -121,6 +122,7 @@ enum fs_status api_prove_drop(struct api *api, const struct drop *drop,
     if (by == DROP_BY_DELETE) {
         return prove_delete(api, drop, name, &stream, err);
     }
-    return by == DROP_BY_UPDATE ? drop_check_update(drop, name, &stream, body, clock_wall_ns(), err)
-                                : drop_check_purge(drop, name, &stream, by, body, err);
+    return by == DROP_BY_UPDATE
+               ? drop_check_update(drop, name, &stream, body, wall_clock_latest_ns(), err)
+               : drop_check_purge(drop, name, &stream, by, body, err);
 }

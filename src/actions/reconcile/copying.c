@@ -33,6 +33,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/base/wall_clock.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/lifted_limits.h"
 #include "farshore/core/step_kind.h"
@@ -371,7 +372,7 @@ static bool is_expired(const struct copying *copying, const struct stream_messag
     const struct stream_message without_ttl = {.at_ns = message->at_ns};
     bool is_delete = stream_message_header(message, "KV-Operation") != NULL;
     int64_t expires_ns = copy_expires_ns(is_delete ? &without_ttl : message, copying->max_age_ns);
-    return expires_ns != 0 && expires_ns <= clock_wall_ns();
+    return expires_ns != 0 && expires_ns <= wall_clock_earliest_ns();
 }
 
 /* A schedule is removed when it fires, so no comparison finds it, or its copy. */

@@ -33,9 +33,11 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/base/wall_clock.h"
 #include "farshore/core/permission.h"
 #include "farshore/core/small_json.h"
 #include "farshore/core/stream_info.h"
+#include "farshore/core/wide.h"
 #include "subject_route.h"
 
 #define IN_FLIGHT_MOST 4096
@@ -266,7 +268,7 @@ static void shorten_life(struct sender *sender, struct stream_message *message)
     char seconds[NUMBER_TEXT_BYTES];
     const char *name = NULL, *value = NULL;
     int64_t expires_ns = copy_expires_ns(message, sender->copying->max_age_ns);
-    int64_t left_ns = expires_ns - clock_wall_ns();
+    int64_t left_ns = expires_ns - wide_later(wall_clock_earliest_ns(), message->at_ns);
     if (expires_ns == 0 || !sender->allows_ttl) {
         return;
     }

@@ -16,9 +16,9 @@
 #include "actions/reconcile/boundary.h"
 #include "actions/streams/bucket.h"
 #include "actions/streams/stream_reader.h"
-#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
+#include "farshore/base/wall_clock.h"
 #include "farshore/core/closed_mirror.h"
 #include "farshore/core/stream_info.h"
 #include "step.h"
@@ -26,7 +26,7 @@
 struct history {
     struct stream_state state;
     uint64_t subjects;
-    int64_t oldest_ns;      /* the age of its first message; 0 without one */
+    int64_t oldest_ns;      /* the least age of its first message; 0 without one */
     int64_t max_age_ns;     /* 0 if unlimited */
     bool is_full;           /* its limits drop the oldest messages */
     bool keeps_newest;      /* a bucket or rollup stream */
@@ -54,7 +54,7 @@ static struct history history_of(const struct stream_info *info)
     struct history history = {
         .state = info->state,
         .subjects = info->num_subjects,
-        .oldest_ns = has_first ? clock_wall_ns() - info->first_ns : 0,
+        .oldest_ns = has_first ? wall_clock_earliest_ns() - info->first_ns : 0,
         .max_age_ns = (int64_t)config->max_age_ns,
         .keeps_newest =
             config_is_bucket(config->raw.text, config->raw.length) || config->allow_rollup_hdrs,

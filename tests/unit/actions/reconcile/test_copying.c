@@ -13,6 +13,7 @@
 #include "actions/reconcile/copying.h"
 #include "actions/streams/stream_reader.h"
 #include "farshore/base/duration.h"
+#include "support/server_time.h"
 
 static const char *subjects;     /* of the successor, JSON */
 static int most_of_subject = -1; /* that the successor keeps; -1 all */
@@ -228,6 +229,20 @@ static void without_a_leader_nobody_knows_all_of_it(void **state)
     copying_free(copying);
 }
 
+/* The message was stored at 130 s, so by this machine's clock it is decades old. */
+static void a_message_is_left_out_only_once_it_has_expired_on_every_server(void **state)
+{
+    (void)state;
+    assert_int_equal(compare_with("Nats-TTL", "1h").missing, 1);
+    server_time_is("rg1-n1", 3 * NS_PER_MINUTE);
+    assert_int_equal(compare_with("Nats-TTL", "1h").missing, 1);
+    server_time_is("rg2-n1", 120 * NS_PER_MINUTE);
+    server_time_is("rg2-n2", 120 * NS_PER_MINUTE);
+    assert_int_equal(compare_with("Nats-TTL", "1h").missing, 1);
+    server_time_is("rg1-n1", 120 * NS_PER_MINUTE);
+    assert_int_equal(compare_with("Nats-TTL", "1h").missing, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -239,6 +254,7 @@ int main(void)
         cmocka_unit_test(also_where_the_successor_has_dropped_that_number),
         cmocka_unit_test(what_the_old_stream_dropped_is_missing_nowhere),
         cmocka_unit_test(an_old_file_does_not_land_on_a_newer_one),
+        cmocka_unit_test(a_message_is_left_out_only_once_it_has_expired_on_every_server),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

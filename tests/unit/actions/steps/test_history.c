@@ -11,6 +11,7 @@
 
 #include "actions/steps/step.h"
 #include "actions/streams/stream_reader.h"
+#include "support/server_time.h"
 
 /* A stream without holes but those that are counted. */
 struct side {
@@ -187,5 +188,6 @@ int main(void)
         cmocka_unit_test(where_values_are_replaced_their_subjects_count),
         cmocka_unit_test(of_a_log_with_a_limit_the_messages_count),
     };
+    server_time_is_local();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
