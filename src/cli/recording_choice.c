@@ -57,7 +57,7 @@ static bool read_span(const char *path, int64_t *first_ns, int64_t *last_ns)
     if (recording_open(path, &recording, &err) != ST_OK) {
         return false;
     }
-    *first_ns = recording_frame(recording, 0)->first_at_ns;
+    *first_ns = recording_first_at_ns(recording);
     *last_ns = recording_frame(recording, recording_frame_count(recording) - 1)->last_at_ns;
     recording_close(recording);
     return true;

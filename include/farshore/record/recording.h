@@ -141,4 +141,8 @@ const char *recording_problem(const struct recording *recording, size_t index);
 /* The head of the file's first readable frame; lives as long as the recording. */
 const struct recording_head *recording_head(const struct recording *recording);
 
+/* When the recording began. If the clock was set back in its first frame, as when a machine whose
+ * clock is fast learns the servers' time, this is by the corrected clock. */
+int64_t recording_first_at_ns(const struct recording *recording);
+
 #endif

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "farshore/core/json_decode.h"
+#include "farshore/core/wide.h"
 #include "player_impl.h"
 
 #define NEAR_STEP 128 /* a model is saved this many events before the position */
@@ -326,6 +327,9 @@ enum fs_status player_open(const char *path, struct player **out, struct err *er
     }
     player_apply(player);
     player->first = player_place(player);
+    if (player->first.at_ns == recording->slots[0].frame.first_at_ns) {
+        player->first.at_ns = recording_first_at_ns(recording);
+    }
     player->first_frame = player->frame;
     *out = player;
     return ST_OK;
@@ -374,6 +378,11 @@ int64_t player_mono_of(struct player *player, int64_t at_ns)
         index++;
     }
     const struct recording_frame *frame = &recording->slots[index].frame;
+    if (index == 0 && recording_first_at_ns(recording) != frame->first_at_ns) {
+        return wide_later(
+            frame->first_mono_ns,
+            wide_minus(frame->last_mono_ns, wide_count(wide_minus(frame->last_at_ns, at_ns))));
+    }
     struct search search = {at_ns, frame->first_mono_ns};
     const struct recording_handler handler = {.context = &search, .on_event = search_event};
     (void)reading_begin(recording, &recording->cursor, index, &handler, NULL);

@@ -12,6 +12,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
+#include "farshore/core/wide.h"
 #include "recording_impl.h"
 
 #define CLOCK_SET_NS NS_PER_S           /* more drift means that the wall clock was set */
@@ -255,6 +256,14 @@ static void compare_clocks(struct recording *recording, const struct recording_f
                      (unsigned long long)(far_ns % NS_PER_S / (NS_PER_S / 10)),
                      (unsigned long long)frame->number);
     }
+}
+
+int64_t recording_first_at_ns(const struct recording *recording)
+{
+    const struct recording_frame *frame = &recording->slots[0].frame;
+    int64_t at_ns =
+        wide_minus(frame->last_at_ns, wide_minus(frame->last_mono_ns, frame->first_mono_ns));
+    return wide_minus(frame->first_at_ns, at_ns) > CLOCK_SET_NS ? at_ns : frame->first_at_ns;
 }
 
 void scan_compare(struct recording *recording, size_t index)

@@ -190,7 +190,7 @@ static void conclude(const struct recording *recording, struct recording_report 
     report->bytes = (uint64_t)recording->size;
     report->torn_bytes = whole < recording->size ? (uint64_t)(recording->size - whole) : 0;
     report->missing_frames = count_missing(recording);
-    report->first_at_ns = recording->slots[0].frame.first_at_ns;
+    report->first_at_ns = recording_first_at_ns(recording);
     report->last_at_ns = last->frame.last_at_ns;
     bool is_broken = report->bad_frames > 0 || report->missing_frames > 0 ||
                      report->chain_breaks > 0 || recording->damaged_bytes > 0;

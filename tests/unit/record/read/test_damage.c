@@ -9,6 +9,7 @@
 #include <zstd.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/record/player.h"
 #include "farshore/record/verify.h"
 #include "record/format/entry.h"
 #include "support/cmocka_all.h"
@@ -422,6 +423,30 @@ static void entries_all_the_way_down_end(void **state)
 
 #define ONE(test) cmocka_unit_test_setup_teardown(test, begin, end)
 
+static void a_recording_that_began_with_a_fast_clock_is_dated_by_the_corrected_one(void **state)
+{
+    (void)state;
+    struct world other;
+    struct player *player = NULL;
+    char own[WORLD_PATH_BYTES];
+    world_begin(&other);
+    struct recorder_options options = world_options(&other);
+    world_open(&other, &options);
+    world_play(&other, 1);
+    other.reference.at_ns -= 120 * NS_PER_MINUTE;
+    world_play(&other, 12);
+    world_close(&other, ST_OK);
+    world_path(&other, 0, own);
+    assert_int_equal(player_open(own, &player, NULL), ST_OK);
+    struct player_place first = player_first(player), last = player_last(player);
+    assert_int_equal(last.at_ns - first.at_ns, last.mono_ns - first.mono_ns);
+    assert_int_equal(player_mono_of(player, last.at_ns - NS_PER_S), last.mono_ns - NS_PER_S);
+    player_close(player);
+    assert_int_equal(recording_verify(own, &report, NULL), ST_OK);
+    assert_int_equal(report.first_at_ns, first.at_ns);
+    world_end(&other);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -444,6 +469,7 @@ int main(void)
         ONE(control_bytes_never_come_through),
         ONE(an_index_that_lies_is_found_out),
         ONE(entries_all_the_way_down_end),
+        cmocka_unit_test(a_recording_that_began_with_a_fast_clock_is_dated_by_the_corrected_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
