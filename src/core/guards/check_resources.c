@@ -9,6 +9,7 @@
 #include "connection_limits.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account_api.h"
+#include "farshore/core/wide.h"
 #include "readiness_impl.h"
 
 #define CLOCK_WARN_NS NS_PER_S
@@ -65,6 +66,19 @@ static int64_t count_unnamed(const struct ready_ctx *ctx)
                                                                         : 0;
 }
 
+static bool do_servers_agree(const struct ready_facts *facts)
+{
+    int64_t ahead_ns = INT64_MIN, behind_ns = INT64_MAX;
+    for (uint32_t i = 0; i < facts->server_count; i++) {
+        const struct ready_server *server = &facts->servers[i];
+        if (server->has_clock) {
+            ahead_ns = wide_later(ahead_ns, wide_add(server->offset_ns, -server->error_ns));
+            behind_ns = wide_least(behind_ns, wide_add(server->offset_ns, server->error_ns));
+        }
+    }
+    return ahead_ns <= wide_add(behind_ns, CLOCK_WARN_NS);
+}
+
 static void check_clock(struct ready_ctx *ctx)
 {
     int64_t most_ns = 0;
@@ -98,16 +112,21 @@ static void check_clock(struct ready_ctx *ctx)
         ready_raise(ctx, READY_UNKNOWN);
         EVIDENCE(ctx, "; ", ready_print(&more, unnamed), " more peers are not known by name");
     }
-    if (ready_count(ctx, READY_WARN) > 0) {
-        REMEDY(ctx, "fix NTP: message ages, tokens and journals are compared between machines");
+    if (ready_count(ctx, READY_WARN) > 0 && do_servers_agree(ctx->facts)) {
+        ctx->check->affects_promotion = false;
+        REMEDY(ctx, "fix NTP on this machine: farshore uses the servers' time, except for TLS, "
+                    "TSIG and signed requests");
+    } else if (ready_count(ctx, READY_WARN) > 0) {
+        REMEDY(ctx,
+               "fix NTP on the servers: each one stamps and expires messages by its own clock");
     }
 }
 
 const struct ready_check_def ready_check_clock = {
     .id = "clock",
     .title = "clocks agree",
-    .consequence =
-        "The ages of messages and the times in journals may be wrong, because the clocks disagree.",
+    .consequence = "Certificates, signatures or messages may expire at the wrong time, because the "
+                   "clocks disagree.",
     .unknown = COULD_NOT_CHECK("the clock of every server"),
     .affects_promotion = true,
     .run = check_clock,

@@ -187,7 +187,13 @@ static void a_clock_far_away_warns(void **state)
     facts.servers[4].error_ns = 2500 * WORLD_MS; /* the way there explains it */
     expect("clock", READY_GO);
     facts.servers[4].error_ns = WORLD_MS;
-    facts.servers[4].offset_ns = 0;
+    expect_text("clock", READY_WARN, "fix NTP on the servers");
+    assert_true(judge("clock")->affects_promotion);
+    for (uint32_t i = 0; i < facts.server_count; i++) {
+        facts.servers[i].offset_ns = -3 * NS_PER_S;
+    }
+    expect_text("clock", READY_WARN, "fix NTP on this machine");
+    assert_false(judge("clock")->affects_promotion);
     for (uint32_t i = 0; i < facts.server_count; i++) {
         facts.servers[i].has_clock = false;
     }
