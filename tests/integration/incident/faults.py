@@ -180,6 +180,8 @@ class Schedule:
     outage_s: float = 0  # east stays away for so long after the failover, and no operator acts meanwhile
     standby_restart: bool = False  # the machine of a server of west reboots in the middle of that time
     removed_last: bool = False  # the server that was removed from the meta group returns last, after a change of the meta leader
+    operator_clock_s: int = 0  # the clock of each operator's machine is fast by so much, or slow if it is negative
+    observer_clock_s: int = 0
     outage: str = "crash"  # or one of OUTAGES, in which east stays alive; any lets the seed choose
     # The other fields are for those outages.
     self_fence: bool = False

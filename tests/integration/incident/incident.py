@@ -14,6 +14,7 @@ sourcing=yes adds a stream in each region that sources others, and sourcing=no l
 Most seeds have gates and watchers; gates=no leaves only tail mirrors. second=yes or short adds a second outage, and second=no does not.
 servers=3+3 leaves out the arbiter, as a third of the seeds do from nats-server 2.15 on; servers=3+4 has one more in west instead.
 outage_s=1800 keeps east away for so long after the failover. standby_restart=yes and removed_last=yes add to that outage and its end.
+operator_clock_s=7200 and observer_clock_s=-300 give those processes a clock that is fast or slow by so many seconds.
 FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
 
     stories.py         the course of an incident               responder.py   the operator
@@ -73,6 +74,8 @@ PARTS = {
                                fails_back=False),
     "extra_server": part(1, day="objects", servers=EXTRA_SERVER, tail_s=2, tail_mirrors=False, meta_leader="east", outage_s=10),
     "removed_last": part(1, day="no", servers=TWO_REGIONS, tail_s=2, tail_mirrors=True, meta_leader="east", removed_last=True),
+    "fast_operator": part(1, day="no", tail_s=2, tail_mirrors=False, operator_clock_s=7200, observer_clock_s=-300),
+    "fast_observer": part(1, day="no", tail_s=2, tail_mirrors=True, operator_clock_s=-300, observer_clock_s=7200),
     "mid_move-source": Death("switchover", "east", run_dies=True),
     "mid_move-destination": Death("failback", "east", run_dies=False),
 }
@@ -133,8 +136,11 @@ def play(farshore, stop_at, schedule):
         streams += pick_large_streams(random.Random(f"large streams {schedule.seed}"), server_version())
     if schedule.dead_observer:
         streams[0]["config"]["max_msgs"] = OLD_LIMIT
+    if schedule.operator_clock_s:  # by a clock that is two hours fast, every message of LOGS has expired
+        streams[1]["config"]["max_age"] = 90 * 60 * 10**9
     options = {"has_pods": schedule.pods, "is_calm": schedule.calm, "keep": os.environ.get("FARSHORE_TEST_KEEP"),
-               "has_sourcing": schedule.sourcing and server_version() >= (2, 15)}
+               "has_sourcing": schedule.sourcing and server_version() >= (2, 15),
+               "clocks": {"operator": schedule.operator_clock_s, "observer": schedule.observer_clock_s}}
     kind, more, story_kind = pick_site(schedule)
     with kind(farshore, stop_at, streams, schedule.seed, **options, **more) as site:
         story = story_kind(site, schedule)

@@ -220,7 +220,15 @@ class Story:
         if self.schedule.removed_last and self.schedule.tail_mirrors and (bare := set(site.regions["east"]) - site.list_tail_servers()):
             sys.exit(f"{', '.join(sorted(bare))} has no tail mirror, so the incident proves nothing about their removal")
         self.check_extra_server()
+        self.check_clock()
         site.note("the applications work")
+
+    def check_clock(self):
+        """`check` must report a wrong clock, which also proves that the operator has one."""
+        if abs(self.schedule.operator_clock_s) > 1:
+            text = self.site.machine().farshore("check", "--json").text
+            if "fix NTP on this machine" not in text:
+                sys.exit(f"`check` does not report the operator's clock: {text}")
 
     def check_extra_server(self):
         """`check` must accept the quorum of a larger standby. Its other findings are only printed."""

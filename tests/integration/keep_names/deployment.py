@@ -122,8 +122,12 @@ class Deployment(Testbed):
         """A subclass may change farshore's configuration before its first use."""
         return settings
 
+    def clock_of(self, _who):
+        """A subclass may return an environment that gives the "operator" or the "observer" a wrong clock."""
+        return {}
+
     def start_observer(self, config=None):
-        self.observer = self.spawn("observe", config=config, log="observer.log")
+        self.observer = self.spawn("observe", env=self.clock_of("observer"), config=config, log="observer.log")
 
     def add_pair(self, name, config, consumers):
         """consumers maps a stream's and a consumer's name to a config."""

@@ -110,7 +110,7 @@ class Machine:
         self.state = os.path.join(site.dir, self.name)
         os.mkdir(self.state, 0o700)
         self.env = {**site.env, "XDG_STATE_HOME": self.state, "USER": self.name, "LOGNAME": self.name,
-                    "PATH": site.bin + os.pathsep + site.env["PATH"]}
+                    "PATH": site.bin + os.pathsep + site.env["PATH"], **site.clock_of("operator")}
 
     def paste(self, line, env=None):
         return Command(self, line, env)
@@ -271,10 +271,12 @@ class Hold:
 class Incident(Deployment):
     """By default a plain stream, a work queue and a KV bucket, with three replicas each."""
 
-    def __init__(self, farshore, stop_at, servers=3, origins=None, **options):
+    def __init__(self, farshore, stop_at, servers=3, origins=None, clocks=None, **options):
+        """clocks maps "operator" and "observer" to the seconds by which their clocks are fast."""
+        self.stop_at, self.clocks = os.path.abspath(stop_at), clocks or {}
         self.commands, self.machines, self.timers, self.all_apps, self.numbers = [], [], [], [], itertools.count()
         super().__init__(farshore, servers=servers, origins=origins or STREAMS, **options)
-        self.stop_at, self.bin, self.link = os.path.abspath(stop_at), os.path.join(self.dir, "bin"), None
+        self.bin, self.link = os.path.join(self.dir, "bin"), None
         os.mkdir(self.bin)
         os.symlink(os.path.abspath(farshore), os.path.join(self.bin, "farshore"))
         self.keys, self.is_writing, self.writer = {}, threading.Event(), None  # when each key was acknowledged
@@ -305,6 +307,9 @@ class Incident(Deployment):
         return self.machines[-1]
 
     # ---- faults ----
+
+    def clock_of(self, who):
+        return {"LD_PRELOAD": self.stop_at, "FS_CLOCK_OFF_S": str(self.clocks[who])} if self.clocks.get(who) else {}
 
     def later(self, seconds, action):
         """pause() calls it, on the main thread: a server dies with the thread that started it."""

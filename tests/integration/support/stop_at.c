@@ -7,6 +7,7 @@
  *        it, or "torn" in its middle. What the process did between two lines lies before the second.
  *        With FS_STOP_HOLD, a fifo, the thread waits there until somebody has opened and closed it; else
  *        the process is killed.
+ *        With FS_CLOCK_OFF_S, the process also reads a wall clock that is so many seconds ahead.
  * Rules: nothing of it is in the product. The first such write counts, or the one after FS_STOP_SKIP of them.
  */
 #include <dlfcn.h>
@@ -16,9 +17,33 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 typedef ssize_t write_function(int fd, const void *bytes, size_t count);
+
+typedef int clock_function(clockid_t clock, struct timespec *now);
+
+/* The kernel compares the deadlines of libraries with the true time, so only the program is misled. */
+int clock_gettime(clockid_t clock, struct timespec *now)
+{
+    static void *_Atomic found;
+    clock_function *next = NULL;
+    void *symbol = atomic_load(&found);
+    const char *off_s = clock == CLOCK_REALTIME ? getenv("FS_CLOCK_OFF_S") : NULL;
+    Dl_info caller;
+    if (symbol == NULL) {
+        symbol = dlsym(RTLD_NEXT, "clock_gettime");
+        atomic_store(&found, symbol);
+    }
+    memcpy(&next, &symbol, sizeof(next));
+    int result = next(clock, now);
+    if (off_s != NULL && dladdr(__builtin_return_address(0), &caller) != 0 &&
+        strstr(caller.dli_fname, ".so") == NULL) {
+        now->tv_sec += strtol(off_s, NULL, 10);
+    }
+    return result;
+}
 
 static void stop(void)
 {
