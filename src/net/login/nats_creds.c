@@ -153,6 +153,23 @@ enum fs_status nats_login_check_keys(const struct nats_login *login, int64_t now
     return status;
 }
 
+static int64_t read_seconds(const cJSON *claims, const char *name)
+{
+    double seconds = cJSON_GetNumberValue(cJSON_GetObjectItem(claims, name));
+    return seconds > 0 && seconds < 1e15 ? (int64_t)seconds : 0; /* exact in that range */
+}
+
+struct validity nats_creds_validity(const struct nats_login *login)
+{
+    struct creds creds;
+    (void)load_creds(&creds, login, 0, NULL);
+    cJSON *claims = creds.jwt != NULL ? parse_claims(creds.jwt) : NULL;
+    const struct validity validity = {read_seconds(claims, "iat"), read_seconds(claims, "exp")};
+    cJSON_Delete(claims);
+    wipe_creds(&creds);
+    return validity;
+}
+
 static bool write_creds(const struct creds *creds, int fd)
 {
     struct strbuf text;

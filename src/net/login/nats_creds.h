@@ -8,10 +8,14 @@
 
 #include <nats/nats.h>
 
+#include "farshore/core/validity.h"
 #include "farshore/net/nats_login.h"
 
 /* Does the text contain something with the shape of a JWT? */
 bool nats_creds_has_jwt(const char *text);
+
+/* Of the login's user JWT; zero if it has none that can be read. */
+struct validity nats_creds_validity(const struct nats_login *login);
 
 /*
  * Give nats.c the login's creds or nkey, if it has either.

@@ -113,7 +113,11 @@ static int verify_with_bundle(X509_STORE_CTX *check, void *context)
     if (!is_trusted) {
         nats_trust_add_bundle(store);
     }
-    return X509_verify_cert(check) == 1;
+    bool is_valid = X509_verify_cert(check) == 1;
+    if (is_valid || X509_STORE_CTX_get_error(check) == X509_V_ERR_CERT_HAS_EXPIRED) {
+        nats_note_chain(check);
+    }
+    return is_valid;
 }
 
 /*
