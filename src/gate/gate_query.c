@@ -26,6 +26,7 @@
 #include "farshore/core/js_api.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/wide.h"
+#include "farshore/net/nats_expiry.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/nats_queue.h"
 
@@ -539,4 +540,11 @@ bool gate_query_take_over(struct gate_query *trial, const struct gate_query *old
     trial->contact = old->contact;
     gate_query_begin(trial, old->round_limit_ns);
     return true;
+}
+
+struct login_validity gate_query_validity(const struct gate_query *query)
+{
+    struct nats_login files = query->own_login.login;
+    files.creds = NULL; /* a command may print newer ones by now */
+    return nats_login_validity(&files);
 }

@@ -6,6 +6,7 @@
 
 #include "config/config_types.h"
 #include "farshore/base/err.h"
+#include "farshore/core/validity.h"
 #include "gate_replies.h"
 
 /* A watcher pings each second, so contact that is older than this was interrupted. */
@@ -71,5 +72,8 @@ void gate_query_require(struct gate_query *trial, const struct gate_query *old);
  * the round of `old`. Until then this returns false, with the reason. */
 bool gate_query_take_over(struct gate_query *trial, const struct gate_query *old,
                           char why[ERR_TEXT_BYTES]);
+
+/* When the own region's login expires, by its files, which it reads. */
+struct login_validity gate_query_validity(const struct gate_query *query);
 
 #endif

@@ -516,6 +516,7 @@ static void take_step(struct watcher *watcher)
     bool is_calm = !watcher->is_unchecked && began_ns - contact->relayed_ns < GATE_CALM_NS;
     if (began_ns >= watcher->connect_ns) {
         gate_query_connect(watcher->query);
+        watcher->report.login = gate_query_validity(watcher->query);
         system_heap_trim();
         watcher->connect_ns = clock_mono_ns() + CONNECT_NS;
     }

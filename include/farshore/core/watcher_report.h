@@ -13,6 +13,7 @@
 
 #include "farshore/base/strbuf.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/validity.h"
 
 #define WATCHER_SUBJECTS "farshore.gate.>"
 #define WATCHER_STATUS_SUBJECT "farshore.gate.status"
@@ -42,6 +43,7 @@ struct watcher_report {
     char lock_account[WATCHER_NAME_BYTES];      /* its gate.lock_account; "" if it has none */
     bool is_stalled; /* it still responds, but its work has stopped; store_problem says so too */
     struct watcher_disk disk;
+    struct login_validity login; /* of the gate's login in its own region */
 };
 
 /* Append the report as a JSON object. */

@@ -29,6 +29,10 @@ void watcher_report_put(const struct watcher_report *report, struct strbuf *out)
     json_text(&json, "server_problem", report->server_problem);
     json_text(&json, "lock_account", report->lock_account);
     json_bool(&json, "stalled", report->is_stalled);
+    json_int(&json, "jwt_from_s", report->login.jwt.from_s);
+    json_int(&json, "jwt_until_s", report->login.jwt.until_s);
+    json_int(&json, "certificate_from_s", report->login.certificate.from_s);
+    json_int(&json, "certificate_until_s", report->login.certificate.until_s);
     if (report->disk.is_known) {
         json_uint(&json, "free_bytes", report->disk.free_bytes);
         json_uint(&json, "folders", report->disk.folders);
@@ -56,6 +60,10 @@ bool watcher_report_parse(struct json_span object, struct watcher_report *out)
         {"folders", JSON_AS_U64(struct watcher_report, disk.folders)},
         {"folder_bytes", JSON_AS_U64(struct watcher_report, disk.folder_bytes)},
         {"folder_streams", JSON_AS_TEXT(struct watcher_report, disk.streams)},
+        {"jwt_from_s", JSON_AS_I64(struct watcher_report, login.jwt.from_s)},
+        {"jwt_until_s", JSON_AS_I64(struct watcher_report, login.jwt.until_s)},
+        {"certificate_from_s", JSON_AS_I64(struct watcher_report, login.certificate.from_s)},
+        {"certificate_until_s", JSON_AS_I64(struct watcher_report, login.certificate.until_s)},
         {0}};
     *out = (struct watcher_report){0};
     if (json_decode_strict(object, fields, out) && out->server[0] != '\0' &&
