@@ -209,12 +209,27 @@ static bool is_any_connected(const struct model *model)
     return configured == 0;
 }
 
+/* True if no region accepts the login. While some are only silent, one may still accept it. */
+static bool is_locked_out(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        if (witness_is_direct(&model->regions[i]) &&
+            witness_login_fault(&model->regions[i]) == NULL) {
+            return false;
+        }
+    }
+    return witness_is_any_login_refused(model);
+}
+
 enum verdict witness_own_link(const struct model *model)
 {
     struct witness controls[CONTROLS_MOST];
     size_t count = witness_link_controls(model, controls);
     struct canaries counted = count_canaries(controls, count);
     bool had_response = model->last_answer_mono_ns != NEVER;
+    if (had_response && is_locked_out(model)) {
+        return VERDICT_BLIND;
+    }
     if (counted.up == 0 && ((had_response && judge_is_refusing(model, 0)) ||
                             (!has_recent_response(model) && witness_is_any_login_refused(model)))) {
         return VERDICT_OK; /* a refusal is a response */

@@ -71,10 +71,6 @@ static void metrics_summary(const struct status_input *in, struct strbuf *out)
 static void evaluate_summary(const struct model *model, struct judgement *out)
 {
     char what[VIEW_REASON_BYTES * 2];
-    if (out->is_blind) {
-        status_raise(out, STATUS_UNKNOWN,
-                     "my connection is down: the state of all regions is unknown", "");
-    }
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view region;
         view_region(model, i, &region);
@@ -82,6 +78,10 @@ static void evaluate_summary(const struct model *model, struct judgement *out)
             snprintf(what, sizeof(what), "nats.view of %s: %s", region.name, region.login_fault);
             status_raise(out, STATUS_UNKNOWN, what, "");
         }
+    }
+    if (out->is_blind) {
+        status_raise(out, STATUS_UNKNOWN,
+                     "my connection is down: the state of all regions is unknown", "");
     }
 }
 

@@ -130,6 +130,29 @@ static void a_refusal_is_no_fault_of_the_connection(void **state)
     expect_refusal("No server available for connection", "fix this machine's network");
 }
 
+static void a_process_that_every_region_refuses_is_blind(void **state)
+{
+    (void)state;
+    struct session_view session;
+    struct step_view step;
+    begin(NULL, NULL);
+    for (size_t i = 0; i < view_regions(world.model); i++) {
+        struct region_view region;
+        struct event event = {.type = EVT_CONN};
+        view_region(world.model, i, &region);
+        world.is_deaf[i] = true;
+        event.u.conn = (struct evt_conn){
+            .region = region.name, .state = CONN_LOST, .reason = "Authorization Violation"};
+        world_post(&world, &event);
+    }
+    world_seconds(&world, 12);
+    view_session(world.model, &session);
+    assert_int_equal(session.own_link, VERDICT_BLIND);
+    view_step(world.model, &step);
+    assert_non_null(strstr(step.text, "fix nats.view"));
+    world_end(&world);
+}
+
 static void a_first_answer_takes_the_fault_back(void **state)
 {
     (void)state;
@@ -186,6 +209,7 @@ int main(void)
         cmocka_unit_test(a_refusal_is_no_fault_of_the_connection),
         cmocka_unit_test(a_url_that_leads_elsewhere_proves_no_death),
         cmocka_unit_test(nor_is_it_a_sign_of_life),
+        cmocka_unit_test(a_process_that_every_region_refuses_is_blind),
         cmocka_unit_test(a_first_answer_takes_the_fault_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
