@@ -76,7 +76,7 @@ struct ready_check {
     uint32_t item_count, item_capacity;
 };
 
-#define READY_CHECKS_MOST 48
+#define READY_CHECKS_MOST 56
 
 enum ready_line_kind {
     READY_LINE_PROBLEM, /* the consequence, with which each problem begins */

@@ -10,12 +10,13 @@
 #include <stdint.h>
 
 #include "farshore/core/names.h"
+#include "farshore/core/validity.h"
 
 enum ready_login_kind {
     READY_LOGIN_SYS,
     READY_LOGIN_APP,
     READY_LOGIN_VIEW,   /* the console's own */
-    READY_LOGIN_OBSERVE /* the first one only: its account holds the state bucket */
+    READY_LOGIN_OBSERVE /* the first one's account holds the state bucket */
 };
 
 enum ready_login_state {
@@ -37,11 +38,19 @@ struct ready_login {
     bool has_permissions; /* the server reported them (USER.INFO) */
     const char *publish;  /* those, as permission_read() has them; NULL: no restrictions */
     bool is_user_info_denied;
+    struct login_validity validity;
     const char *why; /* NULL when it works */
     /* Of a view login: the system account's key on its server, or NULL if that is unknown; and whether a
      * watcher of its region is connected to that account. */
     const char *system_account;
     enum tri has_system_watchers;
+};
+
+/* Something that expires, other than this machine's logins. */
+struct ready_expiry {
+    const char *name; /* a server, an account, or a certificate's subject */
+    const char *what; /* "the CA certificate"; static */
+    struct validity validity;
 };
 
 /* An account's usage and limits as $JS.API.INFO reports them; a limit of -1 is none. */

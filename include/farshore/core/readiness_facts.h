@@ -217,6 +217,7 @@ struct ready_facts {
     enum ready_rehearsal streams_rehearsal;
     struct rehearsal_result last_streams_rehearsal;
     bool keeps_names;           /* from the configuration */
+    bool is_scheduled;          /* an observer checks, on a machine that runs no failover */
     bool has_rehearsal_streams; /* the rows leave them out */
     /* Rows; streams are sorted by account and name once ready_facts_settle() was called. */
     struct ready_region *regions;
@@ -236,6 +237,8 @@ struct ready_facts {
     uint32_t region_count, stream_count, server_count, login_count, account_count, place_count,
         record_count, subject_count, name_count, consumer_count;
     uint32_t capacities[10];
+    struct ready_expiry *expiries;
+    uint32_t expiry_count, expiry_capacity;
     struct text_chunk *chunks; /* texts */
     bool has_failed, has_lost; /* something is missing: memory ran out; a queue was full */
 };
@@ -255,6 +258,13 @@ struct ready_login *ready_add_login(struct ready_facts *facts);
 struct ready_account *ready_add_account(struct ready_facts *facts);
 struct ready_place *ready_add_place(struct ready_facts *facts);
 struct ready_record *ready_add_record(struct ready_facts *facts);
+
+/* Add a row, unless it never expires or is there already. The name is copied. */
+void ready_add_expiry(struct ready_facts *facts, const char *name, const char *what,
+                      struct validity validity);
+
+/* Was any of the operator's logins left untested on purpose? */
+bool ready_has_untested_login(const struct ready_facts *facts);
 
 /* Remember an account's name; both texts are copied. A name that is empty or the key is ignored. */
 void ready_name_account(struct ready_facts *facts, const char *key, const char *name);

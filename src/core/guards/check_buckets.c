@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "check_logins.h"
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
@@ -325,6 +326,7 @@ static void check_observer(struct ready_ctx *ctx)
             ADD_REMEDY(ctx,
                        "correct that file on the observer's host; the observer needs no restart");
         }
+        ready_judge_observe_logins(ctx);
         return;
     case OBSERVER_OLD:
         ready_raise(ctx, READY_WARN);

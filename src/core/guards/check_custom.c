@@ -33,5 +33,6 @@ const struct ready_check_def ready_check_custom_steps = {
     .unknown = COULD_NOT_CHECK("whether the custom steps can start"),
     .is_of_any_topology = true,
     .applies = has_steps,
+    .needs_operator_machine = true,
     .run = check_steps,
 };

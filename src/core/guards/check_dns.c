@@ -363,5 +363,6 @@ const struct ready_check_def ready_check_dns = {
     .stop = "If {primary} fails, DNS may not send the clients to a working region.",
     .unknown = COULD_NOT_CHECK("whether clients would follow a change of DNS"),
     .is_outside_nats = true,
+    .needs_operator_machine = true,
     .run = check_dns,
 };

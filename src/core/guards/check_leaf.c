@@ -59,6 +59,11 @@ static void check_link(struct ready_ctx *ctx)
     if (!need_pairs(ctx, "the subjects that cross the link are")) {
         return;
     }
+    if (leaf_state_of(ctx->facts) == LEAF_UNKNOWN && ready_has_untested_login(ctx->facts)) {
+        ctx->check->is_unchecked = true;
+        EVIDENCE(ctx, "the test of the link needs the operator's logins");
+        return;
+    }
     for (uint32_t i = 0; i < leaf->crossing_count; i++) {
         judge_crossing(ctx, &leaf->crossings[i]);
     }

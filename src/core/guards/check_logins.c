@@ -8,6 +8,8 @@
  *        elsewhere, as the standby's login does the same work.
  * See:   docs/tasks/check.md "Accounts in the check"; tests/unit/core/readiness/test_readiness_account.c
  */
+#include "check_logins.h"
+
 #include <string.h>
 
 #include "check_login_services.h"
@@ -72,14 +74,14 @@ static struct app_logins count_app_logins(const struct ready_ctx *ctx, const cha
     return apps;
 }
 
-/* "west/operator.app"; "west/operator.app[1]" where the region has several. */
-static void name_login(struct ready_ctx *ctx, const struct ready_login *login,
-                       char name[READY_NAME_BYTES])
+void ready_name_login(struct ready_ctx *ctx, const struct ready_login *login,
+                      char name[READY_NAME_BYTES])
 {
     struct ready_number index;
     ready_stream_name(name, login->region, config_key_of(login->kind));
     ctx->item_account = login->account;
-    if (login->kind == READY_LOGIN_APP && count_app_logins(ctx, login->region).count > 1) {
+    if (login->index > 0 ||
+        (login->kind == READY_LOGIN_APP && count_app_logins(ctx, login->region).count > 1)) {
         const char *const parts[] = {"[", ready_print(&index, login->index), "]"};
         for (size_t i = 0; i < 3; i++) {
             size_t length = strlen(name);
@@ -147,6 +149,21 @@ static bool judge_permissions(struct ready_ctx *ctx, const struct ready_login *l
     return result != READY_GO;
 }
 
+/* A server says only "Authorization Violation" to an expired login, or ends the TLS handshake. */
+static bool judge_expired(struct ready_ctx *ctx, const struct ready_login *login, const char *name,
+                          enum ready_result severity)
+{
+    bool is_jwt = ready_has_expired(ctx, login->validity.jwt);
+    if ((login->state != READY_LOGIN_REFUSED && login->state != READY_LOGIN_SILENT) ||
+        (!is_jwt && !ready_has_expired(ctx, login->validity.certificate))) {
+        return false;
+    }
+    ITEM(ctx, severity, name, "refused: its ", is_jwt ? "user JWT" : "client certificate",
+         " has expired");
+    ready_add_remedy_once(ctx, "renew the expired login, and replace its file on every machine");
+    return true;
+}
+
 static void judge_login(struct ready_ctx *ctx, const struct ready_login *login,
                         struct faults *faults)
 {
@@ -154,7 +171,10 @@ static void judge_login(struct ready_ctx *ctx, const struct ready_login *login,
     const char *why = login->why != NULL ? login->why : "no reason was reported";
     enum ready_result severity = severity_of(ctx, login->region);
     bool is_view = login->kind == READY_LOGIN_VIEW;
-    name_login(ctx, login, name);
+    ready_name_login(ctx, login, name);
+    if (judge_expired(ctx, login, name, severity)) {
+        return;
+    }
     switch (login->state) {
     case READY_LOGIN_WORKS:
         if (judge_permissions(ctx, login, name, faults)) {
@@ -216,10 +236,67 @@ static void judge_accounts(struct ready_ctx *ctx, const char *region, struct fau
         if (ready_login_in(ctx, region, account.key) != NULL) {
             continue;
         }
+        if (apps.undecided > 0 && faults->untested != NULL) {
+            return;
+        }
         put_missing(ctx, region, &account, apps.undecided == 0);
         if (apps.undecided == 0 && faults->missing_count++ < NAMED_MOST) {
             STRBUF_PUT(&faults->missing, faults->missing.length > 0 ? ", " : "",
                        ready_account_name(ctx, account.key), " in ", region);
+        }
+    }
+}
+
+/* ---- the observer's logins ---- */
+
+static bool is_observe_login(const struct ready_ctx *ctx, const struct ready_login *login)
+{
+    return login->kind == READY_LOGIN_OBSERVE &&
+           text_equal(login->region, ready_acting_region(ctx));
+}
+
+static bool is_observed(const struct ready_ctx *ctx, const char *account)
+{
+    for (uint32_t i = 0; i < ctx->facts->login_count; i++) {
+        const struct ready_login *login = &ctx->facts->logins[i];
+        if (is_observe_login(ctx, login) && text_equal(login->account, account)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void ready_judge_observe_logins(struct ready_ctx *ctx)
+{
+    static const struct ready_cause unobserved = {
+        .consequence = "The observer cannot probe writes in {accounts}, or help a failover to wake "
+                       "the pull consumers there."};
+    char name[READY_NAME_BYTES];
+    uint32_t count = 0, established = 0;
+    for (uint32_t i = 0; i < ctx->facts->login_count; i++) {
+        const struct ready_login *login = &ctx->facts->logins[i];
+        if (!is_observe_login(ctx, login)) {
+            continue;
+        }
+        count++;
+        established += login->account != NULL ? 1 : 0;
+        ready_name_login(ctx, login, name);
+        if (!judge_expired(ctx, login, name, READY_WARN) && login->state == READY_LOGIN_REFUSED) {
+            ITEM(ctx, READY_WARN, name,
+                 "refused: ", login->why != NULL ? login->why : "no reason was reported");
+            ready_add_remedy_once(ctx, "fix that login under nats.observe");
+        }
+    }
+    ctx->item_account = NULL;
+    struct ready_mirrored account = {0};
+    while (count > 0 && established == count && ready_next_mirrored(ctx, &account)) {
+        if (!is_observed(ctx, account.key)) {
+            ctx->cause = unobserved;
+            ctx->item_account = account.key;
+            ITEM(ctx, READY_WARN, ready_account_name(ctx, account.key),
+                 "has mirrors, but no observe login");
+            ready_add_remedy_once(ctx, "list a login of each account under nats.observe, also on "
+                                       "the observer's machine, and restart the observer");
         }
     }
 }

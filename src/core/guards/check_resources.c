@@ -212,8 +212,7 @@ static bool judge_accounts(struct ready_ctx *ctx)
             is_reported = true;
         }
     }
-    const struct ready_login *login = ready_first_login(ctx, region, READY_LOGIN_APP);
-    if (login != NULL && login->state == READY_LOGIN_UNTESTED) {
+    if (ready_has_untested_login(ctx->facts)) {
         ctx->check->is_unchecked = true;
         return false;
     }
@@ -376,5 +375,6 @@ const struct ready_check_def ready_check_places = {
         "A failover from this machine may not be able to write its journal or its snapshots.",
     .unknown = COULD_NOT_CHECK("whether this machine has space for a failover's files"),
     .affects_promotion = true,
+    .needs_operator_machine = true,
     .run = check_places,
 };

@@ -149,18 +149,15 @@ static enum ready_result result_of(const struct guard_finding *row)
 /* Only the operator's logins can query an account's limits, and a console does not open them. */
 static bool needs_untested_login(const struct guard_finding *row, const struct ready_facts *facts)
 {
-    for (uint32_t i = 0; text_equal(row->reason.kind, "limits-unknown") && i < facts->login_count;
-         i++) {
-        if (facts->logins[i].state == READY_LOGIN_UNTESTED) {
-            return true;
-        }
-    }
-    return false;
+    return text_equal(row->reason.kind, "limits-unknown") && ready_has_untested_login(facts);
 }
 
 static void add_finding(const struct model *model, const struct guard_finding *row,
                         struct ready_plan *plan, struct ready_facts *out)
 {
+    if (ready_is_skipped(out, row->day.check)) {
+        return;
+    }
     struct ready_finding *finding = table_add(out->alloc, (void **)&plan->findings, &plan->count,
                                               &plan->capacity, sizeof(*finding));
     if (finding == NULL) {

@@ -51,6 +51,7 @@
     X(ready_check_reclaim)                                                                         \
     X(ready_check_disks)                                                                           \
     X(ready_check_logins)                                                                          \
+    X(ready_check_expiry)                                                                          \
     X(ready_check_privileges)                                                                      \
     X(ready_check_clock)                                                                           \
     X(ready_check_limits)                                                                          \
@@ -96,6 +97,16 @@ const char *ready_check_id(size_t n)
 const struct ready_check_def *ready_check_def_at(size_t index)
 {
     return index < CHECKS ? checks[index] : NULL;
+}
+
+bool ready_is_skipped(const struct ready_facts *facts, const char *id)
+{
+    for (size_t i = 0; facts->is_scheduled && i < CHECKS; i++) {
+        if (checks[i]->needs_operator_machine && text_equal(checks[i]->id, id)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const char *ready_check_word(const struct ready_check *check)
@@ -409,7 +420,12 @@ static void run_check(struct ready_ctx *ctx, const struct ready_check_def *def)
     ctx->fate_reasons = 0;
     strbuf_init(&ctx->check->evidence, out->alloc);
     strbuf_init(&ctx->check->remedy, out->alloc);
-    ready_run_in_topology(ctx, def);
+    if (ready_is_skipped(ctx->facts, def->id)) {
+        ctx->check->is_unchecked = true;
+        EVIDENCE(ctx, "run `farshore check` on an operator's machine");
+    } else {
+        ready_run_in_topology(ctx, def);
+    }
     own->evidence_bytes = ctx->check->evidence.length;
     own->remedy_bytes = ctx->check->remedy.length;
     ready_take_findings(ctx);

@@ -37,6 +37,10 @@ static size_t row_bytes(size_t table)
 
 void ready_facts_end(struct ready_facts *facts)
 {
+    if (facts->expiries != NULL) {
+        alloc_release(facts->alloc, facts->expiries,
+                      facts->expiry_capacity * sizeof(*facts->expiries));
+    }
     void *tables[] = {facts->regions,   facts->streams, facts->servers,  facts->logins,
                       facts->accounts,  facts->places,  facts->subjects, facts->names,
                       facts->consumers, facts->records};
@@ -138,6 +142,39 @@ const char *ready_find_account_name(const struct ready_facts *facts, const char 
         }
     }
     return NULL;
+}
+
+void ready_add_expiry(struct ready_facts *facts, const char *name, const char *what,
+                      struct validity validity)
+{
+    bool is_new = validity.until_s > 0;
+    for (uint32_t i = 0; is_new && i < facts->expiry_count; i++) {
+        const struct ready_expiry *row = &facts->expiries[i];
+        is_new = row->validity.until_s != validity.until_s || !text_equal(row->name, name) ||
+                 !text_equal(row->what, what);
+    }
+    const char *copy = is_new ? ready_text(facts, name) : NULL;
+    if (copy == NULL) {
+        return;
+    }
+    struct ready_expiry *row =
+        table_add(facts->alloc, (void **)&facts->expiries, &facts->expiry_count,
+                  &facts->expiry_capacity, sizeof(*row));
+    facts->has_failed = facts->has_failed || row == NULL;
+    if (row != NULL) {
+        *row = (struct ready_expiry){copy, what, validity};
+    }
+}
+
+bool ready_has_untested_login(const struct ready_facts *facts)
+{
+    for (uint32_t i = 0; i < facts->login_count; i++) {
+        const struct ready_login *login = &facts->logins[i];
+        if (login->state == READY_LOGIN_UNTESTED && login->kind != READY_LOGIN_OBSERVE) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void ready_name_account(struct ready_facts *facts, const char *key, const char *name)

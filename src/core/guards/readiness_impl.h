@@ -81,9 +81,10 @@ struct ready_check_def {
     /* What WARN and STOP mean for the applications, and what UNKNOWN leaves open: sentences, with
      * the placeholders of struct ready_cause. `stop` replaces `consequence` for a STOP, or is NULL. */
     const char *consequence, *stop, *unknown;
-    bool is_outside_nats;    /* silent NATS servers do not explain its UNKNOWN */
-    bool affects_promotion;  /* a plan's guards repeat its WARN or STOP */
-    bool is_of_any_topology; /* it does not depend on how the NATS servers are joined */
+    bool is_outside_nats;        /* silent NATS servers do not explain its UNKNOWN */
+    bool affects_promotion;      /* a plan's guards repeat its WARN or STOP */
+    bool is_of_any_topology;     /* it does not depend on how the NATS servers are joined */
+    bool needs_operator_machine; /* its programs, keys or disk: an observer cannot judge it */
     const struct strategy *only, *except; /* the strategy that alone has it, or lacks it; or NULL */
     /* False: the report leaves the check out. NULL: it always applies. */
     bool (*applies)(const struct ready_ctx *ctx);
@@ -95,6 +96,9 @@ struct ready_check_def {
 
 /* Every check, and NULL after the last. */
 const struct ready_check_def *ready_check_def_at(size_t index);
+
+/* Is it the id of a check that an observer leaves NOT CHECKED, with its guards? Accepts NULL. */
+bool ready_is_skipped(const struct ready_facts *facts, const char *id);
 
 /* Texts put together without printf: parts end with NULL. */
 void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char *name,

@@ -108,7 +108,7 @@ static size_t count_logins(const struct config *config)
     const struct config_region *regions = config->regions.rows;
     size_t count = 1;
     for (size_t i = 0; i < config->regions.count; i++) {
-        count += 4 + regions[i].nats.operator_login.app.count;
+        count += 4 + regions[i].nats.operator_login.app.count + regions[i].nats.observe.count;
     }
     return count;
 }
@@ -136,6 +136,10 @@ static void add_logins(struct fetch_ctx *fetch_ctx)
             add_login(fetch_ctx, i, SURVEY_APP, k, (const struct config_login *)apps->rows + k);
         }
         add_login(fetch_ctx, i, SURVEY_OBSERVE, 0, config_first_login(&nats->observe));
+        for (size_t k = 1; k < nats->observe.count; k++) {
+            add_login(fetch_ctx, i, SURVEY_OBSERVE, k,
+                      (const struct config_login *)nats->observe.rows + k);
+        }
     }
 }
 
@@ -166,6 +170,27 @@ static void resolve_all(struct fetch_ctx *fetch_ctx)
         asked->url_count = login->url_count;
         asked->inbox_prefix = login->inbox_prefix;
         asked->login = login->login;
+    }
+}
+
+static bool is_unreadable(enum fs_status status)
+{
+    return status == ST_NOT_FOUND || status == ST_IO;
+}
+
+/* An observer's machine need not have the operator's logins, nor an operator's machine the observer's. */
+static void excuse_absent_logins(struct fetch_ctx *fetch_ctx, bool is_scheduled)
+{
+    for (size_t i = 0; i < fetch_ctx->count; i++) {
+        struct survey_login *login = &fetch_ctx->asked[i];
+        bool is_optional = is_scheduled ? login->use == SURVEY_SYS || login->use == SURVEY_APP
+                                        : login->use == SURVEY_OBSERVE;
+        if (is_optional && (login->state != READY_LOGIN_WORKS ||
+                            is_unreadable(nats_login_check_keys(&login->login, 0, NULL, NULL)) ||
+                            is_unreadable(nats_login_check_tls(&login->login, 0, NULL)))) {
+            login->state = READY_LOGIN_UNTESTED;
+            login->why = "this machine does not have them";
+        }
     }
 }
 
@@ -201,10 +226,11 @@ enum fs_status check_survey(const struct config *config, const char *untested,
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     check_take_config(config, facts);
-    out->flip = check_flip_begin(config, facts);
+    out->flip = facts->is_scheduled ? NULL : check_flip_begin(config, facts);
     check_directories(config, facts);
     add_logins(&fetch_ctx);
     resolve_all(&fetch_ctx);
+    excuse_absent_logins(&fetch_ctx, facts->is_scheduled);
     struct survey_options options = {.regions = fetch_ctx.regions,
                                      .region_count = config->regions.count,
                                      .logins = fetch_ctx.asked,
@@ -273,7 +299,8 @@ void check_evaluate(const struct config *config, const struct model *model,
                                    .config = config,
                                    .asked = &asked,
                                    .api = inputs->link != NULL ? operator_api(inputs->link) : NULL,
-                                   .is_unarmed = !inputs->may_use_logins,
+                                   .is_unarmed =
+                                       !inputs->may_use_logins || inputs->facts.is_scheduled,
                                    .reported = &no_readings};
     check_flip_lend(inputs->flip, &sources);
     (void)plan_query_config(&defaults, config, &asked, &err); /* only options can be wrong */

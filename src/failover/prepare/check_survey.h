@@ -29,7 +29,8 @@ void check_inputs_end(struct check_inputs *inputs);
  * untested: why the operator's credentials are not tested ("not armed"); NULL to test them.
  * is_stopping: set by another thread to stop early; may be NULL.
  * cancel_fd: becomes readable to cancel slow commands; -1 for none.
- * out: filled even if a query fails.
+ * out: filled even if a query fails. If its facts.is_scheduled is set, an operator's login that this
+ *      machine lacks is untested instead of wrong, and no DNS provider is queried.
  *
  * Returns: ST_OK even if no server responded; ST_NO_MEMORY, ST_INVALID.
  * Thread: any but the loop's; the library must be open (nats_lib.h).

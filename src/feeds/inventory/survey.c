@@ -24,6 +24,7 @@
 #include "farshore/core/json_out.h"
 #include "farshore/core/permission.h"
 #include "farshore/core/watcher_report.h"
+#include "farshore/net/nats_expiry.h"
 #include "survey_impl.h"
 
 /* Enough for two servers that accept a connection and stay silent, and then a third. */
@@ -145,6 +146,22 @@ static void await_links(struct survey *survey)
             break;
         }
         take_events(survey, end_ns);
+    }
+}
+
+static void take_certificates(struct survey *survey)
+{
+    struct nats_certificate rows[NATS_CERTIFICATES_MOST];
+    size_t count = nats_list_certificates(survey->begin_ns, rows);
+    for (const struct nats_certificate *row = rows; row < rows + count; row++) {
+        int64_t life_s = row->validity.until_s - row->validity.from_s;
+        ready_add_expiry(survey->facts, row->subject,
+                         row->is_ca ? "the CA certificate" : "the server certificate",
+                         row->validity);
+        if (!row->is_ca &&
+            (survey->certificate_life_s == 0 || life_s < survey->certificate_life_s)) {
+            survey->certificate_life_s = life_s;
+        }
     }
 }
 
@@ -413,6 +430,7 @@ static void run_rounds(struct survey *survey)
         open_link(survey, i);
     }
     await_links(survey);
+    take_certificates(survey);
     ping_round(survey);
     survey_ask_watchers(survey);
     for (size_t i = 0; i < survey->options->region_count; i++) {

@@ -98,7 +98,8 @@ struct survey {
     int64_t assets[SURVEY_REGIONS]; /* the most of one server */
     enum tri has_system_watchers[SURVEY_REGIONS];
     struct survey_sizes sizes;
-    struct survey_link *links; /* one for each login */
+    int64_t certificate_life_s; /* the shortest of the servers' in a handshake; 0 none */
+    struct survey_link *links;  /* one for each login */
 };
 
 void survey_take_reply(struct survey_link *link, const struct nats_request *request,

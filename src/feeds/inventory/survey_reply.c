@@ -6,11 +6,13 @@
  */
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/js_api.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/login_refusal.h"
 #include "farshore/core/permission.h"
+#include "farshore/net/nats_expiry.h"
 #include "feeds/decode/jsz_size.h"
 #include "survey_impl.h"
 
@@ -70,6 +72,31 @@ static void take_leaf_listener(struct ready_facts *facts, struct json_span body)
         if (text_equal(row->name, reply.server.name) && text_equal(row->region, region)) {
             row->has_varz = true;
             row->accepts_leaf_nodes = json_u64(reply.data, "leaf.port") > 0;
+        }
+    }
+}
+
+/* VARZ has only a certificate's end. A client port's is taken to last as long as those of the handshakes,
+ * and any other from when the server loaded it. */
+static void take_certificates(struct survey *survey, struct json_span body)
+{
+    static const struct {
+        const char *path, *what;
+    } ports[] = {{"data.tls_cert_not_after", "the server certificate"},
+                 {"data.cluster.tls_cert_not_after", "the certificate for routes"},
+                 {"data.gateway.tls_cert_not_after", "the certificate for gateways"},
+                 {"data.leaf.tls_cert_not_after", "the certificate for leaf nodes"}};
+    char server[SURVEY_TEXT_BYTES] = "";
+    int64_t loaded_ns = 0, until_ns = 0;
+    (void)json_get_text(body, "server.name", server, sizeof(server));
+    (void)json_get_time(body, "data.config_load_time", &loaded_ns);
+    for (size_t i = 0; i < ARRAY_COUNT(ports); i++) {
+        if (json_get_time(body, ports[i].path, &until_ns)) {
+            struct validity validity = {loaded_ns / NS_PER_S, until_ns / NS_PER_S};
+            if (i == 0 && survey->certificate_life_s > 0) {
+                validity.from_s = validity.until_s - survey->certificate_life_s;
+            }
+            ready_add_expiry(survey->facts, server, ports[i].what, validity);
         }
     }
 }
@@ -181,6 +208,7 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
     case SURVEY_VARZ:
         take_leaf_listener(link->survey->facts, body);
         take_system_account(link, body);
+        take_certificates(link->survey, body);
         take_sizes(link->survey, &tag, body);
         return;
     case SURVEY_COUNTS:
@@ -345,6 +373,7 @@ static void settle_login(struct survey *survey, const struct survey_link *link)
     }
     row->state = link->login->state;
     if (row->state == READY_LOGIN_WORKS) {
+        row->validity = nats_login_validity(&link->login->login);
         evaluate_link(link, row, &why);
     }
     if (link->user.user[0] != '\0' && !may_be_token(link->login, link->user.user)) {

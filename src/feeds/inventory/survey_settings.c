@@ -63,6 +63,20 @@ static bool is_unloaded(struct json_span detail)
     return json_is_true(detail, "expired") && !json_has(detail, "jwt");
 }
 
+/* A login also ends with its account. */
+static void take_expiry(struct ready_facts *facts, const char *key, const char *name,
+                        struct json_span detail)
+{
+    struct validity validity = {0};
+    (void)json_get_i64(detail, "decoded_jwt.iat", &validity.from_s);
+    (void)json_get_i64(detail, "decoded_jwt.exp", &validity.until_s);
+    for (uint32_t i = 0; i < facts->login_count; i++) {
+        if (text_equal(facts->logins[i].account, key)) {
+            ready_add_expiry(facts, name[0] != '\0' ? name : key, "the account JWT", validity);
+        }
+    }
+}
+
 /* The reply lists the server's accounts, or describes one. */
 static void take_accountz(struct survey_settings *found, struct ready_values where,
                           struct json_span data)
@@ -89,6 +103,7 @@ static void take_accountz(struct survey_settings *found, struct ready_values whe
         key[0] != '\0') {
         (void)json_get_text(detail, "name_tag", name, sizeof(name));
         ready_name_account(found->facts, key, name);
+        take_expiry(found->facts, key, name, detail);
         where.source = SETTINGS_OF_ACCOUNTZ;
         where.account = key;
         ready_add_values(found->facts, &where, detail);

@@ -60,6 +60,9 @@ void survey_take_watcher(struct survey_link *link, size_t region,
                     wide_add(wide_signed(report.disk.free_bytes), wide_signed(report.held_bytes)),
                 .self_fence_ns = report.self_fence_ns,
                 .released_early_bytes = wide_signed(report.released_early_bytes)};
+            ready_add_expiry(facts, server->name, "the gate's user JWT", report.login.jwt);
+            ready_add_expiry(facts, server->name, "the gate's client certificate",
+                             report.login.certificate);
         }
     }
 }

@@ -84,7 +84,7 @@ def user_info_denied(place):
 
 def login_missing(place):
     checks = place.check_finds("an account without a login stops", place.config("missing", place.denied[:1]),
-                          logins="STOP", limits="UNKNOWN")
+                          logins="STOP", limits="UNKNOWN", observer="WARN")
     expect("it is named", items(checks["logins"])["west/account/BILLING"]["result"] == "STOP"
            and "BILLING in west" in checks["logins"]["remedy"], checks["logins"])
 
