@@ -52,7 +52,7 @@ groups:
       - alert: FarshoreRegionUnreachable
         expr: |
           (farshore_region_verdict == 5 or farshore_region_verdict == 8)
-          unless ignoring (region, role) farshore_own_link == 7
+          unless ignoring (region, role) (farshore_own_link == 7 or farshore_own_connections_up == 0)
         for: 5m
         labels:
           severity: warning
@@ -63,7 +63,7 @@ groups:
 
       # 1 is DEGRADED.
       - alert: FarshoreRegionDegraded
-        expr: farshore_region_verdict == 1
+        expr: farshore_region_verdict == 1 unless ignoring (region, role) farshore_own_connections_up == 0
         for: 5m
         labels:
           severity: warning
@@ -162,9 +162,9 @@ groups:
 
   - name: farshore-replication
     rules:
-      # The objective is objectives.rpo in farshore's configuration.
+      # The objective is objectives.rpo in farshore's configuration. A blind observer's figure only grows.
       - alert: FarshoreRpoExceeded
-        expr: farshore_loss_rpo_seconds > farshore_objective_rpo_seconds
+        expr: farshore_loss_rpo_seconds > farshore_objective_rpo_seconds unless farshore_own_connections_up == 0
         for: 1m
         labels:
           severity: critical
@@ -392,6 +392,45 @@ groups:
           description: 'Run "farshore status" for the reason, and compare the roles with "farshore config rbac".'
           runbook: docs/tasks/kubernetes.md#ages-and-failed-lists
 
+  # These need `farshore observe --check-interval`. A result has been confirmed by a second check, so they need no `for`.
+  - name: farshore-readiness
+    rules:
+      # 2 is STOP. One cause fails several checks, which make one alert.
+      - alert: FarshoreNotReady
+        expr: count without (check) (farshore_readiness_result == 2)
+        labels:
+          severity: critical
+        annotations:
+          summary: 'A failover would not work.'
+          description: 'Run "farshore check" for each problem and its fix.'
+          runbook: docs/tasks/monitoring.md#lost-readiness
+
+      # 1 is WARN, and 3 is UNKNOWN. Silence a warning that you accept by its label `check`.
+      - alert: FarshoreReadinessAtRisk
+        expr: |
+          (farshore_readiness_result == 1 or farshore_readiness_result == 3)
+          unless ignoring (check) farshore_readiness_result == 2
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A failover is at risk: the check {{ $labels.check }} does not pass.'
+          description: 'Run "farshore check" for the problem and its fix.'
+          runbook: docs/tasks/monitoring.md#lost-readiness
+
+      # The check is overdue, has been paused for a day, or is not switched on.
+      - alert: FarshoreCheckStopped
+        expr: |
+          (farshore_readiness_age_seconds > 2 * farshore_readiness_interval_seconds + 300 unless farshore_readiness_paused == 1)
+          or farshore_readiness_age_seconds > 86400
+          or (farshore_own_link unless farshore_readiness_age_seconds)
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The observer does not check whether a failover would work.'
+          description: 'Start it with --check-interval 5m. If it has that option, run "farshore status" and "farshore check".'
+          runbook: docs/tasks/monitoring.md#lost-readiness
+
   - name: farshore-observer
     rules:
       # A deployment that reported within the last day has stopped, or none reports at all.
@@ -407,15 +446,17 @@ groups:
           description: 'The other farshore alerts cannot fire. Check the service and its scrape target.'
           runbook: docs/on-call/symptoms.md#the-observer-or-a-watcher-has-failed
 
-      # 7 is BLIND.
+      # 7 is BLIND. An observer that has no connection is blind too, unless it knows that a region is DOWN (6).
       - alert: FarshoreObserverBlind
-        expr: farshore_own_link == 7
+        expr: |
+          farshore_own_link == 7
+          or (farshore_own_connections_up == 0 unless ignoring (region, role) farshore_region_verdict == 6)
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: 'The observer has lost its own network, so the state of every region is unknown.'
-          description: "Check the observer's network. Do not fail over."
+          summary: 'The observer cannot connect or log in anywhere, so the state of every region is unknown.'
+          description: "Check the observer's network, and whether its view login has expired. Do not fail over."
           runbook: docs/on-call/symptoms.md#blind-unreachable-from-here-or-unknown
 
       # 3 is ALIVE.

@@ -10,19 +10,28 @@
 
 #include "commands.h"
 #include "console/console.h"
+#include "farshore/base/duration.h"
 #include "farshore/net/listen_address.h"
 #include "session/session_state.h"
 
 struct observe_args {
     const char *listen;
     struct listen_address address; /* parsed from `listen` */
+    int64_t check_interval_ns;
 };
+
+static const struct option_range check_range = {NS_PER_S, 60 * NS_PER_MINUTE,
+                                                "a duration from 1s to 1h"};
 
 static const struct option_spec own_table[] = {
     {"--listen", "ADDR",
      "serve /metrics and /healthz over HTTP; 9464 and :9464 mean 127.0.0.1:9464, and 0.0.0.0:9464 "
      "means every IPv4 interface",
      OPTION_IN(struct observe_args, listen)},
+    {"--check-interval", "TIME",
+     "run the checks of `farshore check` this often, such as 5m, and report lost readiness in "
+     "/metrics and to the webhooks (default: never)",
+     OPTION_IN(struct observe_args, check_interval_ns), .range = &check_range},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
@@ -51,6 +60,7 @@ static int observe(const struct options *options, struct config *config)
                                       .options = options,
                                       .mode = "observe",
                                       .is_observer = true,
+                                      .check_interval_ns = args->check_interval_ns,
                                       .listen = args->listen != NULL ? &args->address : NULL};
     if (config->copies.auto_mirror.count > 0 && !config_has_operator_login(config)) {
         return command_fail(EXIT_CONFIG,
@@ -76,21 +86,23 @@ static int run_observe(const struct options *options)
 const struct command cmd_observe = {
     .name = "observe",
     .summary = "run as a service that saves what a failover needs",
-    .details = "Watches and records the deployment without a screen. Every 10 s it saves what "
-               "would be lost with\n"
-               "a region to the standby's bucket FARSHORE_STATE: the streams' configurations and "
-               "sequences, the\n"
-               "consumers, and the verdicts. It saves the ack floors every 2 s, for up to 1,000 "
-               "consumers.\n"
-               "Every other farshore process starts from that state.\n"
-               "It writes only with the `observe` login, and prints one line for each change. "
-               "SIGINT, SIGTERM\n"
-               "and SIGHUP stop it. `farshore setup unit` prints a systemd unit.\n"
-               "It posts verdict changes and runs to the webhooks of notifications.webhooks.\n"
-               "It also starts child processes, which use the operator's logins: `farshore setup` "
-               "to erase\n"
-               "replaced objects from mirrors, `farshore setup` and `farshore orphans` for\n"
-               "copies.auto_mirror, and `farshore run repair` for copies.repair_interval.\n",
+    .details =
+        "Watches and records the deployment without a screen. Every 10 s it saves what "
+        "would be lost with\n"
+        "a region to the standby's bucket FARSHORE_STATE: the streams' configurations and "
+        "sequences, the\n"
+        "consumers, and the verdicts. It saves the ack floors every 2 s, for up to 1,000 "
+        "consumers.\n"
+        "Every other farshore process starts from that state.\n"
+        "It writes only with the `observe` login, and prints one line for each change. "
+        "SIGINT, SIGTERM\n"
+        "and SIGHUP stop it. `farshore setup unit` prints a systemd unit.\n"
+        "It posts verdict changes and runs to the webhooks of notifications.webhooks.\n"
+        "With --check-interval it also tests those of the operator's logins that it can read.\n"
+        "It also starts child processes, which use the operator's logins: `farshore setup` "
+        "to erase\n"
+        "replaced objects from mirrors, `farshore setup` and `farshore orphans` for\n"
+        "copies.auto_mirror, and `farshore run repair` for copies.repair_interval.\n",
     .options = {&record_options, &own_options},
     .needs_config_file = true,
     .run = run_observe,

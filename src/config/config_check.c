@@ -580,7 +580,7 @@ static void check_webhook_lists(const struct config *config, const struct config
     if (row->events_place.line != 0 && row->events.count == 0) {
         config_problem_add(
             problems, CONFIG_ERROR, row->events_place,
-            "\"events\" is empty; list verdict, blind, run, return or dns, or remove the "
+            "\"events\" is empty; list events such as verdict and run, or remove the "
             "key to post all");
     }
     for (size_t i = 0; i < row->events.count; i++) {
@@ -589,10 +589,10 @@ static void check_webhook_lists(const struct config *config, const struct config
             is_known = is_known || text_equal(events[i], config_webhook_events.words[k]);
         }
         if (!is_known) {
-            config_problem_add(
-                problems, CONFIG_ERROR, row->events_place,
-                "\"events\" takes verdict, blind, run, return and dns, not \"%.40s\"",
-                config_shown(config, events[i]));
+            config_problem_add(problems, CONFIG_ERROR, row->events_place,
+                               "\"events\" takes verdict, blind, run, return, dns, queue, quorum "
+                               "and check, not \"%.40s\"",
+                               config_shown(config, events[i]));
         }
     }
     if (row->headers.count > CONFIG_MAX_WEBHOOK_HEADERS) {

@@ -856,8 +856,8 @@ const struct name_table config_webhook_types = {webhook_words, ARRAY_COUNT(webho
 static const char *const severity_words[] = {"info", "warning", "critical"};
 const struct name_table config_webhook_severities = {severity_words, ARRAY_COUNT(severity_words)};
 
-static const char *const event_words[] = {"verdict", "blind", "run",   "return",
-                                          "dns",     "queue", "quorum"};
+static const char *const event_words[] = {"verdict", "blind", "run",    "return",
+                                          "dns",     "queue", "quorum", "check"};
 const struct name_table config_webhook_events = {event_words, ARRAY_COUNT(event_words)};
 
 #define SECRET_IN(type, key, member, from, text)                                                   \
@@ -916,7 +916,8 @@ static const struct config_key webhook_keys[] = {
      .item = KIND_NAME,
      .offset = AT(config_webhook, events),
      .place_offset = AT(config_webhook, events_place),
-     .help = "what is posted: any of verdict, blind, run, return, dns, queue and quorum (all)"},
+     .help =
+         "what is posted: any of verdict, blind, run, return, dns, queue, quorum and check (all)"},
     {.name = "min_severity",
      .kind = KIND_WORD,
      .offset = AT(config_webhook, min_severity),

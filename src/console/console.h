@@ -23,6 +23,7 @@ struct console_options {
     bool is_wall;        /* the read-only wallboard; see wall_config.h */
     /* Where plain_run() serves /metrics and /healthz; NULL: nowhere. */
     const struct listen_address *listen;
+    int64_t check_interval_ns; /* between an observer's readiness checks; 0: it runs none */
 };
 
 /*

@@ -6,6 +6,7 @@
 
 #include <ev.h>
 
+#include "check_job.h"
 #include "console.h"
 #include "console/forms/forms.h"
 #include "failover/prepare/check_survey.h"
@@ -37,20 +38,6 @@ struct lab_job {
     bool is_running;
 };
 
-/* The readiness check that a worker thread is running, and the last report. */
-struct check_job {
-    struct check_inputs inputs;
-    struct ready_report report;
-    const struct model *model; /* a copy, while the worker evaluates the checks into `next` */
-    struct ready_report next;
-    struct err err;
-    enum fs_status status;
-    atomic_bool is_stopping;
-    int cancel_fd;
-    struct worker *worker;
-    bool is_running, has_report;
-};
-
 struct console {
     const struct console_options *options;
     struct ev_loop *loop;
@@ -76,6 +63,7 @@ struct console {
     struct loop_queue *loop_queue;  /* delivers workers' results to the loop */
     struct lab_job lab_job;
     struct check_job check_job;
+    struct ready_report check_report; /* the last; it has no checks before the first */
     char candidate[ASSET_PATH_BYTES];
     char theme_name[WALL_THEME_BYTES]; /* the theme chosen by key on the wallboard */
     struct forms *forms;               /* arming state and open form; NULL on the wallboard */

@@ -13,6 +13,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "observer_check.h"
 #include "report/status/status.h"
 #include "webhooks/webhooks.h"
 
@@ -32,6 +33,7 @@ static struct http_body *current_page(struct metrics_server *server)
         return NULL;
     }
     status_prometheus(server->model, server->lag_warn_ns, &page->text);
+    observer_check_prometheus(server->check, &page->text);
     if (server->webhooks != NULL) {
         webhooks_prometheus(server->webhooks, &page->text);
     }

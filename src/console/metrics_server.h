@@ -12,8 +12,9 @@
 /* Zero-initialise. */
 struct metrics_server {
     struct http_server *http;
-    const struct model *model; /* the caller sets both before the loop runs */
+    const struct model *model; /* the caller sets these three before the loop runs */
     int64_t lag_warn_ns;
+    const struct observer_check *check;
     struct webhooks *webhooks; /* NULL: none is configured */
     struct http_body *page;    /* the metrics that were rendered last; NULL none */
     int64_t page_expires_ns;

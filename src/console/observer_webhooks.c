@@ -48,6 +48,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     struct dns_alarm_view dns;
     struct rescue_view rescue;
     struct meta_view meta;
+    struct session_view session;
     struct state_store *store = session_store(self->session);
     const struct state_role role = store != NULL ? state_store_role(store) : (struct state_role){0};
     (void)loop;
@@ -56,6 +57,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     view_dns_alarm(model, &dns);
     view_rescue(model, &rescue);
     view_meta(model, &meta);
+    view_session(model, &session);
     struct tracker_input input = {
         .mono_ns = clock_mono_ns(),
         .at_ns = clock_wall_ns(),
@@ -65,6 +67,8 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
         .alarms = &alarms,
         .dns = &dns,
         .rescue = &rescue,
+        .readiness = self->readiness,
+        .has_no_connection = session.connections_up == 0,
         .has_quorum = meta.has_quorum,
         .is_acting = view_run_redirects_clients(model),
         .has_bucket = store != NULL,

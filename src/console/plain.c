@@ -20,6 +20,7 @@
 #include "farshore/core/view.h"
 #include "metrics_server.h"
 #include "notify.h"
+#include "observer_check.h"
 #include "observer_jobs.h"
 #include "observer_webhooks.h"
 #include "report/format/plain_out.h"
@@ -41,6 +42,7 @@ struct plain {
     struct metrics_server metrics;
     struct observer_webhooks webhooks;
     struct observer_jobs jobs;
+    struct observer_check check;
 };
 
 /* Exit if the output is closed. An observer continues, as its main job is to save state. */
@@ -125,6 +127,7 @@ static void start_metrics(struct plain *plain)
         return;
     }
     plain->metrics.model = session_model(plain->session);
+    plain->metrics.check = &plain->check;
     plain->metrics.webhooks = plain->webhooks.webhooks;
     plain->metrics.lag_warn_ns = plain->options->config->objectives.lag_warn_ns;
     snprintf(text, sizeof(text), "serving /metrics and /healthz on http://%s",
@@ -141,6 +144,19 @@ static void close_webhooks(struct plain *plain)
         plain_lines_print(&plain->lines, session_model(plain->session), &plain->out.text);
         send_lines(plain);
     }
+}
+
+static enum fs_status open_observer(struct plain *plain, struct err *err)
+{
+    const struct config *config = plain->options->config;
+    observer_jobs_open(&plain->jobs, plain->loop, plain->session, config);
+    enum fs_status status =
+        observer_webhooks_open(&plain->webhooks, plain->loop, plain->session, config, err);
+    plain->webhooks.readiness = &plain->check.history;
+    plain->check.interval_ns = plain->options->check_interval_ns;
+    return status == ST_OK
+               ? observer_check_open(&plain->check, plain->loop, plain->session, config, err)
+               : status;
 }
 
 int plain_run(const struct console_options *options)
@@ -171,9 +187,7 @@ int plain_run(const struct console_options *options)
         status = session_open(&session, &plain.session, &err);
     }
     if (status == ST_OK && options->is_observer) {
-        observer_jobs_open(&plain.jobs, plain.loop, plain.session, options->config);
-        status = observer_webhooks_open(&plain.webhooks, plain.loop, plain.session, options->config,
-                                        &err);
+        status = open_observer(&plain, &err);
     }
     if (status == ST_OK) {
         start_watchers(&plain);
@@ -190,6 +204,7 @@ int plain_run(const struct console_options *options)
         fprintf(stderr, "farshore: %s\n", err.text);
     }
     metrics_server_close(&plain.metrics);
+    observer_check_close(&plain.check);
     observer_jobs_close(&plain.jobs);
     close_webhooks(&plain);
     session_close(plain.session);

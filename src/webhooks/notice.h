@@ -22,6 +22,7 @@ enum notice_kind {
     NOTICE_DNS,    /* DNS sends clients to a region that accepts no writes */
     NOTICE_QUEUE,  /* an alarm: a mirror takes the jobs of a work queue */
     NOTICE_QUORUM, /* the meta quorum ends with its rescue, or has ended after a failover */
+    NOTICE_CHECK,  /* the scheduled check: a failover would not work, or is at risk */
     NOTICE_TEST,
 };
 

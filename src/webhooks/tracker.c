@@ -105,7 +105,8 @@ static bool is_news(const struct tracker *tracker, const struct region_topic *ro
                     const struct region_view *region, enum notice_severity severity)
 {
     bool is_tracked = row->topic.is_tracked;
-    if (region->verdict == VERDICT_BLIND || region_news(region) != region->verdict) {
+    if (region->verdict == VERDICT_BLIND || region_news(region) != region->verdict ||
+        (region->verdict == VERDICT_DEGRADED && tracker->has_no_contact)) {
         return false;
     }
     if (region->verdict == VERDICT_UNKNOWN) {
@@ -168,7 +169,8 @@ static void update_region(struct tracker *tracker, const struct tracker_input *i
 static void measure_contact(struct tracker *tracker, const struct tracker_input *input)
 {
     bool has_contact = false;
-    for (size_t i = 0; i < input->region_count; i++) {
+    /* Probes alone can keep a region DEGRADED while no server accepts the view login. */
+    for (size_t i = 0; i < input->region_count && !input->has_no_connection; i++) {
         enum verdict verdict = input->regions[i].verdict;
         has_contact = has_contact || verdict == VERDICT_OK || verdict == VERDICT_DEGRADED ||
                       verdict == VERDICT_PARTITION || verdict == VERDICT_FLAPPING;
@@ -278,6 +280,7 @@ bool tracker_update(struct tracker *tracker, const struct tracker_input *input)
     }
     tracker_update_dns(tracker, input);
     tracker_update_quorum(tracker, input);
+    tracker_update_check(tracker, input);
     tracker_update_run(tracker, input);
     tracker_release(tracker, input);
     return tracker->pending_count > 0;

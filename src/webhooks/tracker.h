@@ -35,16 +35,18 @@ struct tracker_input {
     int64_t mono_ns, at_ns;
     const struct region_view *regions; /* the configured ones */
     size_t region_count;
-    const struct run_view *run;           /* the newest; NULL none */
-    const struct run_step_view *approval; /* the one that this run waits for; NULL none */
-    const struct alarms_view *alarms;     /* NULL none */
-    const struct dns_alarm_view *dns;     /* NULL none */
-    const struct rescue_view *rescue;     /* NULL none */
-    enum tri has_quorum;                  /* of the meta group */
-    bool has_failed_over;                 /* view_has_failed_over() of any region */
-    bool is_acting;                       /* view_run_redirects_clients() */
-    bool has_bucket;                      /* without it, observers do not know of each other */
-    bool is_standing_by;                  /* another observer is active, and was seen lately */
+    const struct run_view *run;            /* the newest; NULL none */
+    const struct run_step_view *approval;  /* the one that this run waits for; NULL none */
+    const struct alarms_view *alarms;      /* NULL none */
+    const struct dns_alarm_view *dns;      /* NULL none */
+    const struct rescue_view *rescue;      /* NULL none */
+    const struct check_history *readiness; /* NULL none */
+    bool has_no_connection;                /* the view login is connected to no region */
+    enum tri has_quorum;                   /* of the meta group */
+    bool has_failed_over;                  /* view_has_failed_over() of any region */
+    bool is_acting;                        /* view_run_redirects_clients() */
+    bool has_bucket;                       /* without it, observers do not know of each other */
+    bool is_standing_by;                   /* another observer is active, and was seen lately */
     int64_t confirmed_at_ns; /* when the bucket last accepted this observer's write; 0 never */
 };
 

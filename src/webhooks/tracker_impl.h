@@ -25,6 +25,11 @@ struct region_topic {
     int64_t inherited_at_ns;
 };
 
+struct check_topic {
+    struct topic topic;
+    uint64_t rows; /* a bit for each row of the check history that was reported */
+};
+
 struct pending_notice {
     struct notice notice;
     struct topic *topic;
@@ -58,6 +63,8 @@ struct tracker {
     const char *quorum_state;    /* reported last; NULL: no incident is open */
     int64_t quorum_held_mono_ns; /* when the quorum was last not known to be lost */
 
+    struct check_topic not_ready, at_risk;
+
     struct topic runs;
     struct notice run; /* the last state of the newest run, whether or not it was posted */
     char approval[NOTICE_TEXT_BYTES]; /* the instruction of the approval that was reported last */
@@ -79,6 +86,10 @@ void tracker_release(struct tracker *tracker, const struct tracker_input *input)
 
 /* False while the active observer reports this topic instead. */
 bool tracker_owns(const struct tracker_input *input, struct topic *topic);
+
+/* ---- tracker_check.c ---- */
+
+void tracker_update_check(struct tracker *tracker, const struct tracker_input *input);
 
 /* ---- tracker_dns.c ---- */
 

@@ -32,6 +32,7 @@ PROGRAMS = {
     QUICK: {"FARSHORE_DNS_SERVERS": ["scripts/dns-servers"]},
     DEFAULT: {"FARSHORE_KUBERNETES": ["scripts/kubernetes"]},
     EXTENDED: {"FARSHORE_MOTO": ["scripts/moto"], "FARSHORE_PROMTOOL": ["scripts/promtool"], "FARSHORE_NSC": ["scripts/nsc"],
+               "FARSHORE_PROMETHEUS": ["scripts/promtool", "prometheus"],
                "FARSHORE_CLIENTS": ["scripts/clients"], "FARSHORE_FRAMEWORKS": ["scripts/frameworks"]},
     FULL: {"FARSHORE_OPERATORS": ["scripts/operators", "all"]},
 }

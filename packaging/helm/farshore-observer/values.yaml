@@ -11,6 +11,10 @@ contextsSecret: ""
 # Variables that the configuration names, as in a container's env.
 env: []
 
+# How often the observer checks that a failover would work; "" turns that off.
+# The check tests the operator's logins only if the Secret has their files.
+checkInterval: 5m
+
 # More may run, without persistence: one writes, and the others stand by.
 replicas: 1
 

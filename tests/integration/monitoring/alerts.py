@@ -23,6 +23,8 @@ WRITE_1_AGE = WRITE_1.replace("_result", "_age_seconds")
 SOURCE = 'farshore_source_state{account="APP",stream="ALL",origin="EAST"}'
 KUBE = {part: f'farshore_kubernetes_status{{region="rg2",role="standby",part="{part}"}}'
         for part in ("api", "nodes", "workloads", "velero", "argocd", "external_secrets", "gateways")}
+COVERAGE, EXPIRY = (f'farshore_readiness_result{{check="{check}"}}' for check in ("coverage", "expiry"))
+CHECK_AGE, PAUSED = "farshore_readiness_age_seconds", "farshore_readiness_paused"
 STOPS = "1+0x9 stale"  # the series ends after ten minutes
 
 HEALTHY = {
@@ -34,7 +36,8 @@ HEALTHY = {
     f"farshore_dns_verdict{{{RECORD}}}": "1", f"farshore_dns_status{{{RECORD}}}": "0", POINTS_TO: "1",
     f"farshore_dns_no_writes{{{RECORD}}}": "0",
     "farshore_observer_state": "3", "farshore_observer_recording": "2", "farshore_dropped_events": "0", "farshore_overflow_rows": "0",
-    **dict.fromkeys(KUBE.values(), "0"),
+    COVERAGE: "0", EXPIRY: "4", CHECK_AGE: "310", PAUSED: "0", "farshore_readiness_interval_seconds": "300",
+    "farshore_own_connections_up": "2", **dict.fromkeys(KUBE.values(), "0"),
 }
 
 # The alerts without their prefix, and the series that differ. None removes a series.
@@ -59,6 +62,7 @@ CASES: list[tuple[str, dict[str, str | None]]] = [
     ("WritesFailing", {WRITE_1_AGE: "120", WRITE_2: "1"}),
     ("MetaQuorumLost", {"farshore_meta_has_quorum": "0"}),
     ("MetaQuorumLost", {'farshore_domain_has_quorum{region="rg2"}': "0"}),
+    ("MetaQuorumEnding", {"farshore_meta_rescue_alarm": "1"}),
     ("MetaQuorumAtRisk", {'farshore_meta_survives_loss{region="rg1"}': "0"}),
     ("StreamsWithoutQuorum", {"farshore_streams_without_quorum": "2"}),
     ("TwoWriters", {'farshore_stream_alarm{kind="TWO WRITERS",account="APP",stream="KV_LOCKS"}': "1"}),
@@ -90,6 +94,16 @@ CASES: list[tuple[str, dict[str, str | None]]] = [
     ("ObserverAbsent", dict.fromkeys(HEALTHY)),
     ("ObserverAbsent", {INFO: STOPS, 'farshore_info{version="1",config="staging"}': "1"}),
     ("ObserverBlind", {"farshore_own_link": "7", VERDICT: "8"}),
+    ("ObserverBlind", {"farshore_own_connections_up": "0", VERDICT: "1", "farshore_loss_rpo_seconds": "301"}),  # an expired login
+    ("ObserverBlind", {"farshore_own_connections_up": "0", VERDICT: "8"}),
+    ("RegionDown", {"farshore_own_connections_up": "0", VERDICT: "6", POINTS_TO: None}),  # the only cluster
+    ("NotReady", {COVERAGE: "2", EXPIRY: "1"}),
+    ("ReadinessAtRisk", {EXPIRY: "1"}),
+    ("ReadinessAtRisk", {COVERAGE: "3"}),
+    ("CheckStopped", {CHECK_AGE: "0+60x40"}),
+    ("CheckStopped", {CHECK_AGE: "90000", PAUSED: "1"}),
+    ("CheckStopped", {key: None for key in HEALTHY if "readiness" in key}),
+    ("", {CHECK_AGE: "0+60x40", PAUSED: "1+0x38 0 0"}),  # an outage has just ended
     ("ObserverNotSaving", {"farshore_observer_state": "2"}),
     ("ObserverNotRecording", {"farshore_observer_recording": "3"}),
     ("ObserverDroppingData", {"farshore_dropped_events": "0+1x40"}),

@@ -15,6 +15,7 @@ from labs import Failure, Lab, Say
 from servers import server_path
 
 FARSHORE = sys.argv[1]
+UNSCHEDULED = {"FarshoreCheckStopped"}  # this observer has no --check-interval; pages.py has that
 
 
 def get(url: str) -> str:
@@ -40,9 +41,9 @@ def wait_for_alerts(say: Say, url: str, firing: set[str], patterns: list[str]) -
 def play(lab: Lab, say: Say, log: pathlib.Path) -> None:
     say.wait("the observer listens", lambda: re.search(r"/healthz on \S+\n", log.read_text()), 10)
     url = re.search(r"/healthz on (\S+)", log.read_text())[1]
-    wait_for_alerts(say, url, set(), ["farshore_status 0", "farshore_observer_state 3", "farshore_observer_recording 2"])
+    wait_for_alerts(say, url, UNSCHEDULED, ["farshore_status 0", "farshore_observer_state 3", "farshore_observer_recording 2"])
     lab.fault("kill", "rg1")
-    wait_for_alerts(say, url, {"FarshoreRegionDown", "FarshoreWritesFailing"},
+    wait_for_alerts(say, url, {"FarshoreRegionDown", "FarshoreWritesFailing", *UNSCHEDULED},
                     [r'farshore_region_verdict\{region="rg1".*\} 6', r'farshore_write_age_seconds\{via="rg1".*\} ([3-9]\d|\d{3,})\.\d+'])
     say.check(get(f"{url}/healthz") == "ok\n", "the observer is healthy while the primary is down")
 

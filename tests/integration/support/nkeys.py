@@ -49,10 +49,10 @@ class Key:
     def sign(self, data):
         return sign(self.seed, data)
 
-    def claim(self, subject, name, nats):
-        """A JWT about another key (or the own), signed by this one."""
+    def claim(self, subject, name, nats, **dates):
+        """A JWT about another key (or the own), signed by this one. dates are iat and exp."""
         claims = {"iat": int(time.time()), "iss": self.public, "name": name, "sub": subject.public,
-                  "nats": {**nats, "type": subject.kind, "version": 2}}
+                  "nats": {**nats, "type": subject.kind, "version": 2}, **dates}
         text = json.dumps(claims, separators=(",", ":"))
         digest = hashlib.sha256(text.encode()).digest()
         claims["jti"] = base64.b32encode(digest).rstrip(b"=").decode()

@@ -37,18 +37,19 @@ class Account:
         identity = Key("account")
         self.signer = Key("account")
         self.key = identity.public
-        self.sign = lambda **more: signer.claim(identity, name, {"limits": limits, "signing_keys": [self.signer.public], **more})
+        self.sign = lambda dates=(), **more: signer.claim(
+            identity, name, {"limits": limits, "signing_keys": [self.signer.public], **more}, **dict(dates))
         self.jwt = self.sign()
         self.creds = self.user("app")
 
-    def user(self, name, allow_publish=(), deny_publish=(), allow_subscribe=(), deny_subscribe=(), responds=False):
+    def user(self, name, allow_publish=(), deny_publish=(), allow_subscribe=(), deny_subscribe=(), responds=False, **dates):
         """Makes a user with the account's signing key; returns the path of the creds file."""
         key = Key("user")
         claims = {**NO_LIMITS, "issuer_account": self.key,
                   "pub": permission(allow_publish, deny_publish), "sub": permission(allow_subscribe, deny_subscribe),
                   **({"resp": {"max": 1}} if responds else {})}
         return write_private(os.path.join(self.folder, name + ".creds"),
-                             creds(self.signer.claim(key, name, claims), key.seed))
+                             creds(self.signer.claim(key, name, claims, **dates), key.seed))
 
 
 class Operator:

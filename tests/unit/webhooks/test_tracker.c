@@ -8,6 +8,7 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
+#include "report/check/check_history.h"
 #include "webhooks/payload.h"
 #include "webhooks/tracker.h"
 
@@ -378,6 +379,58 @@ static void the_end_of_a_rescue_pages_until_the_quorum_lasts(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)
 
+/* A report in which `coverage` has this result for one stream. */
+static void add_report(struct check_history *history, enum ready_result coverage,
+                       const char *stream, enum ready_result expiry)
+{
+    struct ready_report report = {.alloc = alloc_heap(), .count = 2};
+    struct ready_item *item = alloc_zeroed(report.alloc, 1, sizeof(*item));
+    assert_non_null(item);
+    *item = (struct ready_item){.result = coverage,
+                                .name = alloc_text(report.alloc, stream),
+                                .text = alloc_text(report.alloc, "has no mirror")};
+    report.checks[0] = (struct ready_check){
+        .id = "coverage", .result = coverage, .items = item, .item_count = 1, .item_capacity = 1};
+    report.checks[1] = (struct ready_check){.id = "expiry", .result = expiry};
+    for (size_t i = 0; i < report.count; i++) {
+        strbuf_init(&report.checks[i].evidence, report.alloc);
+        strbuf_init(&report.checks[i].remedy, report.alloc);
+    }
+    (void)check_history_add(history, &report);
+}
+
+static void lost_readiness_pages_once_it_is_confirmed_for_one_stream(void **state)
+{
+    static struct check_history history;
+    struct scene *scene = *state;
+    scene->input.readiness = &history;
+    add_report(&history, READY_STOP, "A", READY_GO);
+    EXPECT(scene, 10, "", "-blind -rg1 -rg2 "); /* a restart must not resolve an open page */
+    add_report(&history, READY_STOP, "B", READY_GO);
+    EXPECT(scene, 3, "", "-not-ready -at-risk ");
+    add_report(&history, READY_STOP, "B", READY_WARN);
+    EXPECT(scene, 3, "not-ready=NOT READY ", "+not-ready ");
+    assert_non_null(strstr(scene->last.detail, "B: has no mirror"));
+    add_report(&history, READY_UNKNOWN, "B", READY_WARN);
+    EXPECT(scene, 3, "", "");
+    add_report(&history, READY_GO, "B", READY_WARN);
+    EXPECT(scene, 3, "not-ready=ENDED at-risk=AT RISK ", "-not-ready ");
+    add_report(&history, READY_WARN, "B", READY_WARN);
+    add_report(&history, READY_WARN, "B", READY_WARN);
+    EXPECT(scene, 3, "at-risk=AT RISK ", ""); /* a known warning hides no new one */
+    ready_report_end(&history.last);
+}
+
+static void an_observer_without_a_connection_is_blind_whatever_its_probes_show(void **state)
+{
+    struct scene *scene = *state;
+    EXPECT(scene, 10, "", "-blind -rg1 -rg2 ");
+    scene->input.has_no_connection = true;
+    set(scene, 0, VERDICT_DEGRADED);
+    set(scene, 1, VERDICT_BLIND);
+    EXPECT(scene, HOLD_S + 3, "blind=BLIND ", "+blind ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -386,6 +439,8 @@ int main(void)
         TEST(a_degraded_that_a_run_intends_is_posted_only_once_it_is_news),
         TEST(each_harm_of_a_return_is_posted_once_and_two_writers_page),
         TEST(misdirected_clients_page_until_that_is_known_to_have_ended),
+        TEST(lost_readiness_pages_once_it_is_confirmed_for_one_stream),
+        TEST(an_observer_without_a_connection_is_blind_whatever_its_probes_show),
         TEST(a_partition_pages_after_the_hold),
         TEST(a_degraded_region_pages_once_it_refuses_writes),
         TEST(a_restart_in_an_outage_does_not_resolve_it),

@@ -31,7 +31,7 @@ spec:
         - name: observer
           image: {{ quote .Values.image }}
           imagePullPolicy: {{ .Values.imagePullPolicy }}
-          args: [observe, --config, /etc/farshore/farshore.yaml, --listen, "0.0.0.0:9464"]
+          args: [observe, --config, /etc/farshore/farshore.yaml{{ with .Values.checkInterval }}, --check-interval, {{ quote . }}{{ end }}, --listen, "0.0.0.0:9464"]
           env:
             - {name: XDG_CONFIG_HOME, value: /config}
             {{- if not $claim }}
