@@ -118,12 +118,16 @@ class Site(Testbed):
         return json.loads(base64.b64decode(reply["message"]["data"]))
 
     def set_up(self):
-        """Runs `setup`, and starts the observer."""
+        """Runs `setup`, and starts the observer, without the operator's logins."""
         done = self.farshore("setup", "--yes", "--mirrors")
         check("setup succeeds with the printed logins", done.returncode == 0, done.stdout + done.stderr)
         expect("the lock, the state and the journal are in farshore's own account",
                self.names("farshore-operator-farshore") >= OWN and not self.names("app") & OWN)
-        self.spawn("observe", log="observer.log")
+        settings = json.loads(read(self.config))
+        for region in settings["regions"]:
+            del region["nats"]["operator"]
+        config = write_private(f"{self.dir}/observer.yaml", json.dumps(settings))
+        self.spawn("observe", "--check-interval", "5s", config=config, log="observer.log")
         retry("the observer's state, through the view login", lambda: "ORDERS" in self.read_state("streams"))
 
     def read_state(self, key):
@@ -201,6 +205,15 @@ def check_monitoring(site):
     found = retry("the watchers and the observer in check", is_ready)
     for name in ("logins", "privileges", "buckets", *(["link"] if site.domains else ["watchers"])):
         expect(f"the check {name} is GO", (found[name]["result"], found[name]["check"]) == ("GO", "CHECKED"), found[name])
+
+    def has_no_other_problem():
+        results = dict(re.findall(r"check: (\w+) is (NOT CHECKED|\w+)", log := read(f"{site.dir}/observer.log")))
+        if any(result not in ("GO", "NOT CHECKED", found[name]["result"]) for name, result in results.items()):
+            raise ApiError(log)
+        return results.get("logins") == "NOT CHECKED"
+    retry("the observer's first check", has_no_other_problem)
+    time.sleep(20)  # it would confirm a problem in this time
+    retry("a check by the observer without a problem of its own", has_no_other_problem)
 
 
 def check_reply_subjects(site):
@@ -350,6 +363,7 @@ def operator_mode():
         check("the folder is still set aside", glob.glob(folders))
         site.finish("failback", waive=["G13"], retry_on=AFTER_RESTART)
         expect("the failback has the watcher delete it", not glob.glob(folders))
+        expect("the incident causes no readiness page", " is STOP" not in (log := read(f"{site.dir}/observer.log")), log)
         check_reply_subjects(site)
 
 

@@ -750,7 +750,8 @@ static void the_unit_runs_an_installed_program(void **state)
 {
     (void)state;
     setup_advise_unit(SETUP_UNIT_OBSERVE, "/usr/bin/farshore", &out);
-    expect_text("\nExecStart=/usr/bin/farshore observe --config /etc/farshore/farshore.yaml\n");
+    expect_text("\nExecStart=/usr/bin/farshore observe --config /etc/farshore/farshore.yaml "
+                "--check-interval 5m\n");
     assert_null(strstr(out.text, "Install it as"));
     expect_text("copies.auto_mirror");
     setup_advise_unit(SETUP_UNIT_OBSERVE, "/opt/100% x/farshore", &out);
