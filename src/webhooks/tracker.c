@@ -13,6 +13,8 @@
 #include "farshore/base/text.h"
 #include "tracker_impl.h"
 
+#define LOCKOUT_NS (3 * NS_PER_S) /* within which all servers disconnect an expired login */
+
 struct tracker *tracker_new(int64_t hold_ns, struct notice_sink sink)
 {
     struct tracker *tracker = calloc(1, sizeof(*tracker));
@@ -105,8 +107,10 @@ static bool is_news(const struct tracker *tracker, const struct region_topic *ro
                     const struct region_view *region, enum notice_severity severity)
 {
     bool is_tracked = row->topic.is_tracked;
+    bool may_be_blind =
+        tracker->has_no_contact || (region->conn == CONN_LOST && region->for_ns < LOCKOUT_NS);
     if (region->verdict == VERDICT_BLIND || region_news(region) != region->verdict ||
-        (region->verdict == VERDICT_DEGRADED && tracker->has_no_contact)) {
+        (region->verdict == VERDICT_DEGRADED && may_be_blind)) {
         return false;
     }
     if (region->verdict == VERDICT_UNKNOWN) {

@@ -36,6 +36,11 @@ static void update(struct tracker *tracker, const struct tracker_input *input,
             added = added == NULL && (before >> i & 1) == 0 ? row : added;
         }
     }
+    /* One warning often gives way to another, as when a gate's login expires. That is no end. */
+    if (topic->rows == 0 && level->severity != NOTICE_CRITICAL &&
+        input->readiness->has_unconfirmed) {
+        topic->rows = before;
+    }
     struct notice notice = {.kind = NOTICE_CHECK, .at_ns = input->at_ns};
     text_copy(notice.subject, sizeof(notice.subject), level->subject);
     text_copy(notice.previous, sizeof(notice.previous), before != 0 ? level->state : "");

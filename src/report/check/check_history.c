@@ -86,6 +86,7 @@ bool check_history_add(struct check_history *history, struct ready_report *repor
         }
         is_open = is_open || row->result != check->result;
     }
+    history->has_unconfirmed = is_open;
     history->is_known = history->is_known || !is_open || history->last.count > 0;
     ready_report_end(&history->last);
     history->last = *report;

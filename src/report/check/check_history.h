@@ -17,7 +17,8 @@ struct confirmed_check {
 struct check_history {
     struct confirmed_check rows[READY_CHECKS_MOST];
     size_t count;
-    bool is_known; /* false while the first report's problems are unconfirmed */
+    bool is_known;        /* false while the first report's problems are unconfirmed */
+    bool has_unconfirmed; /* a problem of the last report */
     struct ready_report
         last; /* ready_report_end() frees it, and makes a confirmation begin again */
 };

@@ -115,10 +115,10 @@ class Site(Testbed):
     def posted(self, state, text=""):
         return [body for body in self.receiver.accepted("/json") if body["state"] == state and text in json.dumps(body)]
 
-    def wait_for_page(self, what, alert, state, text=""):
+    def wait_for_page(self, what, alert, state, text="", most=1):
         retry(f"{what}: the alert {alert}", lambda: alert in self.alerts(), 300)
         posts = retry(f"{what}: the webhook {state}", lambda: self.posted(state, text))
-        expect(f"{what} raises {alert}, and one webhook", len(posts) == 1, posts)
+        expect(f"{what} raises {alert}, and one incident", len(posts) <= most and len({post["dedup_key"] for post in posts}) == 1, posts)
 
     def wait_until_quiet(self):
         """Until both observers have results and a new check, and no alert fires."""
@@ -179,7 +179,8 @@ def outages():
         expect("a rolling restart pages no one", "NotReady" not in site.alerts(began) and not site.posted("NOT READY"))
 
         site.start_observers(**ending_in(20))
-        site.wait_for_page("an observer's login that has expired", "ObserverBlind", "BLIND")
+        # A blind observer stops its heartbeat so that another can take over. If that is blind too, both post.
+        site.wait_for_page("an observer's login that has expired", "ObserverBlind", "BLIND", most=2)
         expect("the observers call themselves blind", len(site.query("farshore_own_link==7")) == 2)
         rows = site.query('ALERTS{severity="critical",alertname!="FarshoreObserverBlind"}')
         expect("no other critical alert is due", not rows, rows)

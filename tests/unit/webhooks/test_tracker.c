@@ -418,6 +418,11 @@ static void lost_readiness_pages_once_it_is_confirmed_for_one_stream(void **stat
     add_report(&history, READY_WARN, "B", READY_WARN);
     add_report(&history, READY_WARN, "B", READY_WARN);
     EXPECT(scene, 3, "at-risk=AT RISK ", ""); /* a known warning hides no new one */
+    add_report(&history, READY_WARN, "B", READY_GO);
+    add_report(&history, READY_GO, "B", READY_WARN);
+    EXPECT(scene, 3, "", "");
+    add_report(&history, READY_GO, "B", READY_GO);
+    EXPECT(scene, 3, "at-risk=ENDED ", "");
     ready_report_end(&history.last);
 }
 
@@ -425,8 +430,10 @@ static void an_observer_without_a_connection_is_blind_whatever_its_probes_show(v
 {
     struct scene *scene = *state;
     EXPECT(scene, 10, "", "-blind -rg1 -rg2 ");
-    scene->input.has_no_connection = true;
+    scene->regions[0].conn = CONN_LOST;
     set(scene, 0, VERDICT_DEGRADED);
+    pass(scene, 1);
+    scene->input.has_no_connection = true;
     set(scene, 1, VERDICT_BLIND);
     EXPECT(scene, HOLD_S + 3, "blind=BLIND ", "+blind ");
 }
