@@ -276,9 +276,19 @@ static void put_cleanup_pods(const struct command_ctx *ctx)
         " || exit 1; done\"]}]}}\nEND\n)\" || bad=\"$bad $i\"\ndone\n" REPORT_FAILURES);
 }
 
+/* After a failover, the operator's current context is likely the standby's. */
+static void put_context(const struct command_ctx *ctx)
+{
+    PUT(ctx, "echo \"The kubectl context is $(kubectl config current-context), "
+             "which must be that of\" ");
+    strbuf_put_shell(ctx->out, ctx->view.region);
+    PUT(ctx, "\n");
+}
+
 static void put_kubernetes(const struct command_ctx *ctx)
 {
-    PUT(ctx, "ns=nats ");
+    put_context(ctx);
+    PUT(ctx, ": sts is guessed from the server names, so remove any serverNamePrefix\nns=nats ");
     put_pods(ctx);
     put_fenced_function(ctx, "kubectl get --raw \"/api/v1/namespaces/$ns/pods/$1:8222/proxy");
     PUT(ctx,
@@ -330,11 +340,11 @@ static void put_gated(const struct command_ctx *ctx, enum return_host host)
             " that have no watcher\nunwatched=\"\"\n");
     }
     if (host == RETURN_KUBERNETES) {
-        PUT(ctx, "ns=nats store=/data ");
-        (void)put_statefulset(ctx);
-        PUT(ctx, "\nkubectl -n $ns scale statefulset $sts --replicas=");
-        strbuf_put_u64(ctx->out, ctx->view.servers);
-        PUT(ctx, "\nkubectl -n $ns rollout status statefulset $sts\n");
+        PUT(ctx, ": start the pods as usual, and wait until they are ready\n");
+        if (return_has_exports(&ctx->view)) {
+            put_context(ctx);
+            PUT(ctx, "ns=nats store=/data\n");
+        }
         put_exports(ctx,
                     "kubectl -n $ns exec $s -c farshore -- farshore gate export --store $store");
         return;

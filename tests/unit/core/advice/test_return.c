@@ -100,6 +100,9 @@ static void a_silent_one_is_told_how_to_start(void **state)
     commands_say(RETURN_SYSTEMD, "-ge 1; }");
     commands_say(RETURN_SYSTEMD, "/healthz?js-meta-only=true");
     commands_say(RETURN_KUBERNETES, "sts=nats pods=\"0 1 2\"\n");
+    commands_say(RETURN_KUBERNETES, "serverNamePrefix");
+    commands_say(RETURN_KUBERNETES,
+                 "$(kubectl config current-context), which must be that of\" rg1\n");
 }
 
 /* Who starts right behind a failover does not know yet which mirror it was. */
@@ -364,7 +367,6 @@ static void with_gates_the_servers_start_in_any_order(void **state)
                  "$unwatched; do ssh $s sudo systemctl restart nats-server; done\n");
     commands_say(RETURN_SYSTEMD, "$servers; do ssh $s sudo systemctl start nats-server; done\n");
     commands_say(RETURN_PROCESSES, "--region rg1 &&");
-    commands_say(RETURN_KUBERNETES, "sts=nats\n"); /* no command uses the pods' ordinals */
     start_one(0);
     start_one(1);
     assert_int_equal(view().moment, RETURN_UNDER_WAY);
@@ -372,6 +374,21 @@ static void with_gates_the_servers_start_in_any_order(void **state)
     list(1, OWN);
     world_tick(&world);
     assert_int_equal(view().moment, RETURN_LATE);
+}
+
+/* The servers' names do not give the StatefulSet's, because the chart may add a prefix. */
+static void with_gates_no_command_changes_a_statefulset(void **state)
+{
+    (void)state;
+    struct strbuf out;
+    install_gates(3);
+    lose_rg1();
+    promote();
+    strbuf_init(&out, alloc_heap());
+    return_commands(world.model, 0, RETURN_KUBERNETES, &out);
+    assert_non_null(strstr(out.text, "start the pods as usual"));
+    assert_null(strstr(out.text, "kubectl"));
+    strbuf_destroy(&out);
 }
 
 int main(void)
@@ -397,6 +414,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_region_has_gates_only_if_every_server_has_one, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(with_gates_the_servers_start_in_any_order, setup, teardown),
+        cmocka_unit_test_setup_teardown(with_gates_no_command_changes_a_statefulset, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
