@@ -246,7 +246,8 @@ static int print_report(const struct drill_args *args, const struct drill_suite 
     if (file != NULL) {
         (void)fputs(is_json_file ? json.text : text.text, file);
     }
-    if (args->json || file == NULL) {
+    /* A unit cleans up after a failed rehearsal too, and its log must not end with PASSED. */
+    if (args->json || (file == NULL && !args->clean)) {
         (void)fputs(args->json ? json.text : text.text, stdout);
     }
     bool has_failed = text.has_failed || json.has_failed;

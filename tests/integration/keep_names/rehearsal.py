@@ -96,6 +96,7 @@ def is_cleaned_after_a_kill(site):
     check("no command lists them, and `check` says how to delete them", PREFIX not in "".join(outputs) and "--clean" in outputs[1], outputs)
     done = site.farshore("drill", "streams", "--clean", "--yes")
     check("--clean deletes them", done.returncode == 0 and not temporary(site), done.stderr)
+    check("--clean prints no report, which would hide a failed rehearsal's", not done.stdout and "deleted: " in done.stderr, done)
 
 
 def refuses_without_space(site):
