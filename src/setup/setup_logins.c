@@ -336,7 +336,7 @@ static enum fs_status replace_config(const struct logins_ctx *ctx, const struct 
     }
     bool is_written = file_write_all(draft.fd, text->text, text->length) &&
                       fchown(draft.fd, before->st_uid, before->st_gid) == 0 &&
-                      fchmod(draft.fd, before->st_mode & ACCESSPERMS) == 0;
+                      fchmod(draft.fd, before->st_mode & 0777) == 0;
     enum fs_status status =
         is_written ? prove_file(ctx, draft.temp_path)
                    : err_set(ctx->err, ST_IO, "cannot change %s: %s", name, strerror(errno));
