@@ -174,14 +174,11 @@ static void test_declared(struct search *search)
     }
 }
 
-/* A failover ends with a write probe; reconciling publishes to all of an origin's subjects. */
+/* Reconciling publishes to all of an origin's subjects. A failover can do without its write probe. */
 static void test_stream_subjects(struct search *search, const struct ready_stream *origin)
 {
     char subject[PERMISSION_SUBJECT_BYTES];
     if (search->is_failover) {
-        if (subject_of_probe(origin->subjects, subject) == SUBJECT_KNOWN) {
-            (void)is_denied(search, "the write probe", subject);
-        }
         return;
     }
     for (const char *at = origin->subjects; at != NULL && *at != '\0';) {

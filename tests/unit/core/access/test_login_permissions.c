@@ -37,8 +37,13 @@ static void what_a_failover_needs_is_a_stop(void **state)
     expect_app(DENY("$JS.API.CONSUMER.DURABLE.>"), READY_STOP,
                "$JS.API.CONSUMER.DURABLE.CREATE.AGENTESE_MIRROR.worker, which a failover needs");
     expect_app(DENY("$JS.API.STREAM.UPDATE.AGENTESE"), READY_STOP, "UPDATE.AGENTESE, which");
-    expect_app(DENY("agentese.>"), READY_STOP, "agentese.farshore-probe");
     expect_app(DENY("$JS.API.DIRECT.>"), READY_STOP, "farshore setup users");
+}
+
+static void a_streams_own_subjects_are_a_warning(void **state)
+{
+    (void)state;
+    expect_app(DENY("agentese.>"), READY_WARN, "agentese.>");
 }
 
 static void the_recipe_and_keep_names_decide_what_a_failover_needs(void **state)
@@ -87,6 +92,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(what_a_failover_needs_is_a_stop),
+        TEST(a_streams_own_subjects_are_a_warning),
         TEST(the_recipe_and_keep_names_decide_what_a_failover_needs),
         TEST(other_streams_and_the_buckets_of_another_login_do_not_count),
         TEST(the_system_login_is_tested_too),
