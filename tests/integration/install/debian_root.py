@@ -43,10 +43,10 @@ def why_unavailable() -> str:
     return "" if mirror() else "apt knows no Debian mirror; run apt-get update"
 
 
-def bootstrap(suite: str, target: pathlib.Path) -> None:
+def bootstrap(suite: str, target: pathlib.Path, *options: str) -> None:
     partial = target.with_suffix(".partial")
     shutil.rmtree(partial, ignore_errors=True)
-    subprocess.run([*UNSHARE, "debootstrap", "--variant=minbase", suite, partial, mirror()], check=True)
+    subprocess.run([*UNSHARE, "debootstrap", "--variant=minbase", *options, suite, partial, mirror()], check=True)
     settings = re.findall(r"^Acquire::(?:Check-|https?::Proxy).*\n", output("apt-config", "dump") + "\n", flags=re.M)
     (partial / "etc/apt/apt.conf.d/90host").write_text("".join(settings))
     (partial / "etc/dpkg/dpkg.cfg.d/unsafe-io").write_text("force-unsafe-io\n")

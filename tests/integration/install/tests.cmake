@@ -4,6 +4,8 @@ fs_lab_test(rebuild rebuild.py STATIC FULL_ONLY TIMEOUT 3600)
 fs_lab_test(static_program static_program.py PARTS STATIC FULL_ONLY)
 fs_lab_test(tls_load tls_load.py RUNS farshore PARTS EXTENDED release:copy@2.9)
 fs_lab_test(tls_load_static tls_load.py RUNS static PARTS STATIC FULL_ONLY FULL release:copy@2.9)
+fs_lab_test(under_kubelet under_kubelet.py STATIC FULL_ONLY TIMEOUT 2400)
+fs_lab_test(under_systemd under_systemd.py STATIC FULL_ONLY TIMEOUT 2400)
 fs_script_test(fetch_scripts fetch_scripts.py)
 
 if(NOT FS_SANITIZE)

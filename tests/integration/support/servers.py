@@ -104,16 +104,16 @@ def wait_for_port(port, seconds=60):
     raise SystemExit(f"nothing listens on {port}")
 
 
-def connect(port, user=None, password=None, creds=None, ca=None, is_tls_first=False, timeout=60, **options):
+def connect(port, user=None, password=None, creds=None, ca=None, is_tls_first=False, timeout=60, host="127.0.0.1", **options):
     """A socket that is logged in to the server on the port, and a file that reads from it.
 
     creds is the path of a creds file. ca is the path of a CA certificate and turns TLS on. Further options go into
     CONNECT. Raises ConnectionError when the server refuses the login.
     """
     def secure(plain):
-        return ssl.create_default_context(cafile=ca).wrap_socket(plain, server_hostname="127.0.0.1")
+        return ssl.create_default_context(cafile=ca).wrap_socket(plain, server_hostname=host)
 
-    link = socket.create_connection(("127.0.0.1", port), timeout=timeout)
+    link = socket.create_connection((host, port), timeout=timeout)
     link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     if is_tls_first:
         link = secure(link)
