@@ -87,6 +87,10 @@ class HostedSite(Testbed, abc.ABC):
         """What the server and its gate have logged since the return."""
 
     @abc.abstractmethod
+    def observer_log(self):
+        """What the observer has logged since its start."""
+
+    @abc.abstractmethod
     def check_platform(self):
         """Runs after the incident."""
 
@@ -147,6 +151,8 @@ class HostedSite(Testbed, abc.ABC):
         self.type("farshore setup --mirrors --needed-tail-mirrors --yes")
         self.install_observer()
         self.wait_for_go()
+        # The observer lacks the operator's logins, and logs that when its first scheduled check has run.
+        retry("the observer's own check", lambda: "check: logins is NOT CHECKED" in self.observer_log(), PATIENCE_S)
 
     # ---- the incident ----
 

@@ -123,6 +123,9 @@ class Site(HostedSite):
         region, _, pod = name.partition("-")
         return self.node.kubectl("logs", "--namespace", region, pod, "--container=nats")
 
+    def observer_log(self):
+        return self.node.kubectl("logs", "--namespace=arbiter", OBSERVER)
+
     def check_platform(self):
         restarted = [status for pod in self.node.items("pods", "--all-namespaces")
                      for status in pod["status"].get("containerStatuses", ()) if status["restartCount"] > 0]

@@ -125,6 +125,9 @@ class Site(HostedSite):
     def server_log(self, name):
         return self.hosts[name].run("journalctl _SYSTEMD_INVOCATION_ID=$(systemctl show --value -p InvocationID nats-server)")
 
+    def observer_log(self):
+        return self.observer.run("journalctl --unit farshore-observe")
+
     def check_platform(self):
         units = [(host, unit) for region in GATED for host in self.hosts_of(region) for unit in ("nats-server", "farshore-watcher")]
         for host, unit in (*units, (self.observer, "farshore-observe")):
