@@ -147,7 +147,9 @@ class Node:
     def add_name(self, name: str, service: Json) -> None:
         """NAME.NAMESPACE.svc.cluster.local leads to the Service."""
         name += f".{service['metadata']['namespace']}.svc.cluster.local"
-        self.host.write("/run/names/" + name, f"{service['spec']['clusterIP']} {name}\n")
+        # dnsmasq reads a new file only once, so it must appear with its final mode.
+        self.host.write("/run/name", f"{service['spec']['clusterIP']} {name}\n")
+        self.host.run(f"mv /run/name /run/names/{name}")
 
 
 def make_executable(member: tarfile.TarInfo) -> tarfile.TarInfo:
