@@ -165,13 +165,24 @@ static void connect_link(const struct gate_query *query, struct gate_pool *pool,
 }
 
 /* A file may appear later, but a variable cannot. */
-static bool lacks_variable(const struct config_login *login)
+static bool is_unset_variable(const struct config_secret *secret)
+{
+    const char *value = secret->source == SECRET_ENV ? getenv(secret->text) : NULL;
+    return secret->source == SECRET_ENV && (value == NULL || value[0] == '\0');
+}
+
+static bool is_command(const struct config_secret *secret)
+{
+    return secret->source == SECRET_COMMAND;
+}
+
+static bool has_secret(const struct config_login *login,
+                       bool (*matches)(const struct config_secret *secret))
 {
     const struct config_secret secrets[] = {login->user, login->password, login->token, login->nkey,
                                             login->creds};
     for (size_t i = 0; i < ARRAY_COUNT(secrets); i++) {
-        const char *value = secrets[i].source == SECRET_ENV ? getenv(secrets[i].text) : NULL;
-        if (secrets[i].source == SECRET_ENV && (value == NULL || value[0] == '\0')) {
+        if (matches(&secrets[i])) {
             return true;
         }
     }
@@ -192,7 +203,7 @@ static void connect_region(struct gate_query *query, size_t index)
     if (login->status == ST_OK) {
         connect_link(query, query->regions, link, login, NULL);
     }
-    query->has_login = query->has_login || !lacks_variable(&region->nats.view);
+    query->has_login = query->has_login || !has_secret(&region->nats.view, is_unset_variable);
     text_copy(link->problem, sizeof(link->problem), login->err.text);
     login_forget(&other);
 }
@@ -520,6 +531,26 @@ void gate_query_require(struct gate_query *trial, const struct gate_query *old)
                 link->region != NULL && text_equal(link->region->name, before->region->name);
         }
     }
+}
+
+void gate_query_require_only(struct gate_query *trial, const struct gate_query *old)
+{
+    trial->requires_other_region = false;
+    for (size_t i = 0; i < trial->regions->count; i++) {
+        trial->regions->links[i].is_required = false;
+    }
+    gate_query_require(trial, old);
+}
+
+bool gate_query_runs_commands(const struct gate_query *query)
+{
+    const struct config_region *regions = query->config->regions.rows;
+    for (size_t i = 0; i < query->config->regions.count; i++) {
+        if (has_secret(&regions[i].nats.view, is_command)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool gate_query_take_over(struct gate_query *trial, const struct gate_query *old,

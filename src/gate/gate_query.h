@@ -68,6 +68,12 @@ bool gate_query_leaves_region(const struct gate_query *query);
 /* After gate_query_connect(trial): it must reach those of its regions that `old` reaches now. */
 void gate_query_require(struct gate_query *trial, const struct gate_query *old);
 
+/* Like gate_query_require(), but a region that `old` has lost since an earlier call is no longer required. */
+void gate_query_require_only(struct gate_query *trial, const struct gate_query *old);
+
+/* True if opening its connections again would run a secret's command. */
+bool gate_query_runs_commands(const struct gate_query *query);
+
 /* Ping through the trial, without waiting. Once it meets that requirement, it continues the contact and
  * the round of `old`. Until then this returns false, with the reason. */
 bool gate_query_take_over(struct gate_query *trial, const struct gate_query *old,

@@ -30,12 +30,14 @@
 
 #define CALM_STEP_NS NS_PER_S
 #define URGENT_STEP_NS (200 * NS_PER_MS)
-#define ALONE_NS (700 * NS_PER_MS) /* for the other regions to respond, also through scouts */
-#define CONNECT_NS (10 * NS_PER_S) /* between attempts to fetch a login */
-#define QUIET_NS (5 * NS_PER_S)    /* a problem that passes sooner is not logged */
-#define FINISH_NS (5 * NS_PER_S)   /* for the replies that an unfinished stop needs */
-#define INSPECT_NS (30 * NS_PER_S) /* a server may write a new format at any later snapshot */
-#define INSPECT_SHARE 500          /* a large store is read for 1/500 of the time */
+#define ALONE_NS (700 * NS_PER_MS)      /* for the other regions to respond, also through scouts */
+#define CONNECT_NS (10 * NS_PER_S)      /* between attempts to fetch a login */
+#define QUIET_NS (5 * NS_PER_S)         /* a problem that passes sooner is not logged */
+#define FINISH_NS (5 * NS_PER_S)        /* for the replies that an unfinished stop needs */
+#define INSPECT_NS (30 * NS_PER_S)      /* a server may write a new format at any later snapshot */
+#define INSPECT_SHARE 500               /* a large store is read for 1/500 of the time */
+#define RETEST_NS NS_PER_MINUTE         /* between tests of new connections with unchanged files */
+#define RETEST_QUIET_NS (15 * NS_PER_S) /* longer than open connections take to notice an outage */
 #define FIRST_ROUND_NS NS_PER_S
 #define LONGEST_ROUND_NS (16 * NS_PER_S)
 
@@ -44,9 +46,9 @@ struct logged_problem {
     int64_t since_ns; /* 0: there is no problem */
 };
 
-/* Changed files, which replace those in use once their connections work. */
+/* New connections, as the next gate would open them. Changed files replace those in use once they work. */
 struct trial {
-    struct config *config;
+    struct config *config; /* NULL if the files are unchanged */
     struct gate_query *query;
     int64_t began_ns;
     char problem[ERR_TEXT_BYTES];
@@ -59,6 +61,7 @@ struct watcher {
     struct err key_problem;
     struct trial trial;
     int64_t files_ns;   /* when to read the files again */
+    int64_t retest_ns;  /* when to try new connections, even if no file has changed */
     int64_t outside_ns; /* when a connection last ended in another region, or no gateway worked */
 
     struct gate_linker *linker;
@@ -352,6 +355,12 @@ static void check_lease(struct watcher *watcher, int64_t now_ns)
 
 /* ---- the files ---- */
 
+static bool is_calm_at(const struct watcher *watcher, int64_t now_ns)
+{
+    return !watcher->is_unchecked &&
+           now_ns - gate_query_contact(watcher->query)->relayed_ns < GATE_CALM_NS;
+}
+
 static void apply_settings(struct watcher *watcher)
 {
     const struct config *config = watcher->options->config;
@@ -400,6 +409,28 @@ static void read_files(struct watcher *watcher)
     }
 }
 
+/* Open connections outlive a new CA on the servers, or a changed DNS name or firewall. */
+static void retest(struct watcher *watcher)
+{
+    struct trial *trial = &watcher->trial;
+    if (trial->query == NULL) {
+        if (clock_mono_ns() < watcher->retest_ns || gate_query_runs_commands(watcher->query)) {
+            return;
+        }
+        trial->began_ns = clock_mono_ns();
+        trial->query = gate_query_open(watcher->options->config, watcher->options->region);
+        if (trial->query != NULL) {
+            gate_query_connect(trial->query);
+        }
+        return;
+    }
+    gate_query_require_only(trial->query, watcher->query);
+    if (gate_query_take_over(trial->query, watcher->query, trial->problem)) {
+        end_trial(trial);
+        watcher->retest_ns = clock_mono_ns() + RETEST_NS;
+    }
+}
+
 /* The links, the lease and an open round continue, so a change leaves no gap in the protection. */
 static void follow_files(struct watcher *watcher)
 {
@@ -408,7 +439,13 @@ static void follow_files(struct watcher *watcher)
         read_files(watcher);
         watcher->files_ns = clock_mono_ns() + CONFIG_FILES_POLL_S * NS_PER_S;
     }
-    if (trial->query == NULL || watcher->files.problem.status != ST_OK ||
+    /* Closing connections can take a moment, which a watcher does not have during an outage. */
+    if (trial->config == NULL && is_calm_at(watcher, clock_mono_ns())) {
+        retest(watcher);
+    } else if (trial->config == NULL) {
+        trial->began_ns = clock_mono_ns();
+    }
+    if (trial->config == NULL || trial->query == NULL || watcher->files.problem.status != ST_OK ||
         !gate_query_take_over(trial->query, watcher->query, trial->problem)) {
         return;
     }
@@ -443,6 +480,10 @@ static void report_login_problem(struct watcher *watcher, int64_t now_ns)
         why = watcher->key_problem.text;
     } else if (watcher->trial.config != NULL && now_ns - watcher->trial.began_ns >= QUIET_NS) {
         lead = WATCHER_GATE_FAULT " with its changed files: ";
+        why = watcher->trial.problem;
+    } else if (watcher->trial.query != NULL &&
+               now_ns - watcher->trial.began_ns >= RETEST_QUIET_NS) {
+        lead = WATCHER_GATE_FAULT ", because a new connection fails: ";
         why = watcher->trial.problem;
     } else if (now_ns - watcher->outside_ns >= QUIET_NS) {
         lead = WATCHER_GATE_FAULT ", because no connection ends in another region: ";
@@ -513,7 +554,7 @@ static void take_step(struct watcher *watcher)
 {
     const struct gate_contact *contact = gate_query_contact(watcher->query);
     int64_t began_ns = clock_mono_ns();
-    bool is_calm = !watcher->is_unchecked && began_ns - contact->relayed_ns < GATE_CALM_NS;
+    bool is_calm = is_calm_at(watcher, began_ns);
     if (began_ns >= watcher->connect_ns) {
         gate_query_connect(watcher->query);
         watcher->report.login = gate_query_validity(watcher->query);
@@ -555,6 +596,7 @@ enum fs_status gate_watch(const struct gate_options *options,
     struct watcher watcher = {.options = &current,
                               .files.reader = READER_WATCHER,
                               .outside_ns = clock_mono_ns(),
+                              .retest_ns = clock_mono_ns() + RETEST_NS,
                               .is_unchecked = true,
                               .round_limit_ns = FIRST_ROUND_NS};
     text_copy(watcher.report.region, WATCHER_NAME_BYTES, options->region);

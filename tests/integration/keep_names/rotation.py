@@ -53,7 +53,7 @@ def await_report(site, what, is_wanted):
         with site.client("sys", "east") as client:
             report = client.request("farshore.gate.status", {})
         return report and "login_problem" in report and is_wanted(report)
-    check(what, retry(what, attempt))
+    check(what, retry(what, attempt, 150))
 
 
 def await_fault(site, what, text):
@@ -193,4 +193,24 @@ def addresses(site):
     check("plan return has the watcher's last report", back["returncode"] == 1, back)
 
 
-run(connections, files, addresses)
+def servers_with_a_new_ca(site):
+    """A reload keeps the watcher's connections open, but the next gate needs new ones."""
+    old, new = (Certificates(tempfile.mkdtemp(dir=site.dir)) for _ in range(2))
+    both = read(old.ca) + read(new.ca)
+    site.tls, site.ca = old, os.path.join(site.dir, "both.pem")
+    write_private(site.ca, both)
+    site.standard(more=TAG)
+    secret = Secret(site, {"config.yaml": {**site.default_settings(), "nats": {"tls": {"ca": "ca.pem"}}}, "ca.pem": read(old.ca)})
+    site.spawn("gate", "watch", *gate_words(site), config=secret.config)
+    await_health(site, "the watcher works")
+    for name, server in site.running.items():
+        path = os.path.join(site.dir, name + ".conf")
+        write_private(path, read(path).replace(old.server_config(), new.server_config()))
+        server.send_signal(signal.SIGHUP)
+    await_fault(site, "the outdated CA file is reported", "TLS handshake failed")
+    check("check gives the gate no GO", (found := site.checks()["gate"])["result"] == "WARN", found)
+    secret.update({"ca.pem": both})
+    await_health(site, "the new CA file ends the fault")
+
+
+run(connections, files, addresses, servers_with_a_new_ca)
