@@ -40,6 +40,11 @@ bool payload_is_wanted(const struct config_webhook *webhook, const struct notice
         is_listed = is_listed || text_equal(events[i], event_name(notice));
     }
     bool was_wanted = notice->peak >= webhook->min_severity;
+    /* The fix for a readiness problem often restarts the observer, whose successor must end it. */
+    if (is_listed && webhook->type == WEBHOOK_JSON && notice->kind == NOTICE_CHECK &&
+        notice->may_be_open) {
+        return true;
+    }
     if (!is_listed || webhook->type != WEBHOOK_PAGERDUTY) {
         return is_listed && was_wanted && !notice->is_quiet;
     }

@@ -33,7 +33,8 @@ static void update(struct tracker *tracker, const struct tracker_input *input,
         if (row->result != READY_GO &&
             (row->result == READY_STOP) == (level->severity == NOTICE_CRITICAL)) {
             topic->rows |= UINT64_C(1) << i;
-            added = added == NULL && (before >> i & 1) == 0 ? row : added;
+            bool is_better = added == NULL || (added->is_effect && !row->is_effect);
+            added = is_better && (before >> i & 1) == 0 ? row : added;
         }
     }
     /* One warning often gives way to another, as when a gate's login expires. That is no end. */
@@ -50,7 +51,9 @@ static void update(struct tracker *tracker, const struct tracker_input *input,
         (void)snprintf(notice.summary, sizeof(notice.summary), "%s. %s", level->begun,
                        added->consequence);
         (void)snprintf(notice.detail, sizeof(notice.detail),
-                       "%s. Run \"farshore check\" for every problem and its fix.", added->detail);
+                       "%s. Run \"farshore check\" for every problem and its fix. If it finds "
+                       "none, read the observer's log.",
+                       added->detail);
         tracker_report(tracker, input, &topic->topic, &notice);
     } else if (topic->rows == 0 && (before != 0 || !topic->topic.is_tracked)) {
         notice.is_resolved = true;

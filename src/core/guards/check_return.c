@@ -316,6 +316,7 @@ static void judge_origin(struct ready_ctx *ctx, const struct ready_stream *origi
              is_saved == TRI_UNKNOWN ? ", provided that the watchers run" : "");
     } else if (!text_equal(origin->storage, "memory") && has_gates(ctx, origin->region)) {
         counts->unwatched++;
+        ctx->cause.follows = "watchers";
         ITEM(ctx, READY_WARN, name, "no tail mirror, and not every server of ", origin->region,
              " has a working watcher: a network outage or a frozen machine would erase the "
              "messages that its mirror lacks");

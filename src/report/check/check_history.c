@@ -50,6 +50,8 @@ static void confirm(struct confirmed_check *row, const struct ready_check *check
 {
     const struct ready_item *item = find_item(check, NULL);
     row->result = check->result;
+    row->is_effect =
+        check->result == READY_UNKNOWN || (item != NULL && item->cause.follows != NULL);
     row->is_unchecked = check->is_unchecked;
     if (check->result != READY_GO) {
         text_copy(row->consequence, sizeof(row->consequence),

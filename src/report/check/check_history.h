@@ -9,6 +9,7 @@
 struct confirmed_check {
     const char *id; /* static */
     enum ready_result result;
+    bool is_effect; /* another check may name the cause */
     bool is_unchecked;
     char consequence[256], detail[512]; /* of a result other than GO */
 };

@@ -27,6 +27,10 @@ static void whoever_got_a_problem_gets_its_end(void **state)
     assert_true(wants(WEBHOOK_SLACK, resolved) && wants(WEBHOOK_PAGERDUTY, resolved));
     assert_true(wants(WEBHOOK_PAGERDUTY, quiet));
     assert_false(payload_is_wanted(&(struct config_webhook){.type = WEBHOOK_JSON}, &quiet));
+    struct notice readiness = quiet;
+    readiness.kind = NOTICE_CHECK;
+    assert_true(wants(WEBHOOK_JSON, readiness));
+    assert_false(wants(WEBHOOK_SLACK, readiness));
 }
 
 /* "+KEY " for each trigger and "-KEY " for each resolve that PagerDuty gets. */
