@@ -465,9 +465,26 @@ static bool is_left_behind(const struct plan *plan, const struct model *model,
     return true;
 }
 
+static void describe_excepted(const struct plan *plan, struct strbuf *out)
+{
+    uint32_t count = 0, listed = 0;
+    for (uint32_t i = 0; i < plan->fate_count; i++) {
+        const struct stream_fate *fate = &plan->fates[i];
+        if (fate_has(fate, FATE_EXCEPTED) && (count++ == 0 || out->length < NAMES_BYTES)) {
+            STRBUF_PUT(out, listed++ > 0 ? ", " : "Writes still fail for ", fate->account, "/",
+                       fate->stream);
+        }
+    }
+    if (count > 0) {
+        STRBUF_PUT(out, listed < count ? " and more" : "",
+                   ". Remove the STOP's cause and fail over again, or wait for ", plan->from, ".");
+    }
+}
+
 void plan_describe_left_behind(const struct plan *plan, const struct model *model,
                                struct strbuf *out)
 {
+    describe_excepted(plan, out);
     if (!verb_has(plan->verb, VERB_MOVES_LIVE) || plan->asked != NULL ||
         life_next(plan->strategy, plan->verb, LIFE_UNMIRRORED) == NULL) {
         return;

@@ -63,7 +63,8 @@ def the_others_fail_over(site):
     print(text)
     expect("its last line plans the others", text.endswith(f"--except {offered}\n"), text)
     take_offer_by_keys(site)
-    site.finish("failover", "--except", offered, waive=["G4", "G33:*", "G38"], retry_on=AFTER_LOSS)
+    result = site.finish("failover", "--except", offered, waive=["G4", "G33:*", "G38"], retry_on=AFTER_LOSS)
+    expect("the result names the streams that stay", "Writes still fail for APP/AUDIT, APP/BULK" in str(result), result)
     expect("they accept writes under their names", [stream_of(west, "late.a"), stream_of(west, "orders.a")] == ["LATE", "ORDERS"])
     expect("the custom step has run", os.path.exists(marker))
     for name in ("AUDIT", "BULK"):
