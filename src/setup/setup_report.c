@@ -496,7 +496,8 @@ void setup_report_next(const struct setup_state *state, const char *config, stru
         strbuf_put(out, "\nNext:\n");
         if (state->erases_origins && !state->facts.has_no_system_account &&
             !(state->facts.primary_has_gates && state->facts.standby_has_gates)) {
-            put_command(out, config, "setup folders", "the gates and watchers, for each server");
+            put_command(out, config, state->folders != NULL ? "setup folders" : "setup logins",
+                        "the gates and watchers, for each server");
         }
         if (state->folders != NULL) {
             strbuf_put(out, "  sh ");

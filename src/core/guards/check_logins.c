@@ -160,7 +160,8 @@ static bool judge_expired(struct ready_ctx *ctx, const struct ready_login *login
     }
     ITEM(ctx, severity, name, "refused: its ", is_jwt ? "user JWT" : "client certificate",
          " has expired");
-    ready_add_remedy_once(ctx, "renew the expired login, and replace its file on every machine");
+    ready_add_remedy_once(ctx, "renew the expired login (`nsc edit user --expiry`, then `nsc "
+                               "generate creds`), and replace its file on every machine");
     return true;
 }
 
@@ -332,7 +333,8 @@ static void add_remedies(struct ready_ctx *ctx, const struct faults *faults)
                         "publish to $SYS.REQ.SERVER.PING.CONNZ");
     }
     if (faults->is_denied) {
-        ADD_REMEDY(ctx, "allow the subjects listed above: `farshore setup users` prints the "
+        ADD_REMEDY(ctx, "allow the subjects listed above, and remove any deny that covers them: "
+                        "`farshore setup users` prints the "
                         "required permissions");
     }
     if (faults->is_view_refused) {
