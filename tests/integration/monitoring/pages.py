@@ -159,7 +159,7 @@ def decay():
         site.wait_for_page("an operator's login that has expired", "NotReady", "NOT READY", "has expired")
         site.accounts["BILLING"].user("operator")
         site.wait_until_quiet()
-        ends = [post for post in site.posted("ENDED", "not-ready") if post["previous"]]  # the others follow a start
+        ends = [post for post in site.posted("ENDED", "not-ready") if post["previous_state"]]  # the others follow a start
         expect("each page has one end", len(site.posted("NOT READY")) == len(ends) == 3)
 
         site.start_watchers(**ending_in(50))
