@@ -196,7 +196,8 @@ class HostedSite(Testbed, abc.ABC):
         stranded = self.publish("east", "stranded")
         self.kill_primary()
 
-        self.finish("failover", waive=["G4", "G33:ORDERS"], retry_on=AFTER_LOSS)
+        # If the observer has seen the cut before the death, only the engineer can know that the region is dead.
+        self.finish("failover", "--assert-death", "its hosts are off", waive=["G4", "G33:ORDERS"], retry_on=AFTER_LOSS)
         away = self.publish("west", "away")
         self.audit("it lacks only the stranded messages", "west", mirrored + away)
 
