@@ -321,10 +321,9 @@ static void add_remedies(struct ready_ctx *ctx, const struct faults *faults)
     struct ready_number more;
     if (faults->missing_count > 0) {
         bool has_more = faults->missing_count > NAMED_MOST;
-        ADD_REMEDY(ctx,
-                   "run `farshore setup logins --account NAME`, or list a login under "
-                   "nats.operator.app, for each of these accounts: ",
-                   faults->missing.text, has_more ? " and " : "",
+        ADD_REMEDY(ctx, "run `farshore setup logins --account NAME`, or list a login under ",
+                   "nats.operator.app, for each of these accounts: ", faults->missing.text,
+                   has_more ? " and " : "",
                    has_more ? ready_print(&more, faults->missing_count - NAMED_MOST) : "",
                    has_more ? " more" : "");
     }
