@@ -76,7 +76,7 @@ class Words(unittest.TestCase):
         """An option is refused for exactly the verbs whose help omits it, unless released versions ignored it there."""
         moves, names = "failover, switchover and failback", "failover, switchover, reconcile, demote and failback"
         owners = {"--region": "return", "--mirror": "promote, failover, switchover and reclaim", "--create-empty": "failover",
-                  "--stream-config": "fence, unfence, reopen, promote, consumers, failover and reclaim",
+                  "--stream-config": "fence, unfence, reopen, promote, consumers, failover and reclaim", "--except": "failover",
                   "--import": "reconcile, demote and failback", "--unknown-floors": "consumers, failover and reclaim",
                   "--without-dns": moves, "--without-kubernetes": moves, "--without-steps": moves, "--max-erase": "repair",
                   "--backup": "failover, switchover, failback and restore", "--keep-names": names, "--no-keep-names": names}
@@ -88,8 +88,9 @@ class Words(unittest.TestCase):
             return [f"{option}={values.get(option, '1')}" if every[option] else option for option in options]
 
         for verb, options in listed.items():
-            # Two options contradict others, and a file would be read before the configuration.
-            compatible = [name for name in options if name not in ("--no-keep-names", "--without-kubernetes") and every[name] != "FILE"]
+            # Three options contradict others, and a file would be read before the configuration.
+            contradicting = ("--no-keep-names", "--without-kubernetes", "--except")
+            compatible = [name for name in options if name not in contradicting and every[name] != "FILE"]
             done = parse("plan", verb, *words(*compatible))
             self.assertEqual(done.returncode, 78, (verb, done.stderr))
         for option, verbs in owners.items():
