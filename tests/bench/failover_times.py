@@ -69,6 +69,7 @@ class Outage:
         self.options = ["--keep-names"] if row.keeps_names else []
         self.streams: list[Stream] = []
         self.plan: Json = {}
+        self.observer: subprocess.Popen[bytes]
 
     def query(self, *words: str) -> Json:
         done = subprocess.run([*self.farshore, *words, "--json"], env=self.env, capture_output=True, text=True, timeout=300, check=False)
@@ -168,14 +169,14 @@ def outage_of(program: str, row: Row, kind: type[Outage] = Outage) -> Iterator[O
             subprocess.run([*outage.farshore, "setup", "--tail-mirrors", "--yes"], env=outage.env, stdout=subprocess.DEVNULL, check=True)
         asyncio.run(outage.fill())
         with subprocess.Popen([lab.program, "--config", outage.observer_config(), "observe"], env=outage.env, stdout=subprocess.DEVNULL,
-                              preexec_fn=die_with_parent) as observer:
+                              preexec_fn=die_with_parent) as outage.observer:
             try:
                 say.wait("every mirror is caught up", outage.is_observed, 120)
                 outage.lose_primary()
                 say.wait("rg1 is DOWN and the failover has a plan", outage.has_plan, 60)
                 yield outage
             finally:
-                observer.terminate()
+                outage.observer.terminate()
 
 
 async def first_ack(outage: Outage) -> float:

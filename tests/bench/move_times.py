@@ -3,12 +3,14 @@
 
 Both work on one lab of small streams with three replicas, each with a mirror and a tail mirror. Both give each stream a temporary
 mirror before it moves, and delete that afterwards. The script has no guards, lock or journal, does not renew the tail mirrors, and
-moves a mirror together with its origin. Each run has a new lab. A missed target is printed and is no failure. The benchmark fails if
-a stream, a message or a consumer is not in its place afterwards, or if a temporary mirror is left. The server is FARSHORE_NATS_SERVER.
+moves a mirror together with its origin. Both end when every mirror follows its origin. Each run has a new lab. A missed target is
+printed and is no failure. The benchmark fails if a stream, a message or a consumer is not in its place afterwards, if a temporary mirror
+is left, if a mirror is stalled, or if a KV get in the standby returns an old value. The server is FARSHORE_NATS_SERVER.
 """
 import argparse
 import asyncio
 import collections
+import contextlib
 import json
 import os
 import shlex
@@ -17,6 +19,7 @@ import statistics
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 from dataclasses import astuple, dataclass
 from pathlib import Path
 
@@ -31,6 +34,8 @@ OWN_STREAMS = ("KV_FARSHORE_STATE", "FARSHORE_JOURNAL", "KV_FARSHORE_LOCK")
 OTHER = {"rg1": "rg2", "rg2": "rg1"}
 COPY_PREFIX = "FARSHORE_COPY_"
 TARGET_RATIO = 1.5
+BUCKET, KEY = "KV_ZONES", "$KV.ZONES.bench"
+STALLED_S = 5  # an origin sends its mirror a heartbeat each second
 
 
 @dataclass
@@ -57,10 +62,35 @@ async def arrival(nats: Connection, name: str, region: str) -> Json:
     raise Failure(f"{name} has not arrived in {region}: {info}")
 
 
+async def await_contact(nats: Connection, mirror: str) -> None:
+    """Until the mirror gets a message or a heartbeat. A step-down makes one that has lost its origin reconnect."""
+    since = time.monotonic()
+    while True:
+        await asyncio.sleep(0.25)
+        asked = time.monotonic()
+        info = await nats.until("$JS.API.STREAM.INFO." + mirror, timeout_s=2)
+        if 0 <= info.get("mirror", {}).get("active", -1) / 1e9 < asked - since:
+            return
+        if asked - since > 1.5 and info["config"]["num_replicas"] > 1:
+            await nats.request("$JS.API.STREAM.LEADER.STEPDOWN." + mirror, None, 2)
+            since = time.monotonic()
+
+
+@contextlib.contextmanager
+def busy_loops(count: int) -> Iterator[None]:
+    loops = [subprocess.Popen(["sh", "-c", "while :; do :; done"], preexec_fn=die_with_parent) for _ in range(count)]
+    try:
+        yield
+    finally:
+        for loop in loops:
+            loop.kill()
+            loop.wait()
+
+
 class Site:
     def __init__(self, lab: Lab, count: int) -> None:
         self.lab, self.port = lab, lab.nodes["rg2-n1"]["wan_client_port"]
-        self.names = ["AGENTESE", "EVENTS", *(f"X{number:04}" for number in range(1, count - 1))]
+        self.names = ["AGENTESE", "EVENTS", *(f"X{number:04}" for number in range(1, count - 2)), BUCKET]
         self.env = {**os.environ, "XDG_STATE_HOME": str(Path(lab.dir, "state"))}
         self.farshore = [lab.program, "--config", lab.config]
         self.before: dict[str, Json] = {}  # each origin's state after the last write
@@ -70,15 +100,33 @@ class Site:
         done = subprocess.run([*self.farshore, *words, "--json"], env=self.env, capture_output=True, text=True, timeout=300, check=False)
         return json.loads(done.stdout)
 
-    async def create(self) -> None:
-        """The lab's own additional streams would have one replica."""
+    async def create(self, replicas: int) -> None:
         async def create_pair(name: str) -> None:
-            for config in ({"name": name, "subjects": [name.lower() + ".>"], "placement": {"cluster": "rg1"}},
+            subject = "$KV.ZONES.>" if name == BUCKET else name.lower() + ".>"
+            shared = {"num_replicas": replicas, **({"allow_direct": True, "max_msgs_per_subject": 64} if name == BUCKET else {})}
+            for config in ({"name": name, "subjects": [subject], "placement": {"cluster": "rg1"}},
                            {"name": name + "_MIRROR", "mirror": {"name": name}, "placement": {"cluster": "rg2"}}):
-                await nats.until("$JS.API.STREAM.CREATE." + config["name"], {**config, "num_replicas": 3})
+                await nats.until("$JS.API.STREAM.CREATE." + config["name"], {**config, **shared})
 
         async with Connection(self.port) as nats:
             await side_by_side(create_pair, self.names[2:])
+
+    async def verify_mirrors(self, standby: str) -> None:
+        """Straight after a move: no mirror is stalled, and a get in the standby returns a value that was put a second before."""
+        async def verify_one(name: str) -> None:
+            link = (await nats.until(f"$JS.API.STREAM.INFO.{name}_MIRROR"))["mirror"]
+            if not 0 <= link["active"] / 1e9 < STALLED_S:
+                raise Failure(f"the mirror of {name} is stalled: {link}")
+
+        async def verify_get() -> None:
+            value = {"at": time.time()}
+            await nats.until(KEY, value)
+            await asyncio.sleep(1)
+            if (found := await nats.request(f"$JS.API.DIRECT.GET.{BUCKET}.{KEY}")) != value:
+                raise Failure(f"a get in {standby} returns {found} after a put of {value}")
+
+        async with Connection(self.lab.nodes[standby + "-n1"]["client_port"]) as nats:
+            await asyncio.gather(verify_get(), side_by_side(verify_one, reversed(self.names)))
 
     async def verify(self, primary: str) -> None:
         """Each origin has its messages and consumers, and accepts writes, which reach its mirror."""
@@ -116,6 +164,7 @@ class Site:
             await apply(nats, "CREATE", {**mirror, "name": copy, "placement": {"cluster": standby}})
             await catch_up(nats, copy, infos[name])
             await asyncio.gather(move(infos[name]["config"], primary), move(mirror, standby))
+            await await_contact(nats, mirror["name"])
             await nats.until("$JS.API.STREAM.DELETE." + copy)
 
         standby = OTHER[primary]
@@ -146,7 +195,7 @@ class Site:
             usage = os.wait4(run.pid, 0)[2]
         print_profile(lines)
         if not lines or lines[-1].get("result") != "DONE":
-            raise Failure(f"the run is not DONE: {lines[-1:]}")
+            raise Failure(f"the run is not DONE: {lines[-1:]} {[line for line in lines if line.get('outcome', 'OK') != 'OK'][:8]}")
         return Figures(lines[-1]["t"], usage.ru_utime + usage.ru_stime, peak_kib / 1024)
 
 
@@ -166,7 +215,7 @@ def measure(count: int, options: argparse.Namespace, results: Results) -> None:
     with Lab(options.farshore, server_path(), say, "--rate", "0") as lab:
         allow_all_probes(lab.config)
         site = Site(lab, count)
-        asyncio.run(site.create())
+        asyncio.run(site.create(options.replicas))
         subprocess.run([*site.farshore, "setup", "--tail-mirrors", "--yes"], env=site.env, stdout=subprocess.DEVNULL, check=True)
         asyncio.run(site.verify("rg1"))
         with subprocess.Popen([*site.farshore, "observe"], env=site.env, stdout=subprocess.DEVNULL, preexec_fn=die_with_parent) as observer:
@@ -174,8 +223,10 @@ def measure(count: int, options: argparse.Namespace, results: Results) -> None:
                 for contender in [options.only] if options.only else ["farshore", "floor"]:
                     for way, primary in (("there", "rg2"), ("back", "rg1")):
                         time.sleep(options.rest)
-                        figures = (asyncio.run(site.time_floor(primary)) if contender == "floor"
-                                   else site.time_farshore(primary, options.extra))
+                        with busy_loops(options.busy):
+                            figures = (asyncio.run(site.time_floor(primary)) if contender == "floor"
+                                       else site.time_farshore(primary, options.extra))
+                            asyncio.run(site.verify_mirrors(OTHER[primary]))
                         asyncio.run(site.verify(primary))
                         say("ok", f"{contender}: every stream is complete in {primary}; the move took {figures.done_s:.1f} s")
                         results.setdefault((count, way), {}).setdefault(contender, []).append(figures)
@@ -204,15 +255,17 @@ def report(results: Results) -> None:
 def main() -> None:
     words = argparse.ArgumentParser(description=__doc__)
     words.add_argument("farshore", type=os.path.abspath)
-    words.add_argument("sizes", nargs="*", type=int, default=[20, 200], metavar="STREAMS", help="at least 2 (default: 20 200)")
+    words.add_argument("sizes", nargs="*", type=int, default=[20, 200], metavar="STREAMS", help="at least 3 (default: 20 200)")
     words.add_argument("--runs", type=int, default=1, help="the number of runs whose median counts (default: 1)")
     words.add_argument("--rest", type=float, default=0, metavar="SECONDS",
                        help="a pause before each move; within 15 s of another run, farshore first observes for 3 s (default: 0)")
+    words.add_argument("--replicas", type=int, default=3, help="of all streams but two, which have 3 (default: 3)")
+    words.add_argument("--busy", type=int, default=0, metavar="LOOPS", help="keep so many other processes busy during each move")
     words.add_argument("--only", choices=("farshore", "floor"), help="skip the other contender")
     words.add_argument("--extra", type=shlex.split, default=[], help="more arguments for the run, as in --extra='--parallel-moves 8'")
     options = words.parse_args()
-    if min(options.sizes) < 2:
-        words.error("a lab has at least 2 streams")
+    if min(options.sizes) < 3:
+        words.error("the benchmark needs at least 3 streams")
     if options.runs < 1:
         words.error("--runs must be at least 1")
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the lab is taken down
