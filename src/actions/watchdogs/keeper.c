@@ -263,11 +263,18 @@ static enum step_check query_fence(struct keeper *keeper, size_t index)
     return checked;
 }
 
-/* Query the meta group for the fences that remain. False if it does not respond yet. */
+/*
+ * Query the meta group for the fences that remain. False if that is not finished.
+ *
+ * Each query makes the meta leader search all streams. While the region is away, it only matters
+ * whether any fence remains, and a run that keeps names deletes the last origin last.
+ */
 static bool query_remaining_fences(struct keeper *keeper)
 {
-    for (size_t i = 0; i < keeper->options->fence_count; i++) {
-        if (query_fence(keeper, i) == STEP_CHECK_NO_RESPONSE) {
+    for (size_t i = keeper->options->fence_count; i-- > 0;) {
+        enum step_check checked = query_fence(keeper, i);
+        if (checked == STEP_CHECK_NO_RESPONSE ||
+            (checked == STEP_CHECK_YES && keeper->alive == 0)) {
             return false;
         }
     }

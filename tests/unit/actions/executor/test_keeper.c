@@ -54,7 +54,7 @@ static struct world {
     int alive;
     int strays;
     int64_t mute_until_ns;
-    int sent[STREAMS];
+    int sent[STREAMS], queried[STREAMS];
     int64_t first_ns[STREAMS]; /* when the first was sent */
 } world;
 
@@ -118,6 +118,7 @@ static void put_names(struct strbuf *out, const char *body)
     strbuf_put(out, "{\"streams\":[");
     for (int i = 0; i < STREAMS; i++) {
         bool is_asked = strstr(body, i == 0 ? ".A." : ".B.") != NULL;
+        world.queried[i] += is_asked ? 1 : 0;
         if (is_asked && !world.is_mirror[i] && is_parked == world.is_fenced[i]) {
             strbuf_put_json(out, names[i]);
         }
@@ -486,9 +487,20 @@ static void it_does_not_outlive_its_journal(void **state)
     assert_true(world.now_ns < 60 * NS_PER_S);
 }
 
+static void while_the_region_is_away_one_remaining_fence_ends_the_queries(void **state)
+{
+    const struct happening happenings[] = {
+        {.at_s = 5, .run = "2-reclaim-b"}, {.at_s = 9, .run = ""}, {0}};
+    (void)state;
+    assert_int_equal(keep(2, happenings), KEEPER_ENDED);
+    assert_true(world.queried[1] > 0);
+    assert_int_equal(world.queried[0], 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(while_the_region_is_away_one_remaining_fence_ends_the_queries),
         cmocka_unit_test(a_region_that_returns_is_fenced_again),
         cmocka_unit_test(where_a_stream_ended_is_told_by_its_messages_times),
         cmocka_unit_test(a_leader_that_does_not_tell_yet_is_asked_again),
