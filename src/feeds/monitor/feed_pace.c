@@ -5,15 +5,21 @@
  *        of streams take tens of milliseconds.
  * How:   a request's cost is its slowest reply's latency, less the round trip of small requests and
  *        our own decoding time, smoothed over requests. The interval is a multiple of the cost:
- *        streams use 0.8 % of a core, configs 0.15 %.
+ *        streams use 0.8 % of a core, configs 0.15 %. Below STREAMS_LARGE, polls give way only to a run
+ *        that keeps the servers busy.
  * Rules: meta and gateways stay at the configured interval. EVT_PACE reports each slowdown.
  * See:   docs/develop/architecture.md "Polling"; measured on nats-server 2.15
  */
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/wide.h"
 #include "feed_impl.h"
 
 #define STREAMS_LARGE 1000 /* above this many on a server, streams are polled separately */
 #define STREAMS_SMALL 900  /* below this, together with meta again */
+#define STREAMS_FEW 100    /* their list costs little, however slow its reply is */
+#define RUN_FACTOR 40
+#define RUN_INTERVAL_MOST_NS (5 * NS_PER_S)
 #define CALM_INTERVAL_NS (10 * NS_PER_S)
 #define STREAMS_FACTOR 125
 #define CONFIGS_FACTOR 667
@@ -37,12 +43,20 @@ void feed_pace_init(struct feed_region *region, int64_t interval_ns, int64_t now
     region->streams_next = -1;
 }
 
+/* During a run, each list of streams has their configs. */
+static int64_t interval_beside_run(const struct feed_region *region)
+{
+    bool gives_way = region->streams > STREAMS_FEW && clock_mono_ns() < region->feed->run_until_ns;
+    int64_t paced_ns = wide_scale(region->pace[ASK_CONFIGS].cost_ns, RUN_FACTOR, 1);
+    return gives_way ? wide_least(paced_ns, RUN_INTERVAL_MOST_NS) : 0;
+}
+
 static int64_t wanted_interval(const struct feed_region *region, enum ask_kind kind)
 {
     int64_t least_ns = kind == ASK_CONFIGS ? CALM_INTERVAL_NS : region->feed->interval_ns;
     int64_t factor = kind == ASK_CONFIGS ? CONFIGS_FACTOR : STREAMS_FACTOR;
     if (!region->is_large) {
-        return least_ns;
+        return wide_later(least_ns, interval_beside_run(region));
     }
     /* Our own decoding time can hide the latency, so assume a minimum cost for each stream. */
     int64_t cost_ns = region->pace[kind].cost_ns;
@@ -74,12 +88,14 @@ static void update_interval(struct feed_region *region, enum ask_kind kind)
     struct feed_pace *pace = &region->pace[kind];
     int64_t least_ns = kind == ASK_CONFIGS ? CALM_INTERVAL_NS : region->feed->interval_ns;
     int64_t wanted_ns = wanted_interval(region, kind);
-    bool is_slowed = wanted_ns > least_ns;
+    bool is_slowed = region->is_large && wanted_ns > least_ns;
     int64_t apart_ns = wanted_ns - pace->interval_ns;
-    bool is_far = (apart_ns < 0 ? -apart_ns : apart_ns) > pace->interval_ns / 5;
+    bool is_far =
+        (apart_ns < 0 ? -apart_ns : apart_ns) > (wanted_ns > least_ns ? pace->interval_ns / 5 : 0);
     if (!is_far && is_slowed == pace->is_slowed && pace->is_reported) {
         return;
     }
+    pace->next_ns += !region->is_large && apart_ns < 0 ? apart_ns : 0;
     pace->interval_ns = wanted_ns;
     pace->is_slowed = is_slowed;
     feed_pace_emit(region, kind);
@@ -111,6 +127,9 @@ void feed_pace_cost(struct feed_region *region, uint64_t request_id, enum ask_ki
         close_cost(pace);
         pace->cost_ask_id = request_id;
         update_interval(region, kind);
+        if (region->streams > STREAMS_FEW || region->pace[ASK_STREAMS].is_reported) {
+            update_interval(region, ASK_STREAMS);
+        }
     }
     if (request_id == pace->cost_ask_id && cost_ns > pace->ask_cost_ns) {
         pace->ask_cost_ns = cost_ns;

@@ -342,7 +342,8 @@ static void poll_region(struct feed_region *region, int64_t now_ns)
         }
     }
     bool is_known = region->streams >= 0;
-    if ((region->is_large || !is_known) && is_due(region, ASK_META, now_ns)) {
+    bool is_slowed = region->pace[ASK_STREAMS].interval_ns > region->feed->interval_ns;
+    if ((region->is_large || is_slowed || !is_known) && is_due(region, ASK_META, now_ns)) {
         (void)send_paced(region, via, ASK_META, now_ns);
     }
     if (is_known) {

@@ -147,10 +147,28 @@ static void round_trips_are_those_of_the_last_questions(void **state)
     assert_int_equal(feed_rtt_worst(world->region), FEED_RTTS * NS_PER_MS);
 }
 
+static void a_costly_list_gives_way_to_a_run_until_that_ends(void **state)
+{
+    struct world *world = *state;
+    world->feed.run_until_ns = INT64_MAX;
+    feed_pace_streams(world->region, 50);
+    cost(world, 1, ASK_CONFIGS, NS_PER_S);
+    cost(world, 2, ASK_CONFIGS, NS_PER_S);
+    assert_int_equal(world->region->pace[ASK_STREAMS].interval_ns, NS_PER_S);
+    feed_pace_streams(world->region, 600);
+    cost(world, 3, ASK_CONFIGS, NS_PER_S);
+    assert_int_equal(world->last.interval_ns, 5 * NS_PER_S);
+    assert_false(world->last.is_slowed); /* the model would expect only the leaders' reports */
+    world->feed.run_until_ns = 0;
+    cost(world, 4, ASK_CONFIGS, NS_PER_S);
+    assert_int_equal(world->last.interval_ns, NS_PER_S);
+}
+
 int main(void)
 {
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
+        CASE(a_costly_list_gives_way_to_a_run_until_that_ends),
         CASE(a_small_region_is_asked_at_the_interval_whatever_it_costs),
         CASE(a_large_region_waits_many_times_its_cost),
         CASE(large_ends_only_well_below_where_it_began),
