@@ -42,9 +42,10 @@ struct api_request {
     const char *body; /* NULL if empty */
     const struct nats_header *headers;
     size_t header_count;
-    int64_t wait_ns;      /* in addition to the round trip; 0: API_WAIT_NS */
+    int64_t wait_ns;      /* beyond the round trip, and stretched for a step; 0: API_WAIT_NS */
     int64_t reply_due_ns; /* likewise: is_seen is not polled before this, unless expects_silence */
     size_t reply_count;   /* with is_gathered: this many replies end the wait; 0: none does */
+    bool is_heartbeat;    /* it renews a lock, on a connection that has no other traffic */
     bool is_unanswered;   /* no reply is expected: OK once it is sent */
     bool is_gathered;     /* collect all replies within wait_ns, one body per line */
     bool is_shared;       /* identical concurrent reads share one request */
@@ -83,6 +84,12 @@ enum fs_status api_read(struct api *api, const struct api_request *request, stru
 
 /* The quickest reply so far through this region, or else through any. 0 if there was none. */
 int64_t api_round_trip_ns(struct api *api, const char *region);
+
+/* How much longer than that the servers take at present to answer the reads of steps. */
+int64_t api_delay_ns(const struct api *api);
+
+/* A time that is enough for prompt servers, up to six times as long if they were recently slow. */
+int64_t api_stretch(const struct api *api, int64_t wait_ns);
 
 /* Call work() for each index below count, so that their requests share round trips. The calls must be
  * independent: all but the first may run on threads of their own. Returns when all have ended. */

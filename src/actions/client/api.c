@@ -99,8 +99,6 @@ static enum fs_status add_link(struct api_pool *pool, const struct api_login *lo
 static enum fs_status open_links(struct api_pool *pool, const struct api_options *options,
                                  struct err *err)
 {
-    (void)snprintf(pool->name, sizeof(pool->name), "farshore/%.64s/%.64s",
-                   options->operator_ != NULL ? options->operator_ : "-", options->run);
     const struct nats_client_options client = {
         .name = pool->name,
         .inbox_token = OPERATOR_INBOX_TOKEN,
@@ -120,6 +118,15 @@ static enum fs_status open_links(struct api_pool *pool, const struct api_options
 
 enum fs_status api_open(struct api **out, const struct api_options *options, struct err *err)
 {
+    char name[API_NAME_BYTES];
+    (void)snprintf(name, sizeof(name), "farshore/%.64s/%.64s",
+                   options->operator_ != NULL ? options->operator_ : "-", options->run);
+    return api_open_named(out, name, options, err);
+}
+
+enum fs_status api_open_named(struct api **out, const char *name, const struct api_options *options,
+                              struct err *err)
+{
     struct api_pool *pool =
         calloc(1, sizeof(*pool) + options->login_count * sizeof(struct api_link));
     if (pool == NULL) {
@@ -127,6 +134,7 @@ enum fs_status api_open(struct api **out, const struct api_options *options, str
     }
     pthread_mutex_init(&pool->mutex, NULL);
     (void)system_condition_init(&pool->changed);
+    text_copy(pool->name, sizeof(pool->name), name);
     pool->opened_ns = clock_mono_ns();
     pool->strategy = options->strategy;
     pool->first.pool = pool;
@@ -146,12 +154,8 @@ const struct strategy *api_strategy(const struct api *api)
                                                       : &strategy_names_not_kept;
 }
 
-void api_close(struct api *api)
+static void close_pool(struct api_pool *pool)
 {
-    if (api == NULL) {
-        return;
-    }
-    struct api_pool *pool = api->pool;
     (void)nats_client_close(pool->client, CLOSE_MS);
     while (pool->first.next != NULL) {
         struct api *handle = pool->first.next;
@@ -165,6 +169,17 @@ void api_close(struct api *api)
     pthread_cond_destroy(&pool->changed);
     pthread_mutex_destroy(&pool->mutex);
     free(pool);
+}
+
+void api_close(struct api *api)
+{
+    if (api == NULL) {
+        return;
+    }
+    if (api->pool->heartbeats != NULL) {
+        close_pool(api->pool->heartbeats->pool);
+    }
+    close_pool(api->pool);
 }
 
 /* ---- one request ---- */
@@ -351,11 +366,35 @@ static bool send_request(struct api *api, struct pending_request *pending, int64
     return status == ST_OK;
 }
 
+static void note_reply(struct api *api, const struct pending_request *pending)
+{
+    struct api_link *link = pending->link;
+    int64_t took_ns = pending->replied_ns - pending->sent_ns;
+    pthread_mutex_lock(&api->pool->mutex);
+    link->is_unanswered = false;
+    if (took_ns > 0 && (link->round_trip_ns == 0 || took_ns < link->round_trip_ns)) {
+        link->round_trip_ns = took_ns;
+    }
+    if (api->is_of_step && pending->reply->outcome == OUTCOME_OK) {
+        api_load_note(&api->pool->load, pending->request->subject, took_ns - link->round_trip_ns,
+                      pending->replied_ns);
+    }
+    pthread_mutex_unlock(&api->pool->mutex);
+}
+
+/* Slow servers get more time, unless the request waits out its time in any case. */
+static int64_t timeout_of(const struct api *api, const struct api_request *request)
+{
+    int64_t wait_ns = request->wait_ns > 0 ? request->wait_ns : API_WAIT_NS;
+    bool is_waited_out = request->is_gathered && request->reply_count == 0;
+    return api->is_of_step && !is_waited_out ? api_stretch(api, wait_ns) : wait_ns;
+}
+
 enum fs_status api_send(struct api *api, const struct api_request *request, struct api_reply *reply,
                         struct err *err)
 {
     int64_t begin_ns = clock_mono_ns();
-    int64_t wait_ns = request->wait_ns > 0 ? request->wait_ns : API_WAIT_NS;
+    api = request->is_heartbeat ? api_for_heartbeat(api, request->region) : api;
     struct pending_request pending = {
         .request = request, .queue = nats_queue_open(api->pool->client), .reply = reply};
     enum fs_status status = ST_OK;
@@ -368,11 +407,11 @@ enum fs_status api_send(struct api *api, const struct api_request *request, stru
         reply->is_denied = true;
     } else if (pending.queue == NULL) {
         set_unsent(reply, "out of memory", "");
-    } else if (send_request(api, &pending, wait_ns)) {
+    } else if (send_request(api, &pending, timeout_of(api, request))) {
         status = await_outcome(&pending, pending.until_ns - pending.sent_ns);
     }
     if (pending.replies > 0) {
-        api_note_round_trip(api->pool, pending.link, pending.replied_ns - pending.sent_ns);
+        note_reply(api, &pending);
     }
     nats_queue_close(pending.queue);
     api_end_request(api, request, reply, sent);

@@ -14,15 +14,6 @@
 #define NEAR_NS (2 * NS_PER_MS)
 #define THREADS_MOST 16
 
-void api_note_round_trip(struct api_pool *pool, struct api_link *link, int64_t took_ns)
-{
-    pthread_mutex_lock(&pool->mutex);
-    if (took_ns > 0 && (link->round_trip_ns == 0 || took_ns < link->round_trip_ns)) {
-        link->round_trip_ns = took_ns;
-    }
-    pthread_mutex_unlock(&pool->mutex);
-}
-
 int64_t api_shortest_trip_ns(const struct api_pool *pool, const char *region)
 {
     int64_t own_ns = 0, any_ns = 0;

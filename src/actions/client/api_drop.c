@@ -20,13 +20,15 @@
 
 #define FRESH_NS NS_PER_S
 
-/* This thread's last STREAM.INFO. */
-static _Thread_local struct {
+struct recent_read {
     const struct api_pool *pool; /* NULL if there is none */
     char key[ACCOUNT_BYTES], region[STREAM_NAME_BYTES], name[STREAM_NAME_BYTES];
     int64_t boot_ns;
     struct drop_stream stream;
-} last;
+};
+
+/* This thread's last two STREAM.INFO, the newest first: a step often reads both streams of a pair. */
+static _Thread_local struct recent_read recent[2];
 
 static const char *region_of(const struct api *api, const char *region)
 {
@@ -40,6 +42,7 @@ void api_note_stream(struct api *api, const struct api_request *request,
     char name[STREAM_NAME_BYTES];
     const char *stream = js_subject_after(request->subject, JS_STREAM_INFO);
     if (stream != NULL) {
+        struct recent_read last = {0};
         bool is_read = reply->outcome == OUTCOME_OK &&
                        drop_read_stream(json_span_buf(&reply->body), &last.stream);
         last.pool = is_read ? api->pool : NULL;
@@ -47,16 +50,21 @@ void api_note_stream(struct api *api, const struct api_request *request,
         text_copy(last.key, sizeof(last.key), api->key);
         text_copy(last.region, sizeof(last.region), region_of(api, request->region));
         text_copy(last.name, sizeof(last.name), stream);
+        recent[1] = recent[0];
+        recent[0] = last;
     } else if (drop_request_of(request->subject, name) != DROP_BY_NONE) {
-        last.pool = NULL;
+        recent[0].pool = recent[1].pool = NULL;
     }
 }
 
-static bool was_just_read(const struct api *api, const char *region, const char *name)
+static bool was_just_read(const struct api *api, const char *region, const char *name,
+                          struct drop_stream *out)
 {
-    return last.pool == api->pool && text_equal(last.name, name) &&
-           text_equal(last.key, api->key) && text_equal(last.region, region_of(api, region)) &&
-           clock_boot_ns() - last.boot_ns < FRESH_NS;
+    const struct recent_read *last = &recent[text_equal(recent[0].name, name) ? 0 : 1];
+    *out = last->stream;
+    return last->pool == api->pool && text_equal(last->name, name) &&
+           text_equal(last->key, api->key) && text_equal(last->region, region_of(api, region)) &&
+           clock_boot_ns() - last->boot_ns < FRESH_NS;
 }
 
 /* ST_NOT_FOUND, without an error text, if the stream does not exist. */
@@ -96,7 +104,7 @@ enum fs_status api_prove_drop(struct api *api, const struct drop *drop,
                               const struct api_request *request, struct err *err)
 {
     char name[STREAM_NAME_BYTES];
-    struct drop_stream stream = last.stream;
+    struct drop_stream stream = {0};
     struct json_span body = json_span_text(request->body);
     enum drop_request by = drop_request_of(request->subject, name);
     /* These streams hold only what farshore has put there for a test. */
@@ -111,7 +119,7 @@ enum fs_status api_prove_drop(struct api *api, const struct drop *drop,
         return ST_OK;
     }
     bool may_be_dead = request->is_seen != NULL || request->is_unanswered;
-    bool is_read = by == DROP_BY_UPDATE && was_just_read(api, request->region, name);
+    bool is_read = by == DROP_BY_UPDATE && was_just_read(api, request->region, name, &stream);
     if (may_be_dead && (by == DROP_BY_UPDATE ? !is_read : drop->claim == DROP_ACCEPTED)) {
         return ST_OK;
     }

@@ -13,6 +13,7 @@
 #include "farshore/net/nats_queue.h"
 
 #define REGION_BYTES 64
+#define API_NAME_BYTES 192
 
 /* A connection's account and the state of its lookup. Zeroed when the connection changes. */
 struct api_identity {
@@ -39,9 +40,11 @@ struct api_link {
     int64_t silent_until_ns; /* own_region_note() */
     int64_t round_trip_ns;   /* its quickest reply; 0 before the first */
     struct api_identity identity;
-    struct nats_login login; /* these three are for api_connect_again() */
+    struct nats_login login; /* these four are for api_second.c */
     char **urls;
     size_t url_count;
+    char inbox_prefix[NATS_INBOX_BYTES];
+    bool is_unanswered; /* its last request was a heartbeat, and no reply has come */
 };
 
 struct api {
@@ -80,10 +83,16 @@ struct lock_streams {
     bool is_listed; /* by the meta leader */
 };
 
+/* Written under the pool's mutex. */
+struct api_load {
+    _Atomic int64_t delay_ns, peak_ns; /* smoothed, and its recent maximum */
+    int64_t peak_at_ns;
+};
+
 struct api_pool {
     struct nats_client *client;
-    char name[192];        /* of its connections */
-    pthread_mutex_t mutex; /* guards the rest; taken before the client's */
+    char name[API_NAME_BYTES]; /* of its connections */
+    pthread_mutex_t mutex;     /* guards the rest; taken before the client's */
     pthread_cond_t changed;
     uint64_t last_search;
     size_t inbox_count; /* api_name_inbox() */
@@ -93,6 +102,8 @@ struct api_pool {
     struct api_inbox inboxes[NATS_DELIVERY_INBOXES];
     size_t writers; /* open ones of bulk_open_writer() */
     struct api_streams streams;
+    struct api_load load;
+    struct api *heartbeats;    /* api_for_heartbeat(); NULL before the first */
     struct lock_streams locks; /* lock_remember() */
     int64_t locks_until_ns;
     const struct strategy *strategy; /* as in api_options */
@@ -101,6 +112,10 @@ struct api_pool {
     size_t link_count;
     struct api_link links[];
 };
+
+/* As api_open(), with this name for the connections. */
+enum fs_status api_open_named(struct api **out, const char *name, const struct api_options *options,
+                              struct err *err);
 
 /* Send any request and wait, without the gate's checks. Only api.c, lock*.c, bulk.c,
  * stream_reader.c, canary_load.c, own_*.c and shared_value.c may call it; they apply their
@@ -147,11 +162,14 @@ bool api_is_reading(const char *subject);
 
 /* ---- api_distance.c ---- */
 
-/* Takes the mutex. */
-void api_note_round_trip(struct api_pool *pool, struct api_link *link, int64_t took_ns);
 /* Under the mutex: api_round_trip_ns(), and whether a wait for a reply may cost more than a thread. */
 int64_t api_shortest_trip_ns(const struct api_pool *pool, const char *region);
 bool api_is_far(const struct api_pool *pool);
+
+/* ---- api_load.c ---- */
+
+/* A step's request has succeeded, and took delay_ns longer than the round trip. */
+void api_load_note(struct api_load *load, const char *subject, int64_t delay_ns, int64_t now_ns);
 
 /* ---- api_drop.c ---- */
 
@@ -182,6 +200,8 @@ enum fs_status api_prove_stream(struct api *api, const struct api_right *right,
 /* Copy a login into its link, which api_forget_login() frees in any case. False without memory. */
 bool api_keep_login(struct api_link *link, const struct api_login *login);
 void api_forget_login(struct api_link *link);
+/* The handle for a request with is_heartbeat. It is `api` while there is no other connection. */
+struct api *api_for_heartbeat(struct api *api, const char *region);
 /* A new inbox that the handle's login may subscribe to. ST_TIMEOUT if it is not connected. */
 enum fs_status api_name_inbox(struct api *api, const char *region, char out[NATS_INBOX_BYTES],
                               struct err *err);

@@ -85,6 +85,7 @@ static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
                                         .body = text.text,
                                         .headers = &header,
                                         .header_count = 1,
+                                        .is_heartbeat = is_held && lock->confirmed_ns != 0,
                                         .wait_ns = LOCK_WAIT_NS};
     enum fs_status status = text.has_failed ? err_set(err, ST_NO_MEMORY, "lock: out of memory")
                                             : api_send(lock->api, &request, &reply, err);
@@ -536,6 +537,29 @@ void lock_await_extension(struct lock *lock)
     pthread_mutex_unlock(&lock->mutex);
 }
 
+/*
+ * Under the mutex. Threads that have waited for one renewal share its result. If each made its own,
+ * they would queue up on slow servers, with the heartbeat behind them.
+ */
+static enum fs_status renew_for_change(struct lock *lock, int64_t called_ns, struct err *err)
+{
+    int64_t age_ns = clock_boot_ns() - lock->confirmed_ns;
+    bool is_shared = lock->confirmed_ns > called_ns - LOCK_FRESH_NS && age_ns < 2 * LOCK_WAIT_NS;
+    if (is_shared) {
+        return ST_OK;
+    }
+    if (lock->failed_ns <= called_ns) {
+        struct err why = {0};
+        why.status = lock_put(lock, true, &why);
+        if (why.status == ST_OK) {
+            return ST_OK;
+        }
+        lock->failure = why;
+        lock->failed_ns = clock_boot_ns();
+    }
+    return err_set(err, lock->failure.status, "%s", lock->failure.text);
+}
+
 enum fs_status lock_check_in(struct lock *lock, const char *region, struct err *err)
 {
     if (lock == NULL) {
@@ -545,8 +569,9 @@ enum fs_status lock_check_in(struct lock *lock, const char *region, struct err *
         return lock_set_check(lock->set, region, err);
     }
     lock_await_extension(lock);
-    lock->checked_ns = clock_boot_ns();
-    if (!lock->is_followed && lock->checked_ns - lock->confirmed_ns < LOCK_FRESH_NS) {
+    int64_t called_ns = clock_boot_ns();
+    lock->checked_ns = called_ns;
+    if (!lock->is_followed && called_ns - lock->confirmed_ns < LOCK_FRESH_NS) {
         return ST_OK;
     }
     enum fs_status status = ST_OK;
@@ -555,8 +580,8 @@ enum fs_status lock_check_in(struct lock *lock, const char *region, struct err *
         status = err_set(err, ST_REFUSED, "%s", lock->lost);
     } else if (lock->is_followed) {
         status = check_followed(lock, err);
-    } else if (clock_boot_ns() - lock->confirmed_ns >= LOCK_FRESH_NS) {
-        status = lock_put(lock, true, err);
+    } else {
+        status = renew_for_change(lock, called_ns, err);
     }
     pthread_mutex_unlock(&lock->mutex);
     return status;

@@ -52,8 +52,10 @@ struct lock {
     _Atomic int64_t confirmed_ns;
     _Atomic int64_t checked_ns;    /* the last lock_check() */
     char lost[ERR_TEXT_BYTES / 2]; /* why the lock was lost; "" while it is ours */
-    int retries;                   /* of a write that takes it */
-    uint64_t seen_revision;        /* of another holder, unchanged since seen_ns */
+    struct err failure; /* of the last renewal that failed for a lock_check(), at failed_ns */
+    int64_t failed_ns;
+    int retries;            /* of a write that takes it */
+    uint64_t seen_revision; /* of another holder, unchanged since seen_ns */
     int64_t seen_ns;
     void (*on_wait)(void *context, const char *run);
     void *context;

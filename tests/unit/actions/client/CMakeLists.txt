@@ -15,3 +15,4 @@ fs_test(own_streams WRAP api_read api_send api_route_to api_accounts api_in_acco
 fs_test(permit)
 fs_test(permit_canary WRAP api_prove_drop api_send lock_check lock_epoch journal_intent journal_answer)
 fs_test(api_shared WRAP api_send)
+fs_test(api_load)
