@@ -32,6 +32,7 @@ MESSAGES = 3  # in each stream before the outage
 FIRST_ACK_S = 0.7
 LARGE, LARGE_FIRST_ACK_S = 1000, 2
 TIMES_THE_FLOOR = {True: 1.5, False: 1.3}  # with and without names kept
+GROWTH = 12  # of the time, for ten times the streams
 META_CHANGE = re.compile(r'"kind":"intent".*?"subject":"\$JS\.API\.(STREAM|CONSUMER)\.(CREATE|DURABLE|UPDATE|DELETE|RESTORE)')
 DEFAULT_ROWS = ["2", "202", "2002", "names-202", "names-2002"]
 
@@ -54,6 +55,7 @@ class Figures:
     cpu_s: float = 0
     peak_mib: float = 0
     servers_cpu_s: float = 0
+    writable_s: float = 0  # until the last mirror is promoted
     meta_changes: float = 0  # requests for each stream
 
 
@@ -215,6 +217,7 @@ def time_farshore(outage: Outage, began: float, extra: list[str]) -> Figures:
         raise Failure(f"the run is not DONE: {last} {(outage.state / 'stderr.txt').read_text()[-500:]}")
     figures.done_s, figures.cpu_s = last["t"], usage.ru_utime + usage.ru_stime
     figures.first_step_s = min(line["t"] - line["ms"] / 1000 for line in lines if "ms" in line)
+    figures.writable_s = max(line["t"] for line in lines if re.fullmatch(r"promote\..*(?<!_MIRROR)", line.get("step", "")))
     journal, = outage.state.glob("farshore/runs/*failover*.jsonl")
     figures.meta_changes = len(META_CHANGE.findall(journal.read_text())) / outage.row.streams
     return figures
@@ -253,12 +256,13 @@ def wait_for_operator(row: Row, options: argparse.Namespace) -> None:
 
 
 def report(results: dict[Row, dict[str, Figures]]) -> None:
-    print("\n| failover | by | first step | first ack | done | servers' CPU | CPU | peak memory | meta changes a stream |\n"
-          + "|---" * 9 + "|")
+    print("\n| failover | by | first step | all writable | first ack | done | servers' CPU | CPU | peak memory "
+          "| meta changes a stream |\n" + "|---" * 10 + "|")
     for row, by in results.items():
         for name, it in by.items():
-            step, cost = ((f"{it.first_step_s:.2f} s", f"{it.cpu_s:.2f} s | {it.peak_mib:.1f} MiB | {it.meta_changes:.1f}")
-                          if name == "farshore" else ("", "| |"))
+            step, cost = ((f"{it.first_step_s:.2f} s | {it.writable_s:.2f} s",
+                           f"{it.cpu_s:.2f} s | {it.peak_mib:.1f} MiB | {it.meta_changes:.1f}")
+                          if name == "farshore" else ("|", "| |"))
             print(f"| {row} | {name} | {step} | {it.first_ack_s:.2f} s | {it.done_s:.2f} s | {it.servers_cpu_s:.1f} s | {cost} |")
     print()
     ours = {row: by["farshore"] for row, by in results.items() if "farshore" in by}
@@ -269,6 +273,8 @@ def report(results: dict[Row, dict[str, Figures]]) -> None:
             if row.streams > LARGE:
                 judge(f"{row}, first ack", it.first_ack_s, LARGE_FIRST_ACK_S, "s")
             judge(f"{row}, done", it.done_s / base.done_s, TIMES_THE_FLOOR[row.keeps_names], "times the floor")
+    if Row(202, True) in ours and Row(2002, True) in ours:
+        judge("growth from 202 to 2,002 streams", ours[Row(2002, True)].done_s / ours[Row(202, True)].done_s, GROWTH, "times")
     sizes = sorted((row.streams, it.peak_mib) for row, it in ours.items() if not row.keeps_names)
     if len(sizes) > 1:
         (few, small), (many, large) = sizes[-2:]

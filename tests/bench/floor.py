@@ -1,6 +1,7 @@
 """The floor of failover_times.py: a failover with nothing but its requests, for 32 streams at a time.
 
 It has no guards, lock or journal, and it gets every stream's config in advance. It needs nats-server 2.12 or later.
+The servers search all streams for each update, even a refused one, and for each STREAM.INFO and STREAM.NAMES. So it polls sparingly.
 """
 import asyncio
 import itertools
@@ -17,6 +18,7 @@ Result = TypeVar("Result")
 
 WIDTH = 32
 POLL_S = 0.005
+CONNECT_S = 0.15  # a new mirror connects after 100 to 200 ms
 PATIENCE_S = 120
 
 
@@ -73,7 +75,7 @@ class Connection:
             waited_s = time.monotonic() - began
             if waited_s > PATIENCE_S:
                 raise RuntimeError(f"{subject}: the reply after {PATIENCE_S} s is still {reply}")
-            await asyncio.sleep(max(POLL_S, waited_s / 4))
+            await asyncio.sleep(min(max(POLL_S, waited_s), 0.25))
         return reply
 
 
@@ -113,8 +115,8 @@ async def apply(nats: Connection, verb: str, config: Json) -> Json:
 
 async def catch_up(nats: Connection, mirror: str, origin_info: Json) -> None:
     last = origin_info["state"]["last_seq"]
-    # A stream without a leader does not reply, so the timeout is short.
-    await nats.until("$JS.API.STREAM.INFO." + mirror, None, lambda info: info["state"]["last_seq"] >= last, 0.25)
+    # A stream without a leader does not reply, but busy servers answer reads last.
+    await nats.until("$JS.API.STREAM.INFO." + mirror, None, lambda info: info["state"]["last_seq"] >= last, 1)
 
 
 async def hold(nats: Connection, tail_mirror: Json, last_seq: int) -> None:
@@ -145,8 +147,11 @@ async def take_name(nats: Connection, stream: Stream, interim: Json) -> None:
     nats.send("$JS.API.STREAM.DELETE." + name)
     await asyncio.sleep(POLL_S)
     await apply(nats, "CREATE", {**without(successor, "subjects", "duplicate_window"), "mirror": {"name": stream.mirror["name"]}})
+    await asyncio.sleep(CONNECT_S)
     await catch_up(nats, name, interim)
-    await catch_up(nats, name, await apply(nats, "UPDATE", fenced(interim["config"])))
+    closed = await apply(nats, "UPDATE", fenced(interim["config"]))
+    if closed["state"]["last_seq"] > interim["state"]["last_seq"]:
+        await catch_up(nats, name, closed)
     await apply(nats, "UPDATE", successor)
     for consumer in stream.consumers:
         await nats.until(f"$JS.API.CONSUMER.DURABLE.CREATE.{name}.{consumer['name']}", {"stream_name": name, "config": consumer})
