@@ -158,8 +158,8 @@ struct wait_time {
 
 /* ---- mirrors and copies ---- */
 
-/* A server connects a new mirror no sooner than this, so an earlier check is wasted. */
-#define DELAY_MIRROR_CONNECT_NS (100 * NS_PER_MS)
+/* A server connects a new mirror after 100 to 200 ms, so earlier checks are mostly wasted. */
+#define DELAY_MIRROR_CONNECT_NS (200 * NS_PER_MS)
 /* For a mirror's first message. */
 #define WAIT_MIRROR_START WAIT_UP_TO(10000, 20)
 /* For a new mirror's leader to skip to its origin's first sequence. */
@@ -174,6 +174,8 @@ struct wait_time {
 #define WAIT_MIRROR_DIRECT WAIT_UP_TO(30000, 100)
 /* Without progress, for a mirror to catch up: it waits up to two minutes between attempts. */
 #define WAIT_MIRROR_RECONNECT WAIT_UP_TO(180000, 100)
+/* For the mirrors of a planned move to follow their origins. The run then ends without them. */
+#define WAIT_MIRRORS_FOLLOW WAIT_GROWING(60000, 100, 800)
 /* For a marker to be copied: a replicated mirror skips a gap one sequence at a time. */
 #define WAIT_MIRROR_MARKER WAIT_UP_TO(20000, 10)
 /* For all servers to drop a deleted mirror. Each query gathers replies, so none pauses. */

@@ -154,6 +154,8 @@ struct plan_stream {
 struct plan_stay {
     const char *account, *stream, *why;
     bool is_stranded; /* its clients move, and will not reach it */
+    bool
+        is_meant; /* it belongs there; else an obstacle keeps it, which the next plan may not have */
 };
 
 /* An old origin whose promoted stream another client has deleted. */
@@ -191,6 +193,8 @@ struct plan {
     uint32_t stream_count, step_count, lead_count, fate_count;
     struct plan_stay *stays;
     struct plan_drop *drops;
+    const char
+        *unlisted; /* a region whose incomplete list may keep streams out of a move, or NULL */
     uint32_t stay_count, stay_capacity, drop_count, drop_capacity;
     int64_t standby_servers;       /* number of JetStream servers in `to` */
     int64_t responding_servers;    /* JetStream servers of `from` and `to` that are up */

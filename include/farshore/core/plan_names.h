@@ -125,7 +125,8 @@
     STEP_KIND(DO_SHRINK, shrink, "SHRINK")                                                         \
     STEP_KIND(DO_REJOIN, rejoin, "REJOIN")                                                         \
     STEP_KIND(DO_ADMIT, admit, "ADMIT")                                                            \
-    STEP_KIND(DO_REVERT, revert, "REVERT")
+    STEP_KIND(DO_REVERT, revert, "REVERT")                                                         \
+    STEP_KIND(DO_AWAIT_MIRRORS, await_mirrors, "AWAIT_MIRRORS")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -11,6 +11,7 @@
 
 #include "actions/reconcile/copy_tally.h"
 #include "actions/steps/step_admit.h"
+#include "actions/steps/step_await_mirrors.h"
 #include "executor.h"
 #include "farshore/base/text.h"
 #include "farshore/core/name_fit.h"
@@ -404,6 +405,29 @@ static void put_bound(const struct executor *exec, struct strbuf *out)
     strbuf_put(out, count > 0 ? ": they bound to a promoted mirror, which was replaced" : "");
 }
 
+/* The mirrors that do not follow come first, and then one of the temporary mirrors that were kept. */
+static void put_stalled(const struct executor *exec, struct strbuf *out)
+{
+    char text[ERR_TEXT_BYTES];
+    size_t kept = 0;
+    for (size_t i = exec->options->step_count; i-- > 0;) {
+        const struct plan_step *step = &exec->options->steps[i];
+        if (step->kind != DO_AWAIT_MIRRORS && step->kind != DO_END_COPY) {
+            continue;
+        }
+        const struct step_ctx ctx = {.step = step,
+                                     .values = &exec->lanes[exec->graph.nodes[i].lane].values};
+        struct json_span value = json_span_text(step_own_value(&ctx, STEP_STALLED));
+        if (json_get_text(value, "", text, sizeof(text)) &&
+            (step->kind != DO_END_COPY || kept++ == 0)) {
+            STRBUF_PUT(out, "; ", text);
+        }
+    }
+    if (kept > 1) {
+        strbuf_printf(out, " (and %zu more: see the steps `end-copy`)", kept - 1);
+    }
+}
+
 void run_report_done(const struct executor *exec)
 {
     struct strbuf text;
@@ -413,6 +437,7 @@ void run_report_done(const struct executor *exec)
     put_conflicts(exec, &text);
     put_shortfalls(exec, &text);
     put_bound(exec, &text);
+    put_stalled(exec, &text);
     run_kube_put_notes(exec, NULL, &text);
     text_copy(exec->report->text, sizeof(exec->report->text), text.text);
     strbuf_destroy(&text);

@@ -6,6 +6,7 @@
  *        the smaller copies of one priority go first, and large ones have places of their own.
  *        A batch that moves a stream mostly waits for the servers, so it has a worker of its own and
  *        counts against parallel_moves instead. It keeps its place there if it stops halfway.
+ *        Below both limits, run_pace.h decides how many batches move a stream or create a mirror.
  * Rules: a failing stream stops only its own lane. Any other failure halts the run: batches in
  *        progress continue while their guards hold, and no new one starts. Either way, each lane
  *        that stops between a fence and a promotion is rolled back. DNS also waits for the
@@ -20,7 +21,9 @@
 #include "actions/streams/move_space.h"
 #include "executor.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/system.h"
 #include "farshore/base/thread.h"
+#include "run_pace.h"
 
 #define MIB (INT64_C(1) << 20)
 #define TINY_BYTES (4 * MIB)        /* such copies keep the plan's order, and wait for no other */
@@ -36,6 +39,7 @@ struct batch_state {
     bool is_begun, is_over;
     bool is_deferred; /* a cutover step that runs after all other stages */
     bool is_move;     /* its stream needs both regions from its first change to its last move */
+    bool is_paced;    /* it counts against stage.pace */
     int64_t bytes;    /* that it copies; 0 if they are few */
     uint32_t rank;    /* of its stream, if it copies */
 };
@@ -50,6 +54,8 @@ struct stage {
     size_t large_copies;        /* in progress */
     size_t moves, others;       /* batches in progress */
     size_t stranded;            /* streams that stopped halfway through their moves */
+    struct run_pace pace;
+    bool has_timer; /* a worker waits with a timeout, to adjust the pace */
 };
 
 /* ---- one batch ---- */
@@ -218,6 +224,18 @@ static bool is_move(const struct executor *exec, const struct run_batch *batch)
     return false;
 }
 
+/* Fences and first promotions are in other batches, so the pace delays no stream's first write.
+ * Large copies have places of their own. */
+static bool is_paced(const struct executor *exec, const struct run_batch *batch,
+                     const struct batch_state *state)
+{
+    bool is_it = state->is_move;
+    for (size_t i = batch->first; i < batch->end; i++) {
+        is_it = is_it || exec->options->steps[i].kind == DO_CLONE;
+    }
+    return is_it && state->bytes < LARGE_BYTES;
+}
+
 static size_t move_limit(const struct run_options *options)
 {
     return options->parallel_moves > 1 ? options->parallel_moves : 1;
@@ -243,6 +261,9 @@ static void weigh(const struct executor *exec, const struct run_batch *batch,
 /* Under the mutex. */
 static void count_copy(struct stage *stage, const struct batch_state *state, bool begins)
 {
+    if (state->is_paced) {
+        stage->pace.running = begins ? stage->pace.running + 1 : stage->pace.running - 1;
+    }
     if (state->bytes >= LARGE_BYTES) {
         stage->large_copies = begins ? stage->large_copies + 1 : stage->large_copies - 1;
     } else {
@@ -264,7 +285,8 @@ static bool fits(const struct stage *stage, const struct batch_state *state)
                                     : stage->others == 0 || stage->others < options->parallel;
     bool has_room = state->bytes >= LARGE_BYTES ? stage->large_copies < LARGE_COPIES_MOST
                                                 : stage->bytes + state->bytes <= IN_FLIGHT_BYTES;
-    return is_blocked(stage, state) || (has_place && has_room);
+    bool is_in_pace = !state->is_paced || stage->pace.running < stage->pace.limit;
+    return is_blocked(stage, state) || (has_place && has_room && is_in_pace);
 }
 
 /* Under the mutex. True if the batch has not begun, and those that it waits for are over. */
@@ -302,6 +324,7 @@ static size_t find_ready(struct stage *stage)
 {
     /* An ending run ignores the limits, so that rollbacks do not wait for a copy. */
     bool is_ending = stage->exec->halted != RUN_NONE || run_is_stopping(stage->exec);
+    run_pace_adjust(&stage->pace, api_delay_ns(stage->exec->options->api), clock_mono_ns());
     while (stage->next < stage->end && stage->states[stage->next].is_begun) {
         stage->next++;
     }
@@ -313,6 +336,19 @@ static size_t find_ready(struct stage *stage)
     return RUN_NONE;
 }
 
+/* Under the mutex. */
+static void await_change(struct stage *stage)
+{
+    if (stage->has_timer) {
+        pthread_cond_wait(&stage->changed, &stage->exec->mutex);
+        return;
+    }
+    const struct timespec until = clock_after_ns(RUN_PACE_TICK_NS);
+    stage->has_timer = true;
+    (void)pthread_cond_timedwait(&stage->changed, &stage->exec->mutex, &until);
+    stage->has_timer = false;
+}
+
 static void *work(void *context)
 {
     struct stage *stage = context;
@@ -320,7 +356,7 @@ static void *work(void *context)
     pthread_mutex_lock(&exec->mutex);
     for (size_t at = find_ready(stage); stage->next < stage->end; at = find_ready(stage)) {
         if (at == RUN_NONE) {
-            pthread_cond_wait(&stage->changed, &exec->mutex);
+            await_change(stage);
             continue;
         }
         struct batch_state *state = &stage->states[at];
@@ -360,7 +396,9 @@ static void run_stage(struct stage *stage)
     workers = RUN_PARALLEL_MOST < workers ? RUN_PARALLEL_MOST : workers;
     for (size_t i = stage->next; i < stage->end && workers > 1; i++) {
         weigh(exec, &exec->graph.batches[i], &stage->states[i]);
+        stage->states[i].is_paced = is_paced(exec, &exec->graph.batches[i], &stage->states[i]);
     }
+    stage->pace = (struct run_pace){.limit = RUN_PACE_FIRST, .changed_ns = clock_mono_ns()};
     while (started + 1 < workers && thread_start(&threads[started], work, stage, NULL) == ST_OK) {
         started++;
     }
@@ -520,7 +558,7 @@ void run_stages(struct executor *exec)
             run_alone(exec, i);
         }
     } else {
-        pthread_cond_init(&stage.changed, NULL);
+        (void)system_condition_init(&stage.changed);
         run_all_stages(&stage);
         pthread_cond_destroy(&stage.changed);
         free(stage.states);

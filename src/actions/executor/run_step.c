@@ -19,6 +19,7 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/step_subjects.h"
 #include "farshore/core/view_subjects.h"
+#include "farshore/core/wide.h"
 
 #define RECLAIM_NS (20 * NS_PER_S)
 /* Query timeouts start short and double: 2.11 does not reply for a stream that was just deleted. */
@@ -36,7 +37,7 @@ struct attempt {
     size_t index;
     struct step_ctx ctx;
     struct journal_answer outcome;
-    struct wait wait;  /* for all of the step's retries */
+    struct wait wait;  /* for the step's retries without progress */
     bool is_guarded;   /* a guard refused it */
     bool is_of_stream; /* the guard's reason concerns only this stream */
 };
@@ -104,7 +105,6 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
     int64_t query_wait_ns = QUERY_FIRST_NS;
     bool may_stop = ctx->step->is_read || ops->is_interruptible; /* no change is in flight */
     struct wait wait = wait_begin_stoppable(WAIT_READ_BACK, may_stop ? ctx->is_stopping : NULL);
-    wait.time.limit_ns = for_ns > 0 ? for_ns + TIMEOUT_TRIPS * trip_ns : 0;
     wait.time.pause_ns = ops->pause_ns > 0 ? ops->pause_ns : wait.time.pause_ns;
     for (;;) {
         uint64_t before = ctx->progress;
@@ -119,12 +119,15 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
         if (ctx->progress > before) {
             wait_restart(&wait);
         }
+        wait.time.limit_ns =
+            for_ns > 0 ? api_stretch(ctx->api, for_ns) + TIMEOUT_TRIPS * trip_ns : 0;
         if (is_final(ctx, ops, checked, is_reported) || wait_is_over(&wait)) {
             return checked;
         }
         /* The wait for a distant reply is part of the pause. */
         int64_t now_ns = clock_mono_ns();
-        int64_t pause_ns = wait.time.pause_ns - (now_ns - began_ns >= trip_ns ? trip_ns : 0);
+        int64_t pause_ns = wide_later(wait.time.pause_ns, api_delay_ns(ctx->api)) -
+                           (now_ns - began_ns >= trip_ns ? trip_ns : 0);
         wait_pause_for(&wait, ctx->again_ns != 0 ? ctx->again_ns - now_ns : pause_ns);
     }
 }
@@ -369,8 +372,10 @@ static void note_quorum(struct executor *exec, struct step_ctx *ctx,
 /* True while a step may be retried. Half a failover is worse than a slow one, so a run that has
  * changed something retries for max_wait_ns while there is no leader or the lock bucket does not
  * respond; such an attempt changes nothing. Before its first change, a run fails at once. */
-static bool may_wait(const struct attempt *attempt)
+static bool may_wait(struct attempt *attempt)
 {
+    attempt->wait.time.limit_ns =
+        api_stretch(attempt->ctx.api, attempt->exec->options->max_wait_ns);
     return attempt->exec->has_sent && !wait_is_over(&attempt->wait);
 }
 
@@ -485,7 +490,11 @@ static void try_with_retries(struct attempt *attempt)
 {
     struct step_ctx *ctx = &attempt->ctx;
     for (;;) {
+        uint64_t before = ctx->progress;
         try_step(attempt);
+        if (ctx->progress > before) {
+            wait_restart(&attempt->wait);
+        }
         bool may_retry = attempt->outcome.outcome != OUTCOME_OK && ctx->is_retryable &&
                          !api_was_denied(ctx->api, ctx->text) &&
                          !step_ops_of(ctx->step->kind)->is_never_retried && may_wait(attempt);
@@ -572,6 +581,7 @@ void run_step_in(struct executor *exec, struct run_group *group, size_t index,
     struct step_ctx *ctx = &attempt.ctx;
     struct journal_answer *outcome = &attempt.outcome;
     struct err err = {0};
+    int64_t begun_ns = attempt.wait.begun_ns;
     attempt.wait.is_stopping = options->is_stopping;
     ctx->on_status = notify_progress;
     ctx->listener = &attempt;
@@ -591,7 +601,7 @@ void run_step_in(struct executor *exec, struct run_group *group, size_t index,
         (void)snprintf(ctx->text, sizeof(ctx->text), "interrupted while it waited (%.400s)", seen);
     }
     (void)text_drop_partial(ctx->text);
-    outcome->took_ns = wait_elapsed_ns(&attempt.wait);
+    outcome->took_ns = clock_mono_ns() - begun_ns;
     enum fs_status status = journal_outcome(options->journal, step->id, outcome, &err);
     reach(exec, "outcome");
     run_notify_step(exec, index, outcome);

@@ -227,7 +227,8 @@ enum step_check step_check_stream(struct step_ctx *ctx)
 
 enum step_check step_take_stream(struct step_ctx *ctx, struct api_reply *reply)
 {
-    if (ctx->info.body.length == 0 || ctx->info_checked == STEP_CHECK_NO_RESPONSE) {
+    bool is_read = ctx->info.body.length > 0 || ctx->info.code == API_NO_STREAM;
+    if (!is_read || ctx->info_checked == STEP_CHECK_NO_RESPONSE) {
         return step_query_stream(ctx, ctx->step->stream, reply);
     }
     api_reply_end(reply);

@@ -16,7 +16,6 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/move_copy.h"
 #include "farshore/core/plan_source_values.h"
 #include "farshore/core/stream_info.h"
 #include "step.h"
@@ -107,9 +106,12 @@ static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply
     wake->has_stepped_down = status == ST_OK && reply->outcome == OUTCOME_OK;
     if (wake->has_stepped_down) {
         step_note(ctx, "the mirror's leader stepped down");
-    } else if (reply->code == API_NO_STREAM && move_copy_origin(ctx->step->stream) != NULL) {
-        step_note(ctx, "the temporary mirror was not created");
-        wake->has_stepped_down = true; /* the operator has skipped that step */
+    } else if (status == ST_OK && step_has_planned(ctx, PLAN_ALWAYS)) {
+        /* Such a step-down only saves time, and no read could show whether it has happened. */
+        step_note(ctx, "the step-down is not confirmed, so the mirror may reconnect later: %s",
+                  reply->text);
+        wake->has_stepped_down = true;
+        reply->code = 0;
         reply->outcome = OUTCOME_OK;
     }
     return status;

@@ -11,6 +11,7 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/move_copy.h"
 #include "farshore/core/stream_info.h"
+#include "step_await_mirrors.h"
 #include "step_relocate.h"
 
 /* True if this is the config of a move copy of the step's origin, or of another mirror of it. */
@@ -46,9 +47,10 @@ static enum step_check check_deleted(struct step_ctx *ctx)
 
 /* ---- END_COPY ---- */
 
-/* True if the mirror rests in the region with a quorum. *copied: its last sequence, if it responds. */
+/* True if the mirror rests in the region with a quorum, and then it is woken if need be.
+ * *copied: its last sequence, if it responds. */
 static bool is_settled(struct step_ctx *ctx, const char *mirror, const char *region,
-                       uint64_t *copied)
+                       uint64_t *copied, int64_t *woken_ns)
 {
     struct api_reply reply = {0};
     struct position at = {0};
@@ -58,16 +60,23 @@ static bool is_settled(struct step_ctx *ctx, const char *mirror, const char *reg
         relocate_read_position(ctx, info.raw, &at);
         *copied = at.last_seq;
     }
+    bool is_it =
+        at.leader[0] != '\0' && at.has_quorum && !at.is_moving && text_equal(at.region, region);
+    if (is_it) {
+        (void)step_wake_mirror(ctx, mirror, &info, woken_ns);
+    }
     api_reply_end(&reply);
-    return at.leader[0] != '\0' && at.has_quorum && !at.is_moving && text_equal(at.region, region);
+    return is_it;
 }
 
-/* Wait until the mirror has what the origin had just before, or else one poll earlier. */
+/* Wait until the mirror has what the origin had just before, or else one poll earlier.
+ * Returns ST_END if both are in place, and only the mirror's link to the origin fails. */
 static enum fs_status await_mirror(struct step_ctx *ctx, struct err *err)
 {
     char mirror[STREAM_NAME_BYTES] = "", region[STREAM_NAME_BYTES] = "";
     const char *origin = ctx->step->expect;
     uint64_t highest = 0;
+    int64_t woken_ns = 0;
     (void)step_planned_text(ctx, MOVE_COPY_MIRROR, mirror, sizeof(mirror));
     (void)step_planned_text(ctx, MOVE_COPY_MIRROR_IN, region, sizeof(region));
     struct wait wait = step_wait(ctx, WAIT_MIRROR_RECONNECT);
@@ -78,13 +87,16 @@ static enum fs_status await_mirror(struct step_ctx *ctx, struct err *err)
         if (!is_first) {
             (void)wait_pause(&wait);
         }
-        if (is_settled(ctx, mirror, region, &copied) && has_goal &&
-            step_has_copied(ctx, origin, copied, goal.last_seq) == STEP_CHECK_YES) {
+        bool are_in_place = is_settled(ctx, mirror, region, &copied, &woken_ns) && has_goal;
+        if (are_in_place && step_has_copied(ctx, origin, copied, goal.last_seq) == STEP_CHECK_YES) {
             return ST_OK;
         }
         if (copied > highest) {
             highest = copied;
             wait_restart(&wait);
+        }
+        if (are_in_place && wait_elapsed_ns(&wait) >= WAIT_MIRRORS_FOLLOW.limit_ns) {
+            return ST_END;
         }
     }
     return err_set(err, ST_REFUSED,
@@ -96,6 +108,14 @@ static enum fs_status await_mirror(struct step_ctx *ctx, struct err *err)
 static enum fs_status end_copy(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     enum fs_status status = await_mirror(ctx, err);
+    if (status == ST_END) {
+        step_note(
+            ctx,
+            "%.255s IS KEPT until the next move, because the permanent mirror has not caught up",
+            ctx->step->stream);
+        reply->is_confirmed = true;
+        return step_keep_stalled(ctx, err);
+    }
     status = status == ST_OK ? refuse_other_stream(ctx, err) : status;
     status = status == ST_OK ? step_send(ctx, reply, err) : status;
     reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK;

@@ -57,6 +57,7 @@
 #define MOVE_IN_PROGRESS 10124
 #define WAKE_FIRST_NS (400 * NS_PER_MS) /* a leader queries its new replicas again no sooner */
 #define WAKE_AGAIN_NS NS_PER_S
+#define POLL_DELAYS 6 /* the pause between two polls, in response times */
 #define WAKES_MOST 3
 #define DISRUPTIONS_MOST 2
 #define LIVELOCKS_MOST 3
@@ -498,7 +499,7 @@ static void note_leader(struct watch *watch, bool has_leader)
 static bool is_region_up(struct step_ctx *ctx, const char *region)
 {
     struct servers servers;
-    return query_servers(ctx, region, NULL, GATHER_MOST_NS, 0, &servers, NULL) == ST_OK &&
+    return query_servers(ctx, region, NULL, API_WAIT_NS, 1, &servers, NULL) == ST_OK &&
            servers.count > 0;
 }
 
@@ -544,7 +545,7 @@ static void force_step_down(struct step_ctx *ctx, struct watch *watch, const str
     if (!watch->is_led_from_source || at->missing > 0 || !at->is_moving) {
         watch->waiting_ns = watch->led_ns;
     }
-    if (watch->led_ns - watch->waiting_ns < STEP_DOWN_NS) {
+    if (watch->led_ns - watch->waiting_ns < api_stretch(ctx->api, STEP_DOWN_NS)) {
         return;
     }
     watch->waiting_ns = watch->led_ns;
@@ -587,7 +588,8 @@ static void wake_leader(struct step_ctx *ctx, struct watch *watch, const struct 
     if (!at->is_blocked) {
         watch->blocked_ns = watch->led_ns;
     }
-    int64_t due_ns = watch->blocked_ns + (watch->wakes == 0 ? WAKE_FIRST_NS : WAKE_AGAIN_NS);
+    int64_t due_ns = watch->blocked_ns +
+                     api_stretch(ctx->api, watch->wakes == 0 ? WAKE_FIRST_NS : WAKE_AGAIN_NS);
     bool is_updated_anyway = has_stray_placement(ctx, at);
     if (watch->led_ns < due_ns || at->missing > 0 || watch->wakes >= WAKES_MOST ||
         is_updated_anyway) {
@@ -748,7 +750,14 @@ static bool is_at_rest(struct step_ctx *ctx, struct watch *watch, const struct p
     if (at->is_moving || is_in_region(ctx, at)) {
         watch->resting_ns = watch->led_ns;
     }
-    return watch->led_ns - watch->resting_ns >= RESTING_NS;
+    return watch->led_ns - watch->resting_ns >= api_stretch(ctx->api, RESTING_NS);
+}
+
+/* Each poll makes busy servers busier. A fragile stream must be halted in time, though. */
+static void pause_polls(const struct step_ctx *ctx)
+{
+    int64_t paced_ns = relocate_is_fragile(ctx) ? 0 : POLL_DELAYS * api_delay_ns(ctx->api);
+    wait_sleep(wide_clamp(paced_ns, WAIT_MOVE.pause_ns, REPORT_NS));
 }
 
 /* Returns ST_END if the stream has come to rest without arriving. */
@@ -760,13 +769,15 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
     read_text(step_planned(ctx, PLAN_SOURCE), "", source);
     watch->led_ns = watch->progress_ns = watch->reported_ns = watch->waiting_ns = clock_mono_ns();
     watch->held_ns = watch->resting_ns = watch->blocked_ns = watch->led_ns;
-    for (unsigned arrivals = 0;; wait_sleep(WAIT_MOVE.pause_ns)) {
+    for (unsigned arrivals = 0;; pause_polls(ctx)) {
         struct position at;
         enum step_check checked = poll_position(ctx, watch, &routed, &at);
         /* While its replica is updated, a fragile stream may answer once as if it had arrived. */
         arrivals = checked == STEP_CHECK_YES && has_arrived(ctx, &at) ? arrivals + 1 : 0;
         if (arrivals > (relocate_is_fragile(ctx) ? 1 : 0)) {
             watch->ends->arrived = at;
+            ctx->progress++;
+            move_space_note_arrival(ctx->space, clock_mono_ns());
             return ST_OK;
         }
         watch->halt = relocate_halt_if_needed(ctx, watch, checked == STEP_CHECK_YES ? &at : NULL);
@@ -788,7 +799,8 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
         }
         note_leader(watch, checked == STEP_CHECK_YES);
         int64_t now_ns = clock_mono_ns();
-        if (now_ns - wide_later(watch->led_ns, watch->regions_ns) >= LEADERLESS_NS) {
+        if (now_ns - wide_later(watch->led_ns, watch->regions_ns) >=
+            api_stretch(ctx->api, LEADERLESS_NS)) {
             if (checked == STEP_CHECK_NO) {
                 return err_set(err, ST_REFUSED, "%s", ctx->text);
             }
@@ -798,7 +810,8 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
             watch->regions_ns = now_ns;
             step_show_status(ctx, "the stream has no leader; waiting, because both regions are up");
         }
-        if (step_is_stopping(ctx) || now_ns - watch->progress_ns >= WAIT_MOVE.limit_ns) {
+        if (step_is_stopping(ctx) ||
+            now_ns - watch->progress_ns >= api_stretch(ctx->api, WAIT_MOVE.limit_ns)) {
             return stop_waiting(ctx, watch, source, err);
         }
     }

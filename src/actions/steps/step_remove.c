@@ -28,14 +28,19 @@
 #include "step_snapshot.h"
 
 #define NAME_BYTES 1024 /* 255 bytes, each perhaps shown as \xNN */
-#define LISTS_MOST 3    /* tries to list the consumers while one does not respond */
+/* The API level of 2.15, whose meta leader counts a delete from the moment that it proposes it. */
+#define IN_ORDER_LEVEL 5
+#define LISTS_MOST 3 /* tries to list the consumers while one does not respond */
 
 /* ---- REMOVE ---- */
 
-static void append_bound(struct step_ctx *ctx)
+static void note_deleted(struct step_ctx *ctx)
 {
+    struct api_reply absent = {.outcome = OUTCOME_REFUSED, .code = API_NO_STREAM};
     const char *joint = "; RESTART THE CLIENTS of its consumers ";
     char name[NAME_BYTES];
+    step_pass_info(ctx, &absent, clock_mono_ns()); /* for the mirror that takes the name */
+    step_note(ctx, "the stream is deleted");
     for (struct json_list names = json_list(json_span_text(step_own_value(ctx, STEP_BOUND)), "");
          json_list_string(&names) && json_get_text(names.item, "", name, sizeof(name));
          joint = ", ") {
@@ -47,9 +52,7 @@ static enum step_check check_removed(struct step_ctx *ctx)
 {
     enum step_check checked = step_check_stream(ctx);
     if (checked == STEP_CHECK_NO && ctx->info.code == API_NO_STREAM) {
-        step_pass_info(ctx, &ctx->info, clock_mono_ns()); /* for the mirror that takes the name */
-        step_note(ctx, "the stream is deleted");
-        append_bound(ctx);
+        note_deleted(ctx);
         return STEP_CHECK_YES;
     }
     if (checked != STEP_CHECK_YES) {
@@ -446,6 +449,8 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
     uint64_t successor_seq = 0;
     enum step_check fenced = step_take_stream(ctx, &origin);
     const struct stream_info info = step_info_of(&origin);
+    bool trusts_reply = step_has_planned(ctx, PLAN_INTERIM) &&
+                        stream_config_api_level(&info.config) >= IN_ORDER_LEVEL;
     fenced = fenced == STEP_CHECK_YES ? step_query_replicas(ctx, info.raw) : fenced;
     enum fs_status status =
         fenced == STEP_CHECK_YES
@@ -453,17 +458,24 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
             : err_set(err, step_check_status(fenced), "%s: %.300s", ctx->step->stream, ctx->text);
     api_reply_end(&origin);
     status = status == ST_OK ? step_prove(ctx, reply, err) : status;
+    reply->is_confirmed = false; /* the proof is not this step's goal */
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
         return status;
     }
     status = check_content(ctx, &found, err); /* as close to the delete as possible */
     status = status == ST_OK ? check_end(ctx, successor_seq, err) : status;
-    return status == ST_OK ? step_send(ctx, reply, err) : status;
+    status = status == ST_OK ? step_send(ctx, reply, err) : status;
+    reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK && trusts_reply;
+    if (reply->is_confirmed) {
+        note_deleted(ctx);
+    }
+    return status;
 }
 
 const struct step_ops step_ops_remove = {
     .check = check_removed,
     .execute = execute_remove,
     .timeout_ns = 20 * NS_PER_S,
+    .is_one_request = true,
     .drops = DROP_COMPARED,
 };

@@ -18,7 +18,7 @@ struct move_claim {
 
 void move_space_init(struct move_space *space, int64_t now_ns)
 {
-    *space = (struct move_space){.begun_ns = now_ns};
+    *space = (struct move_space){.begun_ns = now_ns, .arrived_ns = now_ns};
     pthread_mutex_init(&space->mutex, NULL);
 }
 
@@ -33,6 +33,13 @@ void move_space_end(struct move_space *space)
         free(claim);
     }
     pthread_mutex_destroy(&space->mutex);
+}
+
+void move_space_note_arrival(struct move_space *space, int64_t now_ns)
+{
+    if (space != NULL) {
+        space->arrived_ns = now_ns;
+    }
 }
 
 void move_space_count_stream(struct move_space *space, int change)

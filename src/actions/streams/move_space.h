@@ -26,13 +26,16 @@ struct move_claim;
 struct move_space {
     pthread_mutex_t mutex;
     struct move_claim *claims;
-    uint64_t releases;       /* how many claims have been released */
-    size_t streams, waiting; /* in progress; of those, waiting for space */
-    int64_t begun_ns;        /* when the run began, on the monotonic clock */
+    uint64_t releases;          /* how many claims have been released */
+    size_t streams, waiting;    /* in progress; of those, waiting for space */
+    int64_t begun_ns;           /* when the run began, on the monotonic clock */
+    _Atomic int64_t arrived_ns; /* when a stream last arrived, or else begun_ns */
 };
 
 void move_space_init(struct move_space *space, int64_t now_ns);
 void move_space_end(struct move_space *space);
+
+void move_space_note_arrival(struct move_space *space, int64_t now_ns);
 
 /* A stream's steps begin (+1) or end (-1); a stream begins or ends to wait for space. */
 void move_space_count_stream(struct move_space *space, int change);

@@ -85,6 +85,7 @@ static const struct step_prefix {
     {"resize", PHASE_MIRRORS, false, STEP_ROLE_NONE},
     {"new-mirror", PHASE_MIRRORS, true, STEP_ROLE_NONE},
     {"nudge", PHASE_NUDGE, true, STEP_ROLE_NONE},
+    {"await-mirrors", PHASE_NUDGE, false, STEP_ROLE_NONE},
     {"woken", PHASE_NUDGE, false, STEP_ROLE_NONE},
     {"leader", PHASE_LEADER, false, STEP_ROLE_NONE},
     {"follow", PHASE_OWN_STREAMS, false, STEP_ROLE_NONE},

@@ -261,6 +261,8 @@ DECLARE(renew_tail,
         .any = TAIL);
 DECLARE(end_copy, LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"),
                        STREAM(SOMETIMES, "MSG.GET.{expect}")));
+DECLARE(await_mirrors,
+        .list = none); /* it sends what the moves and nudges of its mirrors declare */
 DECLARE(supersede, LIST(STREAM(REQUIRED, "DELETE.{stream}")), .deletes_stream = true);
 DECLARE(detach, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
         .deletes_stream = true, .any = ORIGIN | MIRROR | TAIL);

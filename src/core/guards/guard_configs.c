@@ -242,6 +242,11 @@ static void check_configs(struct guard_ctx *ctx)
              from_files > 0 ? " from --stream-config" : "",
              from_files > 0 ? plan->strategy->words->config_use : "");
     }
+    if (plan->unlisted != NULL) {
+        FIND_REASON(ctx, "unlisted", NULL, NULL, GUARD_WARN, 0, "the servers of ", plan->unlisted,
+                    " have not listed all their streams, so this plan may leave some behind");
+        SET_REMEDY(ctx, "Plan again when those servers respond promptly.");
+    }
     for (uint32_t i = 0; i < plan->stay_count; i++) {
         find_stay(ctx, &plan->stays[i]);
     }
@@ -269,7 +274,8 @@ const struct guard guard_configs = {
     .warn = "A stream is left out, and the others can move: it is sealed or only has "
             "sources, its config was never seen, or no step can be planned for it. Or an outdated "
             "config is used, because no meta leader can be asked. Or an origin cannot follow its "
-            "clients to another domain, or its successor was deleted.",
+            "clients to another domain, or its successor was deleted. Or the servers have not "
+            "listed all the streams that a move may need to take along.",
     .note = "An origin was deleted, or stays where it is.",
     .stop = "Every stream is left out, or one that `--streams` names, or any in a failback; the "
             "meta leader has not yet replaced an outdated config; or a `--stream-config` file is "

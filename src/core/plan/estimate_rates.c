@@ -51,6 +51,7 @@ static const struct kind_rate {
     [DO_REVERT] = {30, 3, 1},
     [DO_RESIZE] = {30, 3, 1},
     [DO_ADMIT] = {30, 4, 2},
+    [DO_AWAIT_MIRRORS] = {500, 2, 1},
     [DO_FOLLOW] = {1500, 20, 1},
     [DO_RENEW_TAIL] = {100, 8, 4},
     [DO_CLEAR] = {300, 10, 2},

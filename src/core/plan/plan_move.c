@@ -574,6 +574,7 @@ static void add_switchover_steps(struct plan_ctx *ctx)
     plan_add_cutover(ctx); /* first, so that clients do not wait for farshore's own streams */
     plan_add_resizes(ctx);
     plan_add_follows(ctx);
+    plan_await_mirrors(ctx);
 }
 
 const struct verb verb_switchover = {
@@ -623,6 +624,7 @@ static void add_demote_steps(struct plan_ctx *ctx)
     plan_add_relocations(ctx);
     plan_add_resizes(ctx);
     plan_add_follows(ctx);
+    plan_await_mirrors(ctx);
 }
 
 const struct verb verb_demote = {
@@ -651,6 +653,7 @@ static void add_failback_steps(struct plan_ctx *ctx)
     plan_add_resizes(ctx);
     plan_add_reverts(ctx);
     plan_add_follows(ctx);
+    plan_await_mirrors(ctx);
 }
 
 const struct verb verb_failback = {

@@ -98,7 +98,9 @@ static const char *find_unreported(const struct model *model, const struct plan 
             return plan->from;
         }
     }
-    return NULL;
+    bool may_list =
+        plan->unlisted != NULL && judge_answers(model, model_find_region(model, plan->unlisted));
+    return may_list ? plan->unlisted : NULL;
 }
 
 /* Counting such a server as lost would add a rescue and a waiver that the next plan does not have. */

@@ -937,3 +937,17 @@ void plan_add_relocations(struct plan_ctx *ctx)
     }
     plan_add_source_reconnects(ctx);
 }
+
+/* Wake the mirrors of the relocated streams if need be, and wait until they follow their origins. */
+DEFINE_STEP_KIND(await_mirrors, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES | STEP_AFTER_STREAMS);
+
+void plan_await_mirrors(struct plan_ctx *ctx)
+{
+    if (plan_count_relocated(ctx->plan) > 0) {
+        struct plan_step *step =
+            STEP_IN(ctx, plan_next_standby(ctx->plan), DO_AWAIT_MIRRORS, "await-mirrors",
+                    "wait up to 60 s until every mirror follows its origin");
+        step->undo = "nothing to undo";
+    }
+}

@@ -36,5 +36,7 @@ void plan_continue_relocation(struct plan_ctx *ctx, struct plan_stream *stream);
 
 /* Add the relocation steps, one origin and its mirror at a time. */
 void plan_add_relocations(struct plan_ctx *ctx);
+/* The last step of a plan that has those. */
+void plan_await_mirrors(struct plan_ctx *ctx);
 
 #endif

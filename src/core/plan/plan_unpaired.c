@@ -7,7 +7,8 @@
  *        which the mirror's may be new (mirror_config.h), with the steps that the table has for its state.
  * Rules: an origin that does not move is listed with the reason, and guard G7 reports it. Where it
  *        stays reachable, it neither needs a waiver nor counts in the phrase, because scripts confirm
- *        with a phrase that was written before the stream existed.
+ *        with a phrase that was written before the stream existed. So the phrase cannot show that slow
+ *        servers have left an origin out of their lists, and G7 warns of incomplete ones.
  * See:   core/lifecycle.h; tests/unit/core/domains/test_plan_domain_move.c;
  *        tests/unit/core/plan/test_plan_relocate.c
  */
@@ -328,19 +329,20 @@ static const char *add_stream(struct search *search, const struct stream_row *ro
     return obstacle;
 }
 
-static void add_stay(const struct search *search, const struct stream_row *row, const char *why,
-                     bool is_stranded)
+static void add_stay(const struct search *search, const struct stream_row *row,
+                     struct plan_stay details)
 {
     struct plan *plan = search->ctx->plan;
     struct plan_stay *stay = table_add(plan->alloc, (void **)&plan->stays, &plan->stay_count,
                                        &plan->stay_capacity, sizeof(*plan->stays));
     plan->has_failed = plan->has_failed || stay == NULL;
     if (stay != NULL) {
-        *stay = (struct plan_stay){plan_keep(plan, row->account), plan_keep(plan, row->stream), why,
-                                   is_stranded};
+        *stay = details;
+        stay->account = plan_keep(plan, row->account);
+        stay->stream = plan_keep(plan, row->stream);
     }
     if (search->ctx->request->stream_count > 0 && plan->lack == NULL) {
-        plan->lack = JOIN(plan, row->stream, ": ", why);
+        plan->lack = JOIN(plan, row->stream, ": ", details.why);
     }
 }
 
@@ -390,22 +392,45 @@ static void take_origin(struct search *search, const struct stream_row *row)
         return;
     }
     bool may_strand = search->is_apart && search->moves;
+    struct plan_stay stay = {.is_meant = true};
     if (mirror == NULL && judge_is_loss_accepted(model, row->account, row->stream)) {
-        add_stay(search, row, "it is in objectives.accept_loss, so it gets no mirror", false);
+        stay.why = "it is in objectives.accept_loss, so it gets no mirror";
     } else if (mirror == NULL && mqtt_is_handshake(row->stream)) {
-        add_stay(search, row, "it holds MQTT's unfinished exchanges, so it gets no mirror", false);
+        stay.why = "it holds MQTT's unfinished exchanges, so it gets no mirror";
     } else if (may_have_own(search) && is_older_than_outage(search, row, mirror)) {
-        add_stay(search, row, "it was there before that region took over the writes", false);
+        stay.why = "it was there before that region took over the writes";
     } else if (may_have_own(search) &&
                json_is_text(json_span_text(row->raw_config), "placement.cluster",
                             name_at(search, search->here))) {
-        add_stay(search, row, "its placement names that region", may_strand);
+        stay.why = "its placement names that region";
+        stay.is_stranded = may_strand;
     } else {
-        const char *obstacle = add_stream(search, row, mirror, state);
-        if (obstacle != NULL) {
-            add_stay(search, row, obstacle, may_strand);
+        stay = (struct plan_stay){.why = add_stream(search, row, mirror, state),
+                                  .is_stranded = may_strand};
+    }
+    if (stay.why != NULL) {
+        add_stay(search, row, stay);
+    }
+}
+
+/* Of a region's JetStream servers that respond. */
+struct lists {
+    uint32_t servers, with_streams, with_configs;
+};
+
+static struct lists count_lists(const struct model *model, uint32_t region)
+{
+    struct lists lists = {0};
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->region == region && row->state == SERVER_UP && row->has_jetstream &&
+            !row->is_disabled) {
+            lists.servers++;
+            lists.with_streams += server_has_listed(row) ? 1 : 0;
+            lists.with_configs += row->moved_mono_ns != NEVER ? 1 : 0;
         }
     }
+    return lists;
 }
 
 void plan_take_unpaired(struct plan_ctx *ctx)
@@ -419,16 +444,28 @@ void plan_take_unpaired(struct plan_ctx *ctx)
                             .is_apart =
                                 !strategy_shares_names(plan->strategy, plan->from, plan->to)};
     uint32_t sorted = plan->stream_count;
-    /* Without the other region's list, a mirror may only seem to be missing. */
     if (life_next(plan->strategy, plan->verb, LIFE_UNMIRRORED) == NULL ||
         (sorted + plan->drop_count == 0 && ctx->request->stream_count == 0) ||
-        !judge_has_reported(ctx->model, search.there) || sourcing_is_virtual(ctx->model)) {
+        sourcing_is_virtual(ctx->model)) {
         return;
     }
     find_times(&search);
+    const struct lists lists = count_lists(ctx->model, search.here);
+    if (lists.with_streams > 0 && lists.with_streams < lists.servers &&
+        ctx->request->stream_count == 0) {
+        plan->unlisted = name_at(&search, search.here);
+    }
     for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
-        if (is_candidate(&search, &ctx->model->streams[i], sorted)) {
-            take_origin(&search, &ctx->model->streams[i]);
+        const struct stream_row *row = &ctx->model->streams[i];
+        if (!is_candidate(&search, row, sorted)) {
+            continue;
+        }
+        if (!judge_has_reported(ctx->model, search.there)) { /* its mirror may only seem missing */
+            plan->unlisted = name_at(&search, search.there);
+        } else if (row->raw_config == NULL && lists.with_configs < lists.servers) {
+            plan->unlisted = name_at(&search, search.here);
+        } else {
+            take_origin(&search, row);
         }
     }
     for (uint32_t i = 0; i < plan->stream_count && sorted == 0; i++) {
@@ -443,7 +480,7 @@ static bool is_meant_to_stay(const struct plan *plan, const struct stream_row *r
     for (uint32_t i = 0; i < plan->stay_count; i++) {
         if (text_equal(plan->stays[i].stream, row->stream) &&
             text_equal(plan->stays[i].account, row->account)) {
-            return !plan->stays[i].is_stranded;
+            return plan->stays[i].is_meant && !plan->stays[i].is_stranded;
         }
     }
     return false;

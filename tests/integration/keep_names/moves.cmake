@@ -3,6 +3,7 @@ fs_lab_test(keep_names_matrix matrix.py RUNS farshore PARTS)
 fs_script_test(matrix_traits matrix_test.py)
 fs_lab_test(keep_names_declaring declaring.py RUNS farshore stop_at DEFAULT release)
 fs_lab_test(keep_names_move_copies move_copies.py RUNS farshore stop_at PARTS)
+fs_lab_test(keep_names_moved_mirrors moved_mirrors.py RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_move_declaring move_declaring.py RUNS farshore PARTS
             EXTENDED release:switchovers_of_one_replica@2.12 release:read_objects@2.12)
 fs_lab_test(keep_names_bridge bridge.py RUNS farshore stop_at PARTS EXTENDED asan:faults)

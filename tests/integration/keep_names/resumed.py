@@ -24,7 +24,8 @@ from operator_mode import write_private
 IN_ORDER = ("--parallel", "1")
 DESTRUCTIVE = ("erase", "remove", "delete-mirror")  # also killed between the intent and the request
 # After these, the servers have the same streams and consumers as before, so a new plan starts from the same state.
-UNCHANGING = {"announce", "withdraw", "keep", "verify", "prove", "trial", "consumers", "wake-clients", "nudge", "nudge-copy"}
+UNCHANGING = {"announce", "withdraw", "keep", "verify", "prove", "trial", "consumers", "wake-clients", "nudge", "nudge-copy",
+              "await-mirrors"}
 MOVE_KINDS = {"delete-tail", "delete-mirror", "move", "mirror", "nudge", "move-mirror", "renew-tail", "verify"}
 KINDS = {  # of steps, which each verb must have been killed at
     "failover": {"fence", "promote", "hold", "trial", "erase", "mirror", "drain", "consumer", "remove"},

@@ -74,6 +74,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_MIRROR] = "6 15 21 22",
     [DO_WAKE] = "6 15 21 22",
     [DO_LEAD] = "6 15 21 22",
+    [DO_AWAIT_MIRRORS] = "6 15",
     [DO_FOLLOW] = "6 15 21 22 70",
     [DO_FLIP] = "6 15 22 29 32",
     [DO_SETUP] = "",

@@ -7,6 +7,7 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/core/guard.h"
+#include "farshore/core/plan_pending.h"
 #include "farshore/core/plan_permissions.h"
 #include "farshore/core/relocate.h"
 #include "support/core/plan_world.h"
@@ -24,7 +25,8 @@
 #define COPY(more) "{\"name\":\"COPY\",\"mirror\":{\"name\":\"JOBS\"}," more "}"
 #define FOLLOWING "{\"max_bytes\":1000,\"sources\":[{\"name\":\"JOBS\"}]}"
 #define HELD "{\"max_bytes\":-1,\"subjects\":[\"_HELD.FARSHORE_TAIL_JOBS.7\"]}"
-#define FOLLOWS "follow.KV_FARSHORE_STATE follow.FARSHORE_JOURNAL follow.KV_FARSHORE_LOCK"
+#define FOLLOWS                                                                                    \
+    "follow.KV_FARSHORE_STATE follow.FARSHORE_JOURNAL follow.KV_FARSHORE_LOCK await-mirrors"
 
 static struct plan *plan;
 
@@ -892,7 +894,7 @@ static void every_step_that_copies_data_is_about_its_stream(void **state)
 #define TENANT(more) "{\"name\":\"TENANT\",\"subjects\":[\"tenant.>\"],\"num_replicas\":3" more "}"
 
 /* Only then is a mirror known to be missing, and the config of a stream without one retained. */
-static void list_no_streams(void)
+static void list_no_streams_except(unsigned slow_server)
 {
     world.model->keeps_names = true;
     for (unsigned server = 0; server < 6; server++) {
@@ -900,8 +902,15 @@ static void list_no_streams(void)
                               .u.streams = {.server = world_server_name(server),
                                             .cluster = world_region_name(server),
                                             .is_complete = true}};
-        world_post(&world, &event);
+        if (server != slow_server) {
+            world_post(&world, &event);
+        }
     }
+}
+
+static void list_no_streams(void)
+{
+    list_no_streams_except(UINT32_MAX);
 }
 
 static void assert_phrase(const char *wanted)
@@ -1147,9 +1156,71 @@ static void a_failover_leaves_a_dead_standby_that_has_origins(void **state)
     assert_string_equal(plan->to, "rg1");
 }
 
+static void assert_failback_awaits(const char *region)
+{
+    struct guard_report report;
+    struct plan_pending pending;
+    size_t warnings = 0;
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    make(VERB_FAILBACK, true, NULL);
+    plan_find_pending(world.model, plan, &pending);
+    assert_string_equal(pending.unreported, region);
+    guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
+    for (uint32_t i = 0; i < report.count; i++) {
+        warnings += report.rows[i].state == GUARD_WARN &&
+                    strstr(report.rows[i].text, "have not listed all") != NULL;
+    }
+    assert_int_equal(warnings, 1);
+    guard_report_end(&report);
+}
+
+static void a_move_warns_while_a_new_stream_may_have_an_unlisted_mirror(void **state)
+{
+    (void)state;
+    list_no_streams_except(RG1 + 1);
+    put_stream("TENANT", RG2, NULL, TENANT(""));
+    assert_failback_awaits("rg1");
+}
+
+static void a_move_warns_while_a_server_may_have_unlisted_origins(void **state)
+{
+    (void)state;
+    list_no_streams_except(RG2 + 1);
+    assert_failback_awaits("rg2");
+}
+
+static void a_move_warns_while_the_config_of_a_new_stream_is_on_its_way(void **state)
+{
+    struct event event = world_stream("APP", "TENANT", RG2, 10);
+    (void)state;
+    list_no_streams();
+    world_post(&world, &event);
+    assert_failback_awaits("rg2");
+}
+
+static void the_result_names_a_stream_that_an_obstacle_has_kept_back(void **state)
+{
+    struct strbuf text;
+    (void)state;
+    list_no_streams();
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    put_stream("TENANT", RG2, NULL, TENANT(""));
+    put_stream("TENANT_MIRROR", RG1, NULL, "{\"name\":\"TENANT_MIRROR\"}");
+    make(VERB_FAILBACK, true, NULL);
+    assert_int_equal(plan->stay_count, 1);
+    strbuf_init(&text, alloc_heap());
+    plan_describe_left_behind(plan, world.model, &text);
+    assert_non_null(strstr(text.text, "APP/TENANT"));
+    strbuf_destroy(&text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_move_warns_while_a_new_stream_may_have_an_unlisted_mirror),
+        TEST(a_move_warns_while_a_server_may_have_unlisted_origins),
+        TEST(a_move_warns_while_the_config_of_a_new_stream_is_on_its_way),
+        TEST(the_result_names_a_stream_that_an_obstacle_has_kept_back),
         TEST(a_work_queue_does_not_move_while_another_stream_sources_it),
         TEST(a_switchover_leaves_out_a_deleted_stream_without_a_waiver),
         TEST(a_move_copy_has_the_config_of_the_mirror_and_republishes_nothing),
