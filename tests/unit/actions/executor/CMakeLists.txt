@@ -12,6 +12,6 @@ fs_test(run_outcome)
 fs_test(run_parallel WRAP journal_outcome journal_end)
 fs_test(run_kube WRAP journal_outcome journal_end journal_value api_pass kube_call kube_context
         kube_server)
-fs_test(run_pace)
+fs_test(run_pace WRAP api_delay_ns journal_outcome journal_end)
 fs_test(run_slow WRAP api_read api_change api_stretch journal_outcome journal_end journal_value
         nanosleep clock_mono_ns)

@@ -3,7 +3,11 @@
  */
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
+
 #include "actions/executor/run_pace.h"
+#include "farshore/actions/run.h"
+#include "farshore/base/wait.h"
 
 /* The limit after a minute in which `waiting` streams want a place. */
 static size_t settle(int64_t base_ms, int64_t each_ms, size_t waiting)
@@ -42,6 +46,100 @@ static void a_limit_that_is_not_reached_does_not_grow(void **state)
     assert_int_equal(settle(1, 0, 5), RUN_PACE_FIRST);
 }
 
+/* ---- in a run ---- */
+
+#define STREAMS (RUN_PACE_FIRST + 8)
+
+static int64_t servers_delay_ns;
+static size_t company; /* each step waits until so many have begun */
+static atomic_size_t begun, running;
+static atomic_bool was_exceeded;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
+__typeof__(api_delay_ns) __wrap_api_delay_ns;
+__typeof__(journal_outcome) __wrap_journal_outcome;
+__typeof__(journal_end) __wrap_journal_end;
+
+int64_t __wrap_api_delay_ns(const struct api *api)
+{
+    (void)api;
+    return servers_delay_ns;
+}
+
+enum fs_status __wrap_journal_outcome(struct journal *journal, const char *step,
+                                      const struct journal_answer *outcome, struct err *err)
+{
+    (void)journal, (void)step, (void)outcome, (void)err;
+    return ST_OK;
+}
+
+enum fs_status __wrap_journal_end(struct journal *journal, bool is_done, const char *text,
+                                  struct err *err)
+{
+    (void)journal, (void)is_done, (void)text, (void)err;
+    return ST_OK;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
+
+/* The guards are the work, and refuse in the end, so that no server is needed. */
+static enum fs_status judge(void *context, size_t step, bool *is_of_stream, struct err *err)
+{
+    struct wait wait = wait_begin(WAIT_UP_TO(20000, 100));
+    (void)context, (void)step;
+    if (++running > RUN_PACE_FIRST) {
+        was_exceeded = true;
+    }
+    begun++;
+    while (wait_pause(&wait) && begun < company) {
+    }
+    running--;
+    *is_of_stream = true;
+    return err_set(err, ST_REFUSED, "a guard");
+}
+
+static int64_t no_bytes(void *context, size_t step)
+{
+    (void)context, (void)step;
+    return 0;
+}
+
+static void assert_paced(enum plan_kind kind, int64_t delay_ms, bool is_paced)
+{
+    struct plan_step steps[STREAMS];
+    char ids[STREAMS][16];
+    struct run_report report;
+    for (int i = 0; i < STREAMS; i++) {
+        (void)snprintf(ids[i], sizeof(ids[i]), "step.S%d", i);
+        steps[i] = (struct plan_step){.kind = kind, .id = ids[i], .account = "APP"};
+    }
+    servers_delay_ns = delay_ms * NS_PER_MS;
+    company = is_paced ? RUN_PACE_LEAST : STREAMS;
+    begun = 0;
+    was_exceeded = false;
+    run_steps(&(struct run_options){.steps = steps,
+                                    .step_count = STREAMS,
+                                    .parallel = STREAMS,
+                                    .parallel_moves = STREAMS,
+                                    .hooks = {.judge = judge, .bytes = no_bytes}},
+              &report);
+    assert_int_equal(begun, STREAMS);
+    assert_int_equal(was_exceeded, !is_paced);
+}
+
+static void slow_servers_hold_back_moves_and_copies_but_no_promotion(void **state)
+{
+    (void)state;
+    assert_paced(DO_MOVE, 900, true);
+    assert_paced(DO_CLONE, 900, true);
+    assert_paced(DO_PROMOTE, 900, false);
+}
+
+static void prompt_servers_get_more_moves_before_any_has_ended(void **state)
+{
+    (void)state;
+    assert_paced(DO_MOVE, 1, false);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -49,6 +147,8 @@ int main(void)
         cmocka_unit_test(servers_that_stay_slow_still_get_work),
         cmocka_unit_test(a_distant_region_does_not_count_as_slow),
         cmocka_unit_test(a_limit_that_is_not_reached_does_not_grow),
+        cmocka_unit_test(slow_servers_hold_back_moves_and_copies_but_no_promotion),
+        cmocka_unit_test(prompt_servers_get_more_moves_before_any_has_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

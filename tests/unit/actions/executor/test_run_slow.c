@@ -42,7 +42,7 @@ static void put_mirror(struct strbuf *out)
 {
     strbuf_printf(out,
                   "{\"config\":{\"mirror\":{\"name\":\"ORDERS\"},\"num_replicas\":%d},"
-                  "\"state\":{\"messages\":5,\"first_seq\":1,\"last_seq\":%d},"
+                  "\"state\":{\"messages\":5,\"bytes\":90,\"first_seq\":1,\"last_seq\":%d},"
                   "\"mirror\":{\"lag\":0,\"active\":%" PRId64 "},"
                   "\"cluster\":{\"name\":\"rg1\",\"leader\":\"a\"}}",
                   world.replicas, 9 - (is_stalled() ? world.missing : 0),
@@ -90,7 +90,8 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     } else if (strstr(request->subject, "MSG.GET") != NULL) {
         strbuf_put(&reply->body, "{\"message\":{\"seq\":9,\"time\":\"2026-11-23T03:12:40Z\"}}");
     } else if (strcmp(request->subject, "$JS.API.STREAM.INFO.ORDERS") == 0) {
-        strbuf_put(&reply->body, "{\"state\":{\"messages\":9,\"first_seq\":1,\"last_seq\":9}}");
+        strbuf_put(&reply->body,
+                   "{\"state\":{\"messages\":9,\"bytes\":90,\"first_seq\":1,\"last_seq\":9}}");
     } else {
         put_mirror(&reply->body);
     }
