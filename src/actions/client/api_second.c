@@ -35,7 +35,7 @@ void api_forget_login(struct api_link *link)
     nats_login_clear(&link->login);
 }
 
-/* Under the mutex. Connect once more to each region that is up, in the account of the locks. */
+/* Under the mutex. Open a second connection to each region that is up, in the account of the locks. */
 static void open_heartbeats(struct api_pool *pool)
 {
     struct api_login logins[OWN_REGIONS_MOST];

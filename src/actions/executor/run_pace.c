@@ -8,7 +8,7 @@
 #include "run_pace.h"
 
 #define IDLE_NS (25 * NS_PER_MS)
-#define SLOW_NS (150 * NS_PER_MS) /* above the way to the other region, which some reads take */
+#define SLOW_NS (150 * NS_PER_MS) /* some reads also cross the link between the regions */
 
 void run_pace_adjust(struct run_pace *pace, int64_t delay_ns, int64_t now_ns)
 {

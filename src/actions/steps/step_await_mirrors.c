@@ -23,15 +23,15 @@
 bool step_wake_mirror(const struct step_ctx *ctx, const char *mirror,
                       const struct stream_info *info, int64_t *woken_ns)
 {
-    int64_t now_ns = clock_mono_ns(), patience_ns = api_stretch(ctx->api, SILENT_NS);
+    int64_t now_ns = clock_mono_ns(), wait_ns = api_stretch(ctx->api, SILENT_NS);
     int64_t silent_ns = info->mirror.has_active ? info->mirror.active_ns : -1;
-    if (silent_ns >= 0 && silent_ns < patience_ns) {
+    if (silent_ns >= 0 && silent_ns < wait_ns) {
         return silent_ns < SILENT_NS;
     }
     if (*woken_ns == 0) { /* a new leader reports no contact while it connects */
         *woken_ns = now_ns - silent_ns;
     }
-    if (info->config.num_replicas > 1 && info->is_led && now_ns - *woken_ns >= patience_ns) {
+    if (info->config.num_replicas > 1 && info->is_led && now_ns - *woken_ns >= wait_ns) {
         struct api_reply reply = {0};
         const struct api_request request = {.region = ctx->step->region,
                                             .subject = JS_SUBJECT(JS_STREAM_STEPDOWN, mirror)};
@@ -54,13 +54,13 @@ struct awaited {
     const struct plan_step *move; /* of the mirror */
     uint64_t goal; /* its origin's last sequence when it was first seen connected; 0 before */
     int64_t woken_ns;
-    bool follows;
+    bool follows, is_deleted;
 };
 
 struct sweep {
     const struct step_ctx *ctx;
     struct awaited *mirrors; /* those that do not follow yet */
-    size_t count;
+    size_t count, deleted;
 };
 
 static bool check_mirror(void *context, size_t index)
@@ -81,6 +81,7 @@ static bool check_mirror(void *context, size_t index)
         mirror->goal = mirror->goal != 0 ? mirror->goal : info.state.last_seq + info.mirror.lag;
         mirror->follows = info.mirror.lag == 0 || info.state.last_seq >= mirror->goal;
     }
+    mirror->is_deleted = reply.code == API_NO_STREAM;
     api_reply_end(&reply);
     return !step_is_stopping(run);
 }
@@ -88,9 +89,11 @@ static bool check_mirror(void *context, size_t index)
 static void check_mirrors(struct sweep *sweep)
 {
     size_t left = 0;
+    sweep->deleted = 0;
     (void)step_each(sweep->ctx->spare_threads, sweep->count, check_mirror, sweep);
     for (size_t i = 0; i < sweep->count; i++) {
         if (!sweep->mirrors[i].follows) {
+            sweep->deleted += sweep->mirrors[i].is_deleted ? 1 : 0;
             sweep->mirrors[left++] = sweep->mirrors[i];
         }
     }
@@ -105,12 +108,13 @@ static enum fs_status report_stalled(struct step_ctx *ctx, const struct sweep *s
     strbuf_init(&text, alloc_heap());
     for (; named < sweep->count && text.length < NAMES_BYTES; named++) {
         const struct plan_step *move = sweep->mirrors[named].move;
-        STRBUF_PUT(&text, named > 0 ? ", " : "", move->account, "/", move->stream);
+        STRBUF_PUT(&text, named > 0 ? ", " : "", move->account, "/", move->stream,
+                   sweep->mirrors[named].is_deleted ? " (deleted)" : "");
     }
     if (named < sweep->count) {
         strbuf_printf(&text, " and %zu more", sweep->count - named);
     }
-    step_note(ctx, "%s %s yet: see `farshore status`", text.text,
+    step_note(ctx, "%s %s: see `farshore status`", text.text,
               sweep->count == 1 ? "DOES NOT FOLLOW its origin" : "DO NOT FOLLOW their origins");
     strbuf_destroy(&text);
     (void)step_done(reply, "%s", ctx->text);
@@ -119,7 +123,8 @@ static enum fs_status report_stalled(struct step_ctx *ctx, const struct sweep *s
 
 static enum fs_status await_mirrors(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct sweep sweep = {ctx, calloc(ctx->options->step_count, sizeof(*sweep.mirrors)), 0};
+    struct sweep sweep = {.ctx = ctx,
+                          .mirrors = calloc(ctx->options->step_count, sizeof(*sweep.mirrors))};
     if (sweep.mirrors == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
@@ -132,9 +137,14 @@ static enum fs_status await_mirrors(struct step_ctx *ctx, struct api_reply *repl
     struct wait wait = step_wait(ctx, WAIT_MIRRORS_FOLLOW);
     while (sweep.count > 0 && wait_next(&wait)) {
         check_mirrors(&sweep);
+        /* No wait brings back a deleted mirror, but one reply does not prove that it is. */
+        wait.time.limit_ns =
+            sweep.deleted == sweep.count ? SILENT_NS : WAIT_MIRRORS_FOLLOW.limit_ns;
         if (sweep.count > 0 && sweep.count != shown && wait_elapsed_ns(&wait) >= NS_PER_S) {
             shown = sweep.count;
-            step_show_status(ctx, "%zu of %zu mirrors follow their origins", all - shown, all);
+            step_show_status(
+                ctx, "%zu of %zu mirrors follow their origins; waiting up to 60 s for %s%s",
+                all - shown, all, sweep.mirrors[0].move->stream, shown > 1 ? " and others" : "");
         }
     }
     enum fs_status status = sweep.count == 0 ? step_done(reply, "every mirror follows its origin")

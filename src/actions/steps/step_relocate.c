@@ -1138,8 +1138,11 @@ static enum step_check evaluate_home(struct step_ctx *ctx, const struct api_repl
     bool is_done = has_metadata(ctx, &config, PLAN_HOME) &&
                    (has_home || (!tail_record_read(config.raw, &record) &&
                                  has_metadata(ctx, &config, RELOCATE_NOTE)));
-    return step_report(ctx, step_check_of(is_done), "%.100s has %s " PLAN_HOME, ctx->step->stream,
-                       has_home ? "the metadata" : "no metadata");
+    return step_report(ctx, step_check_of(is_done), "%.100s %s the metadata " PLAN_HOME,
+                       ctx->step->stream,
+                       has_home  ? "has"
+                       : is_done ? "no longer has"
+                                 : "lacks");
 }
 
 static enum step_check check_home(struct step_ctx *ctx)

@@ -711,7 +711,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_wrong_reads, step_text_wrong_reads, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_WARN, fits_orphaned, step_text_orphaned, OF_DEPLOYMENT | CAUSED_BY_RUNS},
     {STEP_NUDGE, SEV_WARN, fits_asleep, step_text_asleep, 0},
-    {STEP_WATCH, SEV_WARN, fits_sick, step_text_sick, OF_DEPLOYMENT},
+    {STEP_WATCH, SEV_WARN, fits_sick, step_text_sick, OF_DEPLOYMENT | CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_WARN, fits_stalled, step_text_stalled, CAUSED_BY_RUNS},
     {STEP_RECONNECT, SEV_UNKNOWN, fits_login, step_text_login, 0},
     {STEP_RECONNECT, SEV_UNKNOWN, fits_no_login, step_text_no_login, 0},

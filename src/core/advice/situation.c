@@ -20,6 +20,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/counters.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/move_copy.h"
 #include "farshore/core/own_names.h"
 #include "farshore/core/plan_names.h"
 #include "farshore/core/preview.h"
@@ -306,6 +307,9 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
         if (targets[home] == ROW_NONE || at == standby) {
             targets[home] = at;
         }
+    }
+    if (move_copy_origin(stream->stream) != NULL) {
+        return; /* a queue's temporary mirror pauses on purpose, and a run deletes it */
     }
     if (mirror->state == MIRROR_ASLEEP) {
         count_asleep(model, mirror, region);

@@ -75,6 +75,11 @@ int64_t judge_lag(const struct model *model, const struct mirror_row *row, int64
         int64_t apart_ns = wide_add(origin->last_ts_ns, -mirror->last_ts_ns);
         *lag_ns = apart_ns > *lag_ns ? apart_ns : *lag_ns;
     }
+    /* It has caught up since. A jump over a gap of sequences would otherwise look like a long lag. */
+    if (mirror->last_seq >= target && *lag_ns > mirror->sample_mono_ns - then) {
+        *lag_ns = mirror->sample_mono_ns - then;
+        *is_at_least = false;
+    }
     return row->is_partial ? row->lag : wide_signed(target - reached);
 }
 

@@ -71,6 +71,19 @@ static void add_count(char *out, int64_t count, const char *noun, const char *re
     ADD(" ", noun, count == 1 ? " " : "s ", result);
 }
 
+/* The first number is that of the confirmation phrase, which leaves out origins without a pair. */
+static void add_uncounted(const struct plan *plan, char *out)
+{
+    int64_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        count += plan->streams[i].is_uncounted && plan->streams[i].lack == NULL ? 1 : 0;
+    }
+    if (count > 0 && verb_has(plan->verb, VERB_MOVES_LIVE)) {
+        ADD(", ");
+        add_count(out, count, "new stream", "moved too");
+    }
+}
+
 static void count_unreplicated(const struct plan_stream *stream, struct message_range *stranded,
                                struct message_range *lost)
 {
@@ -150,6 +163,7 @@ void plan_outcome_print(const struct plan *plan, char out[RUN_OUTCOME_BYTES])
         return;
     }
     add_count(out, count, noun, results[plan->verb].result);
+    add_uncounted(plan, out);
     if (verb_has(plan->verb, VERB_LOSES_MESSAGES | VERB_RECLAIMS)) {
         add_unreplicated(plan, out);
     }

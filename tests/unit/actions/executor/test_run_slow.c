@@ -27,6 +27,7 @@ static struct world {
     int missing;           /* messages, while it is stalled */
     int replicas;          /* of the mirror */
     bool are_step_downs_unanswered;
+    bool loses_mirror; /* once the temporary one is deleted */
     int step_downs, deletes;
 } world;
 
@@ -92,6 +93,9 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     } else if (strcmp(request->subject, "$JS.API.STREAM.INFO.ORDERS") == 0) {
         strbuf_put(&reply->body,
                    "{\"state\":{\"messages\":9,\"bytes\":90,\"first_seq\":1,\"last_seq\":9}}");
+    } else if (world.loses_mirror && world.deletes > 0) {
+        reply->outcome = OUTCOME_REFUSED;
+        reply->code = API_NO_STREAM;
     } else {
         put_mirror(&reply->body);
     }
@@ -229,6 +233,13 @@ static void the_temporary_mirror_stays_while_the_permanent_one_lacks_messages(vo
     assert_non_null(strstr(report.text, COPY " IS KEPT"));
 }
 
+static void a_deleted_mirror_is_named_without_that_wait(void **state)
+{
+    (void)state;
+    assert_int_equal(run_in((struct world){.loses_mirror = true}), 3);
+    assert_non_null(strstr(report.text, "APP/ORDERS_MIRROR (deleted)"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -238,6 +249,7 @@ int main(void)
         cmocka_unit_test(a_mirror_with_one_replica_is_awaited),
         cmocka_unit_test(after_a_minute_the_run_is_done_and_names_the_mirror),
         cmocka_unit_test(the_temporary_mirror_stays_while_the_permanent_one_lacks_messages),
+        cmocka_unit_test(a_deleted_mirror_is_named_without_that_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

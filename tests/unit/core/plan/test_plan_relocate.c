@@ -7,6 +7,7 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/core/guard.h"
+#include "farshore/core/plan_outcome.h"
 #include "farshore/core/plan_pending.h"
 #include "farshore/core/plan_permissions.h"
 #include "farshore/core/relocate.h"
@@ -935,6 +936,9 @@ static void an_origin_without_a_mirror_gets_one_and_moves_under_the_same_phrase(
     assert_string_equal(body_of("move.TENANT"), "{\"placement\":{\"cluster\":\"rg2\"}}");
     assert_string_equal(declared_of("move.TENANT"), "{}");
     assert_phrase("switchover rg2 1");
+    char outcome[RUN_OUTCOME_BYTES];
+    plan_outcome_print(plan, outcome);
+    assert_string_equal(outcome, "1 stream switched over, 1 new stream moved too");
     make(VERB_SWITCHOVER, false, NULL);
     assert_null(strstr(plan_world_ids(plan), "TENANT"));
 }

@@ -316,6 +316,20 @@ static void a_recreated_origin_drops_its_past(void **state)
     world_end(&world);
 }
 
+static void a_mirror_that_has_just_jumped_a_gap_is_caught_up(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    for (unsigned i = 0; i < 5; i++) {
+        world_second(&world);
+        origin_is_at(i < 4 ? 1005 : 1006);
+        world_pass(&world, 6 * WORLD_MS);
+        mirror_is_at(i < 4 ? 5 : 1006, 100 * WORLD_MS);
+    }
+    assert_int_equal(mirror().state, MIRROR_CAUGHT_UP);
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -334,6 +348,7 @@ int main(void)
         cmocka_unit_test(the_step_from_a_replica_to_its_leader_is_no_rate),
         cmocka_unit_test(a_mirror_behind_since_before_we_looked_is_not_called_caught_up),
         cmocka_unit_test(a_recreated_origin_drops_its_past),
+        cmocka_unit_test(a_mirror_that_has_just_jumped_a_gap_is_caught_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
