@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#include "death.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/login_refusal.h"
@@ -241,6 +242,14 @@ static bool is_of_moving_stream(const struct model *model, const struct write_ro
     return at != ROW_NONE && stream_has_foreign_member(model, &model->streams[at]);
 }
 
+/* No ack comes from a dead region without a gateway. Its stream's name was reclaimed since the last poll. */
+static bool is_cut_off(const struct model *model, uint32_t region, uint32_t via)
+{
+    const struct link_row *link = model_find_link(model, via, region);
+    return link != NULL && link->state == LINK_DOWN && judge_is_dying(&model->regions[region]) &&
+           !was_recorded_before(model, (struct version){0, 6, 0});
+}
+
 /* The last probes of a deleted stream had no responders, which says nothing about its region. */
 static bool is_of_deleted_stream(const struct model *model, const struct write_row *write)
 {
@@ -285,7 +294,7 @@ static void set_writes(const struct model *model, uint32_t region, uint32_t via,
             continue;
         }
         if (via != region && row->result == WRITE_TAKEN && !judge_answers(model, region) &&
-            is_of_moving_stream(model, row)) {
+            (is_cut_off(model, region, via) || is_of_moving_stream(model, row))) {
             continue;
         }
         bool is_answer = row->result != WRITE_TIMEOUT;

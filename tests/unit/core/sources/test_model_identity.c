@@ -311,6 +311,23 @@ static void the_new_copy_is_not_stalled_before_its_first_contact(void **state)
     assert_int_equal(world_mirror_view(&world, "APP", "ORDERS").state, MIRROR_STALLED);
 }
 
+static void an_ack_of_the_unlisted_new_stream_does_not_revive_the_dead_region(void **state)
+{
+    struct event ack = {.type = EVT_WRITE,
+                        .u.write = {.via = "rg2",
+                                    .subject = "orders.farshore-probe",
+                                    .result = WRITE_TAKEN,
+                                    .stream = "ORDERS",
+                                    .rtt_ns = WORLD_MS}};
+    struct region_view region;
+    (void)state;
+    kill_rg1();
+    world_post(&world, &ack);
+    pass(1);
+    view_region(world.model, 0, &region);
+    assert_int_equal(region.verdict, VERDICT_DOWN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -346,6 +363,9 @@ int main(void)
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(the_new_copy_is_not_stalled_before_its_first_contact,
                                         names_begin, names_end),
+        cmocka_unit_test_setup_teardown(
+            an_ack_of_the_unlisted_new_stream_does_not_revive_the_dead_region, names_begin,
+            names_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
