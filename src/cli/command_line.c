@@ -27,7 +27,7 @@ static const struct option_spec global_table[] = {
      SHARED(theme)},
     {"--keymap", "NAME", "default, vim, emacs, or your own", SHARED(keymap)},
     {"--mouse", NULL, "scroll with the wheel and select with a click", SHARED(mouse)},
-    {"--no-bell", NULL, "do not ring the terminal's bell when a verdict changes", SHARED(no_bell)},
+    {"--no-bell", NULL, "do not ring the terminal's bell", SHARED(no_bell)},
     {"--no-color", NULL, "use no colour; also when $NO_COLOR is set", SHARED(no_color)},
     {"--ascii", NULL, "use only ASCII; also when the locale is not UTF-8", SHARED(ascii)},
     {"--plain", NULL,

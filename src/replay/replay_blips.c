@@ -1,9 +1,10 @@
 /*
- * replay_blips.c - the verdict changes in a recording's index that are a run's intended effects.
+ * replay_blips.c - the verdict changes in a recording's index that deserve no attention.
  *
  * Why:   the index lists every verdict, and released recordings say nothing about their causes.
- * How:   for each short DEGRADED near a run, a second player goes to its end and asks the model, once.
- * Rules: a blip that cannot be read, or exceeds BLIPS_MOST, is not intended.
+ * How:   the index shows which are brief. For each other DEGRADED near a run, a second player goes to its end
+ *        and asks the model, once.
+ * Rules: a blip that cannot be read, or exceeds BLIPS_MOST, deserves attention.
  * See:   core/health/run_effects.c; tests/unit/console/test_intended_effects.c
  */
 #include "replay_blips.h"
@@ -13,24 +14,25 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/attention.h"
 #include "farshore/core/view.h"
 #include "farshore/record/player.h"
 #include "replay_impl.h"
 #include "replay_strip.h"
 
-#define BLIPS_MOST 512
+#define BLIPS_MOST 4096
 #define REGIONS 16
 #define RUN_NEAR_NS (60 * NS_PER_MINUTE) /* the index has only a run's start and end */
 
-struct blip {
+struct blip_row {
     uint64_t begin_seq, end_seq; /* end_seq 0: the file ends during it */
-    bool is_intended;
+    bool is_quiet;
 };
 
 struct replay_blips {
     char path[REPLAY_PATH_BYTES];
     uint64_t last_seq;
-    struct blip rows[BLIPS_MOST];
+    struct blip_row rows[BLIPS_MOST];
     size_t count;
 };
 
@@ -40,7 +42,8 @@ struct search {
     struct player *player; /* opened on demand */
     struct {
         char region[REPLAY_REGION_BYTES];
-        const struct recording_incident *begin; /* NULL: the slot is free */
+        const struct recording_incident *begin; /* of its present DEGRADED, if that followed OK */
+        struct attention attention;
     } open[REGIONS];
 };
 
@@ -88,18 +91,15 @@ static void weigh(struct search *search, size_t slot, uint64_t end_seq, int64_t 
     if (i == BLIPS_MOST || (i < blips->count && blips->rows[i].end_seq != 0)) {
         return;
     }
-    bool is_possible = is_within(end_mono_ns, begin->mono_ns, 2 * RUN_PAUSE_MOST_NS) &&
-                       is_near_run(search->recording, begin->mono_ns);
-    if (!is_possible && i == blips->count) {
-        return;
-    }
+    struct attention until_end = search->open[slot].attention;
+    attention_update(&until_end, end_mono_ns, true);
     blips->count += i == blips->count ? 1 : 0;
-    blips->rows[i] = (struct blip){begin->seq, end_seq, false};
-    if (is_possible &&
+    blips->rows[i] = (struct blip_row){begin->seq, end_seq, until_end.is_quiet};
+    if (!until_end.is_quiet && is_near_run(search->recording, begin->mono_ns) &&
         (search->player != NULL || player_open(blips->path, &search->player, NULL) == ST_OK) &&
         player_seek_seq(search->player, end_seq != 0 ? end_seq : blips->last_seq, NULL) == ST_OK) {
-        blips->rows[i].is_intended =
-            view_is_blip_intended(player_model(search->player), search->open[slot].region);
+        blips->rows[i].is_quiet =
+            view_blip(player_model(search->player), search->open[slot].region) != BLIP_NONE;
     }
 }
 
@@ -107,24 +107,23 @@ static void take_verdict(struct search *search, const struct recording_incident 
 {
     char region[REPLAY_REGION_BYTES];
     enum verdict before, after;
-    size_t free_slot = REGIONS;
+    size_t slot = 0;
 
     if (!replay_parse_verdict(entry->text, region, &before, &after)) {
         return;
     }
-    for (size_t i = 0; i < REGIONS; i++) {
-        if (search->open[i].begin != NULL && strcmp(search->open[i].region, region) == 0) {
-            if (after == VERDICT_OK) {
-                weigh(search, i, entry->seq, entry->mono_ns);
-            }
-            search->open[i].begin = NULL;
+    while (search->open[slot].region[0] != '\0' && strcmp(search->open[slot].region, region) != 0) {
+        if (++slot == REGIONS) {
+            return;
         }
-        free_slot = search->open[i].begin == NULL ? i : free_slot;
     }
-    if (before == VERDICT_OK && after == VERDICT_DEGRADED && free_slot < REGIONS) {
-        text_copy(search->open[free_slot].region, REPLAY_REGION_BYTES, region);
-        search->open[free_slot].begin = entry;
+    text_copy(search->open[slot].region, REPLAY_REGION_BYTES, region);
+    if (search->open[slot].begin != NULL && after == VERDICT_OK) {
+        weigh(search, slot, entry->seq, entry->mono_ns);
     }
+    search->open[slot].begin = before == VERDICT_OK && after == VERDICT_DEGRADED ? entry : NULL;
+    search->open[slot].attention.is_quiet = before == VERDICT_OK;
+    attention_update(&search->open[slot].attention, entry->mono_ns, after == VERDICT_DEGRADED);
 }
 
 void replay_blips_update(struct replay_blips *blips, const char *path,
@@ -141,7 +140,7 @@ void replay_blips_update(struct replay_blips *blips, const char *path,
     text_copy(blips->path, sizeof(blips->path), path);
     blips->last_seq = last->last_seq;
     for (size_t i = 0; i < blips->count; i++) { /* an open one may have become worse */
-        blips->rows[i].is_intended = blips->rows[i].is_intended && blips->rows[i].end_seq != 0;
+        blips->rows[i].is_quiet = blips->rows[i].is_quiet && blips->rows[i].end_seq != 0;
     }
     for (size_t i = 0; i < recording_frame_count(recording); i++) {
         const struct recording_frame *frame = recording_frame(recording, i);
@@ -162,8 +161,8 @@ void replay_blips_update(struct replay_blips *blips, const char *path,
 bool replay_blips_has(const struct replay_blips *blips, uint64_t seq)
 {
     for (size_t i = 0; blips != NULL && seq != 0 && i < blips->count; i++) {
-        const struct blip *row = &blips->rows[i];
-        if (row->is_intended && (row->begin_seq == seq || row->end_seq == seq)) {
+        const struct blip_row *row = &blips->rows[i];
+        if (row->is_quiet && (row->begin_seq == seq || row->end_seq == seq)) {
             return true;
         }
     }

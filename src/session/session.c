@@ -25,6 +25,7 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/view.h"
 #include "farshore/net/loop_queue.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/turn.h"
@@ -52,7 +53,7 @@ struct session {
     struct bus bus;
     struct verdict_events verdicts; /* all feeds reach the bus through this */
     ev_timer tick;
-    int64_t tick_due_ns;
+    int64_t tick_due_ns, planning_until_ns;
     struct sleep_watch sleep;
     struct loop_queue *loop_queue;
     bool has_library;
@@ -67,6 +68,17 @@ struct session {
 struct model *session_model(struct session *session)
 {
     return session->model;
+}
+
+void session_note_plan(struct session *session)
+{
+    session->planning_until_ns = clock_mono_ns() + WRITE_CALM_NS;
+}
+
+bool session_is_planning(const struct session *session)
+{
+    return text_equal(session->options.mode, "plan") || text_equal(session->options.mode, "run") ||
+           clock_mono_ns() < session->planning_until_ns;
 }
 
 bool session_is_ready(const struct session *session)

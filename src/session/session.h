@@ -82,6 +82,10 @@ bool session_record_path(struct session *session, char *out, size_t out_bytes);
 /* As nats_feed_poll_connections(). Without the system account, the table says so. */
 const struct connections *session_poll_connections(struct session *session);
 
+/* A console calls the first while it plans. The second is also true throughout `plan` and `run`. */
+void session_note_plan(struct session *session);
+bool session_is_planning(const struct session *session);
+
 /* Post a line for the operator: EVT_NOTE. */
 void session_note(struct session *session, enum severity severity, const char *source,
                   const char *text);

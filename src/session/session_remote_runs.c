@@ -76,6 +76,10 @@ void remote_run_filter_put(void *context, const struct event *event)
         is_news = !filter->is_passed_over && !is_known_run(filter->model, &event->u.run);
     } else if (event->type == EVT_STEP) {
         is_news = !filter->is_passed_over && !view_knows_step(filter->model, &event->u.step);
+    } else if (event->type == EVT_RUN_TOTALS) {
+        struct run_view run;
+        is_news = !filter->is_passed_over && view_run(filter->model, RUN_ELSEWHERE, &run) &&
+                  !text_equal(run.totals, event->u.run_totals.totals);
     } else if (event->type == EVT_STREAM_END) {
         is_news = !view_knows_end(filter->model, &event->u.stream_end);
     }

@@ -188,11 +188,10 @@ static void log_unprobed(struct session_writes *writes, enum reason reason)
 static void log_over_limit(struct session_writes *writes, size_t rest)
 {
     char line[160];
-    if (rest > 0 && writes->logged_rest != rest) {
-        (void)snprintf(line, sizeof(line),
-                       "%zu more streams are not probed: the limit is %d subjects", rest,
+    if (rest > 0 && writes->logged_rest == 0) {
+        (void)snprintf(line, sizeof(line), "not all streams are probed: the limit is %d subjects",
                        WRITE_PROBE_SUBJECTS);
-        note(writes, SEV_WARN, line);
+        note(writes, SEV_INFO, line);
     }
     writes->logged_rest = rest;
 }
@@ -220,6 +219,7 @@ static void tick_writes(void *context, const struct feed_env *env)
         return;
     }
     const struct model *model = env->model;
+    write_probe_set_calm(writes->probe, view_is_calm(model) && !session_is_planning(env->session));
     if (!writes->has_looked || writes->streams_revision != model_mirrors_revision(model)) {
         writes->streams_revision = model_mirrors_revision(model);
         writes->subjects_revision = view_subjects_revision(model); /* reads every stream */

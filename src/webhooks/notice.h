@@ -33,6 +33,13 @@ enum notice_severity {
     NOTICE_CRITICAL,
 };
 
+/* A brief DEGRADED is only for programs, so each audience has its own history of a region. */
+enum notice_audience {
+    NOTICE_FOR_ALL,
+    NOTICE_FOR_PEOPLE,   /* Slack and PagerDuty */
+    NOTICE_FOR_PROGRAMS, /* JSON */
+};
+
 /* Each text is "" if it is unknown. */
 struct notice_run {
     char verb[NOTICE_STATE_BYTES];
@@ -43,6 +50,7 @@ struct notice_run {
 
 struct notice {
     enum notice_kind kind;
+    enum notice_audience audience;
     enum notice_severity severity;
     /*
      * The highest severity since the problem began. A webhook that got it also gets later notices.

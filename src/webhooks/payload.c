@@ -39,6 +39,10 @@ bool payload_is_wanted(const struct config_webhook *webhook, const struct notice
     for (size_t i = 0; i < webhook->events.count; i++) {
         is_listed = is_listed || text_equal(events[i], event_name(notice));
     }
+    if (notice->audience ==
+        (webhook->type == WEBHOOK_JSON ? NOTICE_FOR_PEOPLE : NOTICE_FOR_PROGRAMS)) {
+        return false;
+    }
     bool was_wanted = notice->peak >= webhook->min_severity;
     /* The fix for a readiness problem often restarts the observer, whose successor must end it. */
     if (is_listed && webhook->type == WEBHOOK_JSON && notice->kind == NOTICE_CHECK &&

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "tracker_impl.h"
@@ -31,18 +32,21 @@ void tracker_free(struct tracker *tracker)
 }
 
 /* NULL if the table is full. */
-static struct region_topic *find_region(struct tracker *tracker, const char *name)
+static struct region_topic *find_region(struct tracker *tracker, const char *name,
+                                        enum notice_audience audience)
 {
     for (size_t i = 0; i < tracker->region_count; i++) {
-        if (text_equal(tracker->regions[i].name, name)) {
+        if (text_equal(tracker->regions[i].name, name) &&
+            tracker->regions[i].audience == audience) {
             return &tracker->regions[i];
         }
     }
-    if (tracker->region_count == CONFIG_MAX_REGIONS) {
+    if (tracker->region_count == ARRAY_COUNT(tracker->regions)) {
         return NULL;
     }
     struct region_topic *row = &tracker->regions[tracker->region_count++];
     text_copy(row->name, sizeof(row->name), name);
+    row->audience = audience;
     row->verdict = VERDICT_UNKNOWN;
     return row;
 }
@@ -50,6 +54,17 @@ static struct region_topic *find_region(struct tracker *tracker, const char *nam
 static int64_t written_at(const struct event *event, int64_t age_ns)
 {
     return age_ns >= 0 && age_ns < event->at_ns ? event->at_ns - age_ns : 0;
+}
+
+static void inherit_verdict(struct tracker *tracker, const struct event *event,
+                            enum notice_audience audience)
+{
+    struct region_topic *row = find_region(tracker, event->u.past.region, audience);
+    int64_t at_ns = written_at(event, event->u.past.age_ns);
+    if (row != NULL && !row->topic.is_tracked && at_ns >= row->inherited_at_ns) {
+        row->verdict = event->u.past.verdict;
+        row->inherited_at_ns = at_ns;
+    }
 }
 
 void tracker_inherit(struct tracker *tracker, const struct event *event)
@@ -63,12 +78,8 @@ void tracker_inherit(struct tracker *tracker, const struct event *event)
     } else if (event->type == EVT_PAST_STREAM && event->u.past_stream.taken_at_ns != 0) {
         tracker->has_inherited_jobs = true;
     } else if (event->type == EVT_PAST && event->u.past.verdict < VERDICT_BLIND) {
-        struct region_topic *row = find_region(tracker, event->u.past.region);
-        int64_t at_ns = written_at(event, event->u.past.age_ns);
-        if (row != NULL && !row->topic.is_tracked && at_ns >= row->inherited_at_ns) {
-            row->verdict = event->u.past.verdict;
-            row->inherited_at_ns = at_ns;
-        }
+        inherit_verdict(tracker, event, NOTICE_FOR_PEOPLE);
+        inherit_verdict(tracker, event, NOTICE_FOR_PROGRAMS);
     }
 }
 
@@ -109,8 +120,10 @@ static bool is_news(const struct tracker *tracker, const struct region_topic *ro
     bool is_tracked = row->topic.is_tracked;
     bool may_be_blind =
         tracker->has_no_contact || (region->conn == CONN_LOST && region->for_ns < LOCKOUT_NS);
-    if (region->verdict == VERDICT_BLIND || region_news(region) != region->verdict ||
-        (region->verdict == VERDICT_DEGRADED && may_be_blind)) {
+    bool is_blip = region->blip == BLIP_INTENDED ||
+                   (region->blip == BLIP_BRIEF && row->audience == NOTICE_FOR_PEOPLE);
+    if (region->verdict == VERDICT_BLIND ||
+        (region->verdict == VERDICT_DEGRADED && (may_be_blind || is_blip))) {
         return false;
     }
     if (region->verdict == VERDICT_UNKNOWN) {
@@ -124,9 +137,9 @@ static bool is_news(const struct tracker *tracker, const struct region_topic *ro
 }
 
 static void update_region(struct tracker *tracker, const struct tracker_input *input,
-                          const struct region_view *region)
+                          const struct region_view *region, enum notice_audience audience)
 {
-    struct region_topic *row = find_region(tracker, region->name);
+    struct region_topic *row = find_region(tracker, region->name, audience);
     bool has_lasted = region->for_ns >= tracker->hold_ns;
     bool is_unwritable = has_lasted && refuses_writes(input, region);
     enum notice_severity severity =
@@ -139,6 +152,7 @@ static void update_region(struct tracker *tracker, const struct tracker_input *i
     bool is_same = has_previous && row->verdict == region->verdict;
     bool is_ok = region->verdict == VERDICT_OK || region->verdict == VERDICT_RETIRED;
     struct notice notice = {.kind = NOTICE_VERDICT,
+                            .audience = audience,
                             .severity = severity,
                             .is_resolved = is_ok,
                             .may_be_open = !row->topic.is_closed,
@@ -277,7 +291,8 @@ bool tracker_update(struct tracker *tracker, const struct tracker_input *input)
     }
     update_contact(tracker, input);
     for (size_t i = 0; i < input->region_count; i++) {
-        update_region(tracker, input, &input->regions[i]);
+        update_region(tracker, input, &input->regions[i], NOTICE_FOR_PEOPLE);
+        update_region(tracker, input, &input->regions[i], NOTICE_FOR_PROGRAMS);
     }
     for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
         update_harm(tracker, input, kind);

@@ -7,7 +7,7 @@
 #include "config/config_types.h"
 #include "tracker.h"
 
-#define TRACKER_PENDING 64
+#define TRACKER_PENDING 128
 
 /* A region, the observer's contact, a kind of harm, or the runs: what one incident is about. */
 struct topic {
@@ -21,6 +21,7 @@ struct topic {
 struct region_topic {
     struct topic topic;
     char name[NOTICE_NAME_BYTES];
+    enum notice_audience audience;
     enum verdict verdict; /* reported last, or inherited; VERDICT_UNKNOWN if neither */
     int64_t inherited_at_ns;
 };
@@ -44,7 +45,7 @@ struct tracker {
     int64_t active_at_ns;      /* when this observer started, or was last on standby */
     int64_t predecessor_at_ns; /* the last write of another observer; 0 none */
 
-    struct region_topic regions[CONFIG_MAX_REGIONS];
+    struct region_topic regions[2 * CONFIG_MAX_REGIONS]; /* one for each audience */
     size_t region_count;
 
     struct topic contact;

@@ -7,6 +7,7 @@ function(fs_e2e name)
 endfunction()
 
 fs_e2e(acting DEFAULT asan)
+fs_e2e(attention PARTS)
 fs_e2e(completion PARTS DEFAULT release:*bash* release:*candidates*)
 fs_e2e(console DEFAULT asan)
 fs_e2e(drill PARTS DEFAULT release:*signal* release:*killed* release:*wrong*)

@@ -9,7 +9,9 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/outage_record.h"
 #include "farshore/core/own_names.h"
+#include "farshore/core/run_totals.h"
 #include "farshore/core/view_alarms.h"
+#include "farshore/core/view_gap.h"
 #include "farshore/core/view_run.h"
 #include "feeds/kv/run_watch_impl.h"
 
@@ -19,7 +21,8 @@ static void put(void *context, const struct event *event)
 {
     struct event stamped = *event;
     FS_ASSERT(event->type == EVT_RUN || event->type == EVT_STEP || event->type == EVT_LOCK ||
-              event->type == EVT_STREAM_END || event->type == EVT_MOVE);
+              event->type == EVT_STREAM_END || event->type == EVT_MOVE ||
+              event->type == EVT_RUN_TOTALS);
     stamped.mono_ns = 1000000000;
     model_apply(context, &stamped);
 }
@@ -65,6 +68,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         view_acting(model, &acting);
         if (view_run(model, RUN_ELSEWHERE, &run)) {
             FS_ASSERT(run.known <= RUN_STEPS_MOST && run.current <= run.known);
+            struct run_phases phases;
+            struct gap_view gap;
+            view_run_phases(model, RUN_ELSEWHERE, &phases);
+            (void)view_gap(model, RUN_ELSEWHERE, &gap);
+            FS_ASSERT(phases.count <= PHASES && gap.open_ns >= 0 && run.left_ns >= 0);
             for (uint32_t i = 0; i < run.known; i++) {
                 view_run_step(model, RUN_ELSEWHERE, i, &step);
                 FS_ASSERT(step.id != NULL && step.title != NULL);

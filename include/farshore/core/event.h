@@ -109,6 +109,7 @@
     EVENT(EVT_RUN, run, runs)                          /* a run began or ended */               \
     EVENT(EVT_STEP, step, runs)                        /* the state of one of its steps */      \
     EVENT(EVT_LOCK, lock, runs)                        /* who has the lock */                   \
+    EVENT(EVT_RUN_TOTALS, run_totals, runs)            /* of another process's run */           \
     EVENT(EVT_MOVE, move, runs)                        /* a move that is unfinished */          \
     EVENT(EVT_PREVIEW, preview, preview)               /* why NEXT's plan cannot run */         \
     EVENT(EVT_STREAM_END, stream_end, moved)           /* where a fenced stream ended */        \

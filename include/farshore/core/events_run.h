@@ -45,6 +45,11 @@ struct evt_step {
     const char *next_states;
 };
 
+struct evt_run_totals {
+    const char *run;
+    const char *totals; /* JSON of run_totals.h */
+};
+
 /* The content of the lock's bucket. */
 struct evt_lock {
     enum lock_state state;

@@ -19,8 +19,10 @@
 #include "farshore/core/view_value.h"
 
 #define VIEW_REASON_BYTES 112
-/* The longest time for which a run explains failing writes, an election or a DEGRADED verdict. */
+/* The longest time for which a run explains one stream's failing writes, or an election. */
 #define RUN_PAUSE_MOST_NS (30 * INT64_C(1000000000))
+
+#define WRITE_CALM_NS (10 * INT64_C(1000000000))
 
 struct session_view {
     const char *version, *mode, *context, *operator_name, *host; /* NULL before EVT_START */
@@ -31,6 +33,13 @@ struct session_view {
     int64_t lag_warn_ns, rpo_ns, api_rto_ns, stream_rto_ns; /* objectives; 0 not set */
     enum verdict own_link;
     uint32_t connections_up, connections_all; /* one for each configured region */
+};
+
+/* Why a region's DEGRADED, which may have ended a moment ago, deserves no attention. */
+enum blip {
+    BLIP_NONE,     /* it does, or there was none */
+    BLIP_BRIEF,    /* by attention.h */
+    BLIP_INTENDED, /* a run explains it */
 };
 
 struct region_view {
@@ -50,13 +59,13 @@ struct region_view {
     int64_t streams_interval_ns;    /* the current polling interval of its streams */
     bool is_slowed;                 /* slower than configured, to spare the servers */
     char reason[VIEW_REASON_BYTES]; /* the basis of the verdict, in one line */
-    bool is_intended;               /* as view_is_blip_intended() */
+    enum blip blip;
 };
 
-/* The verdict without the intended effects of runs. */
+/* The verdict for people: without blips. */
 static inline enum verdict region_news(const struct region_view *region)
 {
-    return region->is_intended ? VERDICT_OK : region->verdict;
+    return region->blip != BLIP_NONE ? VERDICT_OK : region->verdict;
 }
 
 struct server_view {
@@ -134,11 +143,13 @@ void view_session(const struct model *model, struct session_view *out);
 size_t view_regions(const struct model *model);
 void view_region(const struct model *model, size_t index, struct region_view *out);
 
-/* Is the region DEGRADED, or was it until a moment ago, only by the intended effects of a run? */
-bool view_is_blip_intended(const struct model *model, const char *region);
+enum blip view_blip(const struct model *model, const char *region);
 
-/* Does an active run intend each of the mirrors that are in this state? False if there is none. */
-bool view_mirrors_are_intended(const struct model *model, enum mirror_state state);
+/* How many mirrors are in the worst state that deserves attention; 0 if none does. */
+size_t view_mirror_warning(const struct model *model, enum mirror_state *state);
+
+/* May write probes be sent only every WRITE_CALM_NS? */
+bool view_is_calm(const struct model *model);
 
 /* Has an active run begun to change where writes are accepted, or where DNS points? */
 bool view_run_redirects_clients(const struct model *model);

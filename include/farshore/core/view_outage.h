@@ -23,8 +23,8 @@ struct outage_view {
     bool is_partial;     /* the former primary still has streams whose mirror is not promoted */
     bool is_unprotected; /* a promoted stream has no copy in another region */
     bool is_gated;       /* the failed-over region's gates set all its old streams aside */
-    /* Where a run in progress is failing the streams over, or back, to; NULL none. */
-    const char *failing_over_to, *failing_back_to;
+    /* Where a run in progress is moving the streams; NULL none. */
+    const char *failing_over_to, *failing_back_to, *switching_to;
     /* The region that has messages which no reconcile has copied, or may have; NULL none. */
     const char *stranded_in;
     struct message_range stranded; /* while failing over: all that the outage put at risk */
@@ -45,7 +45,7 @@ void outage_print_stranded(char out[STRANDED_TEXT_BYTES], const struct outage_vi
 
 /*
  * view_step(), view_alarms() and the outage, from one walk over the streams. The outage is empty while the
- * next step is STEP_NOTHING.
+ * next step is STEP_NOTHING and no run is active. Unlike view_step(), this ignores blips (attention.h).
  */
 void view_situation(const struct model *model, struct step_view *step, struct alarms_view *alarms,
                     struct outage_view *outage);

@@ -25,6 +25,8 @@
 /* then another process's open run is ignored */
 #define RUN_OPEN_NS (24 * 3600 * INT64_C(1000000000))
 
+struct run_phases;
+
 enum run_place {
     RUN_HERE,
     RUN_ELSEWHERE,
@@ -46,6 +48,8 @@ struct run_view {
     bool has_failed_again; /* as in evt_run */
     const char *text;      /* how it ended, or why it stopped; NULL none */
     const char *reason, *sentence; /* the reason and the confirmation phrase; NULL unknown */
+    const char *totals;            /* RUN_ELSEWHERE: as in evt_run_totals; NULL none */
+    int64_t left_ns;               /* by its progress so far; 0 unknown */
     uint32_t steps;                /* of its plan */
     uint32_t known;                /* those that view_run_step() has */
     uint32_t done, running, unsure, refused, not_started; /* of those that are known */
@@ -79,6 +83,15 @@ struct run_step_view {
 /* step is below `known` of the run. */
 void view_run_step(const struct model *model, enum run_place place, uint32_t step,
                    struct run_step_view *out);
+
+/* Of a run that view_run() has found. */
+void view_run_phases(const struct model *model, enum run_place place, struct run_phases *out);
+
+/* Append ", about 2m left" to a text, if that is known. */
+void run_add_time_left(const struct run_view *run, char *text, size_t text_bytes);
+
+/* How many streams the current run works on, and has finished; 0 without a run, or if that is unknown. */
+void view_run_streams(const struct model *model, size_t *streams, size_t *done);
 
 /* Does the model already have all that this event reports about another process's run? */
 bool view_knows_step(const struct model *model, const struct evt_step *event);

@@ -90,6 +90,9 @@ uint64_t write_probe_logins_revision(const struct write_probe *probe);
 void write_probe_set(struct write_probe *probe, const struct write_probe_subject *subjects,
                      size_t count);
 
+/* While it is calm and no probe has failed lately, each subject is probed only every WRITE_CALM_NS. */
+void write_probe_set_calm(struct write_probe *probe, bool is_calm);
+
 /* Stop all requests and events, and begin to close the connections. Accepts NULL. */
 void write_probe_stop(struct write_probe *probe);
 

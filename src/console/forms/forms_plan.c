@@ -54,6 +54,7 @@ static void fill_placeholder(struct forms *forms)
 
 bool planning_fill(struct forms *forms)
 {
+    session_note_plan(forms->host.session);
     const char *delay = find_delay(forms);
 
     if (forms->planning.has_pages) {

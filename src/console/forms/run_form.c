@@ -20,16 +20,17 @@
 #include "farshore/core/name_fit.h"
 #include "farshore/core/plan_phase.h"
 #include "farshore/core/run_outcome.h"
+#include "farshore/core/run_totals.h"
 #include "farshore/core/verb.h"
 #include "farshore/core/view_applications.h"
 #include "farshore/core/view_gap.h"
+#include "farshore/core/wide.h"
 #include "guard_lines.h"
 #include "report/plan/guard_words.h"
 
-#define BEFORE_SHOWN 60      /* steps listed before the current one */
-#define FAILED_STEPS_SHOWN 3 /* under one phase */
-#define MISSING_NAMED 3      /* applications */
-#define TITLE_CHARS 74       /* that a form of 80 columns shows */
+#define BEFORE_SHOWN 60 /* steps listed before the current one */
+#define MISSING_NAMED 3 /* applications */
+#define TITLE_CHARS 74  /* that a form of 80 columns shows */
 #define JOURNAL_MARK "Journal"
 
 static enum severity severity_of(enum act_step_state state)
@@ -81,7 +82,7 @@ static void add_step(const struct model *model, enum run_place place, uint32_t i
 {
     struct run_step_view step;
     struct strbuf text;
-    char number[16];
+    char number[NUMBER_TEXT_BYTES];
 
     view_run_step(model, place, index, &step);
     const char *state = name_of(&names_act_step_state, step.state);
@@ -131,30 +132,8 @@ static void add_steps(const struct model *model, enum run_place place, const str
     }
 }
 
-struct phase_progress {
-    uint32_t done, running, unsure, refused;
-    uint32_t failed[FAILED_STEPS_SHOWN]; /* the first steps that are UNSURE or REFUSED */
-    uint32_t active;                     /* the first that is RUNNING */
-};
-
-static void count_step(struct phase_progress *progress, uint32_t index, enum act_step_state state)
-{
-    uint32_t failed = progress->unsure + progress->refused;
-
-    if ((state == ACT_STEP_UNSURE || state == ACT_STEP_REFUSED) && failed < FAILED_STEPS_SHOWN) {
-        progress->failed[failed] = index;
-    }
-    if (state == ACT_STEP_RUNNING && progress->running == 0) {
-        progress->active = index;
-    }
-    progress->done += state == ACT_STEP_DONE ? 1 : 0;
-    progress->running += state == ACT_STEP_RUNNING ? 1 : 0;
-    progress->unsure += state == ACT_STEP_UNSURE ? 1 : 0;
-    progress->refused += state == ACT_STEP_REFUSED ? 1 : 0;
-}
-
 /* "1,204 of 2,424 steps" */
-static void put_share(uint32_t done, uint32_t steps, struct strbuf *out)
+static void put_share(int64_t done, int64_t steps, struct strbuf *out)
 {
     char number[NUMBER_TEXT_BYTES];
 
@@ -163,15 +142,14 @@ static void put_share(uint32_t done, uint32_t steps, struct strbuf *out)
     phase_put_count(steps, "step", out);
 }
 
-static void add_phase(const struct phases *phases, enum phase phase,
-                      const struct phase_progress *progress, bool is_running, struct ui_form *out)
+static void add_phase(const struct phase_total *progress, bool is_running, struct ui_form *out)
 {
-    uint32_t failed = progress->unsure + progress->refused;
-    enum act_step_state state = progress->refused > 0                    ? ACT_STEP_REFUSED
-                                : progress->unsure > 0                   ? ACT_STEP_UNSURE
-                                : progress->running > 0                  ? ACT_STEP_RUNNING
-                                : progress->done == phases->steps[phase] ? ACT_STEP_DONE
-                                                                         : ACT_STEP_NOT_STARTED;
+    int64_t failed = wide_add(progress->unsure, progress->refused);
+    enum act_step_state state = progress->refused > 0               ? ACT_STEP_REFUSED
+                                : progress->unsure > 0              ? ACT_STEP_UNSURE
+                                : progress->running > 0             ? ACT_STEP_RUNNING
+                                : progress->done == progress->steps ? ACT_STEP_DONE
+                                                                    : ACT_STEP_NOT_STARTED;
     struct ui_form_line head = {.severity = severity_of(state), .age_ns = -1};
     struct strbuf text;
 
@@ -181,15 +159,13 @@ static void add_phase(const struct phases *phases, enum phase phase,
                   ? (is_running ? "RUNNING" : "PARTLY DONE")
                   : name_of(&names_act_step_state, state));
     strbuf_init(&text, alloc_heap());
-    phase_put_label(phases, phase, &text);
-    text_copy(head.title, sizeof(head.title), text.text);
-    strbuf_reset(&text);
-    put_share(progress->done, phases->steps[phase], &text);
+    text_copy(head.title, sizeof(head.title), progress->label);
+    put_share(progress->done, progress->steps, &text);
     if (progress->running > 1) {
-        strbuf_printf(&text, "; %u running", progress->running);
+        strbuf_printf(&text, "; %lld running", (long long)progress->running);
     }
-    if (failed > FAILED_STEPS_SHOWN) {
-        strbuf_printf(&text, "; %u failed or unsure, ^R lists all", failed);
+    if (failed > PHASE_FAILED_MOST) {
+        strbuf_printf(&text, "; %lld failed or unsure, ^R lists all", (long long)failed);
     }
     ui_form_add_text(out, &head, text.text);
     strbuf_destroy(&text);
@@ -198,27 +174,22 @@ static void add_phase(const struct phases *phases, enum phase phase,
 static void add_phases(const struct model *model, enum run_place place, const struct run_view *run,
                        uint32_t present, struct ui_form *out)
 {
-    struct phases phases = {0};
-    struct phase_progress progress[PHASES] = {0};
-    enum phase current = PHASES;
+    struct run_phases phases;
 
-    for (uint32_t i = 0; i < run->known; i++) {
-        struct run_step_view step;
-        view_run_step(model, place, i, &step);
-        enum phase phase = phases_add(&phases, step.id);
-        count_step(&progress[phase], i, step.state);
-        current = i == present ? phase : current;
-    }
-    for (uint32_t i = 0; i < phases.count; i++) {
-        const struct phase_progress *own = &progress[phases.order[i]];
-        out->follow = phases.order[i] == current ? out->line_count : out->follow;
-        add_phase(&phases, phases.order[i], own, run->state == ACT_RUNNING, out);
-        uint32_t failed = own->unsure + own->refused; /* these come first */
-        for (uint32_t k = 0; k < failed && k < FAILED_STEPS_SHOWN; k++) {
-            add_step(model, place, own->failed[k], true, out);
+    view_run_phases(model, place, &phases);
+    for (const struct phase_total *row = phases.rows; row < phases.rows + phases.count; row++) {
+        int64_t shown[PHASE_FAILED_MOST + 1];
+        int64_t count = wide_clamp(wide_add(row->unsure, row->refused), 0, PHASE_FAILED_MOST);
+        size_t line = out->line_count;
+        memcpy(shown, row->failed, sizeof(row->failed));
+        if (row->running > 0) {
+            shown[count++] = row->active;
         }
-        if (own->running > 0) {
-            add_step(model, place, own->active, true, out);
+        out->follow = out->follow == 0 && row->done < row->steps ? line : out->follow;
+        add_phase(row, run->state == ACT_RUNNING, out);
+        for (int64_t i = 0; i < count && shown[i] >= 0 && shown[i] < run->known; i++) {
+            out->follow = shown[i] == present ? line : out->follow;
+            add_step(model, place, (uint32_t)shown[i], true, out);
         }
     }
 }
@@ -266,7 +237,7 @@ static void set_title(const struct run_view *run, uint32_t present, struct ui_fo
 /* The start is known to the second, from the run's id, so a resumed run's time includes its pauses. */
 static void put_run_time(const struct run_view *run, struct strbuf *out)
 {
-    char time[DURATION_TEXT_BYTES];
+    char time[DURATION_TEXT_BYTES], left[64] = "";
     int64_t whole_ns = run->state == ACT_RUNNING ? run->begun_ns : run->begun_ns - run->for_ns;
     bool has_whole = run->begun_ns >= 0 && run->for_ns >= 0 && whole_ns >= 0;
 
@@ -277,6 +248,8 @@ static void put_run_time(const struct run_view *run, struct strbuf *out)
             (void)duration_print_lag(time, whole_ns);
         }
         strbuf_printf(out, run->state == ACT_DONE ? "; took %s" : "; started %s ago", time);
+        run_add_time_left(run, left, sizeof(left));
+        strbuf_put(out, left);
     } else if (run->state != ACT_RUNNING && run->for_ns >= 0) {
         (void)duration_print_age(time, run->for_ns);
         strbuf_printf(out, run->state == ACT_STOPPED ? "; stopped %s ago" : "; ended %s ago", time);
@@ -353,7 +326,7 @@ static void add_clients(const struct model *model, enum run_place place, const s
         verb_name_has(run->verb, VERB_CHANGES_DNS) && !verb_name_has(run->verb, VERB_ONLY_DNS);
     for (uint32_t i = 0; has_moved && i < run->known; i++) {
         view_run_step(model, place, i, &step);
-        has_moved = step_class_of(step.id).role != STEP_ROLE_FLIPS_DNS;
+        has_moved = step_class_of(step.id).role != STEP_ROLE_FLIPS_DNS && !text_equal(step.id, "?");
     }
     if (has_moved) {
         ui_form_add(out, SEV_INFO, "DNS", "", -1,

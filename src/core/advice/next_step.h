@@ -158,9 +158,10 @@ struct situation {
         const struct step_region *region; /* the target; NULL: it cannot be finished now */
         const char *run;                  /* to resume; NULL: `verb` plans the rest */
         const char *verb;
-    } unfinished;             /* the move of the first ALARM_UNFINISHED */
-    bool is_sick_replaced;    /* the origin of `sick` was created again */
-    bool is_reconciled;       /* a reconcile is DONE: the last run, or one in this incident */
+    } unfinished;          /* the move of the first ALARM_UNFINISHED */
+    bool is_sick_replaced; /* the origin of `sick` was created again */
+    bool is_reconciled;    /* a reconcile is DONE: the last run, or one in this incident */
+    bool ignores_blips;
     char acting[64];          /* the active run: "ana: failback 18/31"; "" none */
     const char *overdue_verb; /* of that run, if it has stopped reporting; else NULL */
     int64_t overdue_left_ns;  /* until it counts as lost */
@@ -176,6 +177,8 @@ struct situation {
 bool step_region_is_concerned(const struct step_region *region);
 
 void situation_read(const struct model *model, struct situation *out);
+/* The same for a screen: without the warnings that deserve no attention yet. */
+void situation_read_news(const struct model *model, struct situation *out);
 void next_step(struct situation *now, struct step_view *out);
 
 /* If the model's preview has stopped the step's command, name the obstacle or another verb instead. */

@@ -311,6 +311,9 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
     if (move_copy_origin(stream->stream) != NULL) {
         return; /* a queue's temporary mirror pauses on purpose, and a run deletes it */
     }
+    if (out->ignores_blips && mirror->state != MIRROR_CAUGHT_UP && mirror->attention.is_quiet) {
+        return;
+    }
     if (mirror->state == MIRROR_ASLEEP) {
         count_asleep(model, mirror, region);
     } else if (mirror->state == MIRROR_STALLED || is_mirror_unreported(model, mirror)) {
@@ -928,9 +931,19 @@ static const char *find_awaited(const struct model *model, uint32_t region)
                : NULL;
 }
 
-void situation_read(const struct model *model, struct situation *out)
+/* The silent server of a brief DEGRADED is no news either. */
+static void ignore_blips(const struct model *model, struct situation *out)
 {
-    memset(out, 0, sizeof(*out));
+    for (uint32_t i = 0; i < out->region_count && out->ignores_blips; i++) {
+        if (view_blip(model, out->regions[i].name) != BLIP_NONE) {
+            out->regions[i].verdict = VERDICT_OK;
+            out->silent_peers = 0;
+        }
+    }
+}
+
+static void read_situation(const struct model *model, struct situation *out)
+{
     out->model = model;
     out->strategy = model_strategy(model);
     out->region_count =
@@ -986,6 +999,20 @@ void situation_read(const struct model *model, struct situation *out)
         }
     }
     read_quorum(model, roles, out);
+    ignore_blips(model, out);
+}
+
+void situation_read(const struct model *model, struct situation *out)
+{
+    memset(out, 0, sizeof(*out));
+    read_situation(model, out);
+}
+
+void situation_read_news(const struct model *model, struct situation *out)
+{
+    memset(out, 0, sizeof(*out));
+    out->ignores_blips = true;
+    read_situation(model, out);
 }
 
 void preview_choose(const struct model *model, struct step_view *out)

@@ -59,6 +59,8 @@ static int64_t read_moving(const struct model *model, struct outage_view *out)
             begun_at_ns = run->since_at_ns;
         } else if ((run->traits & RUN_RETURNS_HOME) != 0) {
             out->failing_back_to = run->to;
+        } else if ((run->traits & RUN_MOVES_LIVE) != 0) {
+            out->switching_to = run->to;
         }
     }
     return begun_at_ns;
@@ -132,12 +134,12 @@ void view_situation(const struct model *model, struct step_view *step, struct al
 {
     struct situation now;
 
-    situation_read(model, &now);
+    situation_read_news(model, &now);
     topology_next_step(model, &now, step);
     step_apply_preview(model, step);
     *alarms = now.alarms;
     *outage = (struct outage_view){.concern = now.concern};
-    if (step->kind != STEP_NOTHING) {
+    if (step->kind != STEP_NOTHING || now.acting[0] != '\0') {
         read_outage(model, &now, outage);
         int64_t run_at_ns = read_moving(model, outage);
         read_stranded(model, &now, run_at_ns, outage);

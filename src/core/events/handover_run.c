@@ -4,11 +4,13 @@
  * Why:   two people must not act at once, so a process that starts during a run must see it.
  * How:   a long plan does not fit into one value of the bucket. Open steps, and those around the
  *        first open one, are sent in full. The others send only their states, with the preceding
- *        step.
+ *        step. The totals cover all steps.
  * See:   include/farshore/core/handover.h; source_runs.c applies them
  */
 #include "core/model/model_impl.h"
+#include "farshore/base/text.h"
 #include "farshore/core/handover.h"
+#include "farshore/core/view_gap.h"
 #include "farshore/core/view_run.h"
 
 #define STEPS_BEFORE 100 /* around the current step; together they fit into one value */
@@ -64,6 +66,32 @@ static void emit_steps(const struct model *model, const struct run_view *run,
     }
 }
 
+static void emit_totals(const struct model *model, const char *run, const struct event_sink *out)
+{
+    struct run_phases phases;
+    struct gap_view gap;
+    struct strbuf text;
+    size_t streams = 0, done = 0;
+    view_run_phases(model, RUN_HERE, &phases);
+    view_run_streams(model, &streams, &done);
+    (void)view_gap(model, RUN_HERE, &gap);
+    struct run_totals totals = {.streams = (int64_t)streams,
+                                .streams_done = (int64_t)done,
+                                .ends_at_ns = run_at(model, true)->ends_at_ns,
+                                .paused = gap.open,
+                                .paused_at_ns = gap.open > 0 ? model->at_ns - gap.open_ns : 0,
+                                .resumed = gap.over,
+                                .median_ns = gap.median_ns,
+                                .worst_ns = gap.worst_ns};
+    text_copy(totals.worst, sizeof(totals.worst), gap.worst);
+    strbuf_init(&text, model->alloc);
+    run_totals_print(&totals, &phases, &text);
+    if (!text.has_failed) {
+        emit(model, out, &(struct event){.type = EVT_RUN_TOTALS, .u.run_totals = {run, text.text}});
+    }
+    strbuf_destroy(&text);
+}
+
 void hand_over_run(const struct model *model, const struct event_sink *out)
 {
     struct run_view run;
@@ -86,5 +114,6 @@ void hand_over_run(const struct model *model, const struct event_sink *out)
                                     .sentence = run.sentence,
                                     .has_failed_again = run.has_failed_again}};
     emit(model, out, &event);
+    emit_totals(model, run.run, out);
     emit_steps(model, &run, out);
 }

@@ -119,6 +119,13 @@ extern const struct name_table names_tri; /* of enum tri */
     COLUMN_OF(key, member, STATE_ROW, .count = 1, .target = &(table))
 /* A field that is newer than its table. */
 #define COLUMN_ADDED(key, member, kind) COLUMN_OF(key, member, kind, .count = 1, .is_added = true)
+/* The same, and left out of the digest. */
+#define COLUMN_DERIVED(key, member, kind)                                                          \
+    COLUMN_OF(key, member, kind, .count = 1, .is_added = true, .is_derived = true)
+#define COLUMN_ATTENTION(member)                                                                   \
+    COLUMN_DERIVED("warned_seconds", member.seconds, STATE_U64),                                   \
+        COLUMN_DERIVED("warned_second", member.second, STATE_U64),                                 \
+        COLUMN_DERIVED("is_quiet", member.is_quiet, STATE_BOOL)
 #define COLUMN_SINCE(key, member)                                                                  \
     COLUMN(key "_mono_ns", member.mono_ns, STATE_TIME),                                            \
         COLUMN(key "_at_ns", member.at_ns, STATE_I64)

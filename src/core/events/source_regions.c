@@ -229,9 +229,9 @@ static const struct state_field region_columns[] = {
     COLUMN_ADDED("outage_is_exact", outage.is_exact, STATE_BOOL),
     COLUMN_ADDED("outage_contact_mono_ns", outage.contact_mono_ns, STATE_TIME),
     COLUMN_ADDED("outage_has_contact", outage.has_contact, STATE_BOOL),
-    COLUMN_OF("blip_run", blip_run, STATE_NUMBER, .count = 1, .is_added = true, .is_derived = true),
-    COLUMN_OF("is_blip_news", is_blip_news, STATE_BOOL, .count = 1, .is_added = true,
-              .is_derived = true),
+    COLUMN_DERIVED("blip_run", blip_run, STATE_NUMBER),
+    COLUMN_DERIVED("is_blip_news", is_blip_news, STATE_BOOL),
+    COLUMN_ATTENTION(attention),
 };
 #undef ROW
 

@@ -57,6 +57,13 @@ static void free_steps(struct model *model, struct run_row *row)
     row->step_capacity = 0;
 }
 
+static void set_totals(struct model *model, struct run_row *row, const char *text)
+{
+    model_set_raw(model, &row->raw_totals, text);
+    run_totals_read(row->raw_totals, &row->totals);
+    row->ends_at_ns = 0;
+}
+
 static void free_run(struct model *model, struct run_row *row)
 {
     char **texts[] = {&row->run,  &row->verb, &row->from,   &row->to,      &row->operator_name,
@@ -64,6 +71,7 @@ static void free_run(struct model *model, struct run_row *row)
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         model_free_text(model, texts[i]);
     }
+    set_totals(model, row, NULL);
     free_steps(model, row);
 }
 
@@ -234,9 +242,20 @@ static void apply_run(struct model *model, const struct event *any)
         text_equal(model->holders[0].run, row->run)) {
         row->received_mono_ns = wide_later(contact_ns, model->holders[0].beat_mono_ns);
     }
+    if (is_other_state && row->state == ACT_RUNNING) { /* another process may have resumed it */
+        set_totals(model, row, NULL);
+    }
     if (is_other_state) {
         row->since = since_of(model, age_of(event->age_ns));
         log_run(model, row, age_of(event->age_ns));
+    }
+}
+
+static void apply_totals(struct model *model, const struct event *any)
+{
+    struct run_row *row = run_at(model, false);
+    if (row != NULL && text_equal(row->run, any->u.run_totals.run)) {
+        set_totals(model, row, any->u.run_totals.totals);
     }
 }
 
@@ -443,6 +462,11 @@ static const struct event_field step_fields[] = {
     TEXT("next_states", step.next_states),
 };
 
+static const struct event_field totals_fields[] = {
+    KEY_TEXT("run", run_totals.run),
+    TEXT("totals", run_totals.totals),
+};
+
 static const struct event_field lock_fields[] = {
     ENUM("state", lock.state, names_lock_state),
     TEXT("operator_name", lock.operator_name),
@@ -482,6 +506,12 @@ static const struct event_info events[] = {
      FIELDS(lock_fields),
      .apply = apply_lock,
      .is_apart = true},
+    {.type = EVT_RUN_TOTALS,
+     .name = "run_totals",
+     BODY(run_totals),
+     FIELDS(totals_fields),
+     .apply = apply_totals,
+     .is_apart = true},
     {.type = EVT_MOVE,
      .name = "move",
      BODY(move),
@@ -515,6 +545,8 @@ static const struct state_field run_columns[] = {
     COLUMN_SINCE("since", since),
     COLUMN("heard_mono_ns", received_mono_ns, STATE_TIME),
     COLUMN_ADDED("has_failed_again", has_failed_again, STATE_BOOL),
+    COLUMN_ADDED("totals", raw_totals, STATE_RAW),
+    COLUMN_DERIVED("ends_at_ns", ends_at_ns, STATE_I64),
 };
 #undef ROW
 
@@ -601,6 +633,15 @@ static void derive(struct model *model)
     }
 }
 
+static void sweep(struct model *model)
+{
+    struct run_row *own = run_at(model, true);
+    if (own != NULL && own->state == ACT_RUNNING) {
+        own->ends_at_ns = run_extrapolate_end(own);
+    }
+    run_effects_review(model);
+}
+
 static void destroy(struct model *model)
 {
     for (uint32_t i = 0; i < model->run_count; i++) {
@@ -609,9 +650,7 @@ static void destroy(struct model *model)
 }
 
 const struct source source_runs = {
-    EVENTS(events),
-    TABLES(&run_table, &step_table, &holder_table, &move_table),
-    .sweep = run_effects_review,
-    .derive = derive,
+    EVENTS(events),     TABLES(&run_table, &step_table, &holder_table, &move_table),
+    .sweep = sweep,     .derive = derive,
     .destroy = destroy,
 };

@@ -37,7 +37,8 @@
 #include "source.h"
 #include "stream_identity.h"
 
-#define UNMIRRORED_CONFIGS_MOST 2000 /* streams in the model */
+#define FIRST_LOOK_NS (15 * NS_PER_S) /* a mirror that appears later is a new one */
+#define UNMIRRORED_CONFIGS_MOST 2000  /* streams in the model */
 #define PAUSES_A_PERIOD 5
 #define PEAK_WINDOW_NS (60 * NS_PER_S)
 #define JITTER_NS (NS_PER_S / 4)        /* between two timely reports of the same contact */
@@ -253,6 +254,7 @@ static uint32_t begin_mirror(struct model *model, uint32_t stream)
     monitor_clear(&row->limits);
     row->is_gone = true; /* until it is shown */
     row->state = MIRROR_UNKNOWN;
+    row->attention.is_quiet = model_age(model, model->begun_mono_ns) > FIRST_LOOK_NS;
     row->lag_step = model->mono_ns / STEP_NS;
     memset(row->lags, 0xff, sizeof(row->lags));
     model_begin_since(model, &row->since);
@@ -983,6 +985,7 @@ static const struct state_field mirror_columns[] = {
     COLUMN_ADDED("earlier_pause_ns", earlier_pause_ns, STATE_I64),
     COLUMN_ADDED("pauses", pauses, STATE_I64),
     COLUMN_ADDED("is_hidden", is_hidden, STATE_BOOL),
+    COLUMN_ATTENTION(attention),
     COLUMN_OF("logged_state", logged_state, STATE_BYTE, .count = 1, .limit = MIRROR_CAUGHT_UP + 2,
               .is_added = true),
 };
@@ -1168,6 +1171,7 @@ static void sweep(struct model *model)
     for (uint32_t i = 0; i < model->mirror_count; i++) {
         mirrors_read_ahead(model, i); /* the two orders differ only where rows were reused */
         judge_mirror(model, i);
+        judge_mirror_attention(model, i);
     }
     streams_unmark_plain(model);
     identity_evaluate(model);

@@ -24,6 +24,7 @@ void judge_meta_size(struct model *model, uint32_t server, const struct evt_meta
 /* Does the server lead the meta group of its JetStream domain? */
 bool judge_is_meta_leader(const struct model *model, uint32_t server);
 void judge_mirror(struct model *model, uint32_t mirror);
+void judge_mirror_attention(struct model *model, uint32_t mirror); /* once per interval */
 /* Does failover.accept let a failover create the stream empty? Then *limit is the entry's. */
 bool judge_is_empty_accepted(const struct model *model, const char *account, const char *stream,
                              int64_t *limit);

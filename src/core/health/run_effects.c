@@ -107,15 +107,9 @@ static void add_steps_of_phases(struct inquiry *inquiry, uint64_t phases)
     }
 }
 
-/* Of a long plan, another process reports only the ids around the current step. */
-static bool has_unknown_steps(const struct run_row *run)
-{
-    return run->named < run->step_count || run->steps_all > run->step_count;
-}
-
 static bool is_at_work(const struct inquiry *inquiry)
 {
-    return inquiry->has_begun && (inquiry->has_not_ended || has_unknown_steps(inquiry->run));
+    return inquiry->has_begun && (inquiry->has_not_ended || run_has_unknown_steps(inquiry->run));
 }
 
 /* Is this the region that the run takes the writes from, or gives them to? */
@@ -138,19 +132,6 @@ static bool is_label_of(const char *account, const struct step_stream *id)
 {
     size_t bytes = id->label_bytes - id->name_bytes - 1;
     return account != NULL && strncmp(account, id->label, bytes) == 0 && account[bytes] == '\0';
-}
-
-static bool has_move(const struct model *model, const struct run_row *run, const char *account,
-                     const char *name)
-{
-    for (uint32_t i = 0; i < model->move_count; i++) {
-        const struct move_row *move = &model->moves[i];
-        bool has_name = text_equal(move->stream, name) || text_equal(move->mirror, name);
-        if (has_name && text_equal(move->verb, run->verb) && text_equal(move->account, account)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /*
@@ -178,10 +159,8 @@ static void add_steps_of_name(struct inquiry *inquiry, const char *account, cons
             add_step(inquiry, &run->steps[i]);
         }
     }
-    /* A run stores a stream's move record before it changes the stream. */
-    if (!inquiry->has_begun && has_unknown_steps(run)) {
-        inquiry->has_begun = has_move(model, run, account, name);
-    }
+    /* A step that is not known here may be about any stream. */
+    inquiry->has_begun |= run_has_unknown_steps(run) && (run->begun_phases & phases) != 0;
 }
 
 /* A mirror is also changed by the steps of its origin. */
@@ -407,28 +386,6 @@ static bool has_active_run(const struct model *model)
     return false;
 }
 
-bool view_mirrors_are_intended(const struct model *model, enum mirror_state state)
-{
-    bool has_mirror = false;
-    if (!has_active_run(model)) {
-        return false;
-    }
-    for (uint32_t i = 0; i < model->mirror_count; i++) {
-        const struct mirror_row *row = &model->mirrors[i];
-        const struct subject subject = {
-            .effect = EFFECT_MIRROR_STATE, .row = row->stream, .onset_ns = row->since.mono_ns};
-        if (row->is_gone || row->is_hidden || row->state != state) {
-            continue;
-        }
-        if (model_age(model, row->since.mono_ns) > RUN_STALL_MOST_NS ||
-            find_run(model, subject, model->mono_ns) == 0) {
-            return false;
-        }
-        has_mirror = true;
-    }
-    return has_mirror;
-}
-
 bool view_run_redirects_clients(const struct model *model)
 {
     for (uint32_t i = 0; i < model->run_count; i++) {
@@ -634,7 +591,9 @@ static uint32_t require(const struct model *model, uint32_t run, enum effect eff
                         int64_t onset_ns)
 {
     const struct subject subject = {.effect = effect, .row = row, .onset_ns = onset_ns};
-    uint32_t found = run != ROW_NONE ? find_run(model, subject, model->mono_ns) : 0;
+    uint32_t found = run != ROW_NONE && model_age(model, onset_ns) <= RUN_PAUSE_MOST_NS
+                         ? find_run(model, subject, model->mono_ns)
+                         : 0;
     return found != 0 ? found : ROW_NONE;
 }
 
@@ -651,21 +610,6 @@ static uint32_t require_writes(const struct model *model, uint32_t run, uint32_t
     return run;
 }
 
-/* All mirrors in `source` of the region's streams are silent. */
-static uint32_t require_mirrors(const struct model *model, uint32_t run, uint32_t region,
-                                uint32_t source)
-{
-    for (uint32_t i = 0; i < model->shown_count && run != ROW_NONE; i++) {
-        const struct mirror_row *row = &model->mirrors[model->shown[i]];
-        if (model->streams[row->stream].region == source &&
-            model->streams[row->origin].region == region) {
-            run = require(model, run, EFFECT_MIRROR_STATE, row->stream, row->since.mono_ns);
-        }
-    }
-    /* The witness outlives the mirrors that a run has promoted or moved. */
-    return run != 0 ? run : require(model, run, EFFECT_PROBED_STREAMS, 0, NEVER);
-}
-
 /* The run that explains every signal that is not healthy; 0 if all are healthy; ROW_NONE if none does. */
 static uint32_t find_run_of_signals(const struct model *model, uint32_t region,
                                     const struct witness *witnesses, size_t count)
@@ -680,7 +624,9 @@ static uint32_t find_run_of_signals(const struct model *model, uint32_t region,
         if (witness->kind == WITNESS_WRITES) {
             run = require_writes(model, run, region);
         } else if (witness->kind == WITNESS_MIRRORS) {
-            run = require_mirrors(model, run, region, witness->source);
+            /* Each mirror that the run does not explain has a warning of its own. */
+            run =
+                require(model, run, EFFECT_PROBED_STREAMS, 0, model->regions[region].since.mono_ns);
         } else if (witness->kind == WITNESS_SUBJECTS) {
             (void)subjects_dissenter(model, region, &stream);
             run = require(model, run, EFFECT_STREAM, stream, model->regions[region].since.mono_ns);
@@ -702,14 +648,14 @@ void run_effect_of_verdict(struct model *model, uint32_t region, enum verdict be
         row->is_blip_news = before != VERDICT_OK || row->verdict != VERDICT_DEGRADED;
         row->blip_run = 0;
     }
-    if (row->verdict == VERDICT_DEGRADED && !row->is_blip_news) {
-        int64_t age_ns = model_age(model, row->since.mono_ns);
-        uint32_t run = find_run_of_signals(model, region, witnesses, count);
-        bool may_be_unreported =
-            row->blip_run == 0 && age_ns < RUN_REPORT_NS && !has_active_run(model);
-        row->is_blip_news = age_ns > RUN_PAUSE_MOST_NS || (run == ROW_NONE && !may_be_unreported);
-        row->blip_run = row->is_blip_news || run == ROW_NONE ? 0 : run != 0 ? run : row->blip_run;
+    bool is_blip = row->verdict == VERDICT_DEGRADED && !row->is_blip_news;
+    uint32_t run = is_blip ? find_run_of_signals(model, region, witnesses, count) : 0;
+    if (run != 0) {
+        row->blip_run = run != ROW_NONE ? run : 0;
     }
+    attention_update(&row->attention, model->mono_ns,
+                     row->verdict == VERDICT_DEGRADED && row->blip_run == 0);
+    row->is_blip_news = row->is_blip_news || (is_blip && !row->attention.is_quiet);
     /* The line with which the DEGRADED began shares its fate, also when that ends in something worse. */
     struct change_row *first = before == VERDICT_DEGRADED && row->blip_run != old_run
                                    ? find_previous(model, &about, 0)
@@ -725,11 +671,16 @@ void run_effect_of_verdict(struct model *model, uint32_t region, enum verdict be
     }
 }
 
-bool view_is_blip_intended(const struct model *model, const char *region)
+enum blip view_blip(const struct model *model, const char *region)
 {
     uint32_t at = model_find_region(model, region);
     const struct region_row *row = at != ROW_NONE ? &model->regions[at] : NULL;
-    return row != NULL && row->blip_run != 0 &&
-           (row->verdict == VERDICT_DEGRADED ||
-            (row->verdict == VERDICT_OK && model_age(model, row->since.mono_ns) < RUN_REPORT_NS));
+    bool is_current =
+        row != NULL &&
+        (row->verdict == VERDICT_DEGRADED ||
+         (row->verdict == VERDICT_OK && model_age(model, row->since.mono_ns) < RUN_REPORT_NS));
+    if (!is_current || row->is_blip_news) {
+        return BLIP_NONE;
+    }
+    return row->blip_run != 0 ? BLIP_INTENDED : row->attention.is_quiet ? BLIP_BRIEF : BLIP_NONE;
 }

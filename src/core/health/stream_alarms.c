@@ -71,8 +71,7 @@ static bool has_step_of(const struct model *model, const struct run_row *run,
 {
     const struct stream_row *origin =
         row->mirror != ROW_NONE ? &model->streams[model->mirrors[row->mirror].origin] : row;
-    return run->named < run->step_count || run->steps_all > run->step_count ||
-           run_first_step_of(run, row->stream) != ROW_NONE ||
+    return run_has_unknown_steps(run) || run_first_step_of(run, row->stream) != ROW_NONE ||
            run_first_step_of(run, origin->stream) != ROW_NONE;
 }
 

@@ -12,6 +12,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/step_stream.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/wide.h"
 #include "stream_states.h"
 
 const char *stream_progress_action(enum phase phase)
@@ -129,6 +130,29 @@ static const struct run_row *current_run(const struct model *model)
     }
     return newest != NULL && (newest->state == ACT_RUNNING || newest->state == ACT_STOPPED) ? newest
                                                                                             : NULL;
+}
+
+bool stream_progress_is_partial(const struct model *model)
+{
+    const struct run_row *run = current_run(model);
+    return run != NULL && run->state == ACT_RUNNING && !run_is_overdue(model, run) &&
+           run_has_unknown_steps(run);
+}
+
+void view_run_streams(const struct model *model, size_t *streams, size_t *done)
+{
+    const struct run_row *run = current_run(model);
+    *streams = *done = 0;
+    if (run != NULL && stream_progress_is_partial(model)) {
+        *streams = (size_t)wide_clamp(run->totals.streams, 0, RUN_STEPS_MOST);
+        *done = (size_t)wide_clamp(run->totals.streams_done, 0, (int64_t)*streams);
+        return;
+    }
+    for (uint32_t i = 0; run != NULL && i < model->stream_state_count; i++) {
+        const struct stream_state_row *state = &model->stream_states[i];
+        *streams += state->steps > 0 ? 1 : 0;
+        *done += state->steps > 0 && state->done == state->steps ? 1 : 0;
+    }
 }
 
 static void clear_progress(struct stream_state_row *state)

@@ -28,6 +28,9 @@ uint32_t stream_main_mirror(const struct model *model, const struct stream_row *
 /* stream_progress.c: count the steps of the current run into the states of their streams. */
 void stream_progress_evaluate(struct model *model);
 
+/* Is a run in progress of which only some steps are known here? A stream's steps cannot be counted then. */
+bool stream_progress_is_partial(const struct model *model);
+
 /* What a step of this phase does with its stream; NULL if it is not about a stream. */
 const char *stream_progress_action(enum phase phase);
 

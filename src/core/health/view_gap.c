@@ -67,6 +67,20 @@ static bool is_shorter(const void *rows, uint32_t a, uint32_t b)
     return first->ns != second->ns ? first->ns < second->ns : a < b;
 }
 
+static bool read_reported(const struct model *model, const struct run_totals *totals,
+                          struct gap_view *out)
+{
+    out->open = (uint32_t)wide_clamp(totals->paused, 0, RUN_STEPS_MOST);
+    out->over = (uint32_t)wide_clamp(totals->resumed, 0, RUN_STEPS_MOST);
+    if (out->open > 0) {
+        out->open_ns = wide_count(wide_count(model->at_ns) - wide_count(totals->paused_at_ns));
+    }
+    out->median_ns = wide_count(totals->median_ns);
+    out->worst_ns = wide_count(totals->worst_ns);
+    out->worst = out->over > 0 ? totals->worst : NULL;
+    return out->open + out->over > 0;
+}
+
 bool view_gap(const struct model *model, enum run_place place, struct gap_view *out)
 {
     const struct run_row *row = pausing_run(model, place);
@@ -74,6 +88,9 @@ bool view_gap(const struct model *model, enum run_place place, struct gap_view *
     uint32_t capacity = 0;
     bool has_memory = true;
     *out = (struct gap_view){.is_swap = row != NULL && (row->traits & RUN_RECLAIMS_NAMES) != 0};
+    if (row != NULL && row->raw_totals != NULL) {
+        return read_reported(model, &row->totals, out);
+    }
     for (uint32_t i = 0; row != NULL && i < row->step_count; i++) {
         const char *stream = paused_stream(row, i);
         if (stream == NULL || row->steps[i].class.role != STEP_ROLE_STOPS_WRITES) {

@@ -202,7 +202,7 @@ size_t view_writes(const struct model *model)
 void view_write(const struct model *model, size_t index, struct write_view *out)
 {
     const struct write_row *row = &model->writes[index];
-    bool is_fresh = model_age(model, row->mono_ns) <= MISSES * model->interval_ns;
+    bool is_fresh = model_age(model, row->mono_ns) <= witness_write_fresh_ns(model, row);
     memset(out, 0, sizeof(*out));
     out->via = model->regions[row->via].name;
     out->subject = row->subject;

@@ -266,12 +266,20 @@ static bool is_of_deleted_stream(const struct model *model, const struct write_r
     return is_deleted;
 }
 
+int64_t witness_write_fresh_ns(const struct model *model, const struct write_row *row)
+{
+    bool may_be_calm =
+        row->result == WRITE_TAKEN && model->regions[row->via].verdict == VERDICT_OK &&
+        (row->owner_region == ROW_NONE || model->regions[row->owner_region].verdict == VERDICT_OK);
+    return MISSES * model->interval_ns + (may_be_calm ? WRITE_CALM_NS : 0);
+}
+
 bool witness_counts_write(const struct model *model, const struct write_row *row, uint32_t region,
                           uint32_t via)
 {
     return row->via == via && row->owner_region == region &&
            witness_is_within(model, witness_since_refill(model, row->mono_ns),
-                             MISSES * model->interval_ns) &&
+                             witness_write_fresh_ns(model, row)) &&
            row->result != WRITE_DENIED && row->result != WRITE_STORED &&
            !is_of_deleted_stream(model, row);
 }

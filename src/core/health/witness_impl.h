@@ -85,6 +85,9 @@ void witness_set_probe(const struct model *model, const struct probe_row *row, s
 bool witness_counts_write(const struct model *model, const struct write_row *row, uint32_t region,
                           uint32_t via);
 
+/* For how long a write probe's result counts. Probes are rarer while all is well. */
+int64_t witness_write_fresh_ns(const struct model *model, const struct write_row *row);
+
 /* In a fixed order: class A first. Returns how many. */
 size_t witness_collect(const struct model *model, uint32_t region,
                        struct witness out[WITNESSES_MOST]);

@@ -8,8 +8,10 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 #include "model_impl.h"
 
+#define NEWS_NS (7 * 24 * 60 * NS_PER_MINUTE)
 #define WORD_BYTES_MOST 16 /* a longer one is a name, whose start is worth keeping */
 
 struct change_row *change_at(const struct model *model, size_t index)
@@ -23,14 +25,35 @@ static bool is_folded(const struct change_row *row)
     return row->run != 0 && row->effect != EFFECT_RUN;
 }
 
-/* In a full log, put a folded line of its oldest quarter into the place that is overwritten next. */
+enum worth {
+    WORTH_DETAIL, /* it is old or folded, or each stream can have such a line */
+    WORTH_NEWS,
+    WORTH_OUTAGE,
+};
+
+static enum worth worth_of(const struct model *model, const struct change_row *row)
+{
+    if ((is_folded(row) && !row->is_open) || row->at_ns < wide_add(model->at_ns, -NEWS_NS)) {
+        return WORTH_DETAIL;
+    }
+    if (row->effect == EFFECT_RUN || (row->topic == TOPIC_REGION && row->severity == SEV_CRIT)) {
+        return WORTH_OUTAGE;
+    }
+    bool is_detail = row->topic == TOPIC_MIRROR_STATE || row->topic == TOPIC_MIRROR ||
+                     row->topic == TOPIC_WRITE_STATE || row->topic == TOPIC_ROUTINE ||
+                     row->topic == TOPIC_STEP || row->effect == EFFECT_STREAM;
+    return is_detail ? WORTH_DETAIL : WORTH_NEWS;
+}
+
+/* In a full log, put the least valuable line of its older half into the place that is overwritten next. */
 static void spare_news(struct model *model)
 {
     size_t oldest = model->log_count - 1, victim = oldest;
-    while (!is_folded(change_at(model, victim)) || change_at(model, victim)->is_open) {
-        if (victim-- <= oldest - oldest / 4) {
-            return;
-        }
+    enum worth least = WORTH_OUTAGE;
+    for (size_t i = oldest; i > oldest / 2 && least > WORTH_DETAIL; i--) {
+        enum worth worth = worth_of(model, change_at(model, i));
+        victim = worth < least ? i : victim;
+        least = worth < least ? worth : least;
     }
     uint32_t run = change_at(model, victim)->run;
     for (; victim < oldest; victim++) {

@@ -7,6 +7,7 @@
 
 #include "core/util/history.h"
 #include "core/util/index.h"
+#include "farshore/core/attention.h"
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
 #include "farshore/core/names_recorder.h"
@@ -116,6 +117,7 @@ struct region_row {
     int64_t alone_mono_ns;     /* since when only this process reaches it; NEVER */
     int64_t edge_mono_ns;      /* when that last changed; NEVER */
     int64_t flaps[FLAPS];      /* when it was lost, the latest ones; NEVER */
+    struct attention attention;
     struct series clients;
     struct since moved_since;
     struct region_wiring wiring;
@@ -137,7 +139,7 @@ struct region_row {
     bool was_apart; /* other regions lost it while it was alive, and have not seen it since */
     char reason[VIEW_REASON_BYTES];
     uint32_t blip_run; /* the run that explains its latest DEGRADED (run_effects.h); 0 none */
-    bool is_blip_news; /* no run can explain that any more */
+    bool is_blip_news; /* that DEGRADED has deserved attention */
     bool is_retired;   /* by its streams' metadata, until a demote or a failback to a new region */
 };
 

@@ -7,6 +7,7 @@
 #define FARSHORE_CORE_ROWS_RUN_H
 
 #include "farshore/core/plan_phase.h"
+#include "farshore/core/run_totals.h"
 #include "farshore/core/view_incident.h"
 #include "farshore/core/view_run.h"
 #include "rows.h"
@@ -29,6 +30,9 @@ struct run_row {
     enum act_state state;
     bool is_here, has_failed_again;
     int64_t steps_all;
+    char *raw_totals;         /* of another process's run; NULL if it has reported none */
+    struct run_totals totals; /* derived from that */
+    int64_t ends_at_ns;       /* of our own run, by its progress; 0 unknown */
     struct since since;
     int64_t received_mono_ns; /* of its last report, also by this process */
     struct run_step_row *steps;
@@ -38,6 +42,7 @@ struct run_row {
     uint32_t counts[ACT_STEP_STATES]; /* by run_step_state() */
     uint32_t named;                   /* steps whose id is known */
     uint32_t first_open;              /* RUNNING, UNSURE or REFUSED; only valid if there is one */
+    uint64_t begun_phases;            /* a bit for each phase with a step that has started */
     struct index by_role, by_stream;
 };
 
@@ -80,6 +85,12 @@ static inline enum act_step_state run_step_state(const struct run_step_row *step
     return step->id != NULL || step->has_state ? step->state : ACT_STEP_DONE;
 }
 
+/* Of a long plan, another process reports only the ids around the current step. */
+static inline bool run_has_unknown_steps(const struct run_row *run)
+{
+    return run->named < run->step_count || run->steps_all > run->step_count;
+}
+
 /* The incident, unless there is none or it ended long ago. */
 const struct incident_row *incident_shown(const struct model *model);
 /* From the start of its outage to this time; -1 if either is unknown. */
@@ -97,6 +108,9 @@ void run_set_step_state(struct run_row *run, uint32_t step, enum act_step_state 
 uint32_t run_find_step(const struct run_row *run, enum step_role role, const char *object);
 /* The first of the known steps about a stream of this name, in any account; ROW_NONE. */
 uint32_t run_first_step_of(const struct run_row *run, const char *stream);
+
+/* When the run will end at its latest pace, in UTC; 0 if that cannot be told yet. */
+int64_t run_extrapolate_end(const struct run_row *run);
 
 void run_derive(struct model *model, struct run_row *run);
 void run_drop_derived(struct model *model, struct run_row *run);

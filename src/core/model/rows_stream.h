@@ -225,6 +225,7 @@ struct mirror_row {
     int64_t pause_ns, earlier_pause_ns;
     int64_t pauses; /* how many were sampled */
     bool is_gone;
+    struct attention attention;
     uint8_t logged_state; /* 1 + the last state in the log, while a change is withheld; else 0 */
     bool is_hidden;       /* it is not in model->shown; see core/health/orphans.c */
     /* Where model->mirrored counts it; derived by roles.c. */

@@ -12,6 +12,10 @@
 #include "farshore/core/wide.h"
 #include "model_impl.h"
 
+#define PACE_LEAST_NS                                                                              \
+    (2 * NS_PER_S) /* a shorter time, or fewer steps, say nothing about a run's pace */
+#define PACE_LEAST_STEPS 5
+
 struct step_key {
     const struct run_row *run;
     enum step_role role;
@@ -106,6 +110,9 @@ static void count_step(struct run_row *run, uint32_t step)
 {
     uint32_t *counts = run->counts;
     counts[run_step_state(&run->steps[step])]++;
+    if (run->steps[step].state != ACT_STEP_NOT_STARTED) {
+        run->begun_phases |= UINT64_C(1) << run->steps[step].class.phase;
+    }
     uint32_t open = counts[ACT_STEP_RUNNING] + counts[ACT_STEP_UNSURE] + counts[ACT_STEP_REFUSED];
     if (open == 0) {
         return;
@@ -125,12 +132,14 @@ void run_drop_derived(struct model *model, struct run_row *run)
     run->by_role = run->by_stream = (struct index){0};
     memset(run->counts, 0, sizeof(run->counts));
     run->named = 0;
+    run->begun_phases = 0;
     run->first_open = 0;
 }
 
 void run_derive(struct model *model, struct run_row *run)
 {
     run_drop_derived(model, run);
+    run_totals_read(run->raw_totals, &run->totals);
     for (uint32_t i = 0; i < run->step_count; i++) {
         index_step(model, run, i);
         count_step(run, i);
@@ -180,6 +189,27 @@ void run_set_step_state(struct run_row *run, uint32_t step, enum act_step_state 
     row->state = state;
     row->has_state = row->id == NULL;
     count_step(run, step);
+}
+
+/* A run's first steps are its quickest, so only the second half of its time so far counts. */
+int64_t run_extrapolate_end(const struct run_row *run)
+{
+    struct since last = run->since;
+    const struct run_step_row *steps = run->steps;
+    for (uint32_t i = 0; i < run->step_count; i++) {
+        if (steps[i].state == ACT_STEP_DONE && steps[i].since.mono_ns > last.mono_ns) {
+            last = steps[i].since;
+        }
+    }
+    int64_t window_ns = last.mono_ns / 2 - run->since.mono_ns / 2;
+    int64_t done = 0, left = run->step_count - run->counts[ACT_STEP_DONE];
+    for (uint32_t i = 0; i < run->step_count; i++) {
+        bool is_recent = steps[i].since.mono_ns > last.mono_ns - window_ns;
+        done += steps[i].state == ACT_STEP_DONE && is_recent ? 1 : 0;
+    }
+    return window_ns >= PACE_LEAST_NS && done >= PACE_LEAST_STEPS
+               ? wide_add(last.at_ns, wide_scale(window_ns, left, done))
+               : 0;
 }
 
 const struct incident_row *incident_shown(const struct model *model)

@@ -101,7 +101,7 @@ void view_region(const struct model *model, size_t index, struct region_view *ou
     out->via = has_responded && row->via != ROW_NONE ? model->regions[row->via].name : NULL;
     out->streams_interval_ns = judge_streams_interval(model, (uint32_t)index);
     out->is_slowed = row->is_slowed;
-    out->is_intended = view_is_blip_intended(model, row->name);
+    out->blip = view_blip(model, row->name);
     memcpy(out->reason, row->reason, sizeof(out->reason));
     for (uint32_t i = 0; i < model->server_count && model_has_system_account(model); i++) {
         out->servers += model->servers[i].region == index ? 1 : 0;
@@ -263,4 +263,16 @@ void view_link(const struct model *model, size_t index, struct link_view *out)
             out->history[i] = '?'; /* before the first sample, or during our own stall */
         }
     }
+}
+
+bool view_is_calm(const struct model *model)
+{
+    struct acting_view acting;
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        if (model->regions[i].verdict != VERDICT_OK) {
+            return false;
+        }
+    }
+    view_acting(model, &acting);
+    return !acting.is_acting;
 }

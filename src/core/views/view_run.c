@@ -86,6 +86,11 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
     out->text = row->text;
     out->reason = row->reason;
     out->sentence = row->sentence;
+    out->totals = row->raw_totals;
+    int64_t ends_at_ns = row->is_here ? row->ends_at_ns : row->totals.ends_at_ns;
+    if (row->state == ACT_RUNNING && ends_at_ns > 0 && !out->is_overdue) {
+        out->left_ns = wide_count(ends_at_ns - wide_count(model->at_ns));
+    }
     count_steps(row, out);
     out->steps = row->steps_all > row->step_count && row->steps_all <= UINT32_MAX
                      ? (uint32_t)row->steps_all
@@ -109,6 +114,30 @@ void view_run_step(const struct model *model, enum run_place place, uint32_t ste
     };
     if (row->state == ACT_STEP_RUNNING && out->for_ns > 0) {
         out->took_ns = out->for_ns;
+    }
+}
+
+void view_run_phases(const struct model *model, enum run_place place, struct run_phases *out)
+{
+    const struct run_row *run = run_at(model, place == RUN_HERE);
+    run_phases_read(run->raw_totals, out);
+    for (uint32_t i = 0; run->raw_totals == NULL && i < run->step_count; i++) {
+        const struct run_step_row *step = &run->steps[i];
+        run_phases_add(out, (struct counted_step){step->id, i, run_step_state(step),
+                                                  step->since.at_ns, step->took_ns});
+    }
+    run_phases_label(out, model->alloc);
+}
+
+void run_add_time_left(const struct run_view *run, char *text, size_t text_bytes)
+{
+    if (run->left_ns > 0) {
+        bool is_long = run->left_ns > 90 * NS_PER_S;
+        line_add(text, text_bytes, ", about ");
+        line_count(text, text_bytes,
+                   is_long ? run->left_ns / NS_PER_MINUTE + 1
+                           : (run->left_ns / (5 * NS_PER_S) + 1) * 5);
+        line_add(text, text_bytes, is_long ? "m left" : "s left");
     }
 }
 
@@ -209,6 +238,8 @@ static void put_summary(struct acting_view *out, const struct run_view *run)
     }
     if (run->is_lost || run->is_overdue) {
         add_age(out, ", stopped reporting ", run->contact_ns);
+    } else if (!out->needs_approval) {
+        run_add_time_left(run, out->text, sizeof(out->text));
     }
 }
 
@@ -229,6 +260,7 @@ static void put_brief(struct acting_view *out, const struct run_view *run)
         line_count(out->brief, sizeof(out->brief), at);
         line_add(out->brief, sizeof(out->brief), "/");
         line_count(out->brief, sizeof(out->brief), run->steps);
+        run_add_time_left(run, out->brief, sizeof(out->brief));
     }
 }
 

@@ -68,6 +68,10 @@ bool view_stream_state(const struct model *model, size_t index, struct stream_st
                      .done = state.done,
                      .action = is_open ? stream_progress_action(state.phase) : NULL,
                      .state = is_open ? state.step_state : ACT_STEP_DONE}};
+    if (stream_progress_is_partial(model)) {
+        out->progress.steps = out->progress.done = 0;
+        out->progress.state = is_open ? state.step_state : ACT_STEP_NOT_STARTED;
+    }
     return !state.is_successor || row->first_mirror != ROW_NONE;
 }
 

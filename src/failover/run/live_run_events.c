@@ -251,6 +251,7 @@ void live_run_emit_given_up(struct session *session, const struct journal_state 
  */
 
 #define SHARE_STEP_S 0.0002 /* pause between two states, per step; at most 1 s */
+#define SHARE_AGAIN_S 2.5   /* by then the model has counted the last step for its stream */
 
 static void warn_copy_failed(struct live_run *live, const char *why)
 {
@@ -298,6 +299,13 @@ static void on_share_pause(struct ev_loop *loop, ev_timer *timer, int events)
     }
 }
 
+static void on_share_again(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    (void)loop;
+    (void)events;
+    share(timer->data, NULL);
+}
+
 void live_run_share(struct live_run *live)
 {
     char why[ERR_TEXT_BYTES];
@@ -313,12 +321,17 @@ void live_run_share(struct live_run *live)
     ev_timer_init(&live->share_pause, on_share_pause, pause_s < 1 ? pause_s : 1, 0.);
     live->share_pause.data = live;
     ev_timer_start(live->order.loop, &live->share_pause);
+    ev_timer_stop(live->order.loop, &live->share_again);
+    ev_timer_init(&live->share_again, on_share_again, SHARE_AGAIN_S, 0.);
+    live->share_again.data = live;
+    ev_timer_start(live->order.loop, &live->share_again);
 }
 
 static void share_end(struct live_run *live, void *context)
 {
     (void)context;
     ev_timer_stop(live->order.loop, &live->share_pause);
+    ev_timer_stop(live->order.loop, &live->share_again);
     share(live, &(struct evt_run){.state = live_run_state_of(live),
                                   .text = live->report.text,
                                   .has_failed_again = live->has_failed_again});

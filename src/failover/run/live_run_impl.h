@@ -95,7 +95,7 @@ struct live_run {
      * new run. */
     const struct journal_state *logged;
     struct run_copy *copy; /* the journal's copy on the servers; NULL while not locked */
-    ev_timer share_pause;  /* limits how often the loop publishes the run's state */
+    ev_timer share_pause, share_again; /* limits how often the loop publishes the run's state */
     bool is_share_due;
     long keeper;              /* process id of the fence watchdog; 0 if none */
     struct run_report report; /* set when the run ends */

@@ -127,7 +127,7 @@ static void put_run(void *context, const struct event *event)
     if (event->type == EVT_RUN) {
         copy.u.run.is_here = false; /* overrides the stored value */
     }
-    if (event->type == EVT_RUN || event->type == EVT_STEP) {
+    if (event->type == EVT_RUN || event->type == EVT_STEP || event->type == EVT_RUN_TOTALS) {
         out->put(out->context, &copy);
     }
 }

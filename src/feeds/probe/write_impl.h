@@ -114,7 +114,9 @@ struct write_probe {
     int64_t interval_ns;
     struct nats_client *client;
     ev_timer ticker, account_timer;
-    bool is_stopped;
+    bool is_stopped, is_calm;
+    int64_t round_ns,
+        failed_ns; /* when all subjects were last probed, and when a probe last failed */
     enum write_mode mode;
     void (*want_view)(void *context);
     void *context;

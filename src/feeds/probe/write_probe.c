@@ -97,6 +97,11 @@ void write_probe_set(struct write_probe *probe, const struct write_probe_subject
     }
 }
 
+void write_probe_set_calm(struct write_probe *probe, bool is_calm)
+{
+    probe->is_calm = is_calm;
+}
+
 /* ---- open and close ---- */
 
 static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)

@@ -24,7 +24,10 @@
 
 void write_emit(const struct write_conn *conn, int slot, struct evt_write found)
 {
-    const struct write_probe *probe = conn->probe;
+    struct write_probe *probe = conn->probe;
+    if (found.result != WRITE_TAKEN && found.result != WRITE_DENIED) {
+        probe->failed_ns = clock_mono_ns();
+    }
     bool is_own = strcmp(conn->account_key, probe->slots[slot].account_key) == 0;
     found.via = conn->name;
     found.subject = probe->slots[slot].subject;

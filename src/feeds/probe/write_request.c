@@ -2,8 +2,8 @@
  * write_request.c - send write probes, and time them out.
  *
  * Why:   a stream that accepts no writes is usually silent, so each probe has a window.
- * How:   each subject is probed once an interval through each connection. All go out together, because
- *        a burst of requests and replies takes far fewer system calls and wake-ups than single ones.
+ * How:   each subject is probed through each connection, once an interval unless it is calm. All go out
+ *        together, because a burst of requests and replies takes far fewer system calls and wake-ups than single ones.
  * Rules: a subject has at most one open probe on a connection. A timeout does not count if this
  *        process stalled, or if the probe was never sent.
  * See:   include/farshore/feeds/write_probe.h
@@ -14,6 +14,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view.h"
 #include "farshore/core/write_probe_header.h"
 #include "write_impl.h"
 
@@ -84,7 +85,7 @@ static void send_probe(struct write_conn *conn, int slot, bool is_quiet)
     }
 }
 
-static void send_slot(struct write_probe *probe, int slot, int64_t now_ns)
+static void send_slot(struct write_probe *probe, int slot, int64_t now_ns, bool is_due)
 {
     const struct write_slot *row = &probe->slots[slot];
     enum write_subscribers subscribers = row->subscribers;
@@ -98,7 +99,8 @@ static void send_slot(struct write_probe *probe, int slot, int64_t now_ns)
     for (int c = 0; c < probe->conn_count; c++) {
         struct write_conn *conn = &probe->conns[c];
         const struct write_state *state = &conn->states[slot];
-        if (conn->is_up && !conn->is_deaf && state->open_id == 0 &&
+        if ((is_due || !state->has_result) && conn->is_up && !conn->is_deaf &&
+            state->open_id == 0 &&
             now_ns >= (is_quiet ? state->info_denied_until_ns : state->denied_until_ns) &&
             write_may_probe(conn, slot)) {
             send_probe(conn, slot, is_quiet);
@@ -109,6 +111,9 @@ static void send_slot(struct write_probe *probe, int slot, int64_t now_ns)
 void write_send_due(struct write_probe *probe)
 {
     int64_t now_ns = clock_mono_ns();
+    bool is_due = !probe->is_calm || now_ns - probe->failed_ns < WRITE_CALM_NS ||
+                  now_ns - probe->round_ns > WRITE_CALM_NS - probe->interval_ns / 2;
+    probe->round_ns = is_due ? now_ns : probe->round_ns;
     for (int s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
         if (probe->slots[s].hash == 0 || write_is_stopped(probe, probe->slots[s].hash)) {
             continue;
@@ -117,7 +122,7 @@ void write_send_due(struct write_probe *probe)
             write_check_routes(probe, s, now_ns);
             write_check_subscribers(probe, s, now_ns);
         }
-        send_slot(probe, s, now_ns);
+        send_slot(probe, s, now_ns, is_due);
     }
 }
 
@@ -186,7 +191,7 @@ void write_close_window(void *context, const struct nats_request *request)
     if (tag.kind == WRITE_REQUEST_CONNZ) {
         if (conn->probe->slots[tag.slot].hash == tag.subject &&
             write_close_subscribers(conn, tag.slot)) {
-            send_slot(conn->probe, tag.slot, clock_mono_ns());
+            send_slot(conn->probe, tag.slot, clock_mono_ns(), true);
         }
         return;
     }

@@ -291,7 +291,8 @@ static void put_changes(struct json_out *out, const struct review_incident *inci
         json_text(out, "after", name_of(&names_verdict, row->after));
         json_text(out, "confidence", name_of(&names_confidence, row->confidence));
         json_age(out, "before_for_ms", row->before_for_ns);
-        json_bool(out, "intended", row->is_intended);
+        json_bool(out, "intended", row->blip == BLIP_INTENDED);
+        json_bool(out, "brief", row->blip == BLIP_BRIEF);
         json_text(out, "witnesses", row->inputs);
         json_close(out, '}');
     }
@@ -393,7 +394,8 @@ static void put_incident(struct json_out *out, const struct review *review,
     json_time(out, "begin", incident->begin.at_ns);
     json_time(out, "end", incident->end.at_ns);
     json_bool(out, "began_before", incident->is_older);
-    json_bool(out, "intended", incident->is_intended);
+    json_bool(out, "intended", incident->blip == BLIP_INTENDED);
+    json_bool(out, "brief", incident->blip == BLIP_BRIEF);
     put_times(out, "times", times, review_times(review, incident, times), incident->fault);
     size_t stages = review_stages(review, incident, times);
     put_times(out, "stages", times, stages, times[0].when);

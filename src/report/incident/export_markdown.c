@@ -195,7 +195,7 @@ static void put_others(const struct review *review, const struct review_incident
                     "| From | To | Region | Worst verdict |\n|---|---|---|---|\n");
     for (size_t i = 0; i < review->incident_tally.count; i++) {
         const struct review_incident *row = &review->incidents[i];
-        if (row == shown || row->is_intended) {
+        if (row == shown || row->blip != BLIP_NONE) {
             continue;
         }
         strbuf_put(out, "| ");

@@ -197,7 +197,8 @@ static struct rows find_lines(const struct review *review, const struct review_i
     for (size_t i = 0; i < review->incident_tally.count; i++) {
         const struct review_incident *row = &review->incidents[i];
         if (incident == NULL || row == incident ||
-            (row > incident && row->is_intended && has_run_after(review, incident, row->begin))) {
+            (row > incident && row->blip != BLIP_NONE &&
+             has_run_after(review, incident, row->begin))) {
             add_lines(&all, row->lines, row->line_tally.count, since);
             all.dropped += row->main_tally.more + (only_news ? 0 : row->minor_tally.more);
         }
@@ -341,7 +342,7 @@ void markdown_evidence(const struct review_incident *incident, struct strbuf *ou
                     "one other class for the hold time.\n\n");
     for (size_t i = 0; i < incident->change_tally.count; i++) {
         const struct review_change *change = &incident->changes[i];
-        if (change->is_intended) {
+        if (change->blip == BLIP_INTENDED) {
             continue;
         }
         STRBUF_PUT(out, "### ", offset_text(offset, instant_after(change->when, incident->fault)),

@@ -7,7 +7,8 @@
 #include <string.h>
 
 #include "export_markdown.h"
-#include "farshore/core/plan_phase.h"
+#include "farshore/core/run_totals.h"
+#include "farshore/core/wide.h"
 #include "report/plan/guard_words.h"
 
 #define FAILED_SHOWN 10
@@ -83,55 +84,37 @@ void markdown_runs(const struct review *review, const struct review_incident *in
 
 /* ---- phases ---- */
 
-struct phase_sum {
-    uint32_t done, unsure, refused, running;
-    struct instant begin, end; /* of the steps whose times are known */
-};
-
-static void count_step(struct phase_sum *sum, const struct review_step *step)
+static const char *state_of(const struct phase_total *sum)
 {
-    sum->done += step->state == ACT_STEP_DONE ? 1 : 0;
-    sum->unsure += step->state == ACT_STEP_UNSURE ? 1 : 0;
-    sum->refused += step->state == ACT_STEP_REFUSED ? 1 : 0;
-    sum->running += step->state == ACT_STEP_RUNNING ? 1 : 0;
-    if (is_set(step->when)) {
-        struct instant begin = instant_before(step->when, step->took_ns > 0 ? step->took_ns : 0);
-        sum->begin =
-            !is_set(sum->begin) || instant_after(sum->begin, begin) > 0 ? begin : sum->begin;
-        sum->end =
-            !is_set(sum->end) || instant_after(step->when, sum->end) > 0 ? step->when : sum->end;
-    }
-}
-
-static const char *state_of(const struct phase_sum *sum, uint32_t steps)
-{
-    return sum->refused > 0     ? "**REFUSED**"
-           : sum->unsure > 0    ? "**UNSURE**"
-           : sum->running > 0   ? "RUNNING"
-           : sum->done == steps ? "DONE"
-           : sum->done > 0      ? "PARTLY DONE"
-                                : "NOT STARTED";
+    return sum->refused > 0          ? "**REFUSED**"
+           : sum->unsure > 0         ? "**UNSURE**"
+           : sum->running > 0        ? "RUNNING"
+           : sum->done == sum->steps ? "DONE"
+           : sum->done > 0           ? "PARTLY DONE"
+                                     : "NOT STARTED";
 }
 
 static void put_phases(const struct review_action *action, struct strbuf *out)
 {
-    struct phases phases = {0};
-    struct phase_sum sums[PHASES] = {0};
-    for (size_t i = 0; i < action->step_tally.count; i++) {
-        count_step(&sums[phases_add(&phases, action->steps[i].id)], &action->steps[i]);
+    struct run_phases phases;
+    run_phases_read(action->totals, &phases);
+    for (size_t i = 0; action->totals == NULL && i < action->step_tally.count; i++) {
+        const struct review_step *step = &action->steps[i];
+        run_phases_add(&phases, (struct counted_step){step->id, step->index, step->state,
+                                                      step->when.at_ns, step->took_ns});
     }
+    run_phases_label(&phases, alloc_heap());
     strbuf_put(out, "| Phase | State | Steps done | Began (UTC) | First to last step "
                     "|\n|---|---|---|---|---|\n");
-    for (uint32_t i = 0; i < phases.count; i++) {
-        enum phase phase = phases.order[i];
-        const struct phase_sum *sum = &sums[phase];
+    for (const struct phase_total *sum = phases.rows; sum < phases.rows + phases.count; sum++) {
         strbuf_put(out, "| ");
-        phase_put_label(&phases, phase, out);
-        strbuf_printf(out, " | %s | %u of %u | ", state_of(sum, phases.steps[phase]), sum->done,
-                      phases.steps[phase]);
-        markdown_clock(out, sum->begin);
+        markdown_text(out, sum->label);
+        strbuf_printf(out, " | %s | %lld of %lld | ", state_of(sum), (long long)sum->done,
+                      (long long)sum->steps);
+        markdown_clock(out, (struct instant){.at_ns = sum->begun_at_ns});
         strbuf_put(out, " | ");
-        markdown_length(out, is_set(sum->begin) ? instant_after(sum->end, sum->begin) : -1);
+        markdown_length(out,
+                        sum->begun_at_ns > 0 ? wide_add(sum->ended_at_ns, -sum->begun_at_ns) : -1);
         strbuf_put(out, " |\n");
     }
     strbuf_put(out, "\n");
@@ -245,8 +228,9 @@ static void put_run(const struct review_action *action, struct strbuf *out)
     put_named(out, " on ", action->host);
     strbuf_put(out, ".");
     if ((int64_t)action->step_tally.count < action->planned_steps) {
-        strbuf_printf(out, " This recording has only %zu of its %lld steps.",
-                      action->step_tally.count, (long long)action->planned_steps);
+        strbuf_printf(out, " This recording has only %zu of its %lld steps%s.",
+                      action->step_tally.count, (long long)action->planned_steps,
+                      action->totals != NULL ? ", but the phases count all of them" : "");
     }
     strbuf_put(out, "\n\n");
     phrase_explain(action->sentence != NULL ? action->sentence : "", put_accepted, &accepted);

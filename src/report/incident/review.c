@@ -257,7 +257,8 @@ static void open_incident(struct review *review, const struct model *model, stru
         return;
     }
     incident->begin = now;
-    incident->is_intended = true; /* until close_incident() or review_take_present() knows better */
+    incident->blip =
+        BLIP_INTENDED; /* until close_incident() or review_take_present() knows better */
     incident->kube_begin = review_kube_take(model);
     for (size_t i = 0; i < review->calm_tally.count; i++) {
         if (instant_after(now, review->calm[i].when) <= REVIEW_LEAD_NS) {
@@ -285,15 +286,15 @@ static void drop_lead_in(const struct review *review, struct review_incident *in
     }
 }
 
-/* The region's latest change before `end`, if that is from OK to DEGRADED and a run explains it all; else NULL. */
+/* The region's latest change before `end`, if that is from OK to DEGRADED; else NULL. */
 static struct review_change *find_blip(struct review_incident *incident, size_t end,
-                                       const struct model *model, const char *region)
+                                       const char *region)
 {
     while (end-- > 0) {
         struct review_change *row = &incident->changes[end];
         if (text_equal(row->region, region)) {
             bool is_blip = row->before == VERDICT_OK && row->after == VERDICT_DEGRADED;
-            return is_blip && view_is_blip_intended(model, region) ? row : NULL;
+            return is_blip ? row : NULL;
         }
     }
     return NULL;
@@ -301,14 +302,15 @@ static struct review_change *find_blip(struct review_incident *incident, size_t 
 
 static void weigh_changes(struct review_incident *incident, const struct model *model)
 {
-    incident->is_intended = incident->is_intended && incident->change_tally.more == 0;
+    incident->blip = incident->change_tally.more == 0 ? incident->blip : BLIP_NONE;
     for (size_t i = 0; i < incident->change_tally.count; i++) {
         struct review_change *row = &incident->changes[i];
-        if (find_blip(incident, incident->change_tally.count, model, row->region) == row) {
-            row->is_intended = true; /* the recording ends during it */
+        if (find_blip(incident, incident->change_tally.count, row->region) == row) {
+            row->blip = view_blip(model, row->region); /* the recording ends during it */
         }
-        incident->is_intended =
-            incident->is_intended && (row->is_intended || verdict_rank(row->after) == 0);
+        if (verdict_rank(row->after) > 0 && row->blip < incident->blip) {
+            incident->blip = row->blip;
+        }
     }
 }
 
@@ -336,10 +338,11 @@ static void note_change(struct review_incident *incident, const struct model *mo
 {
     struct review_change *blip =
         verdict->after == VERDICT_OK && incident->change_tally.more == 0
-            ? find_blip(incident, incident->change_tally.count, model, verdict->region)
+            ? find_blip(incident, incident->change_tally.count, verdict->region)
             : NULL;
+    enum blip kind = blip != NULL ? view_blip(model, verdict->region) : BLIP_NONE;
     if (blip != NULL) {
-        blip->is_intended = true;
+        blip->blip = kind;
     }
     struct review_change *row =
         tally_add(&incident->changes, &incident->change_tally, sizeof(*row), CHANGES);
@@ -351,7 +354,7 @@ static void note_change(struct review_incident *incident, const struct model *mo
                                       .after = verdict->after,
                                       .confidence = verdict->confidence,
                                       .before_for_ns = verdict->before_for_ns,
-                                      .is_intended = blip != NULL};
+                                      .blip = kind};
     }
 }
 
@@ -474,8 +477,9 @@ void review_take_present(struct review *review, const struct model *model)
             review_is_worse(review->watch->open, region.name, region.verdict)) {
             struct instant since = {time_apart(now.mono_ns, region.for_ns), region.since_at_ns};
             take_region(review, model, i, region.verdict, since, false);
-            if (review->watch->open != NULL && verdict_rank(region_news(&region)) > 0) {
-                review->watch->open->is_intended = false;
+            if (review->watch->open != NULL && verdict_rank(region.verdict) > 0 &&
+                region.blip != BLIP_INTENDED) {
+                review->watch->open->blip = BLIP_NONE;
             }
         }
     }
@@ -631,7 +635,7 @@ size_t review_count_incidents(const struct review *review)
 {
     size_t count = review->incident_tally.more;
     for (size_t i = 0; i < review->incident_tally.count; i++) {
-        count += review->incidents[i].is_intended ? 0 : 1;
+        count += review->incidents[i].blip != BLIP_NONE ? 0 : 1;
     }
     return count;
 }
@@ -647,7 +651,7 @@ const struct review_incident *review_worst(const struct review *review)
                         (row->failover != NULL ? verdict_rank(VERDICT_DOWN) : 0);
         struct instant end = is_set(row->end) ? row->end : review->end;
         int64_t length_ns = instant_after(end, row->begin);
-        rank = 2 * rank + (row->is_intended ? 0 : 1);
+        rank = 2 * rank + (row->blip != BLIP_NONE ? 0 : 1);
         if (rank > most || (rank == most && length_ns > longest_ns)) {
             worst = row;
             most = rank;

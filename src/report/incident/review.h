@@ -43,7 +43,7 @@ struct review_change {
     enum verdict before, after;
     enum confidence confidence;
     int64_t before_for_ns;
-    bool is_intended; /* either end of a DEGRADED that a run explains */
+    enum blip blip; /* of either end of a DEGRADED */
 };
 
 /* What a promotion would have lost of one stream at one moment. */
@@ -107,7 +107,7 @@ struct failover_loss {
 struct review_incident {
     struct instant begin, end; /* `end` is unset while the incident is open */
     bool is_older;             /* already open at the start of the time range */
-    bool is_intended;          /* all its verdicts are, so people do not count it */
+    enum blip blip;            /* the least of its verdicts'; people count it only with BLIP_NONE */
     struct review_region regions[REVIEW_REGIONS];
     size_t region_count;
     size_t main;          /* index of the worst affected region */

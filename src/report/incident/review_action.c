@@ -93,6 +93,9 @@ static void take_run(struct review *review, const struct model *model, const str
     replace_text(&row->reason, event->reason);
     replace_text(&row->sentence, event->sentence);
     replace_text(&row->text, event->text);
+    if (event->is_here || (event->state == ACT_RUNNING && row->state != ACT_RUNNING)) {
+        replace_text(&row->totals, NULL); /* another process has taken the run over */
+    }
     row->state = event->state;
     row->planned_steps = event->steps;
     memset(&row->end, 0, sizeof(row->end));
@@ -188,6 +191,11 @@ void review_take_action(struct review *review, const struct model *model, const 
         take_run(review, model, &event->u.run, now);
     } else if (event->type == EVT_STEP && event->u.step.id != NULL) {
         take_step(review, &event->u.step, now);
+    } else if (event->type == EVT_RUN_TOTALS) {
+        struct review_action *action = find_action(review, event->u.run_totals.run);
+        if (action != NULL) {
+            replace_text(&action->totals, event->u.run_totals.totals);
+        }
     } else if (review->action_tally.count > 0) {
         take_applications(review, model, now);
     }
@@ -197,8 +205,9 @@ void review_free_actions(struct review *review)
 {
     for (size_t i = 0; i < review->action_tally.count; i++) {
         struct review_action *row = &review->actions[i];
-        char *const texts[] = {row->run,  row->verb,   row->from,     row->to,   row->operator_name,
-                               row->host, row->reason, row->sentence, row->text, row->applications};
+        char *const texts[] = {row->run,           row->verb,         row->from,   row->to,
+                               row->operator_name, row->host,         row->reason, row->sentence,
+                               row->text,          row->applications, row->totals};
         for (size_t t = 0; t < ARRAY_COUNT(texts); t++) {
             free(texts[t]);
         }

@@ -41,6 +41,7 @@ struct review_action {
     const struct review_incident *incident; /* set by review_end(); NULL none */
     bool is_unordered;                      /* a step is not in the row of its index */
     int64_t planned_steps; /* of another process's long run, only some steps are recorded */
+    char *totals;          /* as that process has counted them; NULL none */
     /* Which applications came back after the run moved streams, as the console said it last, or
      * when all were back. NULL if it never said. */
     char *applications;

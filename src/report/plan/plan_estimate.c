@@ -6,6 +6,7 @@
 #include "plan_estimate.h"
 
 #include "farshore/actions/run.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 
 void plan_estimate(const struct plan *plan, struct estimate *out)
@@ -78,18 +79,31 @@ void plan_estimate_put(const struct estimate *estimate, struct strbuf *out)
     put_ttl(estimate, out);
 }
 
+/* Busy servers take several times as long, so a finer figure would promise too much. */
+static struct estimate_time roughly(struct estimate_time time)
+{
+    static const int64_t steps_s[] = {10, 30, 60, 120, 300, 600, 1200, 1800, 3600};
+    for (size_t i = 0; i < ARRAY_COUNT(steps_s) && !time.is_partial; i++) {
+        if (time.ns <= steps_s[i] * NS_PER_S) {
+            time.ns = steps_s[i] * NS_PER_S;
+            break;
+        }
+    }
+    return time;
+}
+
 void plan_estimate_put_brief(const struct estimate *estimate, struct strbuf *out)
 {
-    const struct estimate_time total = estimate->total;
-    if (total.is_partial && total.ns == 0) {
+    const struct estimate_time total = roughly(estimate->total), writes = roughly(estimate->writes);
+    if (total.is_partial && total.ns < 10 * NS_PER_S) {
         strbuf_put(out, "an unknown time");
         return;
     }
-    put_time(total, "about ", out);
-    if (estimate->resumes_writes && !estimate->writes.is_partial &&
-        estimate_round(estimate->writes.ns) < estimate_round(total.ns)) {
+    put_time(total, "roughly ", out);
+    if (estimate->resumes_writes && !writes.is_partial &&
+        estimate_round(writes.ns) < estimate_round(total.ns)) {
         strbuf_put(out, "; writes resume after ");
-        put_time(estimate->writes, "", out);
+        put_time(writes, "", out);
     }
     if (estimate->dns_ttl_ns < 0 || estimate->dns_ttl_ns > total.ns) {
         put_ttl(estimate, out);

@@ -72,6 +72,12 @@ static bool is_hidden(struct run_folds *folds, const struct change_view *change)
     return change->is_intended && find_fold(folds, change->run) != NULL;
 }
 
+/* Only the log page has these. What they mean for a region is in its verdict's line. */
+static bool is_minor(const struct change_view *change)
+{
+    return change->topic == TOPIC_WRITE_STATE || change->topic == TOPIC_ROUTINE;
+}
+
 /* The fold whose row follows this line; NULL none. */
 static const struct run_fold *fold_below(struct run_folds *folds, const struct change_view *change,
                                          size_t index)
@@ -153,8 +159,7 @@ static size_t join_similar(const struct model *model, size_t index, size_t end, 
 {
     static const char *const nouns[TOPICS] = {[TOPIC_SERVER_STATE] = "servers",
                                               [TOPIC_MIRROR_STATE] = "mirrors",
-                                              [TOPIC_GATEWAY_STATE] = "gateways",
-                                              [TOPIC_WRITE_STATE] = "write probes:"};
+                                              [TOPIC_GATEWAY_STATE] = "gateways"};
     struct change_view first, other;
     size_t count = 1;
     view_change(model, index, &first);
@@ -168,8 +173,7 @@ static size_t join_similar(const struct model *model, size_t index, size_t end, 
     if (count > 1 && after_stream(&first) != NULL) {
         (void)snprintf(out, out_bytes, "%.200s (and %zu more)", first.text, count - 1);
     } else if (count > 1) {
-        (void)snprintf(out, out_bytes, "%s%.200s%s%zu %s %.200s",
-                       first.topic == TOPIC_WRITE_STATE && first.region != NULL ? "through " : "",
+        (void)snprintf(out, out_bytes, "%.200s%s%zu %s %.200s",
                        first.region != NULL ? first.region : "", first.region != NULL ? ": " : "",
                        count, nouns[first.topic], first.state);
     }
@@ -302,7 +306,7 @@ static void events_draw(const struct screen *screen, const struct area *area)
         char text[EVENT_BYTES];
         size_t first = read_event(screen->model, i, &change, text);
         const struct run_fold *below = fold_below(&folds, &change, first);
-        bool is_shown = !is_hidden(&folds, &change);
+        bool is_shown = !is_hidden(&folds, &change) && !is_minor(&change);
         i = is_shown && first == i ? i + join_similar(screen->model, i, count, text, sizeof(text))
                                    : first + 1;
         y = is_shown ? draw_event(area, y, &change, text) : y;

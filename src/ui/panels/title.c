@@ -8,7 +8,6 @@
  */
 #include <stdio.h>
 
-#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 
 #include "farshore/core/view_stretch.h"
@@ -20,22 +19,15 @@
 /* The worst state of mirrors, in the order of line 2. */
 static enum severity mirrors_trouble(const struct model *model, char *out, size_t out_bytes)
 {
-    static const enum mirror_state worst_first[] = {MIRROR_STALLED, MIRROR_LAST_KNOWN,
-                                                    MIRROR_BEHIND, MIRROR_UNKNOWN, MIRROR_ASLEEP};
-    size_t counts[MIRROR_CAUGHT_UP + 1] = {0};
+    enum mirror_state state = MIRROR_CAUGHT_UP;
+    size_t count = view_mirror_warning(model, &state);
 
-    for (size_t i = 0; i < view_mirrors(model); i++) {
-        counts[view_mirror_state(model, i)]++;
+    if (count == 0) {
+        return SEV_OK;
     }
-    for (size_t i = 0; i < ARRAY_COUNT(worst_first); i++) {
-        size_t count = counts[worst_first[i]];
-        if (count > 0) {
-            (void)snprintf(out, out_bytes, "%zu %s %s", count, count == 1 ? "mirror" : "mirrors",
-                           name_of(&names_mirror_state, worst_first[i]));
-            return SEV_WARN;
-        }
-    }
-    return SEV_OK;
+    (void)snprintf(out, out_bytes, "%zu %s %s", count, count == 1 ? "mirror" : "mirrors",
+                   name_of(&names_mirror_state, state));
+    return SEV_WARN;
 }
 
 /* What is wrong although every region is OK, in few words; SEV_OK and "" for nothing. */
@@ -130,8 +122,8 @@ void top_title(const struct model *model, char *out, size_t out_bytes)
     view_region(model, index, &worst);
     (void)duration_print_clock(clock, worst.for_ns);
     (void)snprintf(out, out_bytes, "%s %s %s %s",
-                   severity_of_verdict(worst.verdict) == SEV_CRIT   ? "!!"
-                   : severity_of_verdict(worst.verdict) == SEV_WARN ? "!"
-                                                                    : "?",
+                   region_alarm(&worst) == SEV_CRIT   ? "!!"
+                   : region_alarm(&worst) == SEV_WARN ? "!"
+                                                      : "?",
                    worst.name, verdict_word(worst.verdict), clock);
 }

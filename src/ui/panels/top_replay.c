@@ -193,13 +193,9 @@ void top_replay_now(const struct screen *screen, int row)
 {
     struct area area = screen->root;
     struct line line = line_begin(&area, row);
-    size_t states[MIRROR_STATES] = {0};
     struct top_facts facts;
 
-    for (size_t i = 0; i < view_mirrors(screen->replay->live); i++) {
-        states[view_mirror_state(screen->replay->live, i)]++;
-    }
-    top_facts_read(screen->replay->live, states, &facts);
+    top_facts_read(screen->replay->live, &facts);
     line_put(&line, ROLE_TITLE, "NOW");
     area = area_part(&area, THEN_COLS, 0, area.cols - THEN_COLS, area.rows);
     top_verdict_draw(&facts, &area, row);

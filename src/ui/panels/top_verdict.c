@@ -130,15 +130,16 @@ static bool is_outage_covered(const struct top_facts *facts)
 {
     const struct outage_view *outage = &facts->outage;
     const struct incident_view *incident = &facts->incident;
+    enum verdict verdict = facts->troubled[0].verdict;
     enum stage_state applications = incident->stages[STAGE_APPLICATIONS].state;
+    bool has_recovered = incident->stages[STAGE_FAILED_OVER].state == STAGE_DONE &&
+                         (applications == STAGE_DONE || applications == STAGE_UNKNOWN);
 
-    return facts->trouble == 1 && facts->troubled[0].verdict == VERDICT_DOWN &&
+    return facts->trouble == 1 && (verdict == VERDICT_DOWN || verdict == VERDICT_SUSPECT) &&
            text_equal(incident->region, facts->troubled[0].name) &&
-           incident->stages[STAGE_FAILED_OVER].state == STAGE_DONE &&
-           (applications == STAGE_DONE || applications == STAGE_UNKNOWN) &&
-           outage->failed_over_to != NULL && outage->failing_over_to == NULL &&
-           !outage->is_partial && !facts->dns.has_no_writes && facts->dns.severity != SEV_CRIT &&
-           facts->mirror_severity != SEV_CRIT;
+           (has_recovered || facts->has_just_failed_over) && outage->failed_over_to != NULL &&
+           outage->failing_over_to == NULL && !outage->is_partial && !facts->dns.has_no_writes &&
+           facts->dns.severity != SEV_CRIT && facts->mirror_severity != SEV_CRIT;
 }
 
 static void add_worst_region(const struct top_facts *facts, struct headline *out)
@@ -148,8 +149,8 @@ static void add_worst_region(const struct top_facts *facts, struct headline *out
     bool has_signals = is_signal_verdict(region->verdict) && verdict->of > 0;
     char text[128];
 
-    add_state(out, is_outage_covered(facts) ? SEV_WARN : severity_of_verdict(region->verdict),
-              RANK_URGENT, region->name, verdict_word(region->verdict), region->for_ns);
+    add_state(out, is_outage_covered(facts) ? SEV_WARN : region_alarm(region), RANK_URGENT,
+              region->name, verdict_word(region->verdict), region->for_ns);
     out->clause = out->count;
     if (has_signals) {
         agreement_text(verdict, false, text, sizeof(text));
@@ -251,6 +252,8 @@ static void add_failover(const struct outage_view *outage, struct headline *out)
         (void)add(out, SEV_WARN, RANK_LOSS, "failing over to %s", outage->failing_over_to);
     } else if (outage->failing_back_to != NULL) {
         (void)add(out, SEV_WARN, RANK_LOSS, "failing back to %s", outage->failing_back_to);
+    } else if (outage->switching_to != NULL) {
+        (void)add(out, SEV_WARN, RANK_LOSS, "switching over to %s", outage->switching_to);
     } else if (outage->failed_over_to != NULL) {
         char brief[SEGMENT_BYTES];
         (void)snprintf(brief, sizeof(brief), "%sfailed over%s", outage->is_partial ? "partly " : "",
@@ -367,7 +370,7 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
         segment_set_brief(add(out, wanted, RANK_URGENT, "stream alarm: %s", text), RANK_OTHER,
                           alarm_label(facts->alarms.worst));
     }
-    if (wanted == SEV_WARN && meta->alive.trust == TRUST_OK && silent > 0) {
+    if (wanted == SEV_WARN && meta->alive.trust == TRUST_OK && silent > 0 && !facts->has_blip) {
         (void)add(out, wanted, RANK_LOSS, "%lld of %lld JetStream servers not responding",
                   (long long)silent, (long long)meta->size.number);
     }
@@ -377,20 +380,11 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
     }
 }
 
-static void add_all_ok(const struct top_facts *facts, struct headline *out)
+static void add_healthy_time(const struct top_facts *facts, struct headline *out)
 {
     char clock[DURATION_TEXT_BYTES];
     char brief[48];
 
-    for (int severity = SEV_CRIT; severity > SEV_INFO; severity--) {
-        add_warnings(facts, (enum severity)severity, out);
-    }
-    if (facts->retired != NULL) {
-        (void)add(out, SEV_WARN, RANK_STAYS, "%s is RETIRED", facts->retired);
-    }
-    if (facts->moved.region != NULL || facts->retired != NULL) {
-        return;
-    }
     (void)duration_print_clock(clock, facts->healthy_for_ns < 0 ? 0 : facts->healthy_for_ns);
     (void)snprintf(brief, sizeof(brief), "%zu region%s OK", facts->regions,
                    facts->regions == 1 ? "" : "s");
@@ -400,6 +394,25 @@ static void add_all_ok(const struct top_facts *facts, struct headline *out)
                               : add(out, SEV_OK, RANK_SIGNALS, "all %zu regions are OK for %s",
                                     facts->regions, clock);
     segment_set_brief(part, RANK_BRIEF, brief);
+}
+
+static void add_all_ok(const struct top_facts *facts, struct headline *out)
+{
+    for (int severity = SEV_CRIT; severity > SEV_INFO; severity--) {
+        add_warnings(facts, (enum severity)severity, out);
+    }
+    if (facts->retired != NULL) {
+        (void)add(out, SEV_WARN, RANK_STAYS, "%s is RETIRED", facts->retired);
+    }
+    if (facts->moved.region != NULL || facts->retired != NULL) {
+        return;
+    }
+    if (facts->watched.name == NULL) {
+        add_healthy_time(facts, out);
+    } else if (out->count == 0) {
+        (void)add(out, SEV_OK, RANK_STAYS, "watching %s: %s", facts->watched.name,
+                  facts->watched.reason);
+    }
     if (out->severity < SEV_WARN && facts->step.severity >= SEV_WARN) {
         out->clause = out->count;
         (void)add(out, facts->step.severity, RANK_LOSS, "but %s",
@@ -430,9 +443,8 @@ static void compose(const struct top_facts *facts, struct headline *out)
     add_impact(facts, out);
     if (facts->trouble == 0) {
         add_all_ok(facts, out);
-    } else if (out->severity < SEV_CRIT && facts->mirror_severity == SEV_CRIT &&
-               facts->mirror_state == MIRROR_STALLED) {
-        add_mirrors(facts, out); /* a region that becomes DEGRADED must not calm the headline */
+    } else if (out->severity < SEV_CRIT) {
+        add_warnings(facts, SEV_CRIT, out); /* a region's trouble must not calm the headline */
     }
 }
 

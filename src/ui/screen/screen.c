@@ -164,7 +164,7 @@ static void draw_operator(struct screen *screen)
 static void prepare(struct screen *screen, struct top_facts *facts, struct kube_overview *kube)
 {
     view_session(screen->model, &screen->session);
-    top_facts_read(screen->model, screen->mirrors->states, facts);
+    top_facts_read(screen->model, facts);
     top_keys_read(screen, facts);
     screen->facts = facts;
     screen->kube = kube_overview_read(screen->model, kube) ? kube : NULL;

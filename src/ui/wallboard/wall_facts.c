@@ -88,7 +88,7 @@ void wall_facts_read(const struct screen *screen, struct wall_facts *out)
     const struct model *model = screen->model;
 
     memset(out, 0, sizeof(*out));
-    top_facts_read(model, screen->mirrors->states, &out->top);
+    top_facts_read(model, &out->top);
     out->top.kube = kube_overview_read(model, &out->kube) ? &out->kube : NULL;
     view_stretch(model, &out->stretch);
     view_observer(model, &out->observer);

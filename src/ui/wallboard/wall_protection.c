@@ -194,8 +194,7 @@ static bool is_origin_lost(const struct protection_ctx *ctx)
     add_loss(ctx, "");
     add_stranded(ctx);
     wall_text_add(&ctx->out->text, ROLE_TEXT, 1, "a failover leaves these messages behind");
-    return answer_at_risk(ctx, severity_of_verdict(ctx->facts->top.troubled[0].verdict),
-                          most_lost(ctx));
+    return answer_at_risk(ctx, region_alarm(&ctx->facts->top.troubled[0]), most_lost(ctx));
 }
 
 static bool are_streams_unhealthy(const struct protection_ctx *ctx)

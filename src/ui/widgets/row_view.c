@@ -108,6 +108,10 @@ enum theme_role row_progress_text(const struct mirror_row *row, char *out, size_
         break;
     }
     bool is_running = progress->state == ACT_STEP_RUNNING;
+    if (progress->steps == 0) { /* a colleague's long run */
+        text_copy(out, out_bytes, is_running ? action : "");
+        return ROLE_INFO;
+    }
     (void)snprintf(out, out_bytes, "%u/%u %s", progress->done, progress->steps,
                    is_running ? action : "waiting");
     return is_running ? ROLE_INFO : ROLE_TEXT;

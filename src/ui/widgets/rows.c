@@ -15,6 +15,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/view_streams.h"
 
+#include "farshore/core/view_run.h"
 #include "row_facts.h"
 #include "ui/view/filter.h"
 
@@ -136,8 +137,6 @@ static void add_row(void *context, const struct row_facts *facts)
     const char *region = row.kind == ROW_OF_STREAM ? rows->failover.to : facts->copy.region;
     rows->all++;
     rows->has_only_mirrors = rows->has_only_mirrors && row.kind == ROW_OF_MIRROR;
-    rows->in_run += row.progress.steps > 0 ? 1 : 0;
-    rows->done += row.progress.steps > 0 && row.progress.state == ACT_STEP_DONE ? 1 : 0;
     if (!passes(state->filter, &row)) {
         return;
     }
@@ -269,7 +268,8 @@ static void build_rows(struct mirror_rows *rows, const struct model *model,
     struct build build = {.rows = rows, .state = state, .end = rows->count};
 
     build.positions = alloc_zeroed(rows->alloc, streams + 1, sizeof(*build.positions));
-    rows->count = rows->all = rows->trouble = rows->mirrors = rows->in_run = rows->done = 0;
+    rows->count = rows->all = rows->trouble = rows->mirrors = 0;
+    view_run_streams(model, &rows->in_run, &rows->done);
     rows->region = NULL;
     rows->has_accounts = rows->has_sources = false;
     rows->has_only_mirrors = true;

@@ -48,6 +48,8 @@ struct top_facts {
     struct region_view troubled[TOP_REGIONS];
     struct verdict_view verdict; /* of the first of them */
     int64_t healthy_for_ns;      /* since all regions became healthy */
+    struct region_view watched;  /* DEGRADED, but only by a blip; its name is NULL if none is */
+    bool has_blip;               /* also one that has just ended */
     const char *retired;         /* a retired region; NULL none */
     struct moved_problem moved;
     struct alarms_view alarms;
@@ -57,15 +59,16 @@ struct top_facts {
     bool has_domains; /* each with its own meta group, which the topology panel shows */
     bool can_fail_over;
     struct meta_view meta;
-    size_t mirrors; /* count in mirror_state, the worst; 0 if all are healthy */
+    size_t mirrors; /* count in mirror_state, the worst; 0 if none deserves attention */
     enum mirror_state mirror_state;
-    enum severity mirror_severity; /* of that state; at most a warning while a run intends it */
+    enum severity mirror_severity; /* of that state */
     struct dns_total_view dns;
     struct acting_view acting; /* the current run, on any machine */
     struct step_view step;
     struct top_keys keys; /* filled in by top_keys_read() */
     struct outage_view outage;
     struct incident_view incident; /* its region is NULL if there is none */
+    bool has_just_failed_over;     /* so that applications may still be reconnecting */
     bool has_loss;                 /* a region with mirrored data is suspect */
     struct total_loss_view loss;
     struct quorum_advice advice;
@@ -74,8 +77,7 @@ struct top_facts {
     bool is_survival_known; /* of every region */
 };
 
-/* mirror_counts: how many mirrors are in each state. */
-void top_facts_read(const struct model *model, const size_t *mirror_counts, struct top_facts *out);
+void top_facts_read(const struct model *model, struct top_facts *out);
 
 /* The action whose form or page is for the advised step; ACTION_NONE: it is done by hand, or not at all. */
 enum action top_step_action(const struct step_view *step);
@@ -141,5 +143,8 @@ void countdown_text(const struct verdict_view *verdict, char *out, size_t out_by
 
 /* The region with the most severe verdict; SIZE_MAX if all are healthy. */
 size_t worst_region(const struct model *model);
+
+/* The colour that a region gives a headline. One that is silent is red before its hold has ended. */
+enum severity region_alarm(const struct region_view *region);
 
 #endif

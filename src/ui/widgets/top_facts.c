@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -15,7 +14,15 @@
 
 #include "screen.h"
 
+#define RECONNECT_NS (30 * NS_PER_S)
 #define UNIT_COLS_LEAST 44 /* below this, a range of thousands fits only without its unit */
+
+enum severity region_alarm(const struct region_view *region)
+{
+    return region->verdict == VERDICT_SUSPECT && region->role != ROLE_ARBITER
+               ? SEV_CRIT
+               : severity_of_verdict(region_news(region));
+}
 
 size_t worst_region(const struct model *model)
 {
@@ -25,8 +32,8 @@ size_t worst_region(const struct model *model)
 
     for (size_t i = 0; i < view_regions(model); i++) {
         view_region(model, i, &view);
-        if (severity_of_verdict(view.verdict) > worst) {
-            worst = severity_of_verdict(view.verdict);
+        if (region_alarm(&view) > worst) {
+            worst = region_alarm(&view);
             found = i;
         }
     }
@@ -46,7 +53,11 @@ static void read_regions(const struct model *model, struct top_facts *out)
             out->retired = view.verdict == VERDICT_RETIRED ? view.name : out->retired;
             out->healthy_for_ns =
                 view.for_ns < out->healthy_for_ns ? view.for_ns : out->healthy_for_ns;
-            if (severity_of_verdict(view.verdict) == (enum severity)severity) {
+            out->has_blip = out->has_blip || view.blip != BLIP_NONE;
+            if (region_news(&view) != view.verdict) {
+                out->watched = view;
+            }
+            if (region_alarm(&view) == (enum severity)severity) {
                 if (out->trouble < TOP_REGIONS) {
                     out->troubled[out->trouble] = view;
                 }
@@ -102,12 +113,11 @@ static void read_survival(const struct model *model, struct top_facts *out)
     }
 }
 
-void top_facts_read(const struct model *model, const size_t *mirror_counts, struct top_facts *out)
+void top_facts_read(const struct model *model, struct top_facts *out)
 {
-    static const enum mirror_state worst_first[] = {MIRROR_STALLED, MIRROR_LAST_KNOWN,
-                                                    MIRROR_BEHIND, MIRROR_UNKNOWN, MIRROR_ASLEEP};
     struct session_view session;
     struct witness_view controls[CONTROLS_MOST];
+    struct run_view last;
     size_t worst;
 
     memset(out, 0, sizeof(*out));
@@ -126,14 +136,8 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
     if (worst != SIZE_MAX) {
         view_verdict(model, worst, &out->verdict);
     }
-    for (size_t i = 0; i < ARRAY_COUNT(worst_first) && out->mirrors == 0; i++) {
-        out->mirrors = mirror_counts[worst_first[i]];
-        out->mirror_state = worst_first[i];
-    }
+    out->mirrors = view_mirror_warning(model, &out->mirror_state);
     out->mirror_severity = out->mirrors > 0 ? severity_of_mirror(out->mirror_state) : SEV_OK;
-    if (out->mirror_severity == SEV_CRIT && view_mirrors_are_intended(model, out->mirror_state)) {
-        out->mirror_severity = SEV_WARN;
-    }
     out->topology = view_topology(model);
     out->has_domains = view_domains(model) > 0;
     out->can_fail_over = view_topology_refusal(model) == NULL;
@@ -144,6 +148,8 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
     view_quorum_advice(model, &out->advice);
     view_rescue(model, &out->rescue);
     (void)view_incident(model, &out->incident);
+    out->has_just_failed_over = view_last_run(model, &last) && last.state == ACT_DONE &&
+                                (last.traits & RUN_FAILS_OVER) != 0 && last.for_ns < RECONNECT_NS;
     if (out->topology == TOPOLOGY_VIRTUAL_STREAMS) {
         out->outage.failing = 0; /* the other region's stream accepts the same writes */
     }

@@ -166,11 +166,11 @@ static void a_review_keeps_the_blips_and_marks_them(void **state)
     for (size_t i = 0; i < incident->change_tally.count; i++) {
         const struct review_change *change = &incident->changes[i];
         blips += strcmp(change->region, "rg2") == 0 && change->after == VERDICT_DEGRADED ? 1 : 0;
-        intended += change->is_intended ? 1 : 0;
+        intended += change->blip == BLIP_INTENDED ? 1 : 0;
     }
     assert_int_equal(blips, 5);
     assert_int_equal(intended, 4);
-    assert_false(incident->is_intended);
+    assert_int_equal(incident->blip, BLIP_NONE);
     review_destroy(&review);
 }
 
@@ -223,7 +223,7 @@ static void report_run(enum act_state state, const char *step)
                                .u.step = {.run = id, .id = step, .state = ACT_STEP_RUNNING}});
 }
 
-/* A server is away for 10 s. Minutes later, ORDERS refuses writes during this step. */
+/* A server is away for 20 s. Minutes later, ORDERS refuses writes during this step. */
 static void record_pause(const char *step, unsigned seconds)
 {
     const struct recorder_options options = {.file = path, .head = {.mode = "live"}};
@@ -235,7 +235,7 @@ static void record_pause(const char *step, unsigned seconds)
     transitions = 0;
     probe(10, WRITE_TAKEN);
     world.is_alive[5] = false;
-    probe(10, WRITE_TAKEN);
+    probe(20, WRITE_TAKEN);
     world.is_alive[5] = true;
     probe(60, WRITE_TAKEN);
     report_run(ACT_RUNNING, step);
@@ -251,7 +251,7 @@ static void expect_pause(bool is_intended)
     struct review review;
     assert_int_equal(play(path, &review), is_intended ? 2 : 4);
     assert_int_equal(review.incident_tally.count, 2);
-    assert_int_equal(review.incidents[1].is_intended, is_intended);
+    assert_int_equal(review.incidents[1].blip == BLIP_INTENDED, is_intended);
     assert_int_equal(review_count_incidents(&review), is_intended ? 1 : 2);
     size_t folded = 0;
     for (size_t i = 0; i < review.incidents[1].line_tally.count; i++) {
@@ -267,22 +267,36 @@ static void expect_pause(bool is_intended)
 static void an_intended_pause_is_no_second_incident(void **state)
 {
     (void)state;
-    record_pause("fence.ORDERS", 6);
+    record_pause("fence.ORDERS", 16);
     expect_pause(true);
 }
 
 static void a_pause_that_lasts_too_long_is_a_second_incident(void **state)
 {
     (void)state;
-    record_pause("fence.ORDERS", 40);
+    record_pause("fence.ORDERS", 50);
     expect_pause(false);
 }
 
 static void a_pause_of_another_stream_is_a_second_incident(void **state)
 {
     (void)state;
-    record_pause("fence.EVENTS", 6);
+    record_pause("fence.EVENTS", 16);
     expect_pause(false);
+}
+
+static void a_brief_pause_is_exported_but_neither_rings_nor_counts(void **state)
+{
+    struct review review;
+    (void)state;
+    record_pause("fence.EVENTS", 6);
+    assert_int_equal(play(path, &review), 2);
+    assert_int_equal(review.incident_tally.count, 2);
+    assert_int_equal(review.incidents[1].blip, BLIP_BRIEF);
+    assert_int_equal(review_count_incidents(&review), 1);
+    review_destroy(&review);
+    assert_int_equal(step_through(path, false), 4);
+    assert_int_equal(count_in_text("has 1 incident."), 1);
 }
 
 static int begin(void **state)
@@ -312,6 +326,7 @@ int main(void)
         TEST(lines_from_an_older_snapshot_fold_too),
         TEST(the_replay_steps_over_the_blips_of_a_reclaim_only),
         TEST(a_review_keeps_the_blips_and_marks_them),
+        TEST(a_brief_pause_is_exported_but_neither_rings_nor_counts),
         TEST(an_intended_pause_is_no_second_incident),
         TEST(a_pause_that_lasts_too_long_is_a_second_incident),
         TEST(a_pause_of_another_stream_is_a_second_incident),

@@ -22,6 +22,7 @@ struct scene {
     struct run_view run;
     bool is_bucket_away;
     struct notice last;
+    int json_posts;
     struct strbuf chat;  /* "rg1=DOWN " */
     struct strbuf pager; /* "+rg1 " for a trigger, "-rg1 " for a resolve */
 };
@@ -37,6 +38,7 @@ static void on_notice(void *context, const struct notice *notice)
                        : notice->kind == NOTICE_BLIND ? "blind"
                                                       : notice->subject;
     scene->last = *notice;
+    scene->json_posts += payload_is_wanted(&(struct config_webhook){.type = WEBHOOK_JSON}, notice);
     if (payload_is_wanted(&chat, notice)) {
         strbuf_printf(&scene->chat, "%s=%s ", name, notice->state);
     }
@@ -130,14 +132,29 @@ static void a_degraded_that_a_run_intends_is_posted_only_once_it_is_news(void **
 {
     struct scene *scene = settled(state);
     set(scene, 1, VERDICT_DEGRADED);
-    scene->regions[1].is_intended = true;
+    scene->regions[1].blip = BLIP_INTENDED;
     EXPECT(scene, 5, "", "");
     set(scene, 1, VERDICT_OK);
     EXPECT(scene, 5, "", "");
     set(scene, 1, VERDICT_DEGRADED);
     EXPECT(scene, 5, "", "");
-    scene->regions[1].is_intended = false;
+    scene->regions[1].blip = BLIP_NONE;
     EXPECT(scene, 5, "rg2=DEGRADED ", "");
+}
+
+static void a_brief_degraded_reaches_only_programs(void **state)
+{
+    struct scene *scene = settled(state);
+    scene->regions[1].blip = BLIP_BRIEF;
+    set(scene, 1, VERDICT_DEGRADED);
+    EXPECT(scene, 5, "", "");
+    set(scene, 1, VERDICT_OK);
+    EXPECT(scene, 5, "", "");
+    set(scene, 1, VERDICT_DEGRADED);
+    EXPECT(scene, 5, "", "");
+    scene->regions[1].blip = BLIP_NONE;
+    EXPECT(scene, 5, "rg2=DEGRADED ", "");
+    assert_int_equal(scene->json_posts, 3);
 }
 
 static void an_outage_pages_once_and_only_ok_resolves_it(void **state)
@@ -442,6 +459,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(an_outage_pages_once_and_only_ok_resolves_it),
+        TEST(a_brief_degraded_reaches_only_programs),
         TEST(the_end_of_a_rescue_pages_until_the_quorum_lasts),
         TEST(a_degraded_that_a_run_intends_is_posted_only_once_it_is_news),
         TEST(each_harm_of_a_return_is_posted_once_and_two_writers_page),

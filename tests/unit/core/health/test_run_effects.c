@@ -114,8 +114,7 @@ static void expect_pause(bool is_intended)
 {
     struct region_view region = world_region(&world, "rg1");
     struct change_view change = {0};
-    assert_int_equal(region_news(&region), is_intended ? VERDICT_OK : region.verdict);
-    assert_int_equal(region.is_intended, is_intended);
+    assert_int_equal(region.blip == BLIP_INTENDED, is_intended);
     assert_int_equal(is_folded("accepted -> no responders"), is_intended);
     assert_int_equal(find_lines("region rg1 OK -> DEGRADED", &change), 1);
     assert_int_equal(change.is_intended, is_intended);
@@ -232,7 +231,8 @@ static void a_region_that_no_step_touches_is_news(void **state)
     world.is_alive[5] = false;
     probe(6, WRITE_TAKEN);
     assert_int_equal(world_region(&world, "rg2").verdict, VERDICT_DEGRADED);
-    assert_false(world_region(&world, "rg2").is_intended || is_folded("region rg2 OK -> DEGRADED"));
+    assert_false(world_region(&world, "rg2").blip == BLIP_INTENDED ||
+                 is_folded("region rg2 OK -> DEGRADED"));
 }
 
 static void a_run_that_is_reported_late_folds_what_it_has_caused(void **state)
@@ -246,6 +246,78 @@ static void a_run_that_is_reported_late_folds_what_it_has_caused(void **state)
     begin_run("switchover", "fence.ORDERS");
     probe(1, WRITE_NO_RESPONDERS);
     expect_pause(true);
+}
+
+static enum verdict news_of_rg1(void)
+{
+    struct region_view region = world_region(&world, "rg1");
+    return region_news(&region);
+}
+
+static void degraded_must_add_up_to_ten_seconds_within_a_minute(void **state)
+{
+    (void)state;
+    colleague.is_silent = true;
+    for (int i = 0; i < 3; i++) {
+        probe(60, WRITE_TAKEN);
+        probe(7, WRITE_TIMEOUT);
+        assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_DEGRADED);
+        assert_int_equal(news_of_rg1(), VERDICT_OK);
+    }
+    probe(20, WRITE_TAKEN);
+    probe(5, WRITE_TIMEOUT);
+    assert_int_equal(news_of_rg1(), VERDICT_DEGRADED);
+}
+
+static void a_region_that_returns_is_degraded_at_once(void **state)
+{
+    (void)state;
+    kill_rg1();
+    world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = true;
+    pass(3);
+    assert_int_equal(news_of_rg1(), VERDICT_DEGRADED);
+}
+
+static void a_step_that_is_unknown_here_may_pause_any_stream(void **state)
+{
+    (void)state;
+    probe(2, WRITE_TAKEN);
+    begin_run("switchover", "fence.EVENTS");
+    colleague.steps = 3000;
+    report_run(ACT_RUNNING);
+    probe(20, WRITE_NO_RESPONDERS);
+    assert_int_equal(news_of_rg1(), VERDICT_OK);
+    probe(22, WRITE_NO_RESPONDERS);
+    assert_int_equal(news_of_rg1(), VERDICT_DEGRADED);
+}
+
+static bool has_mirror_warning(void)
+{
+    enum mirror_state state = MIRROR_CAUGHT_UP;
+    return view_mirror_warning(world.model, &state) > 0;
+}
+
+static void a_stall_deserves_attention_after_ten_seconds(void **state)
+{
+    (void)state;
+    pass(120);
+    streams[MIRROR].is_backing_off = true;
+    pass(8);
+    assert_int_equal(world_mirror_view(&world, "APP", "ORDERS_MIRROR").state, MIRROR_STALLED);
+    assert_false(has_mirror_warning());
+    pass(6);
+    assert_true(has_mirror_warning());
+}
+
+static void no_flood_of_warnings_pushes_the_outage_out_of_the_log(void **state)
+{
+    (void)state;
+    kill_rg1();
+    for (int i = 0; i < 2000; i++) {
+        world_post(&world, &(struct event){.type = EVT_NOTE,
+                                           .u.note = {.severity = SEV_WARN, .text = "a warning"}});
+    }
+    expect_one_line("region rg1 SUSPECT -> DOWN", SEV_CRIT);
 }
 
 static void stall_in_move(void)
@@ -263,9 +335,9 @@ static void a_mirror_may_stall_for_two_minutes_while_its_origin_moves(void **sta
     stall_in_move();
     probe(100, WRITE_TAKEN);
     expect_one_line("ORDERS_MIRROR  CAUGHT UP -> STALLED", SEV_INFO);
-    assert_true(view_mirrors_are_intended(world.model, MIRROR_STALLED));
-    probe(20, WRITE_TAKEN);
-    assert_false(view_mirrors_are_intended(world.model, MIRROR_STALLED));
+    assert_false(has_mirror_warning());
+    probe(30, WRITE_TAKEN);
+    assert_true(has_mirror_warning());
     expect_one_line("ORDERS_MIRROR  CAUGHT UP -> STALLED", SEV_CRIT);
     assert_false(is_folded("ORDERS_MIRROR  CAUGHT UP -> STALLED"));
 }
@@ -288,7 +360,8 @@ static void a_stall_is_news_once_a_gateway_fails(void **state)
     probe(3, WRITE_TAKEN);
     assert_false(is_folded("ORDERS_MIRROR  CAUGHT UP -> STALLED") ||
                  is_folded("gateway rg1 -> rg2"));
-    assert_false(view_mirrors_are_intended(world.model, MIRROR_STALLED));
+    probe(10, WRITE_TAKEN);
+    assert_true(has_mirror_warning());
 }
 
 static void an_election_folds_only_if_a_step_asks_for_it(void **state)
@@ -535,6 +608,11 @@ int main(void)
         TEST(a_server_that_dies_during_a_pause_makes_it_news),
         TEST(a_region_that_no_step_touches_is_news),
         TEST(a_run_that_is_reported_late_folds_what_it_has_caused),
+        TEST(degraded_must_add_up_to_ten_seconds_within_a_minute),
+        TEST(a_region_that_returns_is_degraded_at_once),
+        TEST(a_step_that_is_unknown_here_may_pause_any_stream),
+        TEST(a_stall_deserves_attention_after_ten_seconds),
+        TEST(no_flood_of_warnings_pushes_the_outage_out_of_the_log),
         TEST(a_mirror_may_stall_for_two_minutes_while_its_origin_moves),
         TEST(a_line_stays_folded_when_the_run_then_promotes_its_mirror),
         TEST(a_stall_is_news_once_a_gateway_fails),

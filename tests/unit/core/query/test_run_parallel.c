@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "farshore/core/handover.h"
+#include "farshore/core/run_totals.h"
 #include "farshore/core/snapshot.h"
 #include "farshore/core/view_gap.h"
 #include "support/core/world.h"
@@ -246,10 +247,48 @@ static void another_process_learns_the_state_of_every_step(void **state)
     }
 }
 
+static void put_in_other(void *context, const struct event *event)
+{
+    struct event copy = *event;
+    if (copy.type == EVT_RUN) {
+        copy.u.run.is_here = false;
+    }
+    world_post(context, &copy);
+}
+
+static void another_process_shows_the_runners_totals_and_time_left(void **state)
+{
+    static struct run_phases own, read;
+    struct gap_view own_gap, read_gap;
+    struct acting_view acting;
+    (void)state;
+    begin_run(1000, true);
+    world_begin(&other, 7);
+    for (uint32_t i = 0; i < 100; i++) { /* a tenth of the run takes 50 s */
+        world_pass(&world, 500 * NS_PER_MS);
+        world_pass(&other, 500 * NS_PER_MS);
+        for (uint32_t kind = 0; kind < KINDS; kind++) {
+            report(kind, i, ACT_STEP_DONE);
+        }
+        world_tick(&world);
+    }
+    hand_over_run(world.model, &(struct event_sink){&other, put_in_other});
+    view_run_phases(world.model, RUN_HERE, &own);
+    view_run_phases(other.model, RUN_ELSEWHERE, &read);
+    assert_string_equal(read.rows[1].label, "promote 1,000 mirrors");
+    assert_memory_equal(own.rows, read.rows, sizeof(own.rows));
+    assert_true(view_gap(world.model, RUN_HERE, &own_gap));
+    assert_true(view_gap(other.model, RUN_ELSEWHERE, &read_gap));
+    assert_int_equal(read_gap.over, own_gap.over);
+    view_acting(other.model, &acting);
+    assert_string_equal(acting.brief, "ana: failover 300/3,000, about 8m left");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(progress_is_the_number_of_steps_done, end),
+        cmocka_unit_test_teardown(another_process_shows_the_runners_totals_and_time_left, end),
         cmocka_unit_test_teardown(every_stream_has_its_own_write_gap, end),
         cmocka_unit_test_teardown(a_done_run_waits_for_steps_before_its_last, end),
         cmocka_unit_test_teardown(derived_data_equals_the_full_computation, end),

@@ -269,11 +269,41 @@ static void our_own_stand_still_says_nothing(void **state)
     assert_int_equal(told_count, 1);
 }
 
+/* How many probes leave in so many seconds, if each gets this result. */
+static size_t probes_in(int seconds, enum write_result result)
+{
+    size_t first = fake_nats.message_count;
+    for (int i = 0; i < seconds; i++) {
+        size_t message = fake_nats.message_count;
+        now_ns += NS_PER_S;
+        told_count = 0;
+        write_send_due(probe);
+        if (fake_nats.message_count > message) {
+            fake_set_sent(message, true);
+            answered(message, result, "AGENTESE");
+        }
+    }
+    return fake_nats.message_count - first;
+}
+
+static void a_subject_is_probed_every_ten_seconds_only_while_all_is_well(void **state)
+{
+    (void)state;
+    write_probe_set(probe, subjects, 1);
+    assert_int_equal(probes_in(3, WRITE_TAKEN), 3);
+    write_probe_set_calm(probe, true);
+    assert_int_equal(probes_in(30, WRITE_TAKEN), 3);
+    assert_int_equal(probes_in(12, WRITE_NO_RESPONDERS), 3);
+    assert_int_equal(probes_in(9, WRITE_TAKEN), 9);
+    assert_int_equal(probes_in(20, WRITE_TAKEN), 2);
+}
+
 int main(void)
 {
 #define ONE(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         ONE(an_answer_is_told_with_its_subject_and_round_trip),
+        ONE(a_subject_is_probed_every_ten_seconds_only_while_all_is_well),
         ONE(a_closed_window_is_a_timeout_and_its_late_answer_counts),
         ONE(what_never_left_is_no_sample),
         ONE(what_a_later_answer_overtook_is_ignored),

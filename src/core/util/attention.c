@@ -1,0 +1,23 @@
+/*
+ * attention.c - see attention.h, and tests/unit/core/health/test_run_effects.c.
+ */
+#include "farshore/core/attention.h"
+
+#include "farshore/base/duration.h"
+
+#define LASTING_S 10
+#define WINDOW_S 60
+
+void attention_update(struct attention *attention, int64_t mono_ns, bool has_warning)
+{
+    const uint64_t window = ((UINT64_C(1) << WINDOW_S) - 1) << 1;
+    uint64_t second = (uint64_t)(mono_ns / NS_PER_S), past = attention->seconds;
+    for (uint64_t i = 0; i < second - attention->second && i < WINDOW_S; i++) {
+        past = past << 1 | (past & 1);
+    }
+    past &= window;
+    attention->second = second;
+    attention->seconds = past | (has_warning ? 1 : 0);
+    attention->is_quiet =
+        !has_warning || (attention->is_quiet && __builtin_popcountll(past) < LASTING_S);
+}
