@@ -70,7 +70,10 @@ static void on_end(struct ev_loop *loop, ev_timer *timer, int events)
 {
     struct first_look *look = timer->data;
     (void)events;
-    if (awaits_feeds(look) || awaits_recording(look)) {
+    bool is_confirming =
+        !look->options.is_fixed &&
+        agreement_is_confirming(session_model(look->options.session), look->options.use);
+    if (is_confirming || awaits_feeds(look) || awaits_recording(look)) {
         ev_timer_set(timer, EXTENSION_S, 0.);
         ev_timer_start(loop, timer);
         return;

@@ -59,6 +59,12 @@ void agreement_note(struct agreement *agreement, const struct model *model,
 enum agreement_gap agreement_find_gap(const struct agreement *agreement, const struct model *model,
                                       enum agreement_use use);
 
+/*
+ * Has the process seen a partition or, for `status`, a stream without a mirror, which it has not yet
+ * observed for long enough to report? It should then go on observing. False after a few intervals.
+ */
+bool agreement_is_confirming(const struct model *model, enum agreement_use use);
+
 /* The reason as a clause: "there is no verdict from an observer". */
 const char *agreement_gap_text(enum agreement_gap gap);
 

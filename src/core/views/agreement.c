@@ -12,6 +12,7 @@
 #include "core/health/sourcing_rows.h"
 #include "core/health/witness_impl.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/fate.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_run.h"
@@ -21,6 +22,8 @@
 #define DOWN_FRESH_NS (3 * NS_PER_S) /* during an outage the observer saves every second */
 #define OK_FRESH_NS (12 * NS_PER_S)  /* otherwise every 10 s, and at once after a change */
 #define RUN_SAVED_NS (15 * NS_PER_S) /* it reads configs every 10 s, and saves within 2 s */
+#define CONFIRM_INTERVALS 6
+#define CONFIRM_MOST_NS (15 * NS_PER_S)
 
 void agreement_note(struct agreement *agreement, const struct model *model,
                     const struct event *event)
@@ -413,6 +416,41 @@ enum agreement_gap agreement_find_gap(const struct agreement *agreement, const s
     }
     return use == AGREE_FOR_STATUS && !has_report(agreement, model) ? AGREE_GAP_REPORT
                                                                     : AGREE_GAP_NONE;
+}
+
+/* ---- faults that count only once they have lasted ---- */
+
+static bool is_confirming_no_mirror(const struct model *model)
+{
+    const struct fate_options options = fate_as_configured(model);
+    uint32_t primary = model_roles(model).primary;
+    struct stream_fate fate;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        bool is_early =
+            row->bare_mono_ns == NEVER || model_age(model, row->bare_mono_ns) < model->interval_ns;
+        if (is_early && is_plain_in(row, primary) && !row->is_copied &&
+            stream_fate(model, i, &options, &fate) && fate.action == FATE_LOSE &&
+            !fate.is_loss_accepted) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool agreement_is_confirming(const struct model *model, enum agreement_use use)
+{
+    if (model_age(model, model->begun_mono_ns) >=
+        wide_least(CONFIRM_INTERVALS * model->interval_ns, CONFIRM_MOST_NS)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        const struct region_row *row = &model->regions[i];
+        if (row->said.is_apart && row->verdict <= VERDICT_DEGRADED) {
+            return true;
+        }
+    }
+    return use == AGREE_FOR_STATUS && is_confirming_no_mirror(model);
 }
 
 const char *agreement_gap_text(enum agreement_gap gap)

@@ -9,6 +9,7 @@
 #include "farshore/core/agreement.h"
 #include "farshore/core/event_codec.h"
 #include "farshore/core/handover.h"
+#include "farshore/core/view_coverage.h"
 #include "support/core/plan_world.h"
 
 #define MIRROR_OF(origin) "{\"name\":\"" origin "_MIRROR\",\"mirror\":{\"name\":\"" origin "\"}}"
@@ -364,6 +365,40 @@ static void a_reconcile_waits_for_the_leader_of_every_stream(void **state)
     assert_int_equal(list_again((struct round){.is_leaderless = true}), AGREE_GAP_STREAMS);
 }
 
+static void a_new_process_observes_a_partition_until_it_is_the_verdict(void **state)
+{
+    (void)state;
+    for (unsigned other = 1; other < 3; other++) {
+        world.is_cut[0][other] = world.is_cut[other][0] = true;
+    }
+    world.leader = -1;
+    start_process(&(struct round){.has_no_observer = true});
+    world_second(&world);
+    assert_int_not_equal(world_region(&world, "rg1").verdict, VERDICT_PARTITION);
+    while (agreement_is_confirming(world.model, AGREE_FOR_PLAN)) {
+        world_second(&world);
+    }
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_PARTITION);
+}
+
+static void status_observes_a_stream_without_a_mirror_until_it_counts(void **state)
+{
+    struct event unmirrored = world_stream("APP", "MAIL", 0, 5);
+    struct coverage_view coverage;
+    (void)state;
+    (void)first_round((struct round){0});
+    assert_false(agreement_is_confirming(world.model, AGREE_FOR_STATUS));
+    unmirrored.u.stream.created_ns = world.at_ns - NS_PER_MINUTE;
+    post(unmirrored);
+    assert_false(agreement_is_confirming(world.model, AGREE_FOR_PLAN));
+    while (agreement_is_confirming(world.model, AGREE_FOR_STATUS)) {
+        sample_origins_again();
+        post(unmirrored);
+    }
+    view_coverage(world.model, &coverage);
+    assert_int_equal(coverage.bare, 1);
+}
+
 #define HEALTHY(test) cmocka_unit_test_setup_teardown(test, healthy, end)
 #define OUTAGE(test) cmocka_unit_test_setup_teardown(test, outage, end)
 
@@ -371,6 +406,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         HEALTHY(one_round_confirms_a_healthy_deployment_and_status_waits_for_rates),
+        HEALTHY(status_observes_a_stream_without_a_mirror_until_it_counts),
+        HEALTHY(a_new_process_observes_a_partition_until_it_is_the_verdict),
         OUTAGE(one_round_confirms_an_outage_and_the_loss_has_a_range),
         HEALTHY(without_an_observer_nothing_is_confirmed),
         HEALTHY(ok_is_stale_once_the_observer_has_missed_a_save),
