@@ -15,6 +15,7 @@ struct coverage_view {
     bool is_known;                 /* the standby's lists of streams have been read */
     uint32_t bare;                 /* streams of the primary that nothing in the standby copies */
     const char *account, *stream;  /* one of them; NULL none */
+    const char *shown_account;     /* its account, or NULL if no other account has streams */
     const char *primary, *standby; /* NULL: no region has that role */
 };
 

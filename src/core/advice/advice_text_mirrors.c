@@ -6,18 +6,21 @@
 #include "advice_text.h"
 #include "core/util/shell_word.h"
 #include "farshore/core/pair_notes.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_kept.h"
 
 void step_text_bare(const struct step_region *region, struct step_view *out)
 {
     const struct situation *now = region->now;
     struct observer_view observer = {0};
+    char name[VIEW_QUALIFIED_BYTES];
     if (now->model != NULL) {
         view_observer(now->model, &observer);
     }
     out->setup = "--mirrors";
     SAY(out, "create a mirror of ");
-    step_say_names(out, now->coverage.stream, now->coverage.bare);
+    step_say_names(out, view_qualified(now->coverage.shown_account, now->coverage.stream, name),
+                   now->coverage.bare);
     SAY(out, " in ", now->coverage.standby, ": a failover from ", region->name,
         now->coverage.bare > 1 ? " would lose all their messages" : " would lose all its messages");
     if (observer.warnings[WARNING_NO_ROOM] != NULL) {

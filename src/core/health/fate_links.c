@@ -119,6 +119,18 @@ void fate_link_copies(struct model *model)
     }
 }
 
+static bool has_other_account(const struct model *model, const char *account)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->account != NULL && row->region != ROW_NONE && strcmp(row->account, account) != 0 &&
+            !coverage_is_own(row->stream)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void view_coverage(const struct model *model, struct coverage_view *out)
 {
     const struct fate_options options = fate_as_configured(model);
@@ -132,6 +144,7 @@ void view_coverage(const struct model *model, struct coverage_view *out)
             out->bare++ == 0) {
             out->account = fate.account;
             out->stream = fate.stream;
+            out->shown_account = has_other_account(model, fate.account) ? fate.account : NULL;
         }
     }
 }

@@ -101,12 +101,40 @@ static void refused_messages_that_wait_are_named_by_next(void **state)
     assert_null(strstr(step().text, "still wait"));
 }
 
+static void pass_with_unmirrored(const char *account, unsigned seconds)
+{
+    for (unsigned i = 0; i < seconds; i++) {
+        struct event event = world_stream(account, "S2", 0, 5);
+        event.u.stream.created_ns = 0;
+        world_post(&world, &event);
+        pass(1);
+    }
+}
+
+static void a_new_stream_without_a_mirror_is_mentioned_before_it_is_a_warning(void **state)
+{
+    (void)state;
+    pass_with_unmirrored("APP", 4);
+    expect((const char *const[]){"OK: 1 stream has no mirror in rg2 yet", NULL});
+    pass_with_unmirrored("APP", 10);
+    expect((const char *const[]){"WARNING: stream S2 has no mirror in rg2", NULL});
+}
+
+static void among_several_accounts_a_stream_without_a_mirror_has_its_account(void **state)
+{
+    (void)state;
+    pass_with_unmirrored("SHOP", 14);
+    expect((const char *const[]){"stream SHOP/S2 has no mirror", "a mirror of SHOP/S2 in", NULL});
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(refused_messages_that_wait_are_named_by_next),
+        TEST(among_several_accounts_a_stream_without_a_mirror_has_its_account),
+        TEST(a_new_stream_without_a_mirror_is_mentioned_before_it_is_a_warning),
         TEST(an_unreachable_state_bucket_is_a_warning_and_the_next_step),
         TEST(two_writers_are_critical_and_every_format_has_the_count),
         TEST(a_return_that_was_not_watched_is_unknown),

@@ -292,7 +292,7 @@ static void an_account_stays_if_only_it_tells_two_rows_apart(void **state)
 
     (void)state;
     put_stream("BILLING", name, NULL);
-    assert_null(strstr(show(80, 36, ""), "BILLING"));
+    assert_null(strstr(show(80, 36, ""), "BILLING customer-"));
     put_stream("SHIPPING", name, NULL);
     show(80, 36, "");
     EXPECT("BILLING customer-", "SHIPPING customer-");
