@@ -73,6 +73,8 @@ static const struct brief notes[] = {
     {"G37", "detached", "a failover during the move loses the newer messages"},
     {"G66", "raises-limits", "declaring the old limits again removes the oldest messages"},
     {"G66", "restore-gap", "an application that declares a stream during the run can stop it"},
+    {"G67", "copy", "listings briefly incomplete"},
+    {"G67", "long-copy", "listings are incomplete during the copy; stop clean-up jobs"},
     {"G53", "awaited", "the run first waits up to 5 minutes for a server to join"},
 };
 

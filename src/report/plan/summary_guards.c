@@ -14,7 +14,8 @@
 #include "guard_groups.h"
 #include "summary_impl.h"
 
-#define NAMES_BYTES 24 /* several streams are named only if their list is this short */
+#define NAMES_ALWAYS 3 /* up to so many streams of a finding are named */
+#define NAMES_BYTES 24 /* more streams are named only if their list is this short */
 #define OFFER_NAMES_BYTES 120
 #define REMEDIES_MOST 3 /* rows for the STOPs of one group */
 
@@ -69,12 +70,12 @@ static void put_streams(struct summary *summary, uint32_t first)
         }
         last = reason;
         count++;
-        if (out->length <= NAMES_BYTES) {
+        if (count <= NAMES_ALWAYS || out->length <= NAMES_BYTES) {
             summary_separate(", ", out);
             summary_put_stream(summary->plan, reason->account, reason->subject, out);
         }
     }
-    if (count > 1 && out->length > NAMES_BYTES) {
+    if (count > NAMES_ALWAYS && out->length > NAMES_BYTES) {
         strbuf_reset(out);
         phase_put_count(count, "stream", out);
     }
@@ -258,6 +259,23 @@ static bool take_guard(const struct guard_report *report, uint32_t *at, enum sev
     return is_listed && !(is_uncheckable && *worst == SEV_OK);
 }
 
+/* True if the configuration has accepted every warning among these findings. */
+static bool are_accepted(const struct guard_report *report, uint32_t first, uint32_t end)
+{
+    for (uint32_t at = first; at < end; at++) {
+        if (guard_severity(&report->rows[at]) == SEV_WARN && report->rows[at].accepted == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void put_checks(uint32_t count, const char *result, struct strbuf *out)
+{
+    summary_separate(", ", out);
+    strbuf_printf(out, "%u %s", count, result);
+}
+
 void summary_add_checks(struct summary *summary)
 {
     static const struct {
@@ -268,18 +286,26 @@ void summary_add_checks(struct summary *summary)
                    {SEV_OK, "passed"},
                    {SEV_INFO, "noted"},
                    {SEV_UNKNOWN, "unchecked"}};
-    uint32_t counts[SEV_CRIT + 1] = {0};
+    uint32_t counts[SEV_CRIT + 1] = {0}, accepted = 0;
     for (uint32_t at = 0; at < summary->report->count;) {
         enum severity worst;
-        if (take_guard(summary->report, &at, &worst)) {
+        uint32_t first = at;
+        if (!take_guard(summary->report, &at, &worst)) {
+            continue;
+        }
+        if (worst == SEV_WARN && are_accepted(summary->report, first, at)) {
+            accepted++;
+        } else {
             counts[worst]++;
         }
     }
     for (size_t i = 0; i < ARRAY_COUNT(results); i++) {
         uint32_t count = counts[results[i].severity];
         if (count > 0 || results[i].severity == SEV_OK) {
-            summary_separate(", ", &summary->text);
-            strbuf_printf(&summary->text, "%u %s", count, results[i].result);
+            put_checks(count, results[i].result, &summary->text);
+        }
+        if (accepted > 0 && results[i].severity == SEV_WARN) {
+            put_checks(accepted, "accepted", &summary->text);
         }
     }
     summary_end_row(summary, SUMMARY_CHECKS, SEV_INFO, "Checks");

@@ -146,7 +146,7 @@ static void only_notes_that_can_lose_messages_stay(void **state)
     static const struct {
         const char *id, *kind;
         bool stays;
-    } cases[] = {{"G66", "placement", false},   {"G67", "copy", false},
+    } cases[] = {{"G66", "placement", false},   {"G67", "waiting", false},
                  {"G23", "after-floor", false}, {"G66", "raises-limits", true},
                  {"G35", "no-gap", true},       {"G35", NULL, true},
                  {"G37", NULL, true},           {"G37", "detached", true},

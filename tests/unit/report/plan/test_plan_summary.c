@@ -420,10 +420,59 @@ static void a_move_recovers_nothing_if_the_tail_mirrors_are_empty(void **state)
     assert_non_null(strstr(row_of(&plan, NULL, "This will"), "recover any stranded messages"));
 }
 
+static const char *row_of_findings(struct guard_finding *rows, uint32_t count, const char *label)
+{
+    const struct plan plan = {
+        .strategy = &strategy_names_kept, .verb = VERB_FAILOVER, .from = "rg1", .to = "rg2"};
+    for (uint32_t i = 0; i < count; i++) {
+        rows[i].title = rows[i].text = "";
+    }
+    return row_of(&plan, &(struct guard_report){.rows = rows, .count = count}, label);
+}
+
+static void incomplete_listings_are_noted_but_waiting_readers_are_not(void **state)
+{
+    struct guard_finding note = {
+        .id = "G67", .is_note = true, .reason = {.kind = "copy", .subject = "KV_A"}};
+    (void)state;
+    assert_non_null(strstr(row_of_findings(&note, 1, "NOTE"), "KV_A: listings"));
+    note.reason.kind = "long-copy";
+    assert_non_null(strstr(row_of_findings(&note, 1, "NOTE"), "KV_A: listings"));
+    note.reason.kind = "waiting";
+    assert_string_equal(row_of_findings(&note, 1, "NOTE"), "");
+}
+
+static void up_to_three_streams_of_a_finding_are_named(void **state)
+{
+    static const char *const names[] = {"INVOICE_JOBS", "SHIPPING_JOBS", "MAIL_JOBS", "SMS_JOBS"};
+    struct guard_finding rows[4];
+    (void)state;
+    for (size_t i = 0; i < 4; i++) {
+        rows[i] = (struct guard_finding){
+            .id = "G37", .is_note = true, .reason = {.kind = "detached", .subject = names[i]}};
+    }
+    assert_non_null(
+        strstr(row_of_findings(rows, 3, "NOTE"), "INVOICE_JOBS, SHIPPING_JOBS, MAIL_JOBS: a"));
+    assert_non_null(strstr(row_of_findings(rows, 4, "NOTE"), "4 streams: a"));
+}
+
+static void an_accepted_risk_is_not_counted_as_a_warning(void **state)
+{
+    static const struct accept_entry entry;
+    struct guard_finding rows[] = {{.id = "G23", .accepted = &entry},
+                                   {.id = "G25", .state = GUARD_WARN},
+                                   {.id = "G25", .accepted = &entry}};
+    (void)state;
+    assert_string_equal(row_of_findings(rows, 3, "Checks"), "1 warned, 1 accepted, 0 passed");
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_move_recovers_nothing_if_the_tail_mirrors_are_empty),
+        cmocka_unit_test(an_accepted_risk_is_not_counted_as_a_warning),
+        cmocka_unit_test(up_to_three_streams_of_a_finding_are_named),
+        cmocka_unit_test(incomplete_listings_are_noted_but_waiting_readers_are_not),
         cmocka_unit_test(no_loss_is_promised_beside_a_finding_that_can_lose_messages),
         cmocka_unit_test(each_verb_says_what_it_does),
         cmocka_unit_test(with_kept_names_it_says_what_really_moves),
