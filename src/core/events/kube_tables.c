@@ -80,6 +80,7 @@ static const struct state_field list_columns[] = {
     COLUMN("complete_mono_ns", complete_mono_ns, STATE_TIME),
     COLUMN("is_inherited", is_inherited, STATE_BOOL),
     COLUMN("accepts_inherited", accepts_inherited, STATE_BOOL),
+    COLUMN_ADDED("saved_at_ns", saved_at_ns, STATE_I64),
 };
 #undef ROW
 

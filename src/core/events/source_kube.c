@@ -175,6 +175,7 @@ static void inherit_list(struct model *model, struct kube_cluster_row *cluster,
                          struct kube_list_row *list, const struct evt_kube_list *event)
 {
     int64_t mono_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS);
+    list->saved_at_ns = wide_minus(model->at_ns, wide_count(event->age_ns));
     list->accepts_inherited =
         kube_store_of(list->kind) == KUBE_WORKLOADS &&
         (list->complete_mono_ns == NEVER ||

@@ -6,12 +6,17 @@
  *
  * See:   docs/tasks/kubernetes.md; tests/unit/core/readiness/test_readiness_kube.c
  */
+#include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "farshore/base/array.h"
+#include "farshore/base/text.h"
+#include "farshore/core/view_kept.h"
 #include "farshore/core/view_kube.h"
+#include "farshore/core/wide.h"
 #include "readiness_impl.h"
 
 #define NAMED_MOST 20 /* objects that one check lists; its findings have the full counts */
+#define SAVED_NS (15 * NS_PER_MINUTE) /* the observer saves large lists only every few minutes */
 
 static bool has_clusters(const struct ready_ctx *ctx)
 {
@@ -189,6 +194,45 @@ static void name_workload(struct ready_ctx *ctx, const struct kube_workload_view
     }
 }
 
+/* Would a failover know this workload's replicas without the primary's API server? */
+static bool has_saved_replicas(const struct model *model, const struct kube_ref *ref)
+{
+    const struct kube_list_row *list =
+        kube_list_of(kube_cluster_of(model, model_find_region(model, ref->region)), ref->kind);
+    return kube_find_replicas(model, ref->namespace, ref->name) != NULL ||
+           (list != NULL &&
+            wide_minus(model->at_ns, list->saved_at_ns) <= kube_fresh_ns(model) + SAVED_NS);
+}
+
+/*
+ * A process reads the saved workloads only when it starts, so only the command `check` can judge them.
+ * The observer's own check reports the lists that it lacks.
+ */
+static void report_unsaved(struct ready_ctx *ctx, struct kube_pair roles)
+{
+    static const struct ready_cause unsaved = {
+        .consequence = "If {primary} fails, a failover may not scale the standby's workloads, "
+                       "because their replica counts are not saved.",
+        .fix = "give the observer this configuration's Kubernetes settings and a working "
+               "kubeconfig, or list the workloads under kubernetes.replicas"};
+    struct observer_view observer;
+    struct kube_workload_view row;
+    view_observer(ctx->model, &observer);
+    if (observer.state != OBSERVER_ALIVE || observer.host == NULL ||
+        !text_equal(ctx->model->mode, "check") || !view_kube_config(ctx->model)->failover_scales) {
+        return;
+    }
+    for (size_t at = 0; view_kube_next_workload(ctx->model, roles, &at, &row);) {
+        if (row.primary != NULL && !has_saved_replicas(ctx->model, &row.primary->ref)) {
+            ctx->cause = unsaved;
+            ITEM(ctx, READY_WARN, row.primary->ref.region,
+                 "the observer has not saved its workloads in the last 15 minutes");
+            ready_add_remedy_once(ctx, unsaved.fix);
+            return;
+        }
+    }
+}
+
 static void check_workloads(struct ready_ctx *ctx)
 {
     const struct kube_pair roles = view_kube_roles(ctx->model);
@@ -209,6 +253,7 @@ static void check_workloads(struct ready_ctx *ctx)
     advise(ctx,
            "deploy the same workloads and images to both regions, and repair or scale up those "
            "that are not ready");
+    report_unsaved(ctx, roles);
 }
 
 const struct ready_check_def ready_check_workloads = {

@@ -37,6 +37,7 @@ struct kube_list_row {
     int64_t complete_mono_ns; /* NEVER */
     bool is_inherited;        /* another process completed it */
     bool accepts_inherited;   /* the handover that is arriving is the newest one */
+    int64_t saved_at_ns;      /* UTC: when the last list that was handed over was made; 0 none */
 };
 
 struct kube_cluster_row {

@@ -132,10 +132,32 @@ static void the_remedy_for_a_paused_application_begins_with_git(void **state)
     assert_null(strstr(judge("argocd")->remedy.text, "same revision"));
 }
 
+static void inherit_workloads(int64_t age_ns)
+{
+    static const enum kube_kind kinds[] = {KUBE_DEPLOYMENT, KUBE_STATEFULSET};
+    for (size_t i = 0; i < 2; i++) {
+        POST(&world, EVT_KUBE_LIST, kube_list, .region = "rg1", .kind = kinds[i],
+             .state = KUBE_LIST_OK, .is_inherited = true, .age_ns = age_ns);
+    }
+}
+
+static void the_observer_must_have_saved_the_workloads_recently(void **state)
+{
+    (void)state;
+    POST(&world, EVT_START, start, .mode = "check");
+    expect_text("workloads", READY_WARN, "the observer has not saved");
+    inherit_workloads(60 * NS_PER_MINUTE);
+    expect_text("workloads", READY_WARN, "the observer has not saved");
+    inherit_workloads(20 * NS_PER_S);
+    expect("workloads", READY_GO);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_healthy_pair_is_go, begin, end),
+        cmocka_unit_test_setup_teardown(the_observer_must_have_saved_the_workloads_recently, begin,
+                                        end),
         cmocka_unit_test_setup_teardown(only_the_standbys_api_server_stops_a_failover, begin, end),
         cmocka_unit_test_setup_teardown(what_cannot_be_listed_is_unknown, begin, end),
         cmocka_unit_test_setup_teardown(workloads_that_differ_are_named_up_to_a_limit, begin, end),
