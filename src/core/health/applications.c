@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "core/util/line.h"
+#include "death.h"
 #include "edges.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
@@ -366,27 +367,6 @@ static void take_baseline(struct model *model, enum application_kind kind)
     }
 }
 
-static void follow_run(struct model *model, const struct run_row *run)
-{
-    if (run == NULL || (run->traits & (RUN_FAILS_OVER | RUN_MOVES_LIVE)) == 0 ||
-        run->state == ACT_REFUSED) {
-        return;
-    }
-    bool is_home = (run->traits & RUN_RETURNS_HOME) != 0;
-    bool has_acted = run->state != ACT_RUNNING || run->counts[ACT_STEP_DONE] > 0;
-    int64_t since_at_ns = run->since.at_ns > 0 ? run->since.at_ns : model->at_ns;
-    if (!has_acted || !applications_begin_move(model, run->run, is_home ? run->to : run->from,
-                                               is_home ? run->from : run->to, since_at_ns)) {
-        return;
-    }
-    /* Both places may have the run, and one of them an old report. */
-    struct application_move_row *move = move_of(model);
-    if (!move->is_done && (since_at_ns > move->ended_at_ns || run->state == ACT_DONE)) {
-        move->ended_at_ns = run->state == ACT_RUNNING ? 0 : since_at_ns;
-        move->is_done = run->state == ACT_DONE;
-    }
-}
-
 /* ---- the comparison ---- */
 
 /* The stream that has the messages of the row's stream in the new region; NULL none. */
@@ -564,13 +544,14 @@ static int64_t judge_client(const struct model *model, const struct application_
     const struct application_list_row *list = list_since_run(model, move->to, APPLICATION_CLIENT);
     bool has_stayed = row->count > 0 && row->seen_at_ns > move->ended_at_ns;
     out->now = found != NULL ? found->count : 0;
-    if (found != NULL || row->back_at_ns > 0) {
-        bool is_fewer = (uint64_t)out->now + (has_stayed ? row->count : 0) < row->before;
+    uint32_t working_there = has_stayed && shares_jetstream(model, row) ? row->count : 0;
+    if (found != NULL || (row->back_at_ns > 0 && working_there == 0)) {
+        bool is_fewer = (uint64_t)out->now + working_there < row->before;
         conclude(out, is_fewer ? APPLICATION_FEWER : APPLICATION_BACK,
                  is_fewer ? "has fewer connections" : "");
         return found != NULL ? found->seen_at_ns : 0;
     }
-    if (has_stayed && shares_jetstream(model, row)) {
+    if (working_there > 0) {
         conclude(out, APPLICATION_STAYED, "still in the former region");
     } else if (list == NULL || list->is_partial) {
         conclude(out, APPLICATION_UNKNOWN,
@@ -745,6 +726,62 @@ static void log_missing(struct model *model, struct application_move_row *move)
     }
     move->is_logged = true;
     CHANGE(model, SEV_WARN, "applications that are not back in ", move->to, ": ", text);
+}
+
+/*
+ * A client or consumer that never came back is no part of the usage that a failback leaves, so add it to
+ * that baseline. No other move does this, or an application that was retired would be missing for ever.
+ */
+static void carry_missing(struct model *model, const struct run_row *failback)
+{
+    const struct application_move_row *move = move_of(model);
+    if (!move->is_done || move->run == NULL || !model_is_name(failback->run) ||
+        strcmp(failback->run, move->run) <= 0 || !text_equal(move->to, failback->to) ||
+        was_recorded_before(model, (struct version){0, 6, 0})) {
+        return;
+    }
+    for (uint32_t i = 0, count = model->applications.count; i < count; i++) {
+        const struct application_row row = model->applications.rows[i]; /* the table may grow */
+        struct application_view view;
+        (void)judge(model, &row, &view);
+        bool has_moved = view.kind == APPLICATION_CONSUMER && source_of(&row) == NULL &&
+                         new_stream(model, &row) != NULL;
+        if (view.state != APPLICATION_MISSING || view.now > 0 ||
+            (view.kind != APPLICATION_CLIENT && !has_moved)) {
+            continue;
+        }
+        struct application_row *carried = application_take(
+            model, (struct application_key){move->to, row.account_key, row.stream, row.name});
+        if (carried != NULL) {
+            carried->move = applications_move_id(failback->run);
+            carried->before = row.before;
+            carried->has_waited = row.has_waited;
+        }
+    }
+}
+
+static void follow_run(struct model *model, const struct run_row *run)
+{
+    if (run == NULL || (run->traits & (RUN_FAILS_OVER | RUN_MOVES_LIVE)) == 0 ||
+        run->state == ACT_REFUSED) {
+        return;
+    }
+    bool is_home = (run->traits & RUN_RETURNS_HOME) != 0;
+    bool has_acted = run->state != ACT_RUNNING || run->counts[ACT_STEP_DONE] > 0;
+    int64_t since_at_ns = run->since.at_ns > 0 ? run->since.at_ns : model->at_ns;
+    if (has_acted && is_home) {
+        carry_missing(model, run);
+    }
+    if (!has_acted || !applications_begin_move(model, run->run, is_home ? run->to : run->from,
+                                               is_home ? run->from : run->to, since_at_ns)) {
+        return;
+    }
+    /* Both places may have the run, and one of them an old report. */
+    struct application_move_row *move = move_of(model);
+    if (!move->is_done && (since_at_ns > move->ended_at_ns || run->state == ACT_DONE)) {
+        move->ended_at_ns = run->state == ACT_RUNNING ? 0 : since_at_ns;
+        move->is_done = run->state == ACT_DONE;
+    }
 }
 
 void applications_evaluate(struct model *model)

@@ -448,12 +448,45 @@ static void ephemeral_consumers_are_compared_with_those_of_the_last_minute(void 
     assert_true(applications().is_working);
 }
 
+static void a_client_that_returns_to_the_former_region_is_not_back(void **state)
+{
+    (void)state;
+    move_live("switchover", 10, RG2, 3);
+    clients[API].counts[1] = 1;
+    pass_with_clients(4);
+    assert_int_equal(applications().clients.back, 1);
+    clients[API].counts[1] = 0;
+    pass_with_clients(4);
+    assert_int_equal(applications().clients.back, 0);
+    assert_int_equal(applications().clients.excused, 2);
+}
+
+static void a_failback_still_expects_the_applications_that_were_missing(void **state)
+{
+    (void)state;
+    clients[BILLING].counts[0] = 0;
+    move_live("switchover", 10, RG2, 3);
+    pass_with_clients(400);
+    assert_int_equal(applications().missing, 2);
+    move_live("failback", 20, RG1, 0);
+    assert_text(SEV_WARN,
+                "0 of 1 consumer and 0 of 1 client back in rg1; missing: ORDERS/billing, billing");
+    restart_with_handover();
+    streams[ORIGIN].has_pull_request = true;
+    pass_with_clients(4);
+    assert_text(SEV_WARN, "1 of 1 consumer and 0 of 1 client back in rg1; missing: billing");
+    move_live("switchover", 30, RG2, 3);
+    assert_int_equal(applications().clients.missing, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, applications_begin, names_end)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(those_that_have_not_returned_are_named),
+        TEST(a_failback_still_expects_the_applications_that_were_missing),
+        TEST(a_client_that_returns_to_the_former_region_is_not_back),
         TEST(a_long_name_keeps_its_end_and_shows_where_it_is_cut),
         TEST(without_a_baseline_it_is_unknown),
         TEST(ephemeral_consumers_are_compared_with_those_of_the_last_minute),
