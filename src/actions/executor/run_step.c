@@ -153,7 +153,9 @@ static void execute_step(struct step_ctx *ctx, const struct step_ops *ops,
     outcome->code = reply.code;
     outcome->outcome = reply.outcome;
     if (status != ST_OK) {
-        outcome->outcome = OUTCOME_REFUSED;
+        /* An interruption takes back nothing that the step has sent. */
+        outcome->outcome =
+            ctx->was_sent && step_is_stopping(ctx) ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
         ctx->is_retryable = status == ST_TIMEOUT; /* the lock bucket or a snapshot */
         text_copy(ctx->text, sizeof(ctx->text), err.text);
     } else if (reply.code == API_LEADERLESS && ops->check != NULL &&

@@ -32,6 +32,8 @@ static struct world {
 } world;
 
 static struct run_report report;
+static atomic_bool is_stopping; /* the operator interrupts the run once a move is requested */
+static enum outcome last_outcome;
 
 static bool is_stalled(void)
 {
@@ -86,6 +88,9 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     strbuf_init(&reply->body, alloc_heap());
     if (world.now_ns < world.silent_s * NS_PER_S) {
         reply->outcome = OUTCOME_UNKNOWN;
+    } else if (request->is_gathered) {
+        strbuf_put(&reply->body, "{\"server\":{\"name\":\"b\",\"cluster\":\"rg2\"},"
+                                 "\"data\":{\"config\":{\"max_storage\":9000000}}}\n");
     } else if (strstr(request->subject, "NAMES") != NULL) {
         strbuf_put(&reply->body, "{\"total\":1,\"limit\":1024,\"streams\":[\"" COPY "\"]}");
     } else if (strstr(request->subject, "MSG.GET") != NULL) {
@@ -108,6 +113,11 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
 {
     bool is_step_down = strstr(request->subject, "STEPDOWN.ORDERS_MIRROR") != NULL;
     (void)api, (void)right, (void)err;
+    if (strstr(request->subject, "STREAM.UPDATE.MOVED") != NULL) {
+        is_stopping = true;
+        reply->outcome = OUTCOME_OK;
+        return ST_OK;
+    }
     assert_true(is_step_down || strstr(request->subject, "DELETE." COPY) != NULL);
     world.step_downs += is_step_down ? 1 : 0;
     world.deletes += is_step_down ? 0 : 1;
@@ -118,7 +128,8 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
 enum fs_status __wrap_journal_outcome(struct journal *journal, const char *step,
                                       const struct journal_answer *outcome, struct err *err)
 {
-    (void)journal, (void)step, (void)outcome, (void)err;
+    (void)journal, (void)step, (void)err;
+    last_outcome = outcome->outcome;
     return ST_OK;
 }
 
@@ -240,10 +251,28 @@ static void a_deleted_mirror_is_named_without_that_wait(void **state)
     assert_non_null(strstr(report.text, "APP/ORDERS_MIRROR (deleted)"));
 }
 
+static void a_move_that_is_interrupted_after_its_request_is_not_refused(void **state)
+{
+    const struct plan_step move = {.kind = DO_MOVE,
+                                   .id = "move.MOVED",
+                                   .account = "APP",
+                                   .stream = "MOVED",
+                                   .expect = "rg2",
+                                   .subject = "$JS.API.STREAM.UPDATE.MOVED",
+                                   .body = "{\"placement\":{\"cluster\":\"rg2\"}}"};
+    (void)state;
+    world = (struct world){.now_ns = NS_PER_MS, .replicas = 1};
+    run_steps(&(struct run_options){.steps = &move, .step_count = 1, .is_stopping = &is_stopping},
+              &report);
+    assert_non_null(strstr(report.text, "The servers continue the move"));
+    assert_int_equal(last_outcome, OUTCOME_UNKNOWN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_slow_servers_are_read_for_longer),
+        cmocka_unit_test(a_move_that_is_interrupted_after_its_request_is_not_refused),
         cmocka_unit_test(an_unanswered_step_down_is_not_repeated_and_stops_nothing),
         cmocka_unit_test(a_replicated_mirror_is_woken_until_it_follows),
         cmocka_unit_test(a_mirror_with_one_replica_is_awaited),
