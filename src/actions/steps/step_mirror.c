@@ -263,6 +263,21 @@ static enum fs_status create_and_scale(struct step_ctx *ctx, bool is_there, stru
     return status == ST_OK && reply->outcome == OUTCOME_OK ? add_replicas(ctx, reply, err) : status;
 }
 
+/* The name is in use, perhaps by the mirror of an earlier attempt, which had no leader to respond. */
+static enum fs_status continue_existing(struct step_ctx *ctx, struct api_reply *reply,
+                                        struct err *err)
+{
+    struct stream_state copy = {0};
+    if (step_query_state(ctx, ctx->step->stream, &copy) != STEP_CHECK_YES) {
+        return err_set(err, ST_TIMEOUT,
+                       "%.200s exists, but no leader responds for it. Check its servers, and "
+                       "resume the run",
+                       ctx->step->stream);
+    }
+    bool may_lack_replicas = stream_config_of_text(ctx->body).num_replicas > 1;
+    return may_lack_replicas && has_mirror(ctx) ? add_replicas(ctx, reply, err) : ST_OK;
+}
+
 /*
  * A create that the servers did not refuse can still leave no stream (seen on a busy 2.9.10, just
  * after the delete of the same name). Sending it again is safe, as an equal create changes nothing.
@@ -303,6 +318,9 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
             wait_gone(ctx);
         }
         status = create_and_scale(ctx, is_there, reply, err);
+        if (status == ST_OK && reply->code == API_NAME_IN_USE && !is_there) {
+            status = continue_existing(ctx, reply, err);
+        }
         if (status != ST_OK ||
             (reply->outcome == OUTCOME_REFUSED && reply->code != API_NO_STREAM)) {
             break;

@@ -27,6 +27,7 @@ static struct world {
     bool is_empty;      /* M has dropped all of them */
     int64_t skip_ns;    /* the mirror of the empty M then skips to its end */
     int64_t scaled_ns;  /* when it got its replicas */
+    int64_t elected_ns; /* until then the existing mirror has no leader */
     unsigned made, deleted;
     int64_t made_ns; /* when first */
 } world;
@@ -86,6 +87,8 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     } else if (strstr(request->subject, "INFO.M") != NULL) {
         strbuf_put(&reply->body, "{\"config\":{\"subjects\":[\"a\"]},\"state\":{\"messages\":9,"
                                  "\"bytes\":1,\"first_seq\":1,\"last_seq\":9}}");
+    } else if (world.now_ns < world.elected_ns) {
+        reply->outcome = OUTCOME_UNKNOWN;
     } else if (!world.is_there) {
         reply->outcome = OUTCOME_REFUSED;
         reply->code = 10059;
@@ -120,6 +123,9 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     } else if (strstr(request->subject, "DELETE.A") != NULL) {
         world.is_there = false;
         world.deleted++;
+    } else if (strstr(request->subject, "CREATE.A") != NULL && world.elected_ns > 0) {
+        reply->outcome = OUTCOME_REFUSED;
+        reply->code = API_NAME_IN_USE;
     } else if (strstr(request->subject, "CREATE.A") != NULL) {
         world.made_ns = world.made++ == 0 ? world.now_ns : world.made_ns;
         world.is_there = world.made > world.lost;
@@ -251,10 +257,21 @@ static void a_mirror_that_lacks_replicas_makes_no_progress(void **state)
     assert_int_equal(ctx.progress, 9);
 }
 
+static void a_mirror_without_a_leader_is_not_taken_for_another_stream(void **state)
+{
+    (void)state;
+    (void)make(&(struct world){.is_there = true, .first_seq = 1, .elected_ns = 5 * NS_PER_S});
+    assert_true(world.scaled_ns > 0);
+    (void)make(&(struct world){.is_there = true, .first_seq = 1, .elected_ns = INT64_MAX});
+    assert_int_equal(made, ST_TIMEOUT);
+    assert_int_equal(world.deleted, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_is_made_once_and_has_all),
+        cmocka_unit_test(a_mirror_without_a_leader_is_not_taken_for_another_stream),
         cmocka_unit_test(servers_forget_the_old_one_first),
         cmocka_unit_test(one_that_begins_too_late_is_made_again),
         cmocka_unit_test(a_create_that_left_no_stream_is_sent_again),
