@@ -24,6 +24,7 @@
 #include "orphans.h"
 #include "refused_writes.h"
 #include "run_effects.h"
+#include "stream_life.h"
 #include "stream_quorum.h"
 #include "stream_states.h"
 #include "taken_jobs.h"
@@ -119,15 +120,27 @@ void alarms_note_move(struct model *model, uint32_t stream, uint32_t region)
     }
 }
 
+/* While a promoted mirror is copied back, it stands for the stream that the applications know. */
+static const char *name_for_applications(const struct model *model, const struct stream_row *row)
+{
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *copy = &model->streams[model->mirrors[m].stream];
+        if (stream_copied_from(model, copy) != ROW_NONE) {
+            return copy->stream;
+        }
+    }
+    return row->stream;
+}
+
 static struct alarm_view alarm_of(const struct model *model, const struct stream_row *row,
                                   enum alarm_kind kind)
 {
-    return (struct alarm_view){.kind = kind,
-                               .account = row->account,
-                               .stream = row->stream,
-                               .region =
-                                   row->region != ROW_NONE ? model->regions[row->region].name : "?",
-                               .from = kind == ALARM_MOVED ? row->moved_from : NULL};
+    return (struct alarm_view){
+        .kind = kind,
+        .account = row->account,
+        .stream = kind == ALARM_UNPROTECTED ? name_for_applications(model, row) : row->stream,
+        .region = row->region != ROW_NONE ? model->regions[row->region].name : "?",
+        .from = kind == ALARM_MOVED ? row->moved_from : NULL};
 }
 
 static struct change_row *log_alarm(struct model *model, const struct alarm_view *alarm,

@@ -348,12 +348,32 @@ static void an_unfinished_failover_is_finished_by_what_works_now(void **state)
     expect_command("plan failover");
 }
 
+static void during_its_copy_an_unprotected_stream_has_its_own_name(void **state)
+{
+    (void)state;
+    kill_rg1();
+    promote_mirror(2);
+    streams[RECLAIMED] = (struct replicas){.name = "ORDERS",
+                                           .servers = RG2,
+                                           .leader = 4,
+                                           .created_ns = world.at_ns,
+                                           .seq = 200,
+                                           .origin = "ORDERS_MIRROR"};
+    streams[ORIGIN].name = NULL;
+    start_rg1();
+    pass(8);
+    assert_int_equal(alarms().counts[ALARM_UNPROTECTED], 1);
+    assert_string_equal(alarms().first[ALARM_UNPROTECTED].stream, "ORDERS");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(
             a_process_that_cannot_see_runs_does_not_claim_that_there_was_none, names_begin,
             names_end),
+        cmocka_unit_test_setup_teardown(during_its_copy_an_unprotected_stream_has_its_own_name,
+                                        names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_moving_stream_s_lost_quorum_is_critical_only_if_it_lasts,
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(the_lost_quorum_of_a_stream_that_no_run_moves_is_critical,
