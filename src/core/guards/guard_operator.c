@@ -25,6 +25,21 @@ static const char *or_unknown(const char *text)
     return text != NULL ? text : "?";
 }
 
+static void refuse_silent_lock(struct guard_ctx *ctx, const struct plan_lock *lock)
+{
+    FIND(ctx, GUARD_STOP, 0, "the lock bucket does not respond: ", or_unknown(lock->why));
+    if (login_refusal_of(lock->why) == LOGIN_ACCOUNT_FULL) {
+        SET_REMEDY(ctx, "Raise the account's connection limit, or wait until 4 minutes after a "
+                        "crash. A failover on a machine that saw the dead region alive, such as "
+                        "the observer's, releases that region's connections at once.");
+    } else if (login_refusal_of(lock->why) == LOGIN_REJECTED) {
+        SET_REMEDY(ctx, "Correct the first login under nats.operator.app, which the servers "
+                        "refuse. `farshore check` tests every login.");
+    } else if (login_refusal_remedy(lock->why) != NULL) {
+        SET_REMEDY(ctx, login_refusal_remedy(lock->why));
+    }
+}
+
 static void check_lock_holder(struct guard_ctx *ctx)
 {
     const struct plan_lock *lock = &ctx->facts->lock;
@@ -42,15 +57,7 @@ static void check_lock_holder(struct guard_ctx *ctx)
                                : "the lock bucket FARSHORE_LOCK does not exist");
         return;
     case LOCK_SILENT:
-        FIND(ctx, GUARD_STOP, 0, "the lock bucket does not respond: ", or_unknown(lock->why));
-        if (login_refusal_of(lock->why) == LOGIN_ACCOUNT_FULL) {
-            SET_REMEDY(ctx,
-                       "Raise the account's connection limit, or wait until 4 minutes after a "
-                       "crash. A failover on a machine that saw the dead region alive, such as "
-                       "the observer's, releases that region's connections at once.");
-        } else if (login_refusal_remedy(lock->why) != NULL) {
-            SET_REMEDY(ctx, login_refusal_remedy(lock->why));
-        }
+        refuse_silent_lock(ctx, lock);
         return;
     case LOCK_OTHERS:
         if (ctx->step == GUARD_ALL && lock_run_is_brief(lock->run)) {

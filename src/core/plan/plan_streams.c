@@ -496,6 +496,10 @@ static const char *explain_existing(struct plan_ctx *ctx, const char *name)
                         "or in the console type :failover create-empty ", clean);
         } else if (is_origin && copy == ROW_NONE) {
             return JOIN(plan, clean, " has no mirror in ", plan->to);
+        } else if (is_origin) { /* see verb_applies() */
+            bool is_promoted = ctx->model->streams[copy].mirror == ROW_NONE;
+            return JOIN(plan, clean, is_promoted ? " has already" : " has not",
+                        " been failed over to ", plan->to);
         }
     }
     return is_in_target ? JOIN(plan, clean, " is in ", plan->to, ", not in ", plan->from) : NULL;
@@ -510,6 +514,7 @@ static void report_missing(struct plan_ctx *ctx, const char *name)
         return;
     }
     const char *near = nearest(ctx, name);
+    near = near != NULL && strcmp(near, name) != 0 ? near : NULL;
     plan->lack = JOIN(plan, "no stream ", plan_keep_clean(plan, name), " of ", plan->from,
                       " has a mirror in ", plan->to, near != NULL ? "; did you mean " : "",
                       near != NULL ? near : "", near != NULL ? "?" : "");

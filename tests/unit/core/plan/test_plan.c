@@ -454,10 +454,30 @@ static void memory_that_fails_is_a_plan_that_failed(void **state)
     }
 }
 
+static void a_stream_that_was_not_failed_over_is_not_called_misspelled(void **state)
+{
+    static const enum plan_verb verbs[] = {VERB_RECLAIM, VERB_RECONCILE, VERB_FAILBACK};
+    static const char *const names[] = {"EVENTS", "APP/EVENTS"};
+    (void)state;
+    plan_world_begin("2.15.2", 7);
+    for (size_t i = 0; i < 6; i++) {
+        const struct plan_request request = {.verb = verbs[i / 2],
+                                             .from = "rg1",
+                                             .to = "rg2",
+                                             .streams = &names[i % 2],
+                                             .stream_count = 1};
+        struct plan *plan = plan_make(world.model, &plan_world_told, &request, alloc_heap());
+        assert_non_null(strstr(plan->lack, "EVENTS has not been failed over to rg2"));
+        plan_destroy(plan);
+    }
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_failover_has_its_steps_in_the_safe_order, plan_world_end),
+        cmocka_unit_test_teardown(a_stream_that_was_not_failed_over_is_not_called_misspelled,
+                                  plan_world_end),
         cmocka_unit_test_teardown(unreported_streams_are_not_called_absent, plan_world_end),
         cmocka_unit_test_teardown(a_fence_changes_the_subjects_alone, plan_world_end),
         cmocka_unit_test_teardown(a_fenced_stream_gets_its_own_subjects_back, plan_world_end),

@@ -452,10 +452,22 @@ static void a_late_verdict_of_the_observer_is_waited_for(void **state)
     assert_false(pending().needs_handover);
 }
 
+static void a_refused_login_does_not_get_the_advice_for_a_held_lock(void **state)
+{
+    struct plan_facts facts = unseen_world_listed;
+    (void)state;
+    unseen_world_begin(DOWN_S);
+    facts.lock =
+        (struct plan_lock){.state = LOCK_SILENT, .why = "not connected: Authorization Violation"};
+    make_failover(&facts, NULL, 0);
+    assert_has(finding("G6")->remedy, "nats.operator.app");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(listed_configs_make_a_whole_plan, end),
+        cmocka_unit_test_teardown(a_refused_login_does_not_get_the_advice_for_a_held_lock, end),
         cmocka_unit_test_teardown(a_missing_lock_bucket_is_created_only_where_that_is_possible,
                                   end),
         cmocka_unit_test_teardown(a_lock_bucket_in_another_account_is_not_created_twice, end),
