@@ -203,6 +203,21 @@ void step_text_no_target(const struct step_region *region, struct step_view *out
         ": no other region can take over from ", region->name);
 }
 
+/* After a failover of some streams, the advice is about the others. */
+static void say_fail_over(const struct step_region *region, struct step_view *out)
+{
+    char name[VIEW_QUALIFIED_BYTES];
+    SAY(out, "fail over to ", region->target != NULL ? region->target : "the standby");
+    if (region->successor != NULL && region->remaining.count > 0) {
+        const char *account =
+            view_has_several_accounts(region->now->model) ? region->remaining_account : NULL;
+        SAY(out, " (still down: ");
+        step_say_names(out, view_qualified(account, region->remaining.first, name),
+                       region->remaining.count);
+        SAY(out, ")");
+    }
+}
+
 void step_text_fence(const struct step_region *region, struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);
@@ -210,7 +225,8 @@ void step_text_fence(const struct step_region *region, struct step_view *out)
     bool is_loss_known = loss.unknown - loss.partial < loss.mirrors;
     if ((is_loss_known || region->now->alarms.counts[ALARM_UNFINISHED] > 0) &&
         region->target != NULL) {
-        SAY(out, "fail over to ", region->target, ", or ");
+        say_fail_over(region, out);
+        SAY(out, ", or ");
         out->fence_at = strlen(out->text);
         SAY(out, "fence only");
         out->verb = "failover";
@@ -277,7 +293,7 @@ void step_text_promote(const struct step_region *region, struct step_view *out)
     const struct situation *now = region->now;
     const struct total_loss_view loss = region_loss(now, region);
     enum fence_window window = region->fence.window;
-    SAY(out, "fail over to ", region->target != NULL ? region->target : "the standby");
+    say_fail_over(region, out);
     if (strategy_is_across_domains(now->strategy)) {
         SAY(out, ": the failover ");
     } else if (region->is_fenced) {

@@ -94,6 +94,8 @@ struct step_region {
     uint32_t paused; /* controllers that deploy to it, and that farshore has left paused */
     bool may_resume; /* resuming them would take no pods from the users */
     /* Its streams after a failover. */
+    struct stream_count remaining; /* that a failover can still move */
+    const char *remaining_account; /* of the first of them */
     struct stream_count renamed;   /* promoted under another name, which reclaim can change */
     struct stream_count buckets;   /* not promoted at all; reclaim brings them back */
     struct stream_count queues;    /* promoted, and cannot fail back: work queue or interest */

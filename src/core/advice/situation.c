@@ -263,6 +263,21 @@ static void note_problem(const struct model *model, const struct mirror_row *mir
     }
 }
 
+/* Count an origin that has not been failed over. */
+static void count_remaining(const struct model *model, uint32_t stream, struct step_region *region)
+{
+    const struct stream_row *origin = &model->streams[stream];
+    if (region->remaining.count == 0) {
+        region->remaining_account = origin->account;
+    }
+    count_stream(&region->remaining, origin->stream);
+    if (!saved_config_counts(model, stream)) {
+        region->outdated += origin->raw_config != NULL ? 1 : 0;
+        region->unconfigured_name =
+            region->unconfigured++ == 0 ? origin->stream : region->unconfigured_name;
+    }
+}
+
 /* Count a mirror for its origin's region. The configured standby is preferred as the target. */
 static void count_mirror(const struct model *model, const struct mirror_row *mirror, uint32_t home,
                          uint32_t standby, uint32_t targets[SITUATION_REGIONS],
@@ -296,11 +311,8 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
             stopped_on != NULL && (region->is_only_broken || !region->has_origins);
         region->has_origins = true;
     }
-    if (!has_moved && !saved_config_counts(model, mirror->origin) &&
-        is_first_away(model, mirror, home)) {
-        region->outdated += origin->raw_config != NULL ? 1 : 0;
-        region->unconfigured_name =
-            region->unconfigured++ == 0 ? origin->stream : region->unconfigured_name;
+    if (!has_moved && is_first_away(model, mirror, home)) {
+        count_remaining(model, mirror->origin, region);
     }
     if (at < SITUATION_REGIONS) {
         out->regions[at].is_target = true;

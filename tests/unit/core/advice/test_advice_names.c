@@ -208,11 +208,32 @@ static void a_placement_that_names_the_dead_region_is_a_warning(void **state)
     assert_null(strstr(step().text, "cancel"));
 }
 
+static void the_streams_that_a_failover_left_out_are_named(void **state)
+{
+    (void)state;
+    streams[EXTRA] = streams[ORIGIN];
+    streams[EXTRA].name = "MAIL";
+    streams[EXTRA].subjects = "mail.>";
+    streams[EXTRA_MIRROR] = streams[MIRROR];
+    streams[EXTRA_MIRROR].name = "MAIL_MIRROR";
+    streams[EXTRA_MIRROR].origin = "MAIL";
+    pass(5);
+    kill_rg1();
+    assert_null(strstr(step().text, "still down"));
+    streams[EXTRA_MIRROR].is_backing_off = true;
+    promote_mirror(2);
+    reclaim_name(2);
+    pass(30);
+    assert_non_null(strstr(step().text, "fail over to rg2 (still down: MAIL)"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_placement_that_names_the_dead_region_is_a_warning,
                                         names_begin, names_end),
+        cmocka_unit_test_setup_teardown(the_streams_that_a_failover_left_out_are_named, names_begin,
+                                        names_end),
         cmocka_unit_test_setup_teardown(reclaim_is_next_while_streams_lack_their_names, names_begin,
                                         names_end),
         cmocka_unit_test_setup_teardown(reclaim_is_not_offered_on_servers_that_cannot_do_it,
