@@ -61,10 +61,31 @@ static void the_details_of_a_stream_explain_its_alarm(void **state)
     ui_destroy(ui);
 }
 
+static void the_headline_and_the_row_agree_on_a_deleted_mirror(void **state)
+{
+    struct strbuf text;
+    struct ui *ui;
+    (void)state;
+    streams[MIRROR].name = NULL;
+    pass(15);
+    assert_int_equal(ui_create(&(struct ui_options){.is_ascii = true}, &ui, NULL), ST_OK);
+    ui_resize(ui, 120, 36);
+    (void)ui_draw(ui, world.model);
+    strbuf_init(&text, alloc_heap());
+    ui_dump(ui, &text);
+    assert_non_null(strstr(text.text, "NO MIRROR"));
+    assert_null(strstr(text.text, "mirror is LAST KNOWN"));
+    assert_non_null(strstr(text.text, "but a stream has no mirror"));
+    strbuf_destroy(&text);
+    ui_destroy(ui);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_harm_outlasts_the_stale_copies, names_begin, names_end),
+        cmocka_unit_test_setup_teardown(the_headline_and_the_row_agree_on_a_deleted_mirror,
+                                        names_begin, names_end),
         cmocka_unit_test_setup_teardown(the_details_of_a_stream_explain_its_alarm, names_begin,
                                         names_end),
     };
