@@ -109,7 +109,8 @@ static void put_servers(const struct model *model, struct region_row *row, uint3
         } else if (servers->of == 0) {
             put(row, "no server has responded yet");
         } else if (witness_has_left(model, region)) {
-            put(row, "all servers were shut down");
+            /* A fence sends a dead server's SHUTDOWN event, which looks like the server's own. */
+            put(row, "all servers were shut down or marked offline");
         } else if (servers->says == SAYS_SILENT && row->is_configured && is_broken) {
             put(row, lost);
         } else if (row->verdict == VERDICT_UNREACHABLE) {

@@ -439,7 +439,8 @@ static void a_region_that_said_goodbye_is_suspect_at_once(void **state)
         world_post(&world, &event);
     }
     assert_int_equal(verdict_of("rg1"), VERDICT_SUSPECT);
-    assert_non_null(strstr(world_region(&world, "rg1").reason, "all servers were shut down"));
+    assert_non_null(
+        strstr(world_region(&world, "rg1").reason, "all servers were shut down or marked offline"));
     world_end(&world);
 }
 
