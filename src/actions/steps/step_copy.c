@@ -444,8 +444,9 @@ enum fs_status step_copy_all(struct step_ctx *ctx, struct err *err)
     enum fs_status status = begin_copying(ctx, err);
     status = status == ST_OK ? copy_missing(ctx, &state, err) : status;
     return status == ST_OK && state.counts.missing > 0
-               ? err_set(err, ST_TIMEOUT, "%" PRIu64 " messages are not in %.255s yet",
-                         state.counts.missing, ctx->step->expect)
+               ? err_set(err, ST_TIMEOUT, "%" PRIu64 " %s not in %.255s yet", state.counts.missing,
+                         state.counts.missing == 1 ? "message is" : "messages are",
+                         ctx->step->expect)
                : status;
 }
 

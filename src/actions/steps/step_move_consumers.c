@@ -222,10 +222,8 @@ static void describe(const struct totals *totals, struct strbuf *out)
     strbuf_printf(out, "%" PRIu64 " consumer%s where the old one%s stopped", totals->moved,
                   totals->moved == 1 ? " resumes" : "s resume", totals->moved == 1 ? "" : "s");
     if (totals->unacked > 0) {
-        strbuf_printf(out,
-                      "; %" PRIu64 " messages were not acknowledged, so delivery repeats from the "
-                      "first of them",
-                      totals->unacked);
+        strbuf_printf(out, "; %" PRIu64 " %s not acknowledged, so delivery repeats from there",
+                      totals->unacked, totals->unacked == 1 ? "message was" : "messages were");
     }
     if (totals->unpaused > 0) {
         strbuf_printf(out, "; %" PRIu64 " could not be paused, so both sides may deliver a message",

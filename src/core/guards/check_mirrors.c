@@ -159,7 +159,9 @@ static void judge_lag(struct ready_ctx *ctx, const struct mirror_view *mirror)
         ITEM(ctx, contact, name, name_of(&names_mirror_state, mirror->state),
              is_counted ? ", " : ": its lag is unknown",
              is_counted ? ready_print(&lag, mirror->lag_msgs.number) : "",
-             is_counted ? " messages behind, and receiving nothing" : "");
+             !is_counted                    ? ""
+             : mirror->lag_msgs.number == 1 ? " message behind, and receiving nothing"
+                                            : " messages behind, and receiving nothing");
         return;
     }
     ready_note_age(ctx, mirror->lag_ns.age_ns);
@@ -178,7 +180,8 @@ static void judge_lag(struct ready_ctx *ctx, const struct mirror_view *mirror)
              ready_print_time(&lag, mirror->lag_ns.number), " or more: observe longer");
         return;
     }
-    ITEM(ctx, READY_GO, name, ready_print(&lag, mirror->lag_msgs.number), " messages behind");
+    ITEM(ctx, READY_GO, name, ready_print(&lag, mirror->lag_msgs.number),
+         mirror->lag_msgs.number == 1 ? " message behind" : " messages behind");
 }
 
 static void check_lag(struct ready_ctx *ctx)

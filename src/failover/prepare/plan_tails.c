@@ -66,8 +66,9 @@ static enum fs_status export_all(struct api *api, const struct plan *plan, FILE 
         if (step->kind == DO_COPY) {
             enum fs_status exported = tail_export(api, step, put_line, file, &count, err);
             status = exported != ST_OK ? exported : status;
-            printf("%s: %" PRIu64 " messages that are missing from %s%s\n", tail_name(step), count,
-                   step->expect, exported == ST_OK ? "" : " (incomplete)");
+            printf("%s: %" PRIu64 " %s missing from %s%s\n", tail_name(step), count,
+                   count == 1 ? "message that is" : "messages that are", step->expect,
+                   exported == ST_OK ? "" : " (incomplete)");
         }
     }
     return status;
