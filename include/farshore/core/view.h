@@ -102,6 +102,7 @@ struct meta_view {
     int64_t leader_age_ns;     /* of the reply that says it; -1 never */
     struct value size, alive, quorum;
     enum tri has_quorum;
+    int64_t silent; /* members that the leader misses, once that deserves attention */
     bool is_absent; /* a server without a cluster has no meta group, and needs no quorum */
 };
 
@@ -145,7 +146,7 @@ void view_region(const struct model *model, size_t index, struct region_view *ou
 
 enum blip view_blip(const struct model *model, const char *region);
 
-/* How many mirrors are in the worst state that deserves attention; 0 if none does. */
+/* How many mirrors are in the worst state that deserves attention; 0 if none does. Deleted ones do not count. */
 size_t view_mirror_warning(const struct model *model, enum mirror_state *state);
 
 /* May write probes be sent only every WRITE_CALM_NS? */

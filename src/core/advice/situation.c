@@ -943,17 +943,6 @@ static const char *find_awaited(const struct model *model, uint32_t region)
                : NULL;
 }
 
-/* The silent server of a brief DEGRADED is no news either. */
-static void ignore_blips(const struct model *model, struct situation *out)
-{
-    for (uint32_t i = 0; i < out->region_count && out->ignores_blips; i++) {
-        if (view_blip(model, out->regions[i].name) != BLIP_NONE) {
-            out->regions[i].verdict = VERDICT_OK;
-            out->silent_peers = 0;
-        }
-    }
-}
-
 static void read_situation(const struct model *model, struct situation *out)
 {
     out->model = model;
@@ -1011,7 +1000,6 @@ static void read_situation(const struct model *model, struct situation *out)
         }
     }
     read_quorum(model, roles, out);
-    ignore_blips(model, out);
 }
 
 void situation_read(const struct model *model, struct situation *out)
@@ -1025,6 +1013,12 @@ void situation_read_news(const struct model *model, struct situation *out)
     memset(out, 0, sizeof(*out));
     out->ignores_blips = true;
     read_situation(model, out);
+    for (uint32_t i = 0; i < out->region_count; i++) {
+        if (view_blip(model, out->regions[i].name) != BLIP_NONE) {
+            out->regions[i].verdict = VERDICT_OK;
+        }
+    }
+    out->silent_peers = model->meta.attention.is_quiet ? 0 : out->silent_peers;
 }
 
 void preview_choose(const struct model *model, struct step_view *out)

@@ -412,6 +412,10 @@ static void tick(struct model *model)
     if (model_has_system_account(model)) {
         judge_meta(model);
     }
+    struct meta_state *meta = &model->meta;
+    if (meta->size > 0 && !meta->is_alive_counted) {
+        attention_update(&meta->attention, model->mono_ns, meta->alive < meta->size);
+    }
 }
 
 const struct source source_meta = {

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "core/model/wiring.h"
+#include "death.h"
 
 int64_t judge_streams_interval(const struct model *model, uint32_t region)
 {
@@ -91,6 +92,8 @@ static bool has_outbound(const struct server_row *row, uint32_t remote)
     return false;
 }
 
+#define CONNECTING_NS (5 * NS_PER_S)
+
 static enum link_state state_of_link(const struct model *model, const struct link_row *link)
 {
     uint32_t answering = 0;
@@ -104,7 +107,12 @@ static enum link_state state_of_link(const struct model *model, const struct lin
         answering++;
         connected += has_outbound(row, link->to) ? 1 : 0;
     }
-    if (answering == 0) {
+    /* A server that has just started responds before its gateways have connected. */
+    bool is_connecting =
+        link->state == LINK_UNKNOWN && connected < answering &&
+        model_age(model, model->regions[link->from].back_mono_ns) < CONNECTING_NS &&
+        !was_recorded_before(model, (struct version){0, 6, 0});
+    if (answering == 0 || is_connecting) {
         return LINK_UNKNOWN;
     }
     return connected == answering ? LINK_UP : connected > 0 ? LINK_DEGRADED : LINK_DOWN;

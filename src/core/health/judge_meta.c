@@ -549,6 +549,7 @@ void view_meta(const struct model *model, struct meta_view *out)
     if (meta->is_alive_counted && meta->size > 0) {
         out->alive.age_ns = 0; /* our own current count, not the leader's */
     }
+    out->silent = trust == TRUST_OK && !meta->attention.is_quiet ? meta->size - meta->alive : 0;
     out->has_quorum = meta->has_quorum;
     out->is_absent = meta->size == 0 && model->region_count > 0 &&
                      wiring_is_standalone(model, shown_region(model));

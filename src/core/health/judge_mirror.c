@@ -238,7 +238,8 @@ size_t view_mirror_warning(const struct model *model, enum mirror_state *state)
     size_t counts[MIRROR_CAUGHT_UP + 1] = {0}, count = 0;
     for (uint32_t i = 0; i < model->shown_count; i++) {
         const struct mirror_row *row = &model->mirrors[model->shown[i]];
-        if (!row->attention.is_quiet && !view_stream_is_interim(model, row->stream)) {
+        if (!row->attention.is_quiet && model->streams[row->stream].gone_mono_ns == NEVER &&
+            !view_stream_is_interim(model, row->stream)) {
             counts[row->state]++;
         }
     }

@@ -170,8 +170,9 @@ struct meta_state {
     int64_t size, quorum, alive; /* of the last claim that was judged; size 0: never */
     int64_t sized_mono_ns;       /* when a size was first reported */
     int64_t judged_mono_ns;
-    bool is_alive_counted; /* alive is our own count, not a confirmed leader's */
-    bool is_size_guessed;  /* only servers whose log may be empty have reported it */
+    struct attention attention; /* to members that the leader misses */
+    bool is_alive_counted;      /* alive is our own count, not a confirmed leader's */
+    bool is_size_guessed;       /* only servers whose log may be empty have reported it */
     bool was_rescued;      /* a server has reported a rescue, so `quorum` may be a lowered one */
     enum tri survives[16]; /* by region, for change lines; see judge_meta.c */
 };

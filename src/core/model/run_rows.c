@@ -191,24 +191,21 @@ void run_set_step_state(struct run_row *run, uint32_t step, enum act_step_state 
     count_step(run, step);
 }
 
-/* A run's first steps are its quickest, so only the second half of its time so far counts. */
+/* The pace of the last seconds swings too much, so the whole time counts, since the start or the resume. */
 int64_t run_extrapolate_end(const struct run_row *run)
 {
     struct since last = run->since;
-    const struct run_step_row *steps = run->steps;
-    for (uint32_t i = 0; i < run->step_count; i++) {
-        if (steps[i].state == ACT_STEP_DONE && steps[i].since.mono_ns > last.mono_ns) {
-            last = steps[i].since;
-        }
-    }
-    int64_t window_ns = last.mono_ns / 2 - run->since.mono_ns / 2;
     int64_t done = 0, left = run->step_count - run->counts[ACT_STEP_DONE];
     for (uint32_t i = 0; i < run->step_count; i++) {
-        bool is_recent = steps[i].since.mono_ns > last.mono_ns - window_ns;
-        done += steps[i].state == ACT_STEP_DONE && is_recent ? 1 : 0;
+        const struct run_step_row *step = &run->steps[i];
+        if (step->state == ACT_STEP_DONE && step->since.mono_ns >= run->since.mono_ns) {
+            last = step->since.mono_ns > last.mono_ns ? step->since : last;
+            done++;
+        }
     }
-    return window_ns >= PACE_LEAST_NS && done >= PACE_LEAST_STEPS
-               ? wide_add(last.at_ns, wide_scale(window_ns, left, done))
+    int64_t taken_ns = wide_count(last.mono_ns) - wide_count(run->since.mono_ns);
+    return taken_ns >= PACE_LEAST_NS && done >= PACE_LEAST_STEPS
+               ? wide_add(last.at_ns, wide_scale(taken_ns, left, done))
                : 0;
 }
 

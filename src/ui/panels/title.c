@@ -58,10 +58,9 @@ static enum severity title_trouble(const struct model *model, char *out, size_t 
         (void)snprintf(out, out_bytes, "%.80s", brief);
         return severity_of_alarm(alarms.worst);
     }
-    if (meta.alive.trust == TRUST_OK && meta.alive.number < meta.size.number) {
+    if (meta.silent > 0) {
         (void)snprintf(out, out_bytes, "%lld of %lld JetStream peers not responding",
-                       (long long)(meta.size.number - meta.alive.number),
-                       (long long)meta.size.number);
+                       (long long)meta.silent, (long long)meta.size.number);
         return SEV_WARN;
     }
     struct stretch_view stretch;

@@ -344,7 +344,6 @@ static void add_mirrors(const struct top_facts *facts, struct headline *out)
 static void add_warnings(const struct top_facts *facts, enum severity wanted, struct headline *out)
 {
     const struct meta_view *meta = &facts->meta;
-    int64_t silent = meta->size.number - meta->alive.number;
     char text[ALARM_TEXT_BYTES];
 
     if (dns_error_text(&facts->dns, text, sizeof(text)) == wanted) {
@@ -370,9 +369,9 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
         segment_set_brief(add(out, wanted, RANK_URGENT, "stream alarm: %s", text), RANK_OTHER,
                           alarm_label(facts->alarms.worst));
     }
-    if (wanted == SEV_WARN && meta->alive.trust == TRUST_OK && silent > 0 && !facts->has_blip) {
+    if (wanted == SEV_WARN && meta->silent > 0) {
         (void)add(out, wanted, RANK_LOSS, "%lld of %lld JetStream servers not responding",
-                  (long long)silent, (long long)meta->size.number);
+                  (long long)meta->silent, (long long)meta->size.number);
     }
     if (wanted == SEV_WARN && facts->watchers[0] != '\0') {
         segment_set_brief(add(out, wanted, RANK_LOSS, "%s", facts->watchers), RANK_OTHER,

@@ -207,8 +207,12 @@ static bool are_streams_unhealthy(const struct protection_ctx *ctx)
                                                                    : SEV_OK;
 
     for (size_t i = 0; i < rows->count; i++) {
-        bool is_worse = rows->rows[i].is_trouble && rows->rows[i].severity > severity;
-        severity = is_worse ? rows->rows[i].severity : severity;
+        const struct mirror_row *row = &rows->rows[i];
+        unsigned state = 0; /* a mirror's own state counts below, once it deserves attention */
+        if (row->is_trouble && row->severity > severity &&
+            !(row->kind == ROW_OF_MIRROR && name_value(&names_mirror_state, row->state, &state))) {
+            severity = row->severity;
+        }
     }
     if (top->mirrors > 0 && top->mirror_severity > severity) {
         severity = top->mirror_severity;

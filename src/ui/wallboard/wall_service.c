@@ -210,6 +210,7 @@ static bool are_applications_failing(const struct service_ctx *ctx)
     }
     view_applications(model, &applications);
     if (!ctx->facts->has_failed_over || incident->is_over || applications.missing == 0 ||
+        ctx->facts->top.has_just_failed_over ||
         incident->stages[STAGE_APPLICATIONS].state == STAGE_DONE) {
         return false;
     }

@@ -78,10 +78,7 @@ static void add_mirror(const struct model *model, struct mirror_rows *rows, uint
     view_mirror_brief(model, index, &view);
     bool is_interim = view_stream_is_interim(model, view.stream_index);
     rows->mirrors += is_interim ? 0 : 1;
-    /* The row of a stream whose only mirror was deleted says NO MIRROR. */
-    bool is_lost =
-        view.state == MIRROR_LAST_KNOWN && facts->fate.is_known && facts->fate.action == FATE_LOSE;
-    rows->states[view.state] += is_interim || is_lost ? 0 : 1;
+    rows->states[view.state] += is_interim ? 0 : 1;
     add_copy(facts, (struct row_copy){.account = view.account,
                                       .name = view.stream,
                                       .region = view.region,

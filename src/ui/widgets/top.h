@@ -49,7 +49,6 @@ struct top_facts {
     struct verdict_view verdict; /* of the first of them */
     int64_t healthy_for_ns;      /* since all regions became healthy */
     struct region_view watched;  /* DEGRADED, but only by a blip; its name is NULL if none is */
-    bool has_blip;               /* also one that has just ended */
     const char *retired;         /* a retired region; NULL none */
     struct moved_problem moved;
     struct alarms_view alarms;

@@ -53,7 +53,6 @@ static void read_regions(const struct model *model, struct top_facts *out)
             out->retired = view.verdict == VERDICT_RETIRED ? view.name : out->retired;
             out->healthy_for_ns =
                 view.for_ns < out->healthy_for_ns ? view.for_ns : out->healthy_for_ns;
-            out->has_blip = out->has_blip || view.blip != BLIP_NONE;
             if (region_news(&view) != view.verdict) {
                 out->watched = view;
             }

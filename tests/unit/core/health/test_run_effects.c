@@ -278,6 +278,18 @@ static void a_region_that_returns_is_degraded_at_once(void **state)
     assert_int_equal(news_of_rg1(), VERDICT_DEGRADED);
 }
 
+static void the_gateways_of_a_returning_region_get_time_to_connect(void **state)
+{
+    (void)state;
+    kill_rg1();
+    world.is_cut[0][1] = true;
+    world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = true;
+    pass(3);
+    assert_false(world_has_change(&world, "gateway rg1 -> rg2  UNKNOWN -> DOWN"));
+    pass(5);
+    assert_true(world_has_change(&world, "gateway rg1 -> rg2  UNKNOWN -> DOWN"));
+}
+
 static void a_step_that_is_unknown_here_may_pause_any_stream(void **state)
 {
     (void)state;
@@ -610,6 +622,7 @@ int main(void)
         TEST(a_run_that_is_reported_late_folds_what_it_has_caused),
         TEST(degraded_must_add_up_to_ten_seconds_within_a_minute),
         TEST(a_region_that_returns_is_degraded_at_once),
+        TEST(the_gateways_of_a_returning_region_get_time_to_connect),
         TEST(a_step_that_is_unknown_here_may_pause_any_stream),
         TEST(a_stall_deserves_attention_after_ten_seconds),
         TEST(no_flood_of_warnings_pushes_the_outage_out_of_the_log),
