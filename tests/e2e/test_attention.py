@@ -17,7 +17,8 @@ import labs
 import parts
 from post_mortem import PostMortem
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "doubles"))
+sys.path.extend(str(pathlib.Path(__file__).resolve().parents[1] / name) for name in ("bench", "doubles"))
+from measuring import allow_all_probes
 from webhooks import Receiver
 
 OWN_STREAMS = 5  # of a lab that keeps names
@@ -73,6 +74,7 @@ class Attention(incident.Incident):
         hooks = [{"name": kind, "type": kind, "url": f"{self.receiver.url}/{kind}/x", "min_severity": "info"} for kind in ("json", "slack")]
         config = pathlib.Path(self.lab.config)
         config.write_text(config.read_text().replace("hold: 10s, ", "") + f"notifications: {json.dumps({'webhooks': hooks})}\n")
+        allow_all_probes(self.lab.config)
         self.lab.spawn("observe")
         self.console, self.colleague = self.open("console"), self.open("colleague")
 
