@@ -358,6 +358,9 @@ static const struct option_spec plan_table[] = {
      "leave out the Kubernetes steps, so that DNS does not wait "
      "for them; also with --resume",
      SHARED(without_kubernetes)},
+    {"--without-workloads", NULL,
+     "pause the Kubernetes controllers, but restore, sync, refresh and scale nothing",
+     SHARED(without_workloads)},
     {"--without-steps", NULL,
      "leave out the commands, HTTP calls and approvals of the "
      "configuration's `steps`",

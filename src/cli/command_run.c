@@ -402,14 +402,23 @@ static int start(const struct options *options, const struct config *config,
 /* A run resumes as it was confirmed, so reject planning options rather than ignore them. */
 static int check_resume(const struct options *options)
 {
-    static const char *const planning[] = {"--from",          "--to",
-                                           "--streams",       "--recipe",
-                                           "--stream-config", "--unknown-floors",
-                                           "--without-dns",   "--keep-names",
-                                           "--no-keep-names", "--mirror",
-                                           "--create-empty",  "--backup",
-                                           "--import",        "--remove-server",
-                                           "--except",        NULL};
+    static const char *const planning[] = {"--from",
+                                           "--to",
+                                           "--streams",
+                                           "--recipe",
+                                           "--stream-config",
+                                           "--unknown-floors",
+                                           "--without-dns",
+                                           "--keep-names",
+                                           "--no-keep-names",
+                                           "--mirror",
+                                           "--create-empty",
+                                           "--backup",
+                                           "--import",
+                                           "--remove-server",
+                                           "--except",
+                                           "--without-workloads",
+                                           NULL};
     bool is_any = options->confirm != NULL || options->hash != NULL ||
                   option_first_given(plan_options.table, options, planning) != NULL;
     return options->operand_count > 0 ? usage_error("--resume RUN takes no verb")
@@ -418,7 +427,7 @@ static int check_resume(const struct options *options)
                              "--confirm, --hash, --from, --to, --streams, --except, --recipe, "
                              "--mirror, --create-empty, --backup, --import, --stream-config, "
                              "--unknown-floors, --remove-server, "
-                             "--keep-names or "
+                             "--without-workloads, --keep-names or "
                              "--without-dns; --skip STREAM leaves a stream out")
                : 0;
 }

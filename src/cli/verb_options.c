@@ -44,6 +44,7 @@ static const struct verb_option table[] = {
     {"--unknown-floors", .with = VERB_RECREATES_CONSUMERS, .is_strict = true},
     {"--without-dns", .with = VERB_CHANGES_DNS, .without = VERB_ONLY_DNS, .is_strict = true},
     {"--without-kubernetes", .with = VERB_MOVES_WORKLOADS, .is_strict = true},
+    {"--without-workloads", .verb = "failover", .is_strict = true},
     {"--without-steps", .with = VERB_MOVES_WORKLOADS, .is_strict = true},
     {"--backup", .with = VERB_MOVES_WORKLOADS, .verb = "restore", .is_strict = true},
     {"--max-erase", .with = VERB_REPAIRS, .is_strict = true},

@@ -46,7 +46,8 @@ struct options {
     struct option_list stream_names, waive, stream_configs, imports, mirrors, empties, excepted;
     const char *backup, *remove_server;
     struct option_number max_erase;
-    bool without_dns, without_kubernetes, without_steps, keep_names, no_keep_names;
+    bool without_dns, without_kubernetes, without_workloads, without_steps;
+    bool keep_names, no_keep_names;
     bool append_conflicts;
 
     /* run and keep */

@@ -79,6 +79,7 @@ class Words(unittest.TestCase):
                   "--stream-config": "fence, unfence, reopen, promote, consumers, failover and reclaim", "--except": "failover",
                   "--import": "reconcile, demote and failback", "--unknown-floors": "consumers, failover and reclaim",
                   "--without-dns": moves, "--without-kubernetes": moves, "--without-steps": moves, "--max-erase": "repair",
+                  "--without-workloads": "failover",
                   "--backup": "failover, switchover, failback and restore", "--keep-names": names, "--no-keep-names": names}
         values = {"--recipe": "restore", "--unknown-floors": "skip", "--for": "1s"}
         every = options_in(run("help", "plan").stdout)

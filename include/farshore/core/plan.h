@@ -86,6 +86,7 @@ struct plan_request {
     const char *options; /* extra shell-quoted options for the run command, or NULL */
     struct plan_kube_settings kube;
     bool is_without_kubernetes;
+    bool is_without_workloads;  /* of the Kubernetes steps, keep only the pause of controllers */
     const char *backup;         /* --backup; NULL: the newest completed one */
     struct custom_steps custom; /* the custom steps configured for this verb */
     bool is_without_steps;
@@ -218,7 +219,7 @@ struct plan {
     int64_t positions_age_ns;
     uint32_t parallel_moves; /* at most so many streams move at a time */
     int64_t self_fence_ns;   /* after which watchers stop cut-off servers; 0 never */
-    bool is_without_dns, is_without_kubernetes, keeps_names;
+    bool is_without_dns, is_without_kubernetes, is_without_workloads, keeps_names;
     bool assumes_death, omits_consumers; /* as requested */
 
     bool is_resumed;    /* plan_take_up() has narrowed it to the streams of a run */

@@ -245,9 +245,10 @@ static void check_cluster(struct guard_ctx *ctx)
     if (kube == NULL) {
         if (view_kube_config(ctx->model) != NULL) {
             NOT_CHECKED(ctx, "Kubernetes is left out, because ",
-                        ctx->plan->is_without_kubernetes ? "--without-kubernetes was given"
-                        : ctx->plan->asked != NULL       ? "only some streams move"
-                                                         : "kubernetes.steps is empty");
+                        ctx->plan->is_without_kubernetes  ? "--without-kubernetes was given"
+                        : ctx->plan->asked != NULL        ? "only some streams move"
+                        : ctx->plan->is_without_workloads ? "the workloads stay where they are"
+                                                          : "kubernetes.steps is empty");
         }
         return;
     }

@@ -248,12 +248,18 @@ static const char *why_nothing(struct kube_ctx *ctx)
 
 /* ---- the part ---- */
 
+static unsigned steps_of_move(const struct plan_request *request)
+{
+    return request->is_without_workloads ? request->kube.steps & KUBE_DO_FREEZE
+                                         : request->kube.steps;
+}
+
 /* As with DNS, a move of only some streams does not move the users. */
 static bool is_wanted(const struct plan_request *request)
 {
     return verb_has(request->verb, VERB_ONLY_KUBERNETES) ||
            (verb_has(request->verb, VERB_MOVES_WORKLOADS) && !request->is_without_kubernetes &&
-            request->stream_count == 0 && request->kube.steps != 0);
+            request->stream_count == 0 && steps_of_move(request) != 0);
 }
 
 static const char *quote_operands(struct plan *plan, const struct plan_request *request)
@@ -302,7 +308,7 @@ void plan_take_kube(struct plan_ctx *whole)
     const char *target = plan_next_primary(plan), *former = plan_next_standby(plan);
     ctx.pair = (struct kube_pair){.primary = view_kube_region(ctx.model, former),
                                   .standby = view_kube_region(ctx.model, target)};
-    kube->steps = ctx.is_move ? ctx.request->kube.steps : verbs[plan->verb].steps;
+    kube->steps = ctx.is_move ? steps_of_move(ctx.request) : verbs[plan->verb].steps;
     kube->backup_age_ns = -1;
     kube->operands = quote_operands(plan, ctx.request);
     kube->target = side_of(&ctx, target, ctx.pair.standby);

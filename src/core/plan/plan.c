@@ -204,6 +204,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->verb = request->verb;
     plan->is_without_dns = request->is_without_dns;
     plan->is_without_kubernetes = request->is_without_kubernetes;
+    plan->is_without_workloads = request->is_without_workloads;
     plan->keeps_names = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS);
     plan->assumes_death = request->assumes_death;
     plan->omits_consumers = request->omits_consumers;

@@ -179,8 +179,10 @@ static enum fs_status take_kube(const struct options *options, enum plan_verb ve
                                 struct plan_asked *out, struct err *err)
 {
     bool is_alone = verb_has(verb, VERB_ONLY_KUBERNETES);
-    if (options->backup != NULL && options->without_kubernetes) {
-        return err_set(err, ST_INVALID, "--backup has no effect with --without-kubernetes");
+    if (options->backup != NULL && (options->without_kubernetes || options->without_workloads)) {
+        return err_set(err, ST_INVALID, "--backup has no effect with %s",
+                       options->without_kubernetes ? "--without-kubernetes"
+                                                   : "--without-workloads");
     }
     if (verb == VERB_RESTORE && options->operand_count > 1) {
         return err_set(err, ST_INVALID, "restore takes the backup's name as --backup NAME");
@@ -193,6 +195,7 @@ static enum fs_status take_kube(const struct options *options, enum plan_verb ve
         out->streams[out->request.stream_count++] = options->operands[i];
     }
     out->request.is_without_kubernetes = options->without_kubernetes;
+    out->request.is_without_workloads = options->without_workloads;
     out->request.is_without_steps = options->without_steps;
     out->request.backup = options->backup;
     return ST_OK;

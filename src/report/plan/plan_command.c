@@ -66,6 +66,7 @@ static void put_request(const char *command, const struct plan *plan, struct str
     put_option("--to", plan->to, out);
     strbuf_put(out, plan->is_without_dns ? " --without-dns" : "");
     strbuf_put(out, plan->is_without_kubernetes ? " --without-kubernetes" : "");
+    strbuf_put(out, plan->is_without_workloads ? " --without-workloads" : "");
     strbuf_put(out, plan->custom.is_without ? " --without-steps" : "");
     put_option("--backup", plan->kube != NULL ? plan->kube->backup : NULL, out);
     strbuf_put(out, plan->keeps_names && verb_has(plan->verb, VERB_TAKES_KEEP_NAMES)

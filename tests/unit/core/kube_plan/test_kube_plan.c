@@ -40,6 +40,17 @@ static void a_failover_readies_the_standby_before_dns(void **state)
                "\"includedNamespaces\":[\"shop\",\"pay\"]");
 }
 
+static void without_workloads_a_failover_only_pauses_the_controllers(void **state)
+{
+    (void)state;
+    kill_primary();
+    request.kube.steps |= KUBE_DO_RESTORE | KUBE_DO_SYNC;
+    request.is_without_dns = request.is_without_workloads = true;
+    make(VERB_FAILOVER);
+    assert_string_equal(outline(),
+                        "kube-freeze.rg2/argocd/shop streams kube-unfreeze.rg2/argocd/shop");
+}
+
 static void a_switchover_pauses_both_regions(void **state)
 {
     (void)state;
@@ -313,6 +324,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         IN_SHOP(a_failover_readies_the_standby_before_dns),
         IN_SHOP(a_switchover_pauses_both_regions),
+        IN_SHOP(without_workloads_a_failover_only_pauses_the_controllers),
         cmocka_unit_test_teardown(a_failback_scales_the_home_region, end_shop),
         cmocka_unit_test_teardown(without_kubernetes_it_is_the_plan_of_before, end_shop),
         IN_SHOP(the_hash_follows_only_what_is_sent),
