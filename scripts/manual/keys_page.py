@@ -10,7 +10,8 @@ Binding = tuple[str, str, str]  # the table, the key and the action
 
 TABLES = {"main": "On the main page", "generic": "Everywhere", "replay": "In a replay, and while looking back", "page": "On other pages",
           "popup": "In popups", "prompt": "While typing after : or /"}
-NOTES = {"main": "The keys for `filter` and `sort` work on every list. A key such as `X` only opens a form, and changes nothing.",
+NOTES = {"main": "The keys for `filter` and `sort` work on every list, and those for `arm` and the forms on every page.\n"
+                 "A key such as `X` only opens a form, and changes nothing.",
          "generic": "These apply unless the open page, popup or prompt has its own use for the key.",
          "replay": "These take priority over all other keys, except while you type."}
 KEY_NAMES = {"<Lt>": "<", "<Hash>": "#", "<S-Tab>": "Shift-Tab"}

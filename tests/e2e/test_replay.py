@@ -44,7 +44,7 @@ class Replay(Nowhere):
         """SPACE stops time, nothing can be armed there, and SPACE, q and ESC lead back before they end anything."""
         terminal, _ = self.record("back.frec")
         self.press(terminal, b" ", b"PAST -00:00:0", b"THEN", b"NOW", b"TIMELINE")
-        self.press(terminal, b"P", b"promote is off")
+        self.press(terminal, b"P", b"nats-failover is off")
         self.press(terminal, b":status\r", b"return to live first")
         self.press(terminal, b"e", b"EVIDENCE")
         self.press(terminal, b" ", b"live again")

@@ -76,6 +76,7 @@ enum action {
     ACTION_RUN,
     ACTION_FIRST_VERB, /* one for each verb_with_form() */
     ACTION_LAST_VERB = ACTION_FIRST_VERB + VERBS_WITH_FORM - 1,
+    ACTION_NATS_FAILOVER, /* the verb failover, without DNS and workloads */
     ACTION_ACCEPT,
     ACTION_CANCEL,
     ACTION_COMPLETE,

@@ -3,8 +3,8 @@
  *
  * Actions and their classes are a table in C; a keymap can move a key and never change what an
  * action may do. Keys are looked up in the table of what is open, then in `generic`. The main
- * page's keys for filter and sort also work on other pages, unless they are bound there. Bad lines are
- * reported with file:line and the nearest valid name, and skipped. Pure functions over text.
+ * page's keys for filter, sort and the forms also work on other pages, unless they are bound there.
+ * Bad lines are reported with file:line and the nearest valid name, and skipped. Pure functions over text.
  */
 #ifndef FARSHORE_UI_KEYMAP_H
 #define FARSHORE_UI_KEYMAP_H

@@ -186,9 +186,11 @@ struct tail_query {
 
 /* The open plan form, and the worker that builds it again and again. */
 struct planning {
-    enum plan_verb verb; /* with the next two, the request; `ask` follows once the worker is idle */
+    enum plan_verb
+        verb; /* with the next three, the request; `ask` follows once the worker is idle */
     char words[ASK_WORDS_BYTES];
     bool keeps_names;
+    bool is_only_nats;     /* for ACTION_NATS_FAILOVER */
     struct worker *worker; /* NULL if idle */
     int64_t made_mono_ns;  /* identifies the form that `ask` and the job are for */
     struct plan_job job;   /* a running worker owns it, and reads the next two */

@@ -97,6 +97,7 @@ static void take_request(struct forms *forms)
 
     ask_words(&forms->ask, verb, session_model(forms->host.session), forms->planning.words);
     request->keeps_names = forms->planning.keeps_names;
+    request->is_without_dns = request->is_without_workloads = forms->planning.is_only_nats;
     request->priority = plan_priority_of(config);
     request->accept = config_accept_list(config);
     request->self_fence_ns = self_fence_lease_ns(config->gate.self_fence_ns, config->regions.count);
@@ -125,9 +126,10 @@ static void begin_form(struct forms *forms)
 void forms_open_plan(struct forms *forms, enum action action, const char *words)
 {
     struct planning *planning = &forms->planning;
-    unsigned verb = 0;
+    unsigned verb = VERB_FAILOVER;
 
-    if (name_value(&names_plan_verb, action_name(action), &verb)) {
+    planning->is_only_nats = action == ACTION_NATS_FAILOVER;
+    if (planning->is_only_nats || name_value(&names_plan_verb, action_name(action), &verb)) {
         planning->verb = (enum plan_verb)verb;
         planning->keeps_names =
             plan_wants_names(planning->verb, forms->host.config, &(struct options){0});
@@ -141,6 +143,8 @@ void planning_toggle_names(struct forms *forms)
     if (plan_offers_names(forms->planning.verb)) {
         forms->planning.keeps_names = !forms->planning.keeps_names;
         begin_form(forms);
+    } else {
+        ui_show_message(forms->host.ui, SEV_INFO, "this form has no choice about stream names");
     }
 }
 

@@ -273,6 +273,8 @@ void run_confirmed(struct forms *forms, const char *sentence)
     ask_words(&current->ask, forms->ask.asked.request.verb, session_model(forms->host.session),
               forms->ask.given);
     current->ask.asked.request.keeps_names = forms->ask.asked.request.keeps_names;
+    current->ask.asked.request.is_without_dns = forms->ask.asked.request.is_without_dns;
+    current->ask.asked.request.is_without_workloads = forms->ask.asked.request.is_without_workloads;
     current->ask.asked.request.priority = forms->ask.asked.request.priority;
     current->ask.asked.request.accept = forms->ask.asked.request.accept;
     current->ask.asked.request.self_fence_ns = forms->ask.asked.request.self_fence_ns;

@@ -11,19 +11,41 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/ui/action.h"
 #include "report/plan/guard_groups.h"
 #include "report/plan/guard_words.h"
+#include "report/plan/plan_summary.h"
 
 #define LINES_FOR_REST 24 /* form lines that long lists of streams must leave free */
 #define GROUP_SHOWN 3     /* a group of up to so many findings is shown in full */
+
+const char *guard_lines_command(const struct plan *plan)
+{
+    return plan->is_without_workloads ? action_name(ACTION_NATS_FAILOVER)
+                                      : name_of(&names_plan_verb, plan->verb);
+}
+
+/* Advice about ^N comes last in a remedy. In a form without that key, the remedy ends before that sentence. */
+static const char *find_remedy_end(const struct plan *plan, const char *text)
+{
+    const char *end = strstr(text, "^N");
+    if (end == NULL || plan_has_names_choice(plan)) {
+        return text + strlen(text);
+    }
+    while (end > text && strncmp(end - 1, ". ", 2) != 0) {
+        end--;
+    }
+    return end;
+}
 
 /* Append a console remedy, with its placeholders filled in. */
 static void put_console_remedy(const struct plan *plan, const char *text, struct strbuf *out)
 {
     static const char verb[] = "{verb}", from[] = "{from}";
-    while (text[0] != '\0') {
+    const char *end = find_remedy_end(plan, text);
+    while (text < end) {
         if (strncmp(text, verb, strlen(verb)) == 0) {
-            strbuf_put(out, name_of(&names_plan_verb, plan->verb));
+            strbuf_put(out, guard_lines_command(plan));
             text += strlen(verb);
         } else if (strncmp(text, from, strlen(from)) == 0) {
             strbuf_put(out, plan->from);
@@ -31,6 +53,10 @@ static void put_console_remedy(const struct plan *plan, const char *text, struct
         } else {
             strbuf_put_char(out, *text++);
         }
+    }
+    if (*end != '\0' && plan->verb == VERB_PROMOTE) {
+        STRBUF_PUT(out, out->length > 0 ? " " : "",
+                   "To keep the streams' names, press ESC and type :nats-failover.");
     }
 }
 

@@ -19,4 +19,7 @@ void guard_lines_all(const struct plan *plan, const struct guard_report *report,
 /* End the form with what each token of its confirmation phrase accepts. */
 void guard_lines_accepted(const char *phrase, struct ui_form *out);
 
+/* The command that opens this plan's form again, without its colon. */
+const char *guard_lines_command(const struct plan *plan);
+
 #endif

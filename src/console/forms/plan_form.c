@@ -388,8 +388,7 @@ static void add_page(const struct plan *plan, const struct guard_report *report,
 
 static void set_title(const struct plan *plan, struct ui_form *out)
 {
-    int length =
-        snprintf(out->title, sizeof(out->title), "%s", name_of(&names_plan_verb, plan->verb));
+    int length = snprintf(out->title, sizeof(out->title), "%s", guard_lines_command(plan));
 
     for (int i = 0; i < length; i++) {
         out->title[i] = (char)toupper((unsigned char)out->title[i]);
@@ -441,7 +440,7 @@ static void set_locked(const struct plan *plan, const struct guard_report *repor
             stream_ref_put(&ids, row->id);
         }
     }
-    const char *verb = name_of(&names_plan_verb, plan->verb);
+    const char *verb = guard_lines_command(plan);
     if (!obstacle->is_waivable || obstacle->state != GUARD_STOP) {
         (void)snprintf(out->locked, sizeof(out->locked), "the check \"%.40s\" failed%s",
                        obstacle->title,
@@ -452,13 +451,13 @@ static void set_locked(const struct plan *plan, const struct guard_report *repor
         number[strcspn(number, ":")] = '\0';
         (void)snprintf(
             out->locked, sizeof(out->locked),
-            "the check \"%.30s\" failed; to accept that, press ESC and type :%.12s waive "
+            "the check \"%.30s\" failed; to accept that, press ESC and type :%.13s waive "
             "%s:STREAM,... for each stream that ^G lists",
             obstacle->title, verb, number);
     } else {
         (void)snprintf(
             out->locked, sizeof(out->locked),
-            "the check \"%.30s\" failed; to accept that, press ESC and type :%.12s waive %.80s",
+            "the check \"%.30s\" failed; to accept that, press ESC and type :%.13s waive %.80s",
             obstacle->title, verb, ids.text);
     }
     strbuf_destroy(&ids);

@@ -369,9 +369,8 @@ static void remedy_retention(struct guard_ctx *ctx)
     if (!id.has_failed && id.length < GUARD_REMEDY_BYTES / 2) {
         SET_REMEDY(ctx, "Accept the redelivery with --waive ", id.text,
                    ", or name only the other streams with --streams.");
-        guard_set_console_remedy(
-            ctx, "With kept names (^N), far fewer messages come again. Or choose other streams: "
-                 ":{verb} NAME,NAME.");
+        guard_set_console_remedy(ctx, "Choose other streams: :{verb} NAME,NAME. With kept names "
+                                      "(^N), far fewer messages come again.");
     }
     strbuf_destroy(&id);
 }
@@ -559,9 +558,8 @@ const struct guard guard_retention = {
     .is_about_origins = true,
     .remedy = "Accept the redelivery for each stream with --waive G23:STREAM, or name only the "
               "other streams with --streams.",
-    .console_remedy =
-        "With kept names (^N), only those after the ack floor come again. Or choose other "
-        "streams: :{verb} NAME,NAME.",
+    .console_remedy = "Choose other streams: :{verb} NAME,NAME. With kept names (^N), only the "
+                      "messages after the ack floor come again.",
     .go = "The origin retains acknowledged messages; or, with `keep_names`, its mirror has no "
           "message after the last known ack floor.",
     .not_checked = "A stream's config is unknown.",

@@ -99,7 +99,7 @@ static int help_table(const struct screen *screen, const struct area *area, int 
 {
     static const char *const titles[KEYMAP_TABLES] = {
         [KEYS_GENERIC] = "EVERYWHERE",
-        [KEYS_MAIN] = "ON THE MAIN PAGE",
+        [KEYS_MAIN] = "ON THE MAIN PAGE  (arm and the forms: on every page)",
         [KEYS_PAGE] = "ON OTHER PAGES",
         [KEYS_POPUP] = "IN POPUPS",
         [KEYS_PROMPT] = "WHILE TYPING AFTER : OR /",

@@ -445,7 +445,7 @@ void ui_act(struct ui *ui, enum action action, const char *words)
     case ACTION_DANGER:
         if (action == ACTION_NEXT && !ui->is_replay && ui->requests.danger != NULL) {
             open_next(ui); /* NEXT advises on the whole deployment, so it ignores the marks */
-        } else if (action >= ACTION_FIRST_VERB && action <= ACTION_LAST_VERB &&
+        } else if (action >= ACTION_FIRST_VERB && action <= ACTION_NATS_FAILOVER &&
                    ui->marks.count > 0 && !ui->is_replay) {
             open_for_marks(ui, action, words);
         } else {

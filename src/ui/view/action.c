@@ -71,6 +71,8 @@ static const struct action_info infos[ACTIONS] = {
     [ACTION_NEXT] = {"next", "next", ACTION_DANGER, "open the form of the next step"},
     [ACTION_DISARM] = {"disarm", NULL, ACTION_DANGER, "return to read-only now"},
     [ACTION_RUN] = {"run", NULL, ACTION_DANGER, "show the current run, or the last that stopped"},
+    [ACTION_NATS_FAILOVER] = {"nats-failover", NULL, ACTION_DANGER,
+                              "form: fail over without DNS and workloads"},
     [ACTION_ACCEPT] = {"accept", NULL, ACTION_TEXT, "submit the line"},
     [ACTION_CANCEL] = {"cancel", NULL, ACTION_TEXT, "close the prompt"},
     [ACTION_COMPLETE] = {"complete", NULL, ACTION_TEXT, "complete the word"},

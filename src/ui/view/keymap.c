@@ -189,10 +189,10 @@ enum action keymap_lookup(const struct keymap *keymap, enum keymap_table table, 
         keymap_binds(keymap, KEYS_GENERIC, key, &action)) {
         return action;
     }
-    bool is_inherited =
-        (table == KEYS_PAGE || table == KEYS_POPUP) &&
-        keymap_binds(keymap, KEYS_MAIN, key, &action) &&
-        (action == ACTION_FILTER || action == ACTION_SORT || action == ACTION_UNFOLD);
+    bool is_inherited = (table == KEYS_PAGE || table == KEYS_POPUP) &&
+                        keymap_binds(keymap, KEYS_MAIN, key, &action) &&
+                        (action == ACTION_FILTER || action == ACTION_SORT ||
+                         action == ACTION_UNFOLD || action_describe(action).class == ACTION_DANGER);
     return is_inherited ? action : ACTION_NONE;
 }
 

@@ -77,6 +77,26 @@ static void a_stop_shows_its_remedy_with_the_console_s_commands(void **state)
     assert_string_equal(lines[1].text, "If rg1 is dead, type :failover dead REASON.");
 }
 
+static void a_remedy_fits_the_form_that_shows_it(void **state)
+{
+    static struct ui_form form;
+    struct guard_finding row = finding("G23:JOBS", GUARD_STOP, true);
+    const struct guard_report report = {.rows = &row, .count = 1, .worst = GUARD_STOP};
+    struct plan plan = {
+        .strategy = &strategy_names_not_kept, .verb = VERB_PROMOTE, .from = "rg1", .to = "rg2"};
+    (void)state;
+    row.console_remedy = "Type :{verb} NAME. Or press ^N. Then wait.";
+    plan_form(&plan, &report, "promote rg2 2", PLAN_PAGE_SUMMARY, &form);
+    assert_string_equal(
+        form.lines[1].text,
+        "Type :promote NAME. To keep the streams' names, press ESC and type :nats-failover.");
+    plan.verb = VERB_FAILOVER;
+    plan.is_without_dns = plan.is_without_workloads = true;
+    plan_form(&plan, &report, "failover rg2 2", PLAN_PAGE_SUMMARY, &form);
+    assert_string_equal(form.lines[1].text, "Type :nats-failover NAME.");
+    assert_non_null(strstr(form.locked, ":nats-failover waive G23:JOBS"));
+}
+
 static bool is_for_shell(const char *text)
 {
     return strstr(text, " --") != NULL || strstr(text, "`farshore plan") != NULL ||
@@ -382,6 +402,7 @@ int main(void)
         cmocka_unit_test(every_kind_of_reason_comes_before_hundreds_of_names),
         cmocka_unit_test(no_guard_sends_the_console_s_user_to_a_shell),
         cmocka_unit_test(stops_with_one_cause_are_shown_once),
+        cmocka_unit_test(a_remedy_fits_the_form_that_shows_it),
         cmocka_unit_test(a_stop_with_another_remedy_has_its_own_line),
         cmocka_unit_test(a_stop_of_many_streams_is_one_plain_line),
         cmocka_unit_test(only_notes_that_can_lose_messages_stay),

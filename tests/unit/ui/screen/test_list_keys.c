@@ -210,7 +210,8 @@ static void each_list_has_its_own_sort_order(void **state)
 static void released_keymap_lines_win_over_the_new_keys(void **state)
 {
     static const char text[] = "bind generic x quit\nbind main v zoom\nbind page s last\n"
-                               "bind main <Ctrl-s> filter\nbind page / none\n";
+                               "bind main <Ctrl-s> filter\nbind page / none\n"
+                               "bind page X none\nbind generic D dns\nbind main <F2> promote\n";
     struct keymap keymap;
 
     (void)state;
@@ -222,6 +223,24 @@ static void released_keymap_lines_win_over_the_new_keys(void **state)
     assert_int_equal(keymap_lookup(&keymap, KEYS_PAGE, "/"), ACTION_NONE);
     assert_string_equal(keymap_key_for(&keymap, KEYS_PAGE, ACTION_FILTER), "<Ctrl-s>");
     assert_int_equal(keymap_lookup(&keymap, KEYS_PAGE, "X"), ACTION_NONE);
+    assert_int_equal(keymap_lookup(&keymap, KEYS_PAGE, "D"), action_by_name("dns"));
+    assert_int_equal(keymap_lookup(&keymap, KEYS_PAGE, "<F2>"), action_by_name("promote"));
+}
+
+static void the_keys_of_verbs_work_on_every_page(void **state)
+{
+    (void)state;
+    for (enum ui_page page = 0; page < UI_PAGES; page++) {
+        ui_show_page(ui, page);
+        (void)press("D");
+        assert_string_equal(action_name(opened), "flip");
+        (void)press("X");
+        assert_string_equal(action_name(opened), "failover");
+    }
+    ui_show_page(ui, PAGE_MAIN);
+    (void)press("SxvP"); /* in a popup, with a marked stream */
+    assert_int_equal(opened, ACTION_NATS_FAILOVER);
+    assert_non_null(strchr(words.text, '\n'));
 }
 
 /* ---- consumers ---- */
@@ -557,6 +576,7 @@ int main(void)
         TEST(a_page_without_a_list_says_that_it_has_no_filter),
         TEST(the_keys_act_on_a_row_that_the_filter_shows),
         TEST(each_list_has_its_own_sort_order),
+        TEST(the_keys_of_verbs_work_on_every_page),
         TEST(released_keymap_lines_win_over_the_new_keys),
         TEST(consumers_that_fall_behind_come_first_and_are_coloured),
         TEST(on_a_narrow_screen_the_last_line_has_the_selected_rows_whole_names),

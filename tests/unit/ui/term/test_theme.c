@@ -54,7 +54,7 @@ static void a_keymap_moves_keys_and_names_what_is_wrong(void **state)
 
     (void)state;
     keymap_init(&keymap);
-    assert_int_equal(keymap_lookup(&keymap, KEYS_MAIN, "P"), action_by_name("promote"));
+    assert_int_equal(keymap_lookup(&keymap, KEYS_MAIN, "P"), ACTION_NATS_FAILOVER);
     assert_int_equal(keymap_parse(&keymap, "k", text, strlen(text), &problems), ST_INVALID);
     assert_int_equal(keymap_lookup(&keymap, KEYS_MAIN, "P"), ACTION_NONE);
     assert_int_equal(keymap_lookup(&keymap, KEYS_MAIN, "<Ctrl-p>"), action_by_name("promote"));
@@ -67,7 +67,7 @@ static void a_keymap_moves_keys_and_names_what_is_wrong(void **state)
 static void danger_is_a_class_of_the_action(void **state)
 {
     (void)state;
-    for (int i = ACTION_ARM; i <= ACTION_LAST_VERB; i++) {
+    for (int i = ACTION_ARM; i <= ACTION_NATS_FAILOVER; i++) {
         assert_int_equal(action_describe((enum action)i).class, ACTION_DANGER);
     }
 }
