@@ -93,7 +93,7 @@ bool verb_has(enum plan_verb verb, unsigned traits);
 bool verb_name_has(const char *name, unsigned traits);
 
 /* The verbs that have a form, in the list's order; index is below VERBS_WITH_FORM. */
-#define VERBS_WITH_FORM (VERBS - 4) /* all but reopen, consumers, repair and clear */
+#define VERBS_WITH_FORM (VERBS - 3) /* all but reopen, consumers and repair */
 enum plan_verb verb_with_form(size_t index);
 
 #endif

@@ -35,8 +35,10 @@
 #include "session/run_history.h"
 
 #define ARM_NS (1800 * INT64_C(1000000000))
-#define FORMS_OLD_NS (5 * INT64_C(1000000000))  /* an older plan or facts lock the form */
-#define FORMS_DNS_NS (10 * INT64_C(1000000000)) /* least time between DNS provider reads */
+#define FORMS_EAGER_NS (120 * INT64_C(1000000000)) /* for so long a form queries every second */
+#define FORMS_IDLE_NS (10 * INT64_C(1000000000))   /* between its queries after that */
+#define FORMS_OLD_NS (15 * INT64_C(1000000000))    /* the form says so if its facts are older */
+#define FORMS_DNS_NS (10 * INT64_C(1000000000))    /* least time between DNS provider reads */
 #define FORMS_SLOW_TIMES 20 /* extend that time by this multiple of the last read's duration */
 
 #define ARM_REASON_BYTES 256
@@ -293,8 +295,9 @@ void tail_query_finish(struct forms *forms);                      /* waits for t
 
 /* forms_query.c: fetches facts while a plan's form is open. */
 void fact_query_offer(struct forms *forms, struct plan *plan); /* takes the newest plan over */
-bool fact_query_start(struct forms *forms);                    /* true if a fetch has begun */
-bool fact_query_take_results(struct forms *forms);             /* true if there were any */
+bool fact_query_is_due(const struct forms *forms);
+bool fact_query_start(struct forms *forms);        /* true if a fetch has begun */
+bool fact_query_take_results(struct forms *forms); /* true if there were any */
 void fact_query_facts(const struct forms *forms, struct plan_facts *out);
 void fact_query_finish(struct forms *forms); /* waits for the worker */
 

@@ -6,7 +6,8 @@
  * How:   about once a second, a worker runs plan_job.c on a copy of the model, with the latest facts
  *        from forms_query.c. Its plan then tells the next fetch what to query.
  * Rules: the worker reads the request, the facts and the message counts in place, so changes to those wait
- *        until it is done. A form whose model or facts are older than FORMS_OLD_NS cannot be confirmed.
+ *        until it is done. An old form can be confirmed until its plan expires, because the run plans
+ *        again, and refuses a different hash, phrase or risk.
  * See:   plan_form.c; docs/tasks/console.md "Acting from the console"
  */
 #include <stdio.h>
@@ -15,6 +16,7 @@
 
 #include "config/config.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/model_copy.h"
 #include "farshore/core/self_fence.h"
@@ -29,14 +31,14 @@
 static const char *find_delay(const struct forms *forms)
 {
     const struct planning *planning = &forms->planning;
-    int64_t oldest_ns = clock_boot_ns() - FORMS_OLD_NS;
+    int64_t oldest_ns = clock_boot_ns() - PLAN_EXPIRES_NS;
 
     if (!planning->has_pages) {
         return tail_query_awaits_files(forms) ? "reading the imported files"
                                               : "waiting for the servers to respond";
     }
     if (forms->query.fetched_boot_ns < oldest_ns) {
-        return "out of date: the servers have not responded for more than 5 seconds";
+        return "out of date: the servers have not responded for more than 5 minutes";
     }
     return planning->shown_boot_ns < oldest_ns ? "out of date: the plan is being made again" : NULL;
 }
@@ -52,6 +54,20 @@ static void fill_placeholder(struct forms *forms)
     ui_form_add(form, SEV_INFO, "", "", -1, "Reading the servers to make the plan.");
 }
 
+static void add_age(struct forms *forms)
+{
+    int64_t age_ns = clock_boot_ns() - forms->planning.shown_boot_ns;
+    char age[DURATION_TEXT_BYTES], text[96];
+
+    if (age_ns > FORMS_OLD_NS) {
+        (void)duration_print_age(age, age_ns);
+        (void)snprintf(text, sizeof(text), "out of date by %s; the run checks everything again",
+                       age);
+        ui_form_add(&forms->shown, SEV_WARN, "Data", "", -1, text);
+        forms->shown.footer++;
+    }
+}
+
 bool planning_fill(struct forms *forms)
 {
     session_note_plan(forms->host.session);
@@ -60,6 +76,7 @@ bool planning_fill(struct forms *forms)
     if (forms->planning.has_pages) {
         forms->shown = forms->planning.pages[forms->page];
         marked_form_explain(&forms->ask, &forms->shown);
+        add_age(forms);
     } else {
         fill_placeholder(forms);
     }

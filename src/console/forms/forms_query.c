@@ -2,7 +2,7 @@
  * forms_query.c - fetch facts from the servers and the local disk for the open plan form.
  *
  * Why:   the lock and the subjects' owners are not in the model, and guards need fresh values.
- * How:   while the form is open, a worker fetches once a second what the newest plan needs.
+ * How:   while the form is open, a worker repeatedly fetches what the newest plan needs.
  *        The loop then takes over the results, and has the plan made again.
  * Rules: only reads are sent, over the logins that arming opened. But if a dead region's connections keep
  *        those logins out, they are released first, since no plan can be made otherwise.
@@ -171,13 +171,20 @@ static void on_facts_fetched(void *context)
     arm_close(forms); /* finishes a disarm that waited for this worker */
 }
 
+/* A form may be left open for as long as the console is armed, and a fetch queries every stream. */
+bool fact_query_is_due(const struct forms *forms)
+{
+    return clock_mono_ns() - forms->made_mono_ns < FORMS_EAGER_NS ||
+           clock_boot_ns() - forms->query.fetched_boot_ns >= FORMS_IDLE_NS;
+}
+
 bool fact_query_start(struct forms *forms)
 {
     struct fact_query *query = &forms->query;
     struct worker_job job = {fetch_facts, on_facts_fetched, forms};
 
     if (query->worker != NULL || query->has_results || forms->arming.state != ARM_ON ||
-        query->newer_mono_ns != forms->made_mono_ns) {
+        query->newer_mono_ns != forms->made_mono_ns || !fact_query_is_due(forms)) {
         return false;
     }
     if (query->newer != NULL) {

@@ -405,6 +405,8 @@ static void set_title(const struct plan *plan, struct ui_form *out)
     }
     if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         (void)snprintf(rest, room, " in %.24s", to);
+    } else if (verb_has(plan->verb, VERB_ONLY_CLEARS)) {
+        (void)snprintf(rest, room, " in %.24s", from);
     } else if (verb_of(plan->verb)->select == NULL) {
         (void)snprintf(rest, room, " -> %.24s", to);
     } else if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {

@@ -264,6 +264,7 @@ const struct verb verb_clear = {
     .traits = VERB_ONLY_CLEARS | VERB_NAMES_FROM,
     .add_steps = add_clear_steps,
     .help = "delete the set-aside folders on the servers of a region",
+    .form_help = "form: delete a region's set-aside folders",
     .button = "Clear",
     .undo = "not possible: `farshore gate export` saves a folder's messages first",
 };

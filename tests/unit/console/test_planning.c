@@ -1,5 +1,5 @@
 /*
- * test_planning.c - a plan's form is built on a copy of the model, and is locked when it is out of date.
+ * test_planning.c - a plan's form is built on a copy of the model, and is locked when its plan has expired.
  */
 #include "support/cmocka_all.h"
 
@@ -70,10 +70,29 @@ static void a_fresh_form_is_of_the_model_as_it_was_copied(void **state)
 static void a_form_is_locked_when_the_servers_or_the_worker_are_late(void **state)
 {
     (void)state;
-    assert_false(can_confirm(6 * NS_PER_S, 6 * NS_PER_S));
+    assert_false(can_confirm(6 * NS_PER_MINUTE, 6 * NS_PER_MINUTE));
     assert_non_null(strstr(forms.shown.locked, "out of date: the servers"));
-    assert_false(can_confirm(0, 6 * NS_PER_S));
+    assert_false(can_confirm(0, 6 * NS_PER_MINUTE));
     assert_non_null(strstr(forms.shown.locked, "out of date: the plan"));
+}
+
+static void an_old_form_says_so_and_can_be_confirmed(void **state)
+{
+    (void)state;
+    assert_true(can_confirm(20 * NS_PER_S, 20 * NS_PER_S));
+    assert_non_null(strstr(forms.shown.lines[forms.shown.line_count - 1].text, "out of date"));
+}
+
+static void a_form_that_is_left_open_queries_less_often(void **state)
+{
+    (void)state;
+    forms.made_mono_ns = clock_mono_ns();
+    forms.query.fetched_boot_ns = clock_boot_ns();
+    assert_true(fact_query_is_due(&forms));
+    forms.made_mono_ns -= FORMS_EAGER_NS;
+    assert_false(fact_query_is_due(&forms));
+    forms.query.fetched_boot_ns -= FORMS_IDLE_NS;
+    assert_true(fact_query_is_due(&forms));
 }
 
 static void a_form_without_a_plan_has_nothing_to_confirm(void **state)
@@ -90,6 +109,8 @@ int main(void)
         cmocka_unit_test(a_fresh_form_is_of_the_model_as_it_was_copied),
         cmocka_unit_test(a_form_is_locked_when_the_servers_or_the_worker_are_late),
         cmocka_unit_test(a_form_without_a_plan_has_nothing_to_confirm),
+        cmocka_unit_test(an_old_form_says_so_and_can_be_confirmed),
+        cmocka_unit_test(a_form_that_is_left_open_queries_less_often),
     };
     return cmocka_run_group_tests(tests, begin, end);
 }
