@@ -57,7 +57,7 @@ struct tracker {
     bool has_inherited_jobs;   /* the same for ALARM_JOBS_TAKEN */
 
     struct topic dns;
-    bool is_dns_wrong;
+    enum notice_severity dns_severity;
     int64_t dns_wrong_mono_ns;
 
     struct topic quorum;

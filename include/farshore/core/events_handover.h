@@ -164,6 +164,9 @@ struct evt_observer {
     const char *trouble; /* a recording error, or why there is no heartbeat; NULL none */
     const char *warnings[OBSERVER_WARNINGS]; /* NULL none */
     bool has_seen_watcher;
+    /* For processes that send no write probes or cannot read the DNS provider, such as the wallboard. */
+    const char *serving_standby; /* see view_dns_serving_standby(); NULL none */
+    bool has_dns_detour;         /* see dns_alarm_view.is_detour */
 };
 
 #endif

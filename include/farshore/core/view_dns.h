@@ -59,6 +59,8 @@ struct dns_record_view {
     bool may_be_diverted;
     /* Clients reach the region that accepts writes only as long as a health check fails. */
     bool is_unpinned;
+    bool is_detour; /* clients are sent to a healthy standby, and write through its gateway */
+    bool is_moving; /* a run is changing the record as intended, or has just done so */
 };
 
 /* The state of one queried server. */
@@ -133,12 +135,16 @@ enum dns_answering dns_pair_explain(const struct dns_pair *pair, const char *ser
 /* The alarm that clients are sent to a region which accepts no writes, over all records. */
 struct dns_alarm_view {
     enum tri is_raised; /* TRI_NO only if every record is known to be right */
-    /* The rest is set while it is raised, and describes the first such record. */
+    bool is_detour;     /* it is not raised, but a record points to a healthy standby */
+    /* The rest is set in either case, and describes the first such record. */
     uint32_t records;
     const char *name, *region;
     const char *home; /* the region that accepts writes */
     char failover[DNS_PAIR_BYTES];
 };
 void view_dns_alarm(const struct model *model, struct dns_alarm_view *out);
+
+/* The standby, if this process's own probes show that it can serve clients; else NULL. */
+const char *view_dns_serving_standby(const struct model *model);
 
 #endif

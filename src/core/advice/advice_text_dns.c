@@ -7,6 +7,7 @@
 
 #include "advice_text.h"
 #include "core/health/judge.h"
+#include "core/health/standby_service.h"
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -38,12 +39,22 @@ static void text_names(struct step_view *out, uint32_t count, const char *name)
 void step_text_flip(const struct step_region *region, struct step_view *out)
 {
     bool is_down = region->verdict == VERDICT_DOWN;
+    const struct model *model = region->now->model;
+    uint32_t index = (uint32_t)(region - region->now->regions);
+    bool is_detour = model != NULL && !region->now->has_no_writes && standby_serves(model, index);
     SAY(out, "flip DNS to ", region->now->dns_home->name, ": ");
     text_names(out, region->dns_names, region->dns_name);
-    SAY(out, " to ", region->name, is_down ? ", which is DOWN" : ", which does not accept writes");
+    SAY(out, " to ", region->name,
+        is_down     ? ", which is DOWN"
+        : is_detour ? ", the standby"
+                    : ", which does not accept writes");
     if (region->now->is_diversion_guessed) {
         COST(out, "a flip does not help if the provider's health checks moved the clients: "
                   "`farshore check` shows that");
+    } else if (is_down && model != NULL &&
+               standby_has_workloads(model, dns_home(model), index) == TRI_NO) {
+        COST(out, "the workloads in ", region->now->dns_home->name,
+             " are not ready: scale them first");
     } else if (region->dns_ttl_s >= 0) {
         COST(out, "clients may use the old address for up to ");
         line_count(out->cost, sizeof(out->cost), region->dns_ttl_s);

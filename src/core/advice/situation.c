@@ -650,7 +650,7 @@ static void read_dns(const struct model *model, struct situation *out)
         }
         for (uint32_t r = 0; leads != NULL && r < out->region_count; r++) {
             struct step_region *region = &out->regions[r];
-            if (r != home && text_equal(region->name, leads)) {
+            if (r != home && !record.is_moving && text_equal(region->name, leads)) {
                 region->dns_ttl_s = region->dns_names > 0
                                         ? wide_later(region->dns_ttl_s, record.ttl_s)
                                         : record.ttl_s;

@@ -427,6 +427,8 @@ static const struct state_field dns_record_columns[] = {
     COLUMN_ADDED("owner_txt_name", owner_txt_name, STATE_TEXT),
     COLUMN_ADDED("owner", owner, STATE_TEXT),
     COLUMN_ADDED("owner_resource", owner_resource, STATE_TEXT),
+    COLUMN_ADDED("was_detour", was_detour, STATE_BOOL),
+    COLUMN_ADDED("was_moving", was_moving, STATE_BOOL),
 };
 #undef ROW
 

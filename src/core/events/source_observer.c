@@ -54,6 +54,8 @@ static void apply_observer(struct model *model, const struct event *any)
         take_warning(model, &row->warnings[kind], event->warnings[kind]);
     }
     row->has_seen_watcher = event->has_seen_watcher;
+    model_set_text(model, &row->serving_standby, event->serving_standby);
+    row->has_dns_detour = event->has_dns_detour;
     row->started_ns = event->started_ns;
     row->recording = event->recording;
     row->mono_ns =
@@ -73,6 +75,8 @@ static const struct event_field observer_fields[] = {
     TEXT("work_queue", observer.warnings[WARNING_WORK_QUEUE]),
     TEXT("over_budget", observer.warnings[WARNING_OVER_BUDGET]),
     BOOL("has_seen_watcher", observer.has_seen_watcher),
+    TEXT("serving_standby", observer.serving_standby),
+    BOOL("has_dns_detour", observer.has_dns_detour),
 };
 
 static const struct event_info events[] = {

@@ -310,6 +310,8 @@ static const struct state_field model_columns[] = {
     COLUMN_ADDED("observer_has_seen_watcher", observer.has_seen_watcher, STATE_BOOL),
     COLUMN_ADDED("meta_is_size_guessed", meta.is_size_guessed, STATE_BOOL),
     COLUMN_ADDED("meta_was_rescued", meta.was_rescued, STATE_BOOL),
+    COLUMN_ADDED("observer_serving_standby", observer.serving_standby, STATE_TEXT),
+    COLUMN_ADDED("observer_has_dns_detour", observer.has_dns_detour, STATE_BOOL),
 };
 #undef ROW
 

@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "core/health/standby_service.h"
 #include "core/health/writers.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_dns.h"
@@ -269,6 +270,20 @@ static int64_t check_writers_in(struct guard_ctx *ctx, const char *region, bool 
     return ready;
 }
 
+static void check_detour(struct guard_ctx *ctx, const char *region)
+{
+    const char *home = ctx->model->regions[dns_home(ctx->model)].name;
+    (void)check_writers_in(ctx, home, false);
+    if (!guard_has_found(ctx)) {
+        FIND_REASON(ctx, "standby", NULL, NULL, GUARD_WARN, 0, "the streams stay in ", home,
+                    ", so the clients of ", region, " depend on the gateway");
+        SET_REMEDY(
+            ctx,
+            "Move the streams too with `farshore plan switchover`, or accept it with --waive G29.");
+        guard_set_console_remedy(ctx, "To move the streams too, type :switchover.");
+    }
+}
+
 static void check_served(struct guard_ctx *ctx)
 {
     const char *region = plan_dns_points_to(ctx->plan);
@@ -278,6 +293,10 @@ static void check_served(struct guard_ctx *ctx)
     }
     if (plan_is_only_dns(ctx->plan)) {
         find_unprobed(ctx);
+    }
+    if (verb_has(ctx->plan->verb, VERB_ONLY_DNS) && standby_serves(ctx->model, ctx->to)) {
+        check_detour(ctx, region);
+        return;
     }
     bool is_guessed = writers_are_guessed(ctx->model, model_find_region(ctx->model, region));
     int64_t ready = check_writers_in(ctx, region, is_guessed);
@@ -296,6 +315,7 @@ static void check_served(struct guard_ctx *ctx)
 
 const struct guard guard_served = {
     .id = "G29",
+    .risk = "standby",
     .title = "Writes in the DNS target",
     .consequence = "If {primary} fails, the failover will be refused, because a stream in "
                    "{standby} would accept no writes.",
@@ -304,12 +324,16 @@ const struct guard guard_served = {
                       "fenced streams"},
     .verbs = VERB_CHANGES_DNS,
     .before = STEP_CHANGES_DNS,
+    .waiver = WAIVE_WARN,
+    .accepts = "that clients reach the streams through the gateway",
     .retry = GUARD_RETRY_ALWAYS,
     .remedy = "Move the streams to that region first (`farshore plan failover` or `switchover`), "
               "or leave DNS as it is with --without-dns.",
     .console_remedy = "Move the streams to that region first, with :failover or :switchover.",
     .go = "Each stream of the target region accepts writes, or will after the earlier steps. Write "
           "probes check that right before the flip.",
+    .warn = "The verb flip points DNS to a [healthy "
+            "standby](../tasks/dns.md#clients-in-the-standby) of a super-cluster.",
     .stop = "A stream there is still a mirror or is fenced, or the region has no stream.",
 };
 

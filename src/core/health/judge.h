@@ -134,6 +134,7 @@ struct dns_look {
     enum dns_basis basis;
     bool is_proxied;
     bool is_unpinned;
+    bool is_detour, is_moving;
     const struct dns_answer_row *api; /* the API's newest values; NULL none */
 };
 void dns_look(const struct model *model, const struct dns_row *record, struct dns_look *out);

@@ -11,15 +11,20 @@
  */
 #include <string.h>
 
+#include "death.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_step.h"
+#include "farshore/core/view_run.h"
+#include "farshore/core/view_topology.h"
 #include "farshore/core/wide.h"
 #include "judge.h"
 #include "run_effects.h"
 #include "sourcing_rows.h"
+#include "standby_service.h"
 
-#define MISSED 3 /* slow poll intervals until an answer is outdated */
+#define MISSED 3                /* slow poll intervals until an answer is outdated */
+#define SEEN_NS (12 * NS_PER_S) /* by then the polls have shown what a run has changed */
 
 /* ---- sets ---- */
 
@@ -379,6 +384,94 @@ static bool is_unpinned(const struct model *model, const struct dns_row *record,
     return intended < model->region_count && intended != look->region;
 }
 
+/* ---- harmless differences ---- */
+
+static uint32_t target_of(const struct dns_look *look)
+{
+    return look->verdict == DNS_MIXED ? look->to : look->region;
+}
+
+/* A provider's own failover means that a health check fails, so it is never a mere detour. */
+static bool is_detour(const struct model *model, const struct dns_row *record,
+                      const struct dns_look *look)
+{
+    const struct dns_answer_row *api = look->api;
+    uint32_t region = target_of(look);
+    if (!standby_serves(model, region)) {
+        return false;
+    }
+    if (api == NULL) {
+        return !record->may_be_weighted ||
+               (model->observer.has_dns_detour && standby_serves_by_observer(model, region));
+    }
+    return (api->primary == NULL && !api->is_weighted) || dns_place(record, api->values) == region;
+}
+
+/* The time since the run was DONE; 0 while it is at work, and INT64_MAX if it has stopped or is lost. */
+static int64_t time_since_run(const struct model *model, const struct run_row *run)
+{
+    if (run->state == ACT_DONE) {
+        return model_age(model, run->since.mono_ns);
+    }
+    bool is_lost = run_is_overdue(model, run) ||
+                   (!run->is_here && model_age(model, run->received_mono_ns) >= RUN_QUIET_NS);
+    return run->state == ACT_RUNNING && !is_lost ? 0 : INT64_MAX;
+}
+
+static bool has_recent_step(const struct model *model, const struct run_row *run)
+{
+    for (uint32_t i = 0; i < run->step_count; i++) {
+        if (run->steps[i].since.mono_ns > model->mono_ns - RUN_PAUSE_MOST_NS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Streams, name servers and resolvers follow a move one after the other, and the polls see them in any
+ * order. This goes by the run's direction, because another process does not learn of each step.
+ */
+static bool is_moved_by(const struct model *model, const struct dns_row *record,
+                        const struct dns_look *look, const struct run_row *run)
+{
+    const char *from = run->from, *to = run->to;
+    uint32_t region = target_of(look), home = dns_home(model);
+    bool is_home = home == ROW_NONE || home == region;
+    int64_t since_ns = time_since_run(model, run);
+    run_switch_route(run->verb, &from, &to);
+    if (text_equal(model->regions[region].name, to)) {
+        int64_t ttl_ns = wide_clamp(look->ttl_s, 0, DNS_TTL_MOST_S) * NS_PER_S;
+        bool has_changed =
+            look->verdict == DNS_MIXED || record->old_mono_ns > model->mono_ns - SEEN_NS;
+        return is_home ? look->verdict == DNS_MIXED && since_ns < ttl_ns + SEEN_NS
+                       : has_changed && since_ns < SEEN_NS;
+    }
+    /* The flip is due, or is newer than the answers. Across domains no client can write meanwhile. */
+    return !is_home && (run->traits & RUN_MOVES_LIVE) != 0 &&
+           since_ns <= wide_least(look->age_ns, SEEN_NS) &&
+           (!model_is_across_domains(model) || has_recent_step(model, run));
+}
+
+static bool is_moving(const struct model *model, const struct dns_row *record,
+                      const struct dns_look *look)
+{
+    uint32_t region = target_of(look);
+    if (region >= model->region_count || model->regions[region].verdict > VERDICT_DEGRADED) {
+        return false;
+    }
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        const struct run_row *run = &model->runs[i];
+        if ((run->traits & (RUN_FULL_FAILOVER | RUN_MOVES_LIVE)) != 0 &&
+            is_moved_by(model, record, look, run)) {
+            return true;
+        }
+    }
+    return look->verdict == DNS_MIXED && region == dns_home(model) &&
+           run_explains(model, EFFECT_DNS_STATE,
+                        (uint32_t)(record - model->dns)); /* the verb flip */
+}
+
 void dns_look(const struct model *model, const struct dns_row *record, struct dns_look *out)
 {
     *out = (struct dns_look){.ttl_s = -1, .age_ns = -1, .trust = TRUST_UNKNOWN};
@@ -411,9 +504,13 @@ void dns_look(const struct model *model, const struct dns_row *record, struct dn
     out->is_unresolved = is_unresolved(model, record);
     conclude(model, record, out);
     out->is_unpinned = is_unpinned(model, record, out);
-    bool is_moving =
+    bool is_changing =
         out->verdict == DNS_MIXED && record->values != NULL && out->basis != DNS_BASIS_API;
-    out->to = is_moving ? dns_place(record, record->values) : ROW_NONE;
+    out->to = is_changing ? dns_place(record, record->values) : ROW_NONE;
+    if (out->trust <= TRUST_STALE && !was_recorded_before(model, (struct version){0, 6, 0})) {
+        out->is_moving = is_moving(model, record, out);
+        out->is_detour = !out->is_moving && is_detour(model, record, out);
+    }
 }
 
 /* ---- what it means ---- */
@@ -467,10 +564,20 @@ static bool is_standby_by_mirrors(const struct model *model, uint32_t region)
     return is_standby;
 }
 
+/* A returning primary may list its old origins before the standby lists the promoted streams. */
+static bool is_awaited(const struct model *model, uint32_t region)
+{
+    const struct region_row *row = &model->regions[region];
+    return row->role == ROLE_STANDBY &&
+           (row->verdict == VERDICT_OK || row->verdict == VERDICT_UNKNOWN) &&
+           !judge_has_reported(model, region) &&
+           !was_recorded_before(model, (struct version){0, 6, 0});
+}
+
 /* dns_home() assumes the primary while no stream is known, which must not raise or end an alarm. */
 enum tri dns_has_no_writes(const struct model *model, const struct dns_look *look)
 {
-    uint32_t region = look->verdict == DNS_MIXED ? look->to : look->region;
+    uint32_t region = target_of(look);
     bool is_guessed = look->basis == DNS_BASIS_API && look->api != NULL &&
                       look->api->answering == DNS_PAIR_UNKNOWN && region == dns_home(model);
     if (region >= model->region_count || look->trust == TRUST_LAST_KNOWN || is_guessed) {
@@ -482,7 +589,11 @@ enum tri dns_has_no_writes(const struct model *model, const struct dns_look *loo
     if (home == ROW_NONE || home == region) {
         return is_known ? TRI_NO : TRI_UNKNOWN;
     }
-    return is_known || model->regions[region].successors > 0 || is_standby_by_mirrors(model, region)
+    if (look->is_moving || look->is_detour) {
+        return look->is_detour ? TRI_NO : TRI_UNKNOWN;
+    }
+    return (is_known && !is_awaited(model, region)) || model->regions[region].successors > 0 ||
+                   is_standby_by_mirrors(model, region)
                ? TRI_YES
                : TRI_UNKNOWN;
 }
@@ -491,6 +602,9 @@ enum severity dns_severity(const struct model *model, const struct dns_look *loo
 {
     if (dns_has_no_writes(model, look) == TRI_YES) {
         return SEV_CRIT;
+    }
+    if (look->is_moving) {
+        return SEV_INFO;
     }
     switch (look->verdict) {
     case DNS_UNKNOWN:
@@ -518,11 +632,28 @@ enum severity dns_severity(const struct model *model, const struct dns_look *loo
     return look->is_unresolved ? SEV_WARN : look->trust == TRUST_LAST_KNOWN ? SEV_UNKNOWN : SEV_OK;
 }
 
+/* A record can become a problem without a new verdict: its run is over, or its standby fails. */
+static void log_worsening(struct model *model, const struct dns_row *record,
+                          const struct dns_look *look)
+{
+    enum severity severity = dns_severity(model, look);
+    if (severity >= (record->was_moving ? SEV_WARN : SEV_CRIT)) {
+        CHANGE(model, severity, "DNS ", record->name, " ", record->type, "  is still ",
+               name_of(&names_dns_verdict, look->verdict),
+               severity == SEV_CRIT ? ", and its clients may be unable to write" : "");
+    }
+}
+
 void dns_judge(struct model *model, struct dns_row *record)
 {
     struct dns_look look;
     dns_look(model, record, &look);
     enum dns_verdict before = record->verdict;
+    if (look.verdict == before && (record->was_moving || record->was_detour)) {
+        log_worsening(model, record, &look);
+    }
+    record->was_moving = look.is_moving;
+    record->was_detour = look.is_detour;
     if (look.verdict == before) {
         return;
     }

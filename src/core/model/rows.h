@@ -159,6 +159,8 @@ struct observer_row {
     char *host, *version, *also, *trouble; /* host NULL: no observer is known */
     char *warnings[OBSERVER_WARNINGS];     /* NULL none */
     bool has_seen_watcher;
+    char *serving_standby; /* like the next: see struct evt_observer */
+    bool has_dns_detour;
     int64_t started_ns;
     int64_t mono_ns; /* when it wrote; NEVER */
     uint32_t bucket; /* the stream that it writes to, or ROW_NONE */

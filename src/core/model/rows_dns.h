@@ -45,6 +45,7 @@ struct dns_row {
     uint32_t serial;          /* the newest */
     enum dns_verdict verdict; /* as it was logged last */
     struct since since;
+    bool was_detour, was_moving; /* at the last evaluation: see struct dns_look */
     /* When an answer expires that was cached just before an authoritative server changed; NEVER. */
     int64_t old_mono_ns;
     bool is_private, has_servers, may_be_weighted; /* see struct evt_dns_record */

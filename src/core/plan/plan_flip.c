@@ -14,6 +14,8 @@
  */
 #include <string.h>
 
+#include "core/health/judge.h"
+#include "core/health/standby_service.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
@@ -301,9 +303,11 @@ void plan_take_writers(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
     struct plan *plan = ctx->plan;
-    bool is_guessed = writers_are_guessed(model, ctx->to);
+    /* The clients of a healthy standby write to the other region's streams, so those are probed. */
+    uint32_t region = standby_serves(model, ctx->to) ? dns_home(model) : ctx->to;
+    bool is_guessed = writers_are_guessed(model, region);
     for (uint32_t i = 0; i < model->stream_count; i++) {
-        enum writer_state state = writer_state_of(model, i, ctx->to, is_guessed);
+        enum writer_state state = writer_state_of(model, i, region, is_guessed);
         if (state != WRITER_NONE) {
             add_writer(ctx, &model->streams[i], state);
         }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/health/standby_service.h"
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -249,6 +250,8 @@ void view_dns_record(const struct model *model, uint32_t index, struct dns_recor
         .is_proxied = look.is_proxied,
         .is_declared_private = record->is_private,
         .is_unpinned = look.is_unpinned,
+        .is_detour = look.is_detour,
+        .is_moving = look.is_moving,
         .has_no_writes = dns_has_no_writes(model, &look),
     };
     describe_pair(model, record, &look, out);
@@ -373,12 +376,29 @@ void view_dns_alarm(const struct model *model, struct dns_alarm_view *out)
         struct dns_record_view record;
         view_dns_record(model, i, &record);
         is_known = is_known && record.has_no_writes != TRI_UNKNOWN;
-        if (record.has_no_writes == TRI_YES && out->records++ == 0) {
+        if (record.has_no_writes == TRI_YES && out->is_detour) {
+            out->records = 0; /* the worse records replace the detours */
+        }
+        bool counts = record.has_no_writes == TRI_YES ||
+                      (record.is_detour && (out->records == 0 || out->is_detour));
+        if (counts && out->records++ == 0) {
+            out->is_detour = record.is_detour;
             out->name = record.name;
             out->region = record.region != NULL ? record.region : record.to;
             out->home = name_of_region(model, dns_home(model));
             text_copy(out->failover, sizeof(out->failover), record.failover);
         }
     }
-    out->is_raised = out->records > 0 ? TRI_YES : is_known ? TRI_NO : TRI_UNKNOWN;
+    out->is_raised = out->records > 0 && !out->is_detour ? TRI_YES
+                     : is_known                          ? TRI_NO
+                                                         : TRI_UNKNOWN;
+}
+
+const char *view_dns_serving_standby(const struct model *model)
+{
+    struct role_pair roles = model_roles(model);
+    uint32_t region = dns_home(model) == roles.primary ? roles.standby : roles.primary;
+    return model->dns_count > 0 && standby_check(model, region) == TRI_YES
+               ? model->regions[region].name
+               : NULL;
 }

@@ -21,6 +21,7 @@
 #include "farshore/base/wall_clock.h"
 #include "farshore/core/state_trouble.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_dns.h"
 #include "farshore/core/view_watchers.h"
 #include "state_impl.h"
 
@@ -72,6 +73,10 @@ static struct event heartbeat_of(const struct state_store *store)
                                                         ? store->file_trouble
                                                         : recorder.reason,
                                          .has_seen_watcher = view_has_seen_watcher(store->model)}};
+    struct dns_alarm_view dns;
+    view_dns_alarm(store->model, &dns);
+    event.u.observer.has_dns_detour = dns.is_detour;
+    event.u.observer.serving_standby = view_dns_serving_standby(store->model);
     for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
         event.u.observer.warnings[kind] = text_unless_empty(store->warnings[kind]);
     }

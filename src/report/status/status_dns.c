@@ -222,10 +222,11 @@ static void evaluate_dns(const struct model *model, struct judgement *out)
         const char *region = record.region == NULL && has_no_writes ? record.to : record.region;
         snprintf(what, sizeof(what), "DNS %.70s%s%.40s%s", record.name,
                  region != NULL ? " points to " : "", region != NULL ? region : "",
-                 has_no_writes            ? ", which accepts no writes"
-                 : is_down(model, region) ? ", which is DOWN"
-                 : record.is_unpinned     ? " only while a health check fails"
-                                          : "");
+                 has_no_writes                        ? ", which accepts no writes"
+                 : is_down(model, region)             ? ", which is DOWN"
+                 : record.is_detour && region != NULL ? ", the standby; writes cross the gateway"
+                 : record.is_unpinned                 ? " only while a health check fails"
+                                                      : "");
         status_raise(out, exit_codes[record.severity], what,
                      region != NULL ? "" : name_of(&names_dns_verdict, record.verdict));
     }

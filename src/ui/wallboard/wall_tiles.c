@@ -39,6 +39,8 @@ static void read_dns(const struct wall *wall, struct wall_text *out)
                       : dns->has_no_writes ? ", which accepts no writes"
                                            : "",
                       is_unhealthy ? verdict_word(top->troubled[0].verdict) : "");
+    } else if (dns->severity == SEV_INFO) {
+        wall_text_add(out, role, 0, "MOVING: follows the run");
     } else {
         wall_text_add(out, role, 0, "%s", targets[dns_total_verdict(dns)]);
     }

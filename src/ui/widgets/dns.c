@@ -95,7 +95,7 @@ const char *dns_state_word(const struct model *model, const struct dns_record_vi
     const char *region = record->region != NULL ? record->region : record->to;
     const char *trouble = region_trouble(model, region);
 
-    if (record->to != NULL && record->severity != SEV_CRIT) {
+    if (record->is_moving || (record->to != NULL && record->severity != SEV_CRIT)) {
         return "MOVING";
     }
     if (record->severity == SEV_OK || region == NULL) {
@@ -103,6 +103,7 @@ const char *dns_state_word(const struct model *model, const struct dns_record_vi
     }
     return trouble != NULL                     ? trouble
            : record->is_unpinned               ? "NOT PINNED"
+           : record->is_detour                 ? "STANDBY"
            : record->is_unresolved             ? "UNRESOLVED"
            : record->trust == TRUST_LAST_KNOWN ? "LAST KNOWN"
                                                : DNS_NO_WRITES;

@@ -370,6 +370,12 @@ static void misdirected_clients_page_until_that_is_known_to_have_ended(void **st
     EXPECT(scene, 60, "", "");
     dns.is_raised = TRI_NO;
     EXPECT(scene, 10, "no-writes=ENDED ", "-no-writes ");
+    dns.is_detour = true;
+    EXPECT(scene, 60, "no-writes=DNS STANDBY ", "");
+    assert_int_equal(scene->last.severity, NOTICE_WARNING);
+    dns.is_detour = false;
+    dns.is_raised = TRI_YES;
+    EXPECT(scene, 60, "no-writes=DNS NO WRITES ", "+no-writes ");
 }
 
 static void the_end_of_a_rescue_pages_until_the_quorum_lasts(void **state)

@@ -280,6 +280,112 @@ static void a_mirror_that_a_failover_has_marked_raises_no_alarm(void **state)
     assert_int_equal(record().has_no_writes, TRI_UNKNOWN);
 }
 
+static void old_origins_that_are_listed_first_raise_no_alarm(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    put_pair("EVENTS", "EVENTS_TAIL", 0, 1);
+    put_record();
+    assert_int_not_equal(severity_at(IN_RG2), SEV_CRIT);
+    list_rg2();
+    assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
+}
+
+/* ---- a healthy standby ---- */
+
+static void probe_through_rg2(enum write_result result)
+{
+    world_post(&world,
+               &(struct event){.type = EVT_WRITE,
+                               .u.write = {.via = "rg2",
+                                           .subject = "events.farshore-probe",
+                                           .result = result,
+                                           .stream = result == WRITE_TAKEN ? "EVENTS" : NULL}});
+}
+
+static void a_standby_is_a_warning_while_a_fresh_probe_through_it_works(void **state)
+{
+    struct dns_alarm_view alarm;
+    (void)state;
+    assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
+    probe_through_rg2(WRITE_TAKEN);
+    assert_int_equal(severity_at(IN_RG2), SEV_WARN);
+    view_dns_alarm(world.model, &alarm);
+    assert_true(alarm.is_raised == TRI_NO && alarm.is_detour);
+    assert_string_equal(view_dns_serving_standby(world.model), "rg2");
+    probe_through_rg2(WRITE_TIMEOUT);
+    assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
+    assert_true(world_has_change(&world, "is still STANDBY"));
+    probe_through_rg2(WRITE_TAKEN);
+    world_seconds(&world, 60);
+    assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
+}
+
+static void a_standby_is_critical_while_a_region_is_not_ok(void **state)
+{
+    (void)state;
+    world.is_alive[2] = false;
+    world_seconds(&world, 10);
+    probe_through_rg2(WRITE_TAKEN);
+    assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
+}
+
+static void a_failover_by_the_provider_stays_critical(void **state)
+{
+    (void)state;
+    put_api(IN_RG1, (struct dns_pair){IN_RG1, IN_RG2, "c1 fails", DNS_PAIR_SECONDARY}, false);
+    probe_through_rg2(WRITE_TAKEN);
+    assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
+    put_api(IN_RG2, (struct dns_pair){IN_RG2, IN_RG2, NULL, DNS_PAIR_PINNED}, false);
+    assert_int_equal(record().severity, SEV_WARN);
+}
+
+static void a_process_without_probes_relies_on_a_live_observer(void **state)
+{
+    (void)state;
+    world_post(&world, &(struct event){.type = EVT_OBSERVER,
+                                       .u.observer = {.host = "ops", .serving_standby = "rg2"}});
+    assert_int_equal(severity_at(IN_RG2), SEV_WARN);
+    assert_null(view_dns_serving_standby(world.model));
+    world_seconds(&world, 30);
+    assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
+}
+
+/* ---- a colleague's run, of whose steps nothing is known ---- */
+
+static void report_switchover(enum act_state state)
+{
+    world_post(&world, &(struct event){.type = EVT_RUN,
+                                       .u.run = {.run = "20261123T031244Z-switchover-9f3a",
+                                                 .verb = "switchover",
+                                                 .from = "rg1",
+                                                 .to = "rg2",
+                                                 .state = state}});
+}
+
+static void a_flip_that_is_seen_before_the_streams_move_is_no_alarm(void **state)
+{
+    (void)state;
+    (void)severity_at(IN_RG1);
+    report_switchover(ACT_RUNNING);
+    assert_int_equal(severity_at(IN_RG2), SEV_INFO);
+    report_switchover(ACT_STOPPED);
+    assert_int_equal(record().severity, SEV_CRIT);
+}
+
+static void a_record_that_has_not_moved_is_an_alarm_only_after_the_run(void **state)
+{
+    (void)state;
+    report_switchover(ACT_RUNNING);
+    put_config("AGENTESE_MIRROR", 3, NULL, OWN);
+    put_config("EVENTS_MIRROR", 3, NULL, "events.*");
+    assert_int_equal(severity_at(IN_RG1), SEV_INFO);
+    report_switchover(ACT_DONE);
+    world_second(&world);
+    assert_int_equal(record().severity, SEV_INFO); /* the answer is from before the run's end */
+    assert_int_equal(severity_at(IN_RG1), SEV_CRIT);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -289,6 +395,7 @@ int main(void)
         IN_OUTAGE(a_dead_server_of_the_standby_does_not_delay_the_alarm),
         IN_OUTAGE(a_mirror_beside_its_origin_raises_no_alarm),
         IN_OUTAGE(a_mirror_that_a_failover_has_marked_raises_no_alarm),
+        cmocka_unit_test_teardown(old_origins_that_are_listed_first_raise_no_alarm, teardown),
         TEST(users_belong_where_all_streams_write),
         TEST(no_flip_is_advised_when_health_checks_moved_the_clients),
         TEST(dns_answers_show_which_record_answers_when_health_is_unknown_or_old),
@@ -296,6 +403,12 @@ int main(void)
         TEST(a_flip_is_advised_while_only_a_failing_check_keeps_clients_in_the_standby),
         TEST(one_promoted_stream_leads_nobody_away),
         TEST(nor_does_one_that_has_changed_places),
+        TEST(a_standby_is_a_warning_while_a_fresh_probe_through_it_works),
+        TEST(a_standby_is_critical_while_a_region_is_not_ok),
+        TEST(a_failover_by_the_provider_stays_critical),
+        TEST(a_process_without_probes_relies_on_a_live_observer),
+        TEST(a_flip_that_is_seen_before_the_streams_move_is_no_alarm),
+        TEST(a_record_that_has_not_moved_is_an_alarm_only_after_the_run),
         TEST(no_flip_is_advised_while_a_stream_there_is_a_mirror),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

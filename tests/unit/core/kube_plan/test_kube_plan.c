@@ -51,6 +51,20 @@ static void without_workloads_a_failover_only_pauses_the_controllers(void **stat
                         "kube-freeze.rg2/argocd/shop streams kube-unfreeze.rg2/argocd/shop");
 }
 
+static void a_flip_to_a_standby_is_a_warning_once_its_workloads_are_ready(void **state)
+{
+    (void)state;
+    POST(EVT_WRITE, write, .via = "rg2", .subject = "events.farshore-probe", .result = WRITE_TAKEN,
+         .stream = "EVENTS");
+    request.to = "rg2";
+    make(VERB_FLIP);
+    assert_result("G29", "STOP", "it is a mirror there");
+    workload("rg2", "api", 3, "api:1");
+    make(VERB_FLIP);
+    assert_result("G29", "WARN", "the streams stay in rg1");
+    assert_int_not_equal(plan_find_step(plan, "verify.EVENTS"), SIZE_MAX);
+}
+
 static void a_switchover_pauses_both_regions(void **state)
 {
     (void)state;
@@ -324,6 +338,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         IN_SHOP(a_failover_readies_the_standby_before_dns),
         IN_SHOP(a_switchover_pauses_both_regions),
+        IN_SHOP(a_flip_to_a_standby_is_a_warning_once_its_workloads_are_ready),
         IN_SHOP(without_workloads_a_failover_only_pauses_the_controllers),
         cmocka_unit_test_teardown(a_failback_scales_the_home_region, end_shop),
         cmocka_unit_test_teardown(without_kubernetes_it_is_the_plan_of_before, end_shop),
