@@ -698,7 +698,7 @@ static const struct rule rules[] = {
     {STEP_RECLAIM, SEV_WARN, fits_reclaim, step_text_reclaim, 0},
     {STEP_WATCH, SEV_WARN, fits_moving_back, step_text_moving_back, 0},
     {STEP_WATCH, SEV_WARN, fits_returning, step_text_returning, 0},
-    {STEP_WAIT, SEV_WARN, fits_spreading, step_text_spreading, OF_DEPLOYMENT},
+    {STEP_WAIT, SEV_INFO, fits_spreading, step_text_spreading, OF_DEPLOYMENT},
     {STEP_WATCH, SEV_WARN, fits_away, step_text_away, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_WARN, fits_retired, step_text_retired, CAUSED_BY_RUNS},
     {STEP_RESTART, SEV_WARN, fits_keeper, step_text_keeper, 0},
