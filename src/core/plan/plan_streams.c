@@ -606,6 +606,10 @@ static const char *explain_empty(struct plan_ctx *ctx, const char *foreign)
     if (ctx->request->excepted_count > 0) {
         return "without the excepted streams, none is left to fail over";
     }
+    if (plan->verb == VERB_FAILOVER && ctx->model->regions[ctx->from].displaced > 0) {
+        return JOIN(plan, "no stream of ", plan->from, " is left to fail over to ", plan->to,
+                    "; the verb flip moves only DNS");
+    }
     return verb_has(plan->verb, VERB_AFTER_FAILOVER)
                ? JOIN(plan, "no stream of ", plan->from, " was failed over to ", plan->to,
                       ": there is nothing to ",
