@@ -315,7 +315,7 @@ static void check_served(struct guard_ctx *ctx)
 
 const struct guard guard_served = {
     .id = "G29",
-    .risk = "standby",
+    .risk = "detour",
     .title = "Writes in the DNS target",
     .consequence = "If {primary} fails, the failover will be refused, because a stream in "
                    "{standby} would accept no writes.",

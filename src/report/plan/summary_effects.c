@@ -307,8 +307,8 @@ void summary_add_effects(struct summary *summary)
     summary_end_row(summary, SUMMARY_FACT, SEV_INFO, SUMMARY_EFFECTS_LABEL);
     if (has_chosen_streams(plan)) {
         add_chosen(summary);
-    } else if (plan->is_without_dns && plan->is_without_workloads) {
-        strbuf_put(out, "NATS; DNS and workloads stay until you scale and flip");
+    } else if (plan->is_without_workloads && plan->kube != NULL) {
+        strbuf_put(out, "the streams; the workloads stay until you scale them");
         summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "Only");
     }
 }

@@ -151,8 +151,8 @@ static void next_names_only_keys_that_work(void **state)
     assert_true(shows(2, "[F5] fail over to rg2, or [:fence] fence only"));
     assert_false(shows(2, "arms first"));
     assert_true(shows(35, " F5 failover  :fence  ENTER"));
-    look(120, 36, "e"); /* the page's table does not bind it */
-    assert_true(shows(2, "[:failover] fail over to rg2"));
+    look(120, 36, "e"); /* a page has the main page's keys for verbs */
+    assert_true(shows(2, "[F5] fail over to rg2"));
     ui_set_replay(ui, &(struct ui_replay){.kind = UI_REPLAY_FILE, .speed_pct = 100});
     look(120, 36, "");
     assert_true(shows(2, "fail over to rg2"));
