@@ -89,8 +89,8 @@ class Words(unittest.TestCase):
             return [f"{option}={values.get(option, '1')}" if every[option] else option for option in options]
 
         for verb, options in listed.items():
-            # Three options contradict others, and a file would be read before the configuration.
-            contradicting = ("--no-keep-names", "--without-kubernetes", "--except")
+            # Four options contradict others, and a file would be read before the configuration.
+            contradicting = ("--no-keep-names", "--without-kubernetes", "--without-workloads", "--except")
             compatible = [name for name in options if name not in contradicting and every[name] != "FILE"]
             done = parse("plan", verb, *words(*compatible))
             self.assertEqual(done.returncode, 78, (verb, done.stderr))
