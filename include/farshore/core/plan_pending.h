@@ -6,8 +6,9 @@
 
 #include "farshore/core/plan.h"
 
-/* Only needs_streams and `unreported` are pending while the old region is alive. */
+/* Only needs_probes, needs_streams and `unreported` are pending while the old region is alive. */
 struct plan_pending {
+    bool needs_probes; /* a flip to the standby does not know yet whether clients can write there */
     bool needs_streams;      /* the servers of the new region have not reported their streams yet */
     const char *unreported;  /* a region that responds, and whose reports are incomplete; or NULL */
     const char *slow_server; /* a surviving server that has only just fallen silent; or NULL */

@@ -7,6 +7,7 @@
 
 #include "core/health/hold_served.h"
 #include "core/health/judge.h"
+#include "core/health/standby_service.h"
 #include "core/health/witness_impl.h"
 #include "core/model/wiring.h"
 #include "farshore/base/text.h"
@@ -129,6 +130,8 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     uint32_t region = plan->from != NULL ? model_find_region(model, plan->from) : ROW_NONE;
     *out = (struct plan_pending){.hold_left_ns = -1, .silent_ns = -1};
     out->unreported = find_unreported(model, plan, region);
+    out->needs_probes = verb_has(plan->verb, VERB_ONLY_DNS) && plan->to != NULL &&
+                        standby_check(model, model_find_region(model, plan->to)) == TRI_UNKNOWN;
     if (region == ROW_NONE || !verb_has(plan->verb, VERB_NEEDS_DEATH | VERB_RECREATES_CONSUMERS)) {
         return;
     }

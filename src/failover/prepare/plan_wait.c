@@ -32,6 +32,7 @@
 #define REPEAT_NS (30 * NS_PER_S)   /* interval for repeating a progress line */
 #define STATE_NS (30 * NS_PER_S)    /* for the rest of the observer's state */
 #define SERVER_NS (7 * NS_PER_S)    /* for a slow server; with the first look, until it is DOWN */
+#define PROBES_NS (4 * NS_PER_S)    /* for the first write probes, which may not be configured */
 
 enum reason {
     FOR_VERDICT = 1,
@@ -287,7 +288,8 @@ void plan_wait_check(struct plan_wait *wait, const struct model *model, bool is_
     /* During an unfinished move the model may know no stream, so fetch the move records first. */
     bool lacks_moves = wait->polls == 0 && wait->api != NULL && wait->plan->lack != NULL &&
                        verb_has(wait->request->verb, VERB_CHANGES_ROLES);
-    wait->is_over = reasons == 0 && !lacks_moves;
+    bool lacks_probes = pending.needs_probes && now_ns - wait->begin_ns < PROBES_NS;
+    wait->is_over = reasons == 0 && !lacks_moves && !lacks_probes;
     /* Before the first poll it is not known whether the servers list the configs already. */
     if (reasons != 0 && wait->polls > 0 &&
         (reasons != wait->printed || now_ns - wait->printed_ns >= REPEAT_NS)) {

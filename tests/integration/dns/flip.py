@@ -108,12 +108,12 @@ def words(scene, *more):
     return ["flip", "--to", "rg2", "--confirm", plan["confirm"], *scene.waivers(plan), *more], plan
 
 
-def nobody_goes_where_mirrors_are(scene, names):
+def a_flip_to_the_healthy_standby_needs_a_waiver(scene, names):
     plan = scene.plan("flip", "--to", "rg2")
     row = next(row for row in plan["guards"] if row["id"] == "G29")
-    scene.say.check(plan["exit_code"] == 2 and row["state"] == "STOP" and not row["waivable"], "no flip to mirrors: %s" % row["text"])
-    code, last = Run(scene, "flip", "--to", "rg2", "--confirm", plan["confirm"], may_repeat=False).end()
-    scene.say.check(code == 3 and last["result"] == "REFUSED", "and `run` refuses it: %s" % last["text"])
+    scene.say.check(row["state"] == "WARN" and row["waivable"], "a flip to the standby is a risk: %s" % row["text"])
+    code, last = Run(scene, "flip", "--to", "rg2", "--confirm", "flip rg2 2", may_repeat=False).end()
+    scene.say.check(code == 3 and last["result"] == "REFUSED", "and `run` refuses it without a waiver: %s" % last["text"])
     names.check(HOME, "a flip to mirrors", 0)
 
 
@@ -183,7 +183,7 @@ def killed(scene, names):
 def play(scene):
     with dns_servers.PowerDNS() as main:
         names = Names(scene, main)
-        nobody_goes_where_mirrors_are(scene, names)
+        a_flip_to_the_healthy_standby_needs_a_waiver(scene, names)
         moves_along(scene, "switchover")
         names.check(AWAY, "a switchover", 1)
         names.lead_home()
