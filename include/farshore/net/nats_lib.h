@@ -18,6 +18,9 @@
  */
 enum fs_status nats_lib_open(struct err *err);
 
+/* Destroy a received natsMsg, on any thread. They go in batches, because each wakes a thread of nats.c. */
+void nats_lib_release(void *message);
+
 /* End the library's threads, after all connections are closed; waits at most wait_ms. Returns
  * ST_OK, or ST_TIMEOUT if a thread still runs, which is harmless at exit. */
 enum fs_status nats_lib_close(int wait_ms, struct err *err);

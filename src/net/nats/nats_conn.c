@@ -32,6 +32,7 @@
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/core/login_refusal.h"
+#include "farshore/net/nats_lib.h"
 #include "nats_publish.h"
 #include "nats_sender.h"
 #include "net/login/nats_options.h"
@@ -352,7 +353,7 @@ static void on_message(natsConnection *handle, natsSubscription *subscription, n
         conn->handler.on_message(conn->handler.context, own->index, &message);
         conn_call_end(conn);
     }
-    natsMsg_Destroy(msg);
+    nats_lib_release(msg);
 }
 
 static void on_complete(void *closure)

@@ -17,6 +17,14 @@
 #include "farshore/base/thread.h"
 
 #define DELIVERY_THREADS 3 /* assigned round-robin to all subscriptions */
+#define BATCH_MESSAGES 64
+#define BATCH_BYTES (256 << 10)
+
+static struct {
+    pthread_mutex_t mutex;
+    natsMsg *messages[BATCH_MESSAGES];
+    size_t count, bytes;
+} released = {.mutex = PTHREAD_MUTEX_INITIALIZER};
 
 /*
  * The exit handler of nats.c frees OpenSSL's list of compression methods but leaves OpenSSL's
@@ -39,7 +47,7 @@ enum fs_status nats_lib_open(struct err *err)
     system_heap_tune();
     sigset_t before;
     thread_block_signals(&before);
-    natsStatus status = nats_Open(-1);
+    natsStatus status = nats_Open(0); /* its locks wait instead of spinning */
     if (status == NATS_OK) {
         status = nats_SetMessageDeliveryPoolSize(DELIVERY_THREADS);
     }
@@ -50,8 +58,31 @@ enum fs_status nats_lib_open(struct err *err)
     return ST_OK;
 }
 
+/* Under the mutex. */
+static void destroy_released(void)
+{
+    while (released.count > 0) {
+        natsMsg_Destroy(released.messages[--released.count]);
+    }
+    released.bytes = 0;
+}
+
+void nats_lib_release(void *message)
+{
+    pthread_mutex_lock(&released.mutex);
+    released.messages[released.count++] = message;
+    released.bytes += (size_t)natsMsg_GetDataLength(message);
+    if (released.count == BATCH_MESSAGES || released.bytes >= BATCH_BYTES) {
+        destroy_released();
+    }
+    pthread_mutex_unlock(&released.mutex);
+}
+
 enum fs_status nats_lib_close(int wait_ms, struct err *err)
 {
+    pthread_mutex_lock(&released.mutex);
+    destroy_released();
+    pthread_mutex_unlock(&released.mutex);
     natsStatus status = nats_CloseAndWait(wait_ms);
     if (status == NATS_TIMEOUT) {
         return err_set(err, ST_TIMEOUT, "nats.c threads did not exit within %d ms", wait_ms);
