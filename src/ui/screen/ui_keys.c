@@ -14,6 +14,8 @@
 #include "farshore/base/text.h"
 #include "farshore/core/stream_ref.h"
 
+#include "farshore/core/view_alarms.h"
+#include "farshore/core/view_outage.h"
 #include "ui/widgets/top.h"
 #include "ui_impl.h"
 
@@ -422,7 +424,7 @@ static void open_next(struct ui *ui)
     struct strbuf words;
 
     view_acting(ui->model, &acting);
-    view_step(ui->model, &step);
+    view_situation(ui->model, &step, &(struct alarms_view){0}, &(struct outage_view){0});
     enum action action = acting.is_acting ? ACTION_RUN : top_step_action(&step);
     strbuf_init(&words, alloc_heap());
     put_step_words(&step, &words);
