@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/core/allowance.h"
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
 
@@ -93,9 +94,10 @@ struct total_loss_view {
     int64_t low, high;       /* an unknown mirror adds its lower bound to both; high < 0: unknown */
     int64_t holes;           /* the part of `low` that the mirrors will never receive */
     int64_t growing_per_s, may_grow_per_s;
-    int64_t sample_age_ns; /* age of the oldest sample, or -1 */
-    int64_t rpo_ns;        /* the longest time lag at the last contact; -1 if unknown */
-    bool is_rpo_at_least;  /* rpo_ns is only a lower bound */
+    struct allowance unseen, growth; /* the sums that limit `high` and may_grow_per_s */
+    int64_t sample_age_ns;           /* age of the oldest sample, or -1 */
+    int64_t rpo_ns;                  /* the longest time lag at the last contact; -1 if unknown */
+    bool is_rpo_at_least;            /* rpo_ns is only a lower bound */
 };
 
 /* Advice about the meta quorum that does not depend on an outage. */

@@ -140,6 +140,7 @@ struct evt_outage_loss {
     uint64_t last_seq;                                    /* of this stream */
     int64_t low, high, missing_low, missing_high, rpo_ns; /* as in loss_view */
     bool is_rpo_at_least;
+    int64_t unseen, region_unseen, region_per_s; /* as in loss_view; 0 before version 0.6.0 */
 };
 
 /* The times of the current incident (view_incident.h). */

@@ -64,8 +64,9 @@ struct plan_recovery {
     uint64_t missing; /* a lower bound */
     uint64_t unknown; /* further sequences that no source has, which the server may have deleted */
     bool is_open;     /* the folders may end before the old stream did */
-    bool awaits_import; /* the gates' folders were not all imported, and may have more */
-    bool is_uncounted;  /* a tail mirror must supply known messages, and was not read */
+    bool awaits_import;  /* the gates' folders were not all imported, and may have more */
+    bool knows_no_gates; /* gates that were run by hand may still have the missing messages */
+    bool is_uncounted;   /* a tail mirror must supply known messages, and was not read */
     bool reads_folders, reads_tail_mirror; /* the sources; set only for a plan's stream */
 };
 

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/core/allowance.h"
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
 #include "farshore/core/view_value.h"
@@ -44,6 +45,8 @@ struct loss_view {
     int64_t growing_per_s;    /* 0 unless is_growing */
     int64_t may_grow_per_s;   /* by which `high` rises while the silent origin may be up; else 0 */
     int64_t in_silence;       /* the part of `high` for that, which no record holds */
+    struct allowance unseen;  /* the part of `high` that follows only from the write rate */
+    int64_t region_per_s;     /* the peak write rate of the origin's region; 0 unknown */
     int64_t sample_age_ns;    /* of the origin's last sample; -1 never */
     int64_t rpo_ns;           /* age, at the last contact, of the first message lost; -1 unknown */
     bool is_rpo_at_least;     /* older than the history reaches: rpo_ns is a lower bound */

@@ -10,6 +10,7 @@
 
 #include "core/health/death.h"
 #include "core/health/judge.h"
+#include "core/health/loss.h"
 #include "core/health/moved.h"
 #include "core/health/unrecovered.h"
 #include "farshore/core/tail_mirror.h"
@@ -17,6 +18,11 @@
 #include "farshore/core/wide.h"
 
 #define SKEW_NS (5 * NS_PER_S) /* between the clocks of servers and consoles */
+
+struct stranded_sum {
+    struct message_range range;
+    struct allowance unseen;
+};
 
 /* The region's return withdraws its record. That changes nothing for a stream that had moved by then. */
 static bool is_of_this_outage(const struct model *model, const struct region_row *home,
@@ -35,7 +41,7 @@ static bool is_of_this_outage(const struct model *model, const struct region_row
  * moved_at_ns is when its stream was failed over; 0 if it was not, or if that is unknown.
  */
 static bool add_shared(const struct model *model, uint32_t region, const struct stream_row *mirror,
-                       int64_t moved_at_ns, struct message_range *sum)
+                       int64_t moved_at_ns, struct stranded_sum *sum)
 {
     const struct region_row *home = &model->regions[region];
     const struct shared_loss *shared = &mirror->shared;
@@ -46,13 +52,14 @@ static bool add_shared(const struct model *model, uint32_t region, const struct 
     /* A region that was only silent may have accepted writes for much longer. */
     bool is_bounded =
         home->outage.is_exact || (judge_is_dying(home) && !death_is_unproven(model, region));
-    message_range_add(sum, shared->low, is_bounded ? shared->high : -1);
+    int64_t high = allowance_add(&sum->unseen, loss_unseen_of_record(shared), shared->high);
+    message_range_add(&sum->range, shared->low, is_bounded ? high : -1);
     return true;
 }
 
 /* The same for a stream that has taken the name of its deleted origin. */
 static bool add_shared_of_mirrors(const struct model *model, uint32_t region,
-                                  const struct stream_row *row, struct message_range *sum)
+                                  const struct stream_row *row, struct stranded_sum *sum)
 {
     for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         if (add_shared(model, region, &model->streams[model->mirrors[m].stream], row->created_ns,
@@ -64,10 +71,10 @@ static bool add_shared_of_mirrors(const struct model *model, uint32_t region,
 }
 
 /* The figures of the streams that were failed over before this time. */
-static struct message_range count_moved_before(const struct model *model, uint32_t region,
-                                               int64_t at_ns)
+static struct stranded_sum count_moved_before(const struct model *model, uint32_t region,
+                                              int64_t at_ns)
 {
-    struct message_range sum = {0};
+    struct stranded_sum sum = {0};
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->stream == NULL) {
@@ -86,26 +93,36 @@ static struct message_range count_moved_before(const struct model *model, uint32
     return sum;
 }
 
+static int64_t high_without_unseen(const struct stranded_sum *sum)
+{
+    return wide_minus(sum->range.high, wide_least(sum->unseen.own, sum->unseen.of_region));
+}
+
 bool unreconciled_at_risk(const struct model *model, uint32_t region, int64_t run_at_ns,
                           struct message_range *out)
 {
     bool is_known = false;
-    *out = (struct message_range){0};
+    struct stranded_sum all = {0};
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        is_known = (row->stream != NULL && add_shared(model, region, row, 0, out)) || is_known;
+        is_known = (row->stream != NULL && add_shared(model, region, row, 0, &all)) || is_known;
     }
+    *out = all.range;
     if (is_known && run_at_ns > 0) {
-        const struct message_range earlier =
+        const struct stranded_sum earlier =
             count_moved_before(model, region, wide_add(run_at_ns, -SKEW_NS));
-        out->low = wide_minus(out->low, earlier.low);
-        out->high = out->high < 0 ? -1 : wide_minus(out->high, earlier.high);
+        /* The remaining streams may have had all of the region's unseen writes. */
+        int64_t seen = wide_minus(high_without_unseen(&all), high_without_unseen(&earlier));
+        int64_t unseen =
+            wide_least(wide_minus(all.unseen.own, earlier.unseen.own), all.unseen.of_region);
+        out->low = wide_minus(out->low, earlier.range.low);
+        out->high = out->high < 0 ? -1 : wide_add(seen, unseen);
     }
     return is_known;
 }
 
 /* Origins that the failover has only fenced. */
-static void add_fenced(const struct model *model, uint32_t region, struct message_range *sum)
+static void add_fenced(const struct model *model, uint32_t region, struct stranded_sum *sum)
 {
     struct moved_stream_view view;
     for (size_t at = 0; view_moved_stream(model, &at, &view);) {
@@ -115,15 +132,15 @@ static void add_fenced(const struct model *model, uint32_t region, struct messag
             continue;
         }
         if (row->traits.drops_consumed) { /* its sequences include the finished messages */
-            message_range_add(sum, 0, -1);
+            message_range_add(&sum->range, 0, -1);
         } else if (view.tail >= 0 && view.strays >= 0) {
             int64_t count = wide_add(view.tail, view.strays);
-            message_range_add(sum, count, count);
+            message_range_add(&sum->range, count, count);
         } else if (!add_shared(model, region, &model->streams[promoted], row->successor_at_ns,
                                sum)) {
             message_range_add(
-                sum, view.successor_seq > 0 ? wide_minus(view.last_seq, view.successor_seq) : 0,
-                -1);
+                &sum->range,
+                view.successor_seq > 0 ? wide_minus(view.last_seq, view.successor_seq) : 0, -1);
         }
     }
 }
@@ -158,7 +175,7 @@ static bool awaits_reconcile(const struct situation *now, const struct stream_ro
 }
 
 static void add_deleted(const struct situation *now, uint32_t region, const struct stream_row *row,
-                        struct message_range *sum)
+                        struct stranded_sum *sum)
 {
     const struct model *model = now->model;
     struct tail_record record;
@@ -166,16 +183,16 @@ static void add_deleted(const struct situation *now, uint32_t region, const stru
         return;
     }
     bool has_record = unrecovered_read_record(model, row, &record);
-    message_range_add(sum, has_record ? wide_signed(tail_record_missing(&record)) : 0, -1);
+    message_range_add(&sum->range, has_record ? wide_signed(tail_record_missing(&record)) : 0, -1);
 }
 
 struct message_range unreconciled_count(const struct situation *now, uint32_t region)
 {
     const struct model *model = now->model;
     bool has_gates = view_has_gates(model, region);
-    struct message_range sum = {0};
+    struct stranded_sum sum = {0};
     if (model->regions[region].is_retired) {
-        return sum;
+        return sum.range;
     }
     if (!now->is_reconciled) {
         add_fenced(model, region, &sum);
@@ -186,5 +203,5 @@ struct message_range unreconciled_count(const struct situation *now, uint32_t re
             add_deleted(now, region, row, &sum);
         }
     }
-    return sum;
+    return sum.range;
 }

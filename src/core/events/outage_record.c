@@ -257,6 +257,7 @@ static void emit_losses(const struct model *model, uint32_t region, const struct
         if (!read_final_loss(model, region, &writes, row, &loss)) {
             continue;
         }
+        const struct allowance unseen = loss_unseen_before_silence(&loss);
         const char *key = view_account_key(model, row->account);
         struct event event = {.type = EVT_OUTAGE_LOSS,
                               .at_ns = model->at_ns,
@@ -272,6 +273,9 @@ static void emit_losses(const struct model *model, uint32_t region, const struct
                                                 .missing_low = loss.missing.low,
                                                 .missing_high = loss.missing.high,
                                                 .rpo_ns = loss.rpo_ns,
+                                                .unseen = unseen.own,
+                                                .region_unseen = unseen.of_region,
+                                                .region_per_s = loss.region_per_s,
                                                 .is_rpo_at_least = loss.is_rpo_at_least}};
         out->put(out->context, &event);
     }

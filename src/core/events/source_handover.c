@@ -14,6 +14,7 @@
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
 #include "core/health/taken_jobs.h"
+#include "core/health/write_peak.h"
 #include "core/model/wiring.h"
 #include "farshore/base/number.h"
 #include "farshore/core/json_decode.h"
@@ -175,6 +176,7 @@ static void take_numbers(struct model *model, struct stream_row *row,
     model_set_text(model, &row->sole_server, event->sole_server);
     take_samples(model, row, event->samples);
     row->peak_per_s = wide_count(event->peak_per_s);
+    write_peak_note(model, row, row->peak_per_s, NS_PER_S); /* the peaks may have coincided */
 }
 
 /* Replacing live numbers would make the stream's mirrors UNKNOWN until the next poll. */

@@ -57,6 +57,9 @@ static void apply_outage_loss(struct model *model, const struct event *any)
                                                          .missing_low = event->missing_low,
                                                          .missing_high = event->missing_high,
                                                          .rpo_ns = event->rpo_ns,
+                                                         .unseen = event->unseen,
+                                                         .region_unseen = event->region_unseen,
+                                                         .region_per_s = event->region_per_s,
                                                          .region = region,
                                                          .is_rpo_at_least = event->is_rpo_at_least};
 }
@@ -85,6 +88,9 @@ static const struct event_field outage_loss_fields[] = {
     I64("missing_high", outage_loss.missing_high, UNIT_MSGS),
     I64("rpo_ns", outage_loss.rpo_ns, UNIT_NS),
     BOOL("is_rpo_at_least", outage_loss.is_rpo_at_least),
+    I64("unseen", outage_loss.unseen, UNIT_MSGS),
+    I64("region_unseen", outage_loss.region_unseen, UNIT_MSGS),
+    I64("region_per_s", outage_loss.region_per_s, UNIT_MSGS),
 };
 
 static const struct event_info events[] = {

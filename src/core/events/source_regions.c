@@ -232,6 +232,12 @@ static const struct state_field region_columns[] = {
     COLUMN_DERIVED("blip_run", blip_run, STATE_NUMBER),
     COLUMN_DERIVED("is_blip_news", is_blip_news, STATE_BOOL),
     COLUMN_ATTENTION(attention),
+    COLUMN_ADDED("writes_poll_mono_ns", writes.poll_mono_ns, STATE_TIME),
+    COLUMN_ADDED("writes_minute_mono_ns", writes.minute_mono_ns, STATE_TIME),
+    COLUMN_ADDED("writes_poll", writes.poll, STATE_I64),
+    COLUMN_ADDED("writes_earlier_poll", writes.earlier_poll, STATE_I64),
+    COLUMN_ADDED("writes_peak", writes.peak, STATE_I64),
+    COLUMN_ADDED("writes_earlier_peak", writes.earlier_peak, STATE_I64),
 };
 #undef ROW
 

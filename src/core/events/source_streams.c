@@ -20,6 +20,7 @@
 #include "core/health/stream_alarms.h"
 #include "core/health/stream_quorum.h"
 #include "core/health/subject_drift.h"
+#include "core/health/write_peak.h"
 #include "core/model/wiring.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
@@ -40,7 +41,6 @@
 #define FIRST_LOOK_NS (15 * NS_PER_S) /* a mirror that appears later is a new one */
 #define UNMIRRORED_CONFIGS_MOST 2000  /* streams in the model */
 #define PAUSES_A_PERIOD 5
-#define PEAK_WINDOW_NS (60 * NS_PER_S)
 #define JITTER_NS (NS_PER_S / 4)        /* between two timely reports of the same contact */
 #define REPLY_MOST_NS (2 * NS_PER_S)    /* requests time out after this */
 #define SAMPLES_APART_NS (NS_PER_S / 4) /* closer samples reply to the same request */
@@ -95,7 +95,7 @@ static void add_to_history(struct model *model, struct stream_row *row, int64_t 
     if (!history_add(&row->history, model->alloc, mono_ns, row->last_seq, is_contiguous)) {
         model->overflow.memory++;
     }
-    row->peak_per_s = history_peak_rate(&row->history, PEAK_WINDOW_NS);
+    row->peak_per_s = write_peak_of_stream(model, row);
 }
 
 /* A stream without a mirror has no history, only its highest rate of the last minute. */
@@ -119,6 +119,20 @@ static int64_t time_of_sample(const struct model *model, uint32_t server)
 {
     int64_t reply_ns = server != ROW_NONE ? model->servers[server].reply_mono_ns : NEVER;
     return model_time_of_reply(model, reply_ns != NEVER ? model->mono_ns - reply_ns : 0, QUEUED_NS);
+}
+
+/* Call while the row still has the numbers of the sample before. */
+static void advance_sample(struct model *model, struct stream_row *row, uint64_t seq, int64_t at_ns,
+                           bool is_contiguous)
+{
+    if (row->sample_mono_ns != NEVER && is_contiguous && seq >= row->last_seq) {
+        write_peak_note(model, row, wide_signed(seq - row->last_seq), at_ns - row->sample_mono_ns);
+    }
+    if (row->sample_mono_ns != NEVER && at_ns - row->sample_mono_ns >= SAMPLES_APART_NS) {
+        row->prev_mono_ns = row->sample_mono_ns;
+        row->prev_seq = row->last_seq;
+    }
+    row->sample_mono_ns = at_ns;
 }
 
 static void take_state(struct stream_row *row, const struct evt_stream *event)
@@ -186,11 +200,7 @@ static void apply_stream(struct model *model, const struct event *any)
     }
     row->sample_server = server;
     identity_take_created(row, event);
-    if (row->sample_mono_ns != NEVER && at_ns - row->sample_mono_ns >= SAMPLES_APART_NS) {
-        row->prev_mono_ns = row->sample_mono_ns;
-        row->prev_seq = row->last_seq;
-    }
-    row->sample_mono_ns = at_ns;
+    advance_sample(model, row, event->last_seq, at_ns, is_contiguous);
     row->is_from_leader = event->is_leader;
     row->is_past = false;
     take_state(row, event);
@@ -943,6 +953,9 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("compared_ns", traits.compared_ns, STATE_I64),
     COLUMN_ADDED("sole_server", sole_server, STATE_TEXT),
     COLUMN_ADDED("taken_floors", taken.floors, STATE_RAW),
+    COLUMN_ADDED("shared_unseen", shared.unseen, STATE_I64),
+    COLUMN_ADDED("shared_region_unseen", shared.region_unseen, STATE_I64),
+    COLUMN_ADDED("shared_region_per_s", shared.region_per_s, STATE_I64),
 };
 #undef ROW
 

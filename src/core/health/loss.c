@@ -10,6 +10,7 @@
  *        After a crash that both our connection and the mirror noticed, `high` is what the origin
  *        can have reached by the crash, less what the mirror has: see narrow_by_crash().
   *        Without proof that the region died, `high` keeps rising at that rate: see add_silence().
+ *        A total allows for the peak rate of the region, not for the sum of all peaks (allowance.h).
  *        The RPO is the age, at the end of that time, of the first message that the mirror lacks.
  * Rules: the loss of an origin that was never sampled is unknown, not 0. Once an outage has a
  *        shared record, its figures replace the estimate (outage_record.h).
@@ -29,12 +30,14 @@
 #include "origin_break.h"
 #include "shortfall.h"
 #include "stream_alarms.h"
+#include "write_peak.h"
 
 #define RATE_WINDOW_NS (5 * NS_PER_S)
 #define DELAY_MOST_NS (2 * NS_PER_S) /* requests time out after this */
 #define ACK_NS (5 * NS_PER_MS)       /* from storing a message to its ack, when idle */
 #define CRASH_NS (100 * NS_PER_MS)   /* for servers that die one after the other, and for jitter */
-#define PAUSES_LEAST 4 /* samples, before short pauses count as evidence of even writes */
+#define PAUSES_LEAST 4      /* samples, before short pauses count as evidence of even writes */
+#define FAN_OUT_MESSAGES 16 /* one request to a quiet region may write to several of its streams */
 #define LATE_WINDOW_NS (10 * NS_PER_S)
 
 void loss_writes_read(const struct model *model, struct loss_writes *out)
@@ -170,6 +173,52 @@ static int64_t peak_of(const struct model *model, const struct stream_row *origi
     return wide_later(peak, 1);
 }
 
+/* What the whole region writes while a stream with this rate writes so many, which were rounded down. */
+static int64_t scale_to_region(const struct loss_view *loss, int64_t messages, int64_t rate)
+{
+    return loss->region_per_s > 0
+               ? wide_scale(wide_add(messages, 1), wide_later(loss->region_per_s, rate), rate)
+               : 0;
+}
+
+/* Note that out->high allows for so many messages only because of the origin's rate. */
+static void note_unseen(const struct model *model, const struct stream_row *origin, int64_t unseen,
+                        int64_t rate, struct loss_view *out)
+{
+    out->region_per_s = write_peak_of_region(model, origin->region);
+    out->unseen = (struct allowance){unseen, scale_to_region(out, unseen, rate), origin->region};
+    if (out->region_per_s > 0) {
+        out->unseen.of_region = wide_later(out->unseen.of_region, FAN_OUT_MESSAGES);
+    }
+}
+
+static int64_t region_in_silence(const struct loss_view *loss)
+{
+    return loss->in_silence > 0 ? scale_to_region(loss, loss->in_silence, loss->may_grow_per_s) : 0;
+}
+
+struct allowance loss_unseen_before_silence(const struct loss_view *loss)
+{
+    return (struct allowance){wide_minus(loss->unseen.own, loss->in_silence),
+                              wide_minus(loss->unseen.of_region, region_in_silence(loss)),
+                              loss->unseen.region};
+}
+
+struct allowance loss_unseen_of_record(const struct shared_loss *shared)
+{
+    return (struct allowance){wide_clamp(shared->unseen, 0, shared->high - shared->low),
+                              wide_count(shared->region_unseen), shared->region};
+}
+
+static void take_record(const struct shared_loss *shared, struct loss_view *out)
+{
+    out->is_known = out->is_shared = true;
+    out->low = shared->low;
+    out->high = shared->high;
+    out->unseen = loss_unseen_of_record(shared);
+    out->region_per_s = wide_count(shared->region_per_s);
+}
+
 /*
  * A region that has lost its network goes on accepting writes, and is as silent as one that has lost its
  * power. Add its writes from the end of the estimate, or of the shared record, until now.
@@ -187,6 +236,8 @@ static void add_silence(const struct model *model, const struct stream_row *orig
     out->may_grow_per_s = peak_of(model, origin, shared);
     out->in_silence = wide_scale(out->may_grow_per_s, wide_minus(model->mono_ns, end_ns), NS_PER_S);
     out->high = wide_add(out->high, out->in_silence);
+    out->unseen.own = wide_add(out->unseen.own, out->in_silence);
+    out->unseen.of_region = wide_add(out->unseen.of_region, region_in_silence(out));
 }
 
 /* What an origin may have stored between its last sample and end_ns. */
@@ -281,6 +332,9 @@ static void narrow_by_crash(const struct model *model, const struct mirror_row *
     int64_t by_contact = wide_add(row->lag, wide_scale(rate, unheard_ns, NS_PER_S));
     int64_t lost = wide_add(wide_later(by_sample, by_contact), 1); /* both were rounded down */
     out->high = wide_add(lost, out->missing.high);
+    int64_t longest_ns = wide_later(wide_add(since_ns, saved_ns + slack_ns), unheard_ns);
+    note_unseen(model, origin, wide_scale(rate, longest_ns, NS_PER_S), rate, out);
+    out->unseen.own = wide_minus(lost, wide_later(behind, row->lag));
     time_loss(model, row, died_ns + CRASH_NS, out);
     if (behind == 0) {
         out->rpo_ns = wide_clamp(wide_scale(lost, NS_PER_S, rate), 0, out->rpo_ns);
@@ -317,8 +371,7 @@ static bool take_shared(const struct model *model, const struct mirror_row *row,
          wide_signed(origin->last_seq - shared->last_seq) > shared->high)) {
         return false;
     }
-    out->is_known = out->is_shared = true;
-    out->low = shared->low;
+    take_record(shared, out);
     /* A mirror can fall back, when a lagging replica becomes its leader. */
     out->high = wide_add(shared->high, wide_signed(shared->last_seq - mirror->last_seq));
     out->missing.low = wide_clamp(shared->missing_low, 0, out->low);
@@ -372,6 +425,7 @@ static void estimate(const struct model *model, const struct mirror_row *row,
                                           unacknowledged(model, origin, peak, delay_ns)));
     out->low = wide_add(out->low, out->missing.low);
     out->high = wide_add(wide_add(apart, unseen), out->missing.high);
+    note_unseen(model, origin, unseen, peak, out);
     if (broken == ORIGIN_RECREATED) {
         lose_all(origin, mirror, unseen, out);
     } else if (broken == ORIGIN_THROWN_BACK) {
@@ -445,7 +499,8 @@ void loss_estimate_whole(const struct model *model, const struct stream_row *row
     out->is_known = row->prev_mono_ns != NEVER || row->is_past; /* one sample gives no rate */
     if (out->is_known) {
         int64_t end_ns = end_of_life(model, row, NEVER);
-        out->high = wide_add(row->msgs, unseen_writes(model, row, peak, end_ns));
+        note_unseen(model, row, unseen_writes(model, row, peak, end_ns), peak, out);
+        out->high = wide_add(row->msgs, out->unseen.own);
         out->is_own_estimate = lacks_record(model, row);
         add_silence(model, row, NULL, NEVER, out);
     }
@@ -456,10 +511,8 @@ void loss_of_whole(const struct model *model, const struct stream_row *row, stru
     const struct shared_loss *shared = find_shared(model, row, row->region);
     loss_estimate_whole(model, row, out);
     if (shared != NULL && row->mirror == ROW_NONE && row->msgs <= shared->high) {
-        out->is_known = out->is_shared = true;
+        take_record(shared, out);
         out->is_own_estimate = false;
-        out->low = shared->low;
-        out->high = shared->high;
         add_silence(model, row, shared, NEVER, out);
     }
 }
@@ -475,13 +528,17 @@ static void add_range(struct total_loss_view *out, const struct loss_view *loss)
 {
     out->sample_age_ns = wide_later(out->sample_age_ns, loss->sample_age_ns);
     out->is_own_estimate = out->is_own_estimate || loss->is_own_estimate;
-    out->may_grow_per_s = wide_add(out->may_grow_per_s, loss->may_grow_per_s);
+    const struct allowance growth = {loss->may_grow_per_s, loss->region_per_s, loss->unseen.region};
+    out->may_grow_per_s =
+        wide_add(out->may_grow_per_s, allowance_add(&out->growth, growth, growth.own));
     out->low = wide_add(out->low, loss->low);
     out->holes = wide_add(out->holes, loss->is_partial ? 0 : loss->missing.low);
     if (out->is_unbounded) {
         out->high = -1;
     } else if (loss->is_known || loss->low > 0) {
-        out->high = wide_add(wide_count(out->high), loss->is_known ? loss->high : loss->low);
+        int64_t high =
+            loss->is_known ? allowance_add(&out->unseen, loss->unseen, loss->high) : loss->low;
+        out->high = wide_add(wide_count(out->high), high);
     }
 }
 

@@ -30,6 +30,10 @@ void loss_of_mirror(const struct model *model, const struct mirror_row *row,
 /* What the origin may have stored since its region fell silent; 0 unless that may still be running. */
 int64_t loss_in_silence(const struct model *model, const struct stream_row *origin);
 
+/* loss->unseen without the part that rises while the region is silent, as the outage's record holds it. */
+struct allowance loss_unseen_before_silence(const struct loss_view *loss);
+struct allowance loss_unseen_of_record(const struct shared_loss *shared);
+
 /* A lower bound for the gaps inside a mirror, or -1 if message counts cannot give one. */
 int64_t loss_of_holes(const struct model *model, const struct mirror_row *row);
 

@@ -108,6 +108,8 @@ void sourcing_backlog(const struct model *model, const struct sourcing_row *row,
     out->high = whole.high;
     out->may_grow_per_s = whole.may_grow_per_s;
     out->in_silence = whole.in_silence;
+    out->unseen = whole.unseen;
+    out->region_per_s = whole.region_per_s;
     if (has_reached && !row->is_origin_replaced) {
         int64_t since = wide_signed(origin->last_seq - row->reached.seq);
         out->high = wide_add(wide_add(since, whole.high - origin->msgs), LAG_HIDES);

@@ -92,12 +92,20 @@ struct region_outage {
     bool is_withdrawn, is_exact;
 };
 
+/* The write rate of all streams of a region, in thousandths of a message a second (write_peak.c). */
+struct region_writes {
+    int64_t poll_mono_ns, minute_mono_ns; /* when the current poll and minute began */
+    int64_t poll, earlier_poll;           /* sums of the streams' rates */
+    int64_t peak, earlier_peak;           /* of this minute and the one before; 0 unknown */
+};
+
 struct region_row {
     char *name;
     char *conn_reason;
     int64_t conn_mono_ns; /* when conn last went up or down; NEVER if it was never up */
     int64_t last_mono_ns; /* of the last answer of any of its servers */
     int64_t back_mono_ns; /* when answers began again after a silence; NEVER */
+    struct region_writes writes;
     int64_t life_mono_ns; /* of the last sign of life: an answer, or a connection made */
     int64_t streams_interval_ns;
     struct since since;

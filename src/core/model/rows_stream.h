@@ -92,6 +92,7 @@ struct shared_loss {
     int64_t died_at_ns; /* 0: none */
     uint64_t last_seq;
     int64_t low, high, missing_low, missing_high, rpo_ns;
+    int64_t unseen, region_unseen, region_per_s;
     uint32_t region; /* that died; not checked when a snapshot is read */
     bool is_rpo_at_least;
 };

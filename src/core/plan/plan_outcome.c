@@ -8,9 +8,11 @@
 #include "farshore/core/plan_outcome.h"
 
 #include "core/util/line.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/plan.h"
 #include "farshore/core/plan_phase.h"
 #include "farshore/core/verb.h"
+#include "farshore/core/wide.h"
 
 #define ADD(...) LINE_ADD(out, RUN_OUTCOME_BYTES, __VA_ARGS__)
 
@@ -84,37 +86,55 @@ static void add_uncounted(const struct plan *plan, char *out)
     }
 }
 
-static void count_unreplicated(const struct plan_stream *stream, struct message_range *stranded,
-                               struct message_range *lost)
+struct unreplicated {
+    struct message_range range;
+    struct allowance unseen;
+};
+
+static void add_stream(struct unreplicated *sum, const struct plan_stream *stream, int64_t low,
+                       int64_t high)
+{
+    bool is_whole =
+        high >= stream->loss.high; /* a part of the loss need not include its allowance */
+    message_range_add(&sum->range, high >= 0 ? wide_least(low, high) : low,
+                      is_whole ? allowance_add(&sum->unseen, stream->loss.unseen, high) : high);
+}
+
+static void count_unreplicated(const struct plan_stream *stream, struct unreplicated *stranded,
+                               struct unreplicated *lost)
 {
     const struct plan_naming *naming = &stream->naming;
     int64_t low = stream->loss.low;
+    if (stream->is_promoted) { /* no mirror is left that has a loss */
+        low =
+            wide_later(low, wide_signed(json_u64(json_span_text(stream->record), "lost_at_least")));
+    }
     if (!naming->is_reclaimed && naming->emptied == EMPTY_NOT_CHOSEN) { /* the origin remains */
-        message_range_add(stranded, low, stream->loss.is_known ? stream->loss.high : -1);
-        message_range_add(lost, stream->holes, stream->holes > 0 ? -1 : 0);
+        add_stream(stranded, stream, low, stream->loss.is_known ? stream->loss.high : -1);
+        message_range_add(&lost->range, stream->holes, stream->holes > 0 ? -1 : 0);
     } else if (!naming->is_reconciled) {
-        message_range_add(stranded, naming->unrecoverable == 0 ? low : 0, naming->recoverable);
-        message_range_add(lost, naming->recoverable == 0 ? low : 0, naming->unrecoverable);
+        add_stream(stranded, stream, naming->unrecoverable == 0 ? low : 0, naming->recoverable);
+        add_stream(lost, stream, naming->recoverable == 0 ? low : 0, naming->unrecoverable);
     }
 }
 
 static void add_unreplicated(const struct plan *plan, char *out)
 {
-    struct message_range stranded = {0}, lost = {0};
+    struct unreplicated stranded = {0}, lost = {0};
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (is_moved(&plan->streams[i])) {
             count_unreplicated(&plan->streams[i], &stranded, &lost);
         }
     }
     ADD(", ");
-    if (stranded.high != 0) {
-        message_range_print(stranded, out, RUN_OUTCOME_BYTES);
+    if (stranded.range.high != 0) {
+        message_range_print(stranded.range, out, RUN_OUTCOME_BYTES);
         ADD(" stranded in ", plan->from, ", ");
     }
-    if (stranded.high != 0 && lost.high == 0) {
+    if (stranded.range.high != 0 && lost.range.high == 0) {
         ADD("0");
     } else {
-        message_range_print(lost, out, RUN_OUTCOME_BYTES);
+        message_range_print(lost.range, out, RUN_OUTCOME_BYTES);
     }
     ADD(" lost");
     if (plan->loss.bare > 0) {

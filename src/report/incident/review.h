@@ -52,6 +52,7 @@ struct review_loss {
     char *origin_region;
     bool is_known, is_rpo_at_least;
     int64_t low, high;       /* messages; high < 0: unknown */
+    struct allowance unseen; /* as in loss_view */
     int64_t rpo_ns;          /* age of the first message lost; -1 unknown */
     bool is_there;           /* at the end, still a mirror of an origin in that region */
     enum mirror_state state; /* at the end */

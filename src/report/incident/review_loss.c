@@ -48,6 +48,7 @@ static void add_loss(struct review_loss **rows, struct tally *tally, const struc
                                  .is_rpo_at_least = mirror->loss.is_rpo_at_least,
                                  .low = mirror->loss.low,
                                  .high = mirror->loss.high,
+                                 .unseen = mirror->loss.unseen,
                                  .rpo_ns = mirror->loss.rpo_ns,
                                  .lag = -1};
     }

@@ -42,10 +42,11 @@ extern const struct name_table names_loss_caveat; /* "no_reconcile" */
 struct net_loss {
     struct message_range parts[NET_PARTS];
     bool has[LOSS_CAVEATS];
-    bool is_final;              /* no message waits for a reconcile */
-    int64_t streams, unread;    /* that were failed over; of those, that no run has reconciled */
-    int64_t bare;               /* streams without a mirror, which no figure includes */
-    struct message_range saved; /* of NET_WAITING: refused or conflicting */
+    bool is_final;                 /* no message waits for a reconcile */
+    int64_t streams, unread;       /* that were failed over; of those, that no run has reconciled */
+    int64_t bare;                  /* streams without a mirror, which no figure includes */
+    struct message_range estimate; /* of NET_STRANDED, by the failover */
+    struct message_range saved;    /* of NET_WAITING: refused or conflicting */
 };
 
 /* False if no run of the incident has failed a stream over. Call after review_end(). */

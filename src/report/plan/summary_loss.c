@@ -14,7 +14,8 @@
 /* The origins that the plan deletes. */
 struct deleted {
     uint32_t count, gated, reconciled;
-    int64_t unrecoverable; /* what no gate and no tail mirror saves; -1 unknown */
+    int64_t unrecoverable;   /* what no gate and no tail mirror saves; -1 unknown */
+    struct allowance unseen; /* of those */
 };
 
 static struct deleted count_deleted(const struct plan *plan)
@@ -28,9 +29,12 @@ static struct deleted count_deleted(const struct plan *plan)
         all.count++;
         all.gated += naming->tail == PLAN_TAIL_GATE ? 1 : 0;
         all.reconciled += naming->is_reconciled ? 1 : 0;
-        if (all.unrecoverable < 0 || plan_naming_lost(naming) < 0 ||
-            __builtin_add_overflow(all.unrecoverable, plan_naming_lost(naming),
-                                   &all.unrecoverable)) {
+        int64_t lost = plan_naming_lost(naming);
+        if (lost >= plan->streams[i].loss.high) {
+            lost = allowance_add(&all.unseen, plan->streams[i].loss.unseen, lost);
+        }
+        if (all.unrecoverable < 0 || lost < 0 ||
+            __builtin_add_overflow(all.unrecoverable, lost, &all.unrecoverable)) {
             all.unrecoverable = -1;
         }
     }
@@ -51,7 +55,8 @@ static bool is_all_permanent(const struct plan *plan, const struct deleted *dele
 {
     const struct total_loss_view *loss = &plan->loss;
     return loss->unknown == 0 && !loss->is_unbounded && loss->bare == 0 && loss->high > 0 &&
-           !verb_has(plan->verb, VERB_RECLAIMS) && deleted->unrecoverable >= loss->high;
+           !verb_has(plan->verb, VERB_RECLAIMS) && deleted->unrecoverable >= loss->high &&
+           deleted->unseen.own >= loss->unseen.own;
 }
 
 /* Follows a number of messages. */
@@ -100,13 +105,14 @@ static void add_left_behind(struct summary *summary)
     const struct plan *plan = summary->plan;
     struct strbuf *out = &summary->text;
     int64_t low = 0, high = 0;
+    struct allowance unseen = {0};
     bool is_known = true;
     for (uint32_t i = 0; i < plan->fate_count; i++) {
         const struct stream_fate *fate = &plan->fates[i];
         if (fate->action == FATE_LOSE && !fate->is_loss_accepted) {
             is_known = is_known && fate->loss.is_known && fate->loss.high >= 0;
             low = wide_add(low, fate->loss.low);
-            high = wide_add(high, fate->loss.high);
+            high = wide_add(high, allowance_add(&unseen, fate->loss.unseen, fate->loss.high));
         }
     }
     strbuf_put(out, "the total includes ");

@@ -6,12 +6,16 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include <cmocka.h>
 
 #include "core/health/shortfall.h"
 #include "core/model/model_impl.h"
+#include "farshore/core/advice.h"
+#include "farshore/core/outage_record.h"
 #include "support/core/mirror_world.h"
 
 #define MIRROR "AGENTESE_MIRROR"
@@ -583,11 +587,125 @@ static void a_mirror_of_a_part_is_neither_behind_nor_complete(void **state)
     assert_non_null(strstr(mirror().hint, "only a part"));
 }
 
+/* ---- the total of many streams ---- */
+
+#define MANY 40
+
+/* One second, in which `count` streams get a message each, beginning with `first`. */
+static void second_of_many(uint64_t seqs[MANY], unsigned first, unsigned count)
+{
+    world_second(&world);
+    for (unsigned i = 0; i < MANY; i++) {
+        char origin[16], copy[16];
+        (void)snprintf(origin, sizeof(origin), "S%u", i);
+        (void)snprintf(copy, sizeof(copy), "S%u_MIRROR", i);
+        seqs[i] += i >= first && i < first + count ? 1 : 0;
+        struct event events[] = {
+            world_stream("APP", origin, 0, seqs[i]), world_stream("APP", copy, 3, seqs[i]),
+            world_mirror("APP", copy, origin, world.is_alive[0] ? WORLD_MS : 60 * NS_PER_S)};
+        for (size_t e = world.is_alive[0] ? 0 : 1; e < 3; e++) {
+            world_post(&world, &events[e]);
+        }
+    }
+}
+
+static struct total_loss_view total(void)
+{
+    struct total_loss_view loss;
+    view_total_loss(world.model, SIZE_MAX, &loss);
+    return loss;
+}
+
+/* In each second, so many streams are written to. Then the region is silent for 20 s. */
+static void freeze_many(unsigned at_once)
+{
+    uint64_t seqs[MANY] = {0};
+    for (unsigned i = 0; i < MANY; i++) {
+        second_of_many(seqs, i * at_once % MANY, at_once);
+    }
+    world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = false;
+    for (unsigned i = 0; i < 20; i++) {
+        second_of_many(seqs, 0, 0);
+    }
+}
+
+static void idle_streams_share_one_message_a_second(void **state)
+{
+    (void)state;
+    freeze_many(0);
+    assert_int_equal(total().low, 0);
+    assert_in_range(total().high, 20, 16 + 20);
+    assert_int_equal(total().may_grow_per_s, 1);
+    /* Any of them may have had those, and its sequence gap follows from its own bound. */
+    assert_in_range(world_mirror_view(&world, "APP", "S39_MIRROR").loss.high, 20, 25);
+}
+
+static void streams_that_take_turns_count_with_their_common_rate(void **state)
+{
+    (void)state;
+    freeze_many(2);
+    assert_in_range(total().high, 2 * 20, 3 * 2 * 20);
+}
+
+static void streams_that_write_together_all_count(void **state)
+{
+    (void)state;
+    freeze_many(MANY);
+    assert_in_range(total().high, MANY * 20, MANY * 25);
+}
+
+static void post_loss_record(void *context, const struct event *event)
+{
+    struct event copy = *event;
+    if (event->type == EVT_OUTAGE || event->type == EVT_OUTAGE_LOSS) {
+        world_post(context, &copy);
+    }
+}
+
+static void the_shared_record_has_the_regions_rate(void **state)
+{
+    (void)state;
+    freeze_many(2);
+    int64_t high = total().high;
+    outage_record_emit(world.model, "writer", &(struct event_sink){&world, post_loss_record});
+    world.model->regions[model_find_region(world.model, "rg1")].writes = (struct region_writes){0};
+    assert_true(world_mirror_view(&world, "APP", "S0_MIRROR").loss.is_shared);
+    assert_int_equal(total().high, high);
+}
+
+static void a_finished_reconcile_leaves_no_peak_but_an_application_does(void **state)
+{
+    char id[64];
+    uint64_t seq = 1000;
+    (void)state;
+    seconds_of(&seq, 10, 5);
+    seconds_of(&seq, 100, 1);
+    seconds_of(&seq, 10, 5);
+    int64_t before = total().high;
+    const time_t now = (time_t)(model_at_ns(world.model) / NS_PER_S);
+    (void)strftime(id, sizeof(id), "%Y%m%dT%H%M%SZ-reconcile-9f3a", gmtime(&now));
+    struct event run = {.type = EVT_RUN,
+                        .u.run = {.run = id, .verb = "reconcile", .state = ACT_RUNNING}};
+    world_post(&world, &run);
+    seconds_of(&seq, 5000, 2);
+    run.u.run.state = ACT_DONE;
+    world_post(&world, &run);
+    assert_true(total().high >= 5000);
+    seconds_of(&seq, 10, 8);
+    assert_int_equal(total().high, before);
+    assert_in_range(mirror().loss.region_per_s, 10, 200);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(idle_streams_share_one_message_a_second),
+        TEST(streams_that_take_turns_count_with_their_common_rate),
+        TEST(streams_that_write_together_all_count),
+        TEST(the_shared_record_has_the_regions_rate),
+        TEST(a_finished_reconcile_leaves_no_peak_but_an_application_does),
         cmocka_unit_test_setup_teardown(others_signs_of_life_let_a_loss_grow, setup, teardown),
         cmocka_unit_test_setup_teardown(what_we_could_not_have_heard_is_not_called_silence, setup,
                                         teardown),

@@ -10,6 +10,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/core/estimate.h"
 #include "farshore/core/guard_accepted.h"
+#include "farshore/core/outcome_counts.h"
 #include "farshore/core/plan_outcome.h"
 #include "support/core/plan_world.h"
 #include "support/core/stores.h"
@@ -1236,6 +1237,19 @@ static void the_new_mirror_allows_the_roll_ups_of_its_origin(void **state)
         strstr(plan_world_step(plan, "mirror.X_M")->body, "\"allow_rollup_hdrs\":true"));
 }
 
+static void a_reclaim_reports_what_the_origin_was_seen_to_have(void **state)
+{
+    char outcome[RUN_OUTCOME_BYTES];
+    (void)state;
+    put_x(ORIGIN("X", LIMITS), 1);
+    put_stream("X", 0, 1, 150);
+    kill_gated_primary(3);
+    promote();
+    make(VERB_RECLAIM, false);
+    plan_outcome_print(plan, outcome);
+    assert_true(outcome_counts_read(outcome).stranded.low >= 50);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 static void the_cancel_command_quotes_the_name_for_a_shell(void **state)
@@ -1252,6 +1266,7 @@ static void the_cancel_command_quotes_the_name_for_a_shell(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_reclaim_reports_what_the_origin_was_seen_to_have),
         cmocka_unit_test(the_cancel_command_quotes_the_name_for_a_shell),
         TEST(publishers_come_first_and_the_origin_gets_its_own_config),
         TEST(the_subjects_are_free_before_a_promotion_by_restore),
