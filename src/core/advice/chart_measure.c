@@ -2,7 +2,7 @@
  * chart_measure.c - the present values of a chart's curves.
  *
  * Rules: a silent region may still accept writes, so its streams count as 0 only once its death is
- *        proven. The messages at risk are the upper bound of the headline's figure.
+ *        proven. The messages at risk are those that are proved missing, as in the headline.
  * See:   tests/unit/core/advice/test_chart.c
  */
 #include "chart_impl.h"
@@ -54,7 +54,8 @@ int64_t chart_measure_risk(const struct model *model)
         struct outage_view outage;
         view_situation(model, &step, &alarms, &outage);
         if (outage.stranded_in != NULL) {
-            return outage.stranded.high >= 0 ? outage.stranded.high : CHART_UNKNOWN;
+            return outage.stranded.high >= 0 || outage.stranded.low > 0 ? outage.stranded.low
+                                                                        : CHART_UNKNOWN;
         }
         if (outage.is_unprotected) {
             return CHART_NO_MIRROR;
@@ -63,5 +64,5 @@ int64_t chart_measure_risk(const struct model *model)
     view_total_loss(model, SIZE_MAX, &loss);
     /* The loss of a filtered mirror is never known, and would hide all others for good. */
     bool is_known = loss.mirrors > loss.unknown && loss.unknown == loss.partial && loss.high >= 0;
-    return is_known ? loss.high : CHART_UNKNOWN;
+    return is_known ? loss.low : CHART_UNKNOWN;
 }

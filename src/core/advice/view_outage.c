@@ -109,7 +109,15 @@ void outage_print_at_risk(char out[STRANDED_TEXT_BYTES], const struct outage_vie
                           const char *label, bool is_short)
 {
     line_set(out, STRANDED_TEXT_BYTES, label);
-    add_stranded_range(out, outage->stranded, is_short, "UNKNOWN");
+    const struct message_range range = outage->stranded;
+    if (is_short || range.high <= range.low) {
+        add_stranded_range(out, range, is_short, "UNKNOWN");
+        return;
+    }
+    message_range_print((struct message_range){range.low, range.low}, out, STRANDED_TEXT_BYTES);
+    line_add(out, STRANDED_TEXT_BYTES, " (up to ");
+    line_count(out, STRANDED_TEXT_BYTES, range.high);
+    line_add(out, STRANDED_TEXT_BYTES, ")");
 }
 
 void outage_print_stranded(char out[STRANDED_TEXT_BYTES], const struct outage_view *outage,

@@ -81,8 +81,9 @@ static void put_streams(struct summary *summary, uint32_t first)
     }
 }
 
-static void put_amount(const struct guard_report *report, uint32_t first, struct strbuf *out)
+static void put_amount(const struct summary *summary, uint32_t first, struct strbuf *out)
 {
+    const struct guard_report *report = summary->report;
     int64_t sum = 0;
     for (uint32_t at = first; at < report->count; at = guard_group_next(report, at)) {
         if (!report->rows[at].has_risk || report->rows[at].amount < 0) {
@@ -90,6 +91,10 @@ static void put_amount(const struct guard_report *report, uint32_t first, struct
             return;
         }
         sum = wide_add(sum, report->rows[at].amount);
+    }
+    if (guard_has_number(&report->rows[first], "G33")) { /* not all streams reach their own bound */
+        int64_t total = summary_count_unrecoverable(summary->plan);
+        sum = total > 0 ? wide_least(sum, total) : sum;
     }
     strbuf_put(out, "up to ");
     phase_put_count(sum, "message", out);
@@ -106,7 +111,7 @@ static void put_brief(struct summary *summary, uint32_t first, const char *brief
     }
     if (amount != NULL) {
         strbuf_put_bytes(out, brief, (size_t)(amount - brief));
-        put_amount(summary->report, first, out);
+        put_amount(summary, first, out);
     }
     strbuf_put(out, amount != NULL ? amount + strlen(BRIEF_AMOUNT) : brief);
 }

@@ -31,6 +31,7 @@ void summary_put_stream(const struct plan *plan, const char *account, const char
 void summary_add_effects(struct summary *summary);
 
 /* summary_loss.c */
+int64_t summary_count_unrecoverable(const struct plan *plan); /* an upper bound; -1 unknown */
 void summary_add_loss(struct summary *summary);
 void summary_add_repeats(struct summary *summary);
 void summary_add_undo(struct summary *summary);

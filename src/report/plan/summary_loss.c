@@ -41,6 +41,11 @@ static struct deleted count_deleted(const struct plan *plan)
     return all;
 }
 
+int64_t summary_count_unrecoverable(const struct plan *plan)
+{
+    return count_deleted(plan).unrecoverable;
+}
+
 static int64_t count_dropped(const struct plan *plan)
 {
     int64_t messages = 0;
@@ -86,10 +91,16 @@ static void put_failover_loss(const struct plan *plan, struct strbuf *out)
     if (is_unknown && loss->low == 0) {
         strbuf_put(out, "an UNKNOWN number of messages");
     } else {
-        plan_put_range(loss->low, is_unknown ? -1 : loss->high, out);
-        strbuf_put(out, loss->low == 1 && loss->high <= 1 ? " message" : " messages");
-        strbuf_put(out, loss->is_own_estimate ? OWN_ESTIMATE : "");
-        strbuf_put(out, loss->may_grow_per_s > 0 ? " so far" : "");
+        plan_put_range(loss->low, is_unknown ? -1 : loss->low, out);
+        strbuf_put(out, loss->low == 1 ? " message" : " messages");
+        const char *so_far = loss->may_grow_per_s > 0 ? " so far" : "";
+        if (!is_unknown && loss->high > loss->low) {
+            strbuf_put(out, " (up to ");
+            plan_put_range(loss->high, loss->high, out);
+            STRBUF_PUT(out, so_far, loss->is_own_estimate ? ", own estimate)" : ")");
+        } else {
+            STRBUF_PUT(out, loss->is_own_estimate ? OWN_ESTIMATE : "", so_far);
+        }
     }
     put_duration(plan, out);
     if (loss->unknown > 0 && loss->low > 0) {

@@ -292,7 +292,7 @@ static void add_at_risk(const struct top_facts *facts, struct headline *out)
     (void)total_loss_text(&loss, AT_RISK_LABEL, text, sizeof(text));
     struct segment *part = add(out, SEV_OK, is_partial ? RANK_URGENT : RANK_LOSS, "%s", text);
     total_loss_brief(&loss, AT_RISK_LABEL, out->area->cols, text, sizeof(text));
-    segment_set_brief(part, strlen(part->text) > 40 ? RANK_DETAIL : RANK_SIGNALS, text);
+    segment_set_brief(part, strlen(part->text) > 48 ? RANK_DETAIL : RANK_SIGNALS, text);
     if (is_partial && facts->loss.bare > 0) {
         (void)add(out, SEV_OK, RANK_LOSS, "%u stream%s unmirrored", facts->loss.bare,
                   facts->loss.bare == 1 ? "" : "s");

@@ -56,21 +56,24 @@ static void add_loss(const struct protection_ctx *ctx, const char *label)
     }
 }
 
-/* The sign has the upper bound, if there is one, and takes the place of the figure's label. */
-static bool answer_at_risk(const struct protection_ctx *ctx, enum severity severity, int64_t most)
+/* The sign has the messages that are proved missing, if any, and takes the place of the figure's label. */
+static bool answer_at_risk(const struct protection_ctx *ctx, enum severity severity,
+                           int64_t missing)
 {
     char number[NUMBER_TEXT_BYTES];
 
-    if (most > 0) {
-        (void)number_print_grouped(number, most);
+    if (missing > 0) {
+        (void)number_print_grouped(number, missing);
         (void)snprintf(ctx->out->sign, sizeof(ctx->out->sign), "%s AT RISK", number);
     }
     return answer(ctx, severity > SEV_WARN ? severity : SEV_WARN, "AT RISK");
 }
 
-static int64_t most_lost(const struct protection_ctx *ctx)
+/* -1 if the number would leave out a stream. */
+static int64_t proved_missing(const struct protection_ctx *ctx)
 {
-    return ctx->loss.unknown == 0 && ctx->loss.bare == 0 ? ctx->loss.high : -1;
+    return ctx->loss.unknown == 0 && ctx->loss.bare == 0 && ctx->loss.high >= 0 ? ctx->loss.low
+                                                                                : -1;
 }
 
 static bool has_no_data(const struct protection_ctx *ctx)
@@ -98,7 +101,7 @@ static bool is_failing_over(const struct protection_ctx *ctx)
     wall_text_add(&ctx->out->text, ROLE_TEXT, 1,
                   "these messages had not reached %s when the outage began",
                   outage->failing_over_to);
-    return answer_at_risk(ctx, SEV_CRIT, outage->stranded.high);
+    return answer_at_risk(ctx, SEV_CRIT, outage->stranded.low);
 }
 
 static bool has_failed_over(const struct protection_ctx *ctx)
@@ -194,7 +197,7 @@ static bool is_origin_lost(const struct protection_ctx *ctx)
     add_loss(ctx, "");
     add_stranded(ctx);
     wall_text_add(&ctx->out->text, ROLE_TEXT, 1, "a failover leaves these messages behind");
-    return answer_at_risk(ctx, region_alarm(&ctx->facts->top.troubled[0]), most_lost(ctx));
+    return answer_at_risk(ctx, region_alarm(&ctx->facts->top.troubled[0]), proved_missing(ctx));
 }
 
 static bool are_streams_unhealthy(const struct protection_ctx *ctx)
@@ -203,7 +206,7 @@ static bool are_streams_unhealthy(const struct protection_ctx *ctx)
     const struct mirror_rows *rows = ctx->screen->mirrors;
     uint32_t unprotected = top->alarms.counts[ALARM_UNPROTECTED];
     enum severity severity = ctx->loss.bare > 0 || unprotected > 0 ? SEV_WARN
-                             : most_lost(ctx) < 0                  ? SEV_UNKNOWN
+                             : proved_missing(ctx) < 0             ? SEV_UNKNOWN
                                                                    : SEV_OK;
 
     for (size_t i = 0; i < rows->count; i++) {
@@ -232,7 +235,7 @@ static bool are_streams_unhealthy(const struct protection_ctx *ctx)
     }
     return severity == SEV_UNKNOWN
                ? answer(ctx, SEV_UNKNOWN, "UNKNOWN")
-               : answer_at_risk(ctx, severity, unprotected == 0 ? most_lost(ctx) : -1);
+               : answer_at_risk(ctx, severity, unprotected == 0 ? proved_missing(ctx) : -1);
 }
 
 /* The copies are current, but a failover to them would fail. */
@@ -264,10 +267,14 @@ static bool is_protected(const struct protection_ctx *ctx)
                   rows->has_sources ? (ctx->loss.mirrors == 1 ? "copy is" : "copies are")
                                     : (ctx->loss.mirrors == 1 ? "mirror is" : "mirrors are"),
                   ctx->standby->view.name);
-    message_range_print((struct message_range){ctx->loss.low, ctx->loss.high}, range,
-                        sizeof(range));
-    wall_text_add(text, ROLE_TEXT, 0, "a sudden outage would lose %s", range);
-    wall_text_brief(text, "%s in flight", range);
+    if (ctx->loss.low > 0) {
+        message_range_print((struct message_range){ctx->loss.low, ctx->loss.low}, range,
+                            sizeof(range));
+        wall_text_add(text, ROLE_TEXT, 0, "%s not copied yet", range);
+    } else {
+        wall_text_add(text, ROLE_TEXT, 0, "no message is known to be missing");
+        wall_text_brief(text, "none known missing");
+    }
     add_stranded(ctx);
     return answer(ctx, SEV_OK, "PROTECTED");
 }

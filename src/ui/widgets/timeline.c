@@ -101,7 +101,7 @@ int timeline_help(const struct area *area, int y)
     static const char *const rows[][2] = {
         {"a region", "its verdict; trouble of less than half a column is marked as brief"},
         {"writes", "messages a second into the mirrored streams, on the scale at right"},
-        {"at risk", "the most that a failover would have lost; after one, the stranded"},
+        {"at risk", "what the mirrors were seen to lack; after a failover, the stranded"},
         {"chapters", "a digit goes to its chapter; stages count from the outage; * a mark"},
         {"blank", "nothing was recorded, or it has not been read yet"},
     };

@@ -113,7 +113,8 @@ void top_replay_next(const struct screen *screen, const struct top_facts *facts,
 void top_replay_title(const struct ui_replay *replay, const char *then, char *out,
                       size_t out_bytes);
 
-/* With AT_RISK_LABEL: "at risk: 1,204-1,814 messages +320/s" or "at risk: UNKNOWN (2 of 2 mirrors)".
+/* With AT_RISK_LABEL: "at risk: 1,204 messages (up to 1,814) +320/s" or
+ * "at risk: UNKNOWN (2 of 2 mirrors)".
  * Returns the role. */
 enum theme_role total_loss_text(const struct total_loss_view *loss, const char *label, char *out,
                                 size_t out_bytes);

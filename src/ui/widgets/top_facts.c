@@ -15,6 +15,8 @@
 #include "screen.h"
 
 #define RECONNECT_NS (30 * NS_PER_S)
+#define BOUND_BYTES (NUMBER_TEXT_BYTES + 40)
+#define RISING_COLS_LEAST 80
 #define UNIT_COLS_LEAST 44 /* below this, a range of thousands fits only without its unit */
 
 enum severity region_alarm(const struct region_view *region)
@@ -243,23 +245,39 @@ static void put_holes(const struct total_loss_view *loss, char *out, size_t out_
 }
 
 /* "3-312", "312", or "3+" where there is no upper bound. */
-static void range_text(int64_t low, int64_t high, size_t (*print)(char *, int64_t),
-                       char out[2 * NUMBER_TEXT_BYTES])
+static void range_text(int64_t low, int64_t high, char out[2 * NUMBER_TEXT_BYTES])
 {
-    size_t used = print(out, low);
+    size_t used = print_brief_count(out, low);
 
     if (high < 0) {
         (void)strcpy(out + used, "+");
     } else if (high != low) {
         out[used] = '-';
-        (void)print(out + used + 1, high);
+        (void)print_brief_count(out + used + 1, high);
+    }
+}
+
+/* What follows the number that is proved missing: " (up to 312 and rising, own estimate)". */
+static void bound_text(const struct total_loss_view *loss, char out[BOUND_BYTES])
+{
+    bool is_rising = loss->growing_per_s == 0 && loss->may_grow_per_s > 0;
+    const char *rising = is_rising ? " and rising" : "";
+    char high[NUMBER_TEXT_BYTES];
+
+    if (loss->high > loss->low) {
+        (void)number_print_grouped(high, loss->high);
+        (void)snprintf(out, BOUND_BYTES, " (up to %s%s%s)", high, rising,
+                       loss->is_own_estimate ? ", own estimate" : "");
+    } else {
+        (void)snprintf(out, BOUND_BYTES, "%s%s", loss->is_own_estimate ? OWN_ESTIMATE : "", rising);
     }
 }
 
 enum theme_role total_loss_text(const struct total_loss_view *loss, const char *label, char *out,
                                 size_t out_bytes)
 {
-    char range[2 * NUMBER_TEXT_BYTES];
+    char low[NUMBER_TEXT_BYTES];
+    char bound[BOUND_BYTES];
     char grows[NUMBER_TEXT_BYTES + 8] = "";
     char unknown[64] = "";
     char whole[96] = "";
@@ -273,30 +291,25 @@ enum theme_role total_loss_text(const struct total_loss_view *loss, const char *
                        loss->bare == 1 ? "stream has" : "streams have");
     }
     put_holes(loss, whole, sizeof(whole));
-    const char *own = loss->is_own_estimate ? OWN_ESTIMATE : "";
     if (loss->unknown >= loss->mirrors) {
         (void)snprintf(out, out_bytes, "%sUNKNOWN (%u of %u mirror%s)%s", label, loss->unknown,
                        loss->mirrors, loss->mirrors == 1 ? "" : "s", whole);
         return ROLE_UNKNOWN;
     }
-    range_text(loss->low, loss->high, number_print_grouped, range);
+    (void)number_print_grouped(low, loss->low);
+    bound_text(loss, bound);
     if (loss->growing_per_s > 0) {
         (void)strcpy(grows, " +");
         (void)number_print_short(grows + 2, loss->growing_per_s);
         (void)strcat(grows, "/s");
-    } else if (loss->may_grow_per_s > 0) {
-        text_copy(grows, sizeof(grows), " and rising");
     }
     if (loss->unknown > 0) {
         (void)snprintf(unknown, sizeof(unknown), ", %u of %u mirrors UNKNOWN", loss->unknown,
                        loss->mirrors);
     }
-    if (loss->high < 0) {
-        range[strlen(range) - 1] = '\0'; /* "or more" replaces the "+" */
-    }
-    (void)snprintf(out, out_bytes, "%s%s%s message%s%s%s%s%s", label, range,
-                   loss->high < 0 ? " or more" : "", loss->low == 1 && loss->high == 1 ? "" : "s",
-                   own, grows, unknown, whole);
+    (void)snprintf(out, out_bytes, "%s%s%s message%s%s%s%s%s", label, low,
+                   loss->high < 0 ? " or more" : "", loss->low == 1 && loss->high >= 0 ? "" : "s",
+                   bound, grows, unknown, whole);
     return loss->unknown > 0 ? ROLE_UNKNOWN : ROLE_TITLE;
 }
 
@@ -311,15 +324,20 @@ void total_loss_brief(const struct total_loss_view *loss, const char *label, int
         (void)snprintf(whole, sizeof(whole), ", %u stream%s unmirrored", loss->bare,
                        loss->bare == 1 ? "" : "s");
     }
-    range_text(loss->low, loss->unknown > 0 ? -1 : loss->high, print_brief_count, range);
+    range_text(loss->low, loss->unknown > 0 ? -1 : loss->high, range);
     if (loss->unknown >= loss->mirrors) {
         (void)snprintf(out, out_bytes, "%sUNKNOWN%s", label, whole);
     } else if (loss->unknown > 0) {
         (void)snprintf(out, out_bytes, "%s%s%s, %u UNKNOWN%s", label, range, unit, loss->unknown,
                        whole);
     } else {
+        bool is_rising = cols >= RISING_COLS_LEAST && loss->bare == 0 &&
+                         (loss->growing_per_s > 0 || loss->may_grow_per_s > 0);
         (void)snprintf(out, out_bytes, "%s%s%s%s%s", label, range, unit,
-                       loss->is_own_estimate ? OWN_ESTIMATE : "", whole);
+                       loss->is_own_estimate ? OWN_ESTIMATE
+                       : is_rising           ? ", rising"
+                                             : "",
+                       whole);
     }
 }
 

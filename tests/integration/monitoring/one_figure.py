@@ -18,9 +18,10 @@ import time
 from labs import ORIGINS, Failure, Lab, Say, Watch, is_well, region, verdict
 from servers import server_path
 
-AT_RISK = re.compile(r"at risk: ([\d,]+)-([\d,]+) m")
-ON_WALL = re.compile(r"([\d,]+)-([\d,]+) messages")
-IN_FORM = re.compile(r"(?i)(?:loss|loses?|lost)\D{1,20}([\d,]+)-([\d,]+) m")
+FIGURE = r"([\d,]+)(?: messages? \(up to |-(?=[\d,]+ m))([\d,]*\d)"  # in full, or as a range where space is short
+AT_RISK = re.compile("at risk: " + FIGURE)
+ON_WALL = re.compile(FIGURE)
+IN_FORM = re.compile(r"(?i)(?:loss|loses?|lost)\D{1,20}" + FIGURE)
 AGAIN = re.compile(r"up to ([\d,]+) messages? after")
 say = Say("one figure")
 

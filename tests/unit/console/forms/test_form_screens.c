@@ -118,9 +118,9 @@ static void a_failover_fits_at_every_size(void **state)
     (void)state;
     make_plan(true, false);
     fill_plan_form(PLAN_PAGE_SUMMARY);
-    shoot_sizes("failover",
-                IN_VIEW("This will", "20-28 messages", "[ ] not kept", "Undo", "most in AGENTESE",
-                        "unchecked", "2 DNS records", "Takes", "^N keep names", "^G", "^R"));
+    shoot_sizes("failover", IN_VIEW("This will", "20 messages (up to 28", "[ ] not kept", "Undo",
+                                    "most in AGENTESE", "unchecked", "2 DNS records", "Takes",
+                                    "^N keep names", "^G", "^R"));
     fill_plan_form(PLAN_PAGE_CHECKS);
     shoot("failover-checks", 120, 36, IN_VIEW("signals agree (G1)", "^G summary"));
     fill_plan_form(PLAN_PAGE_STEPS);

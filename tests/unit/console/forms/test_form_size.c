@@ -15,7 +15,7 @@
 #include "support/core/dns_world.h"
 #include "support/core/large_world.h"
 
-#define DEMO_WORDS_MOST 90
+#define DEMO_WORDS_MOST 93
 
 static struct ui_form form;
 static struct strbuf screen;
@@ -71,7 +71,7 @@ static void expect_none_of(const char *text, const char *const *parts, size_t co
 }
 
 /* Like `farshore lab --keep-names`: gates, DNS, consumers, and streams that are placed in rg1. */
-static void the_demo_s_failover_has_at_most_90_plain_words(void **state)
+static void the_demo_s_failover_has_at_most_93_plain_words(void **state)
 {
     static const char *const jargon[] = {"fence", "promot",  "origin ", "reclaim",
                                          "gate",  "watcher", "probe",   "placement",
@@ -207,7 +207,7 @@ static void a_form_of_chosen_streams_says_what_stays(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_demo_s_failover_has_at_most_90_plain_words),
+        cmocka_unit_test(the_demo_s_failover_has_at_most_93_plain_words),
         cmocka_unit_test(three_warnings_of_200_streams_fit_80x24),
         cmocka_unit_test(no_verb_s_form_is_long_or_advises_a_shell_option),
         cmocka_unit_test(a_form_of_chosen_streams_says_what_stays),

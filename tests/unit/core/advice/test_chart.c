@@ -104,13 +104,13 @@ static void the_risk_rises_only_when_a_mirror_stalls(void **state)
 
     (void)state;
     int64_t calm = value_ago(CHART_RISK, 0);
-    assert_in_range(calm, 0, 2 * RATE);
+    assert_int_equal(calm, 0);
     world.mirror[0].is_stalled = true;
     charted_run(&world, chart, 30);
     view_total_loss(world.model, SIZE_MAX, &loss);
     charted_run(&world, chart, 1);
-    assert_true(loss.high > 6000);
-    assert_int_equal(value_ago(CHART_RISK, 0), loss.high);
+    assert_true(loss.low > 6000);
+    assert_int_equal(value_ago(CHART_RISK, 0), loss.low);
     assert_int_equal(value_ago(CHART_RISK, 32), calm);
 }
 

@@ -88,7 +88,7 @@ static void the_figure_at_risk_stays_until_the_reconcile(void **state)
     post_run("failover", ACT_RUNNING, no_steps);
     promote_mirror(2);
     assert_string_equal(outage().failing_over_to, "rg2");
-    expect("at risk: 25-60 messages");
+    expect("at risk: 25 messages (up to 60)");
     fail_over(AT_HOME(GATES));
     assert_null(outage().failing_over_to);
     expect("25-60 messages stranded in rg1");

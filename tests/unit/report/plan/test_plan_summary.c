@@ -48,7 +48,7 @@ static void each_verb_says_what_it_does(void **state)
         {VERB_FAILOVER, true,
          "move 2 streams and 2 consumers to rg2; DNS is not changed: point clients to rg2 "
          "yourself",
-         "20-28 messages (own estimate), recoverable if rg1 returns"},
+         "20 messages (up to 28, own estimate), recoverable if rg1 returns"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         plan_world_begin("2.15.2", 7);
@@ -198,21 +198,22 @@ static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
                               .stream_count = 1,
                               .loss = {.mirrors = 1, .low = 3, .high = 312}};
     (void)state;
-    assert_string_equal(row_of(&plan, NULL, "You lose"), "3-312 messages, all PERMANENTLY");
+    assert_string_equal(row_of(&plan, NULL, "You lose"), "3 messages (up to 312), all PERMANENTLY");
     stream.naming.unrecoverable = 40;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "3-312 messages, up to 40 of them PERMANENTLY");
+                        "3 messages (up to 312), up to 40 of them PERMANENTLY");
     assert_string_equal(row_of(&plan, NULL, "Names"), "kept");
     assert_string_equal(row_of(&plan, NULL, "No undo"), "rg1's old streams are DELETED");
     stream.naming.unrecoverable = -1;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "3-312 messages, possibly all of them PERMANENTLY");
+                        "3 messages (up to 312), possibly all of them PERMANENTLY");
     stream.naming.unrecoverable = 0;
-    assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "3-312 messages, recoverable if rg1 returns, except perhaps the newest");
+    assert_string_equal(
+        row_of(&plan, NULL, "You lose"),
+        "3 messages (up to 312), recoverable if rg1 returns, except perhaps the newest");
     stream.naming.tail = PLAN_TAIL_GATE;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "3-312 messages, recoverable if rg1 restarts with its disks");
+                        "3 messages (up to 312), recoverable if rg1 restarts with its disks");
     assert_non_null(strstr(row_of(&plan, NULL, "You must"), "rg1's frozen or cut-off servers"));
 }
 
@@ -262,8 +263,9 @@ static void it_says_what_a_region_does_that_is_only_cut_off(void **state)
                         .stream_count = 1,
                         .loss = {.mirrors = 1, .high = 312, .may_grow_per_s = 12}};
     (void)state;
-    assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "0-312 messages so far, recoverable if rg1 restarts with its disks");
+    assert_string_equal(
+        row_of(&plan, NULL, "You lose"),
+        "0 messages (up to 312 so far), recoverable if rg1 restarts with its disks");
     assert_string_equal(row_of(&plan, NULL, "More loss"),
                         "up to 12 messages a second, if rg1 is only cut off");
     assert_true(says_if_alive(&plan, "a lock can have two holders until the network heals"));
@@ -331,13 +333,13 @@ static void a_stream_without_a_mirror_is_no_part_of_the_permanent_loss(void **st
                               .fate_count = 3,
                               .loss = {.mirrors = 2, .bare = 1, .low = 77, .high = 136}};
     (void)state;
-    expect_facts(&plan, "You lose|77-136 messages, up to 19 of them PERMANENTLY\n"
+    expect_facts(&plan, "You lose|77 messages (up to 136), up to 19 of them PERMANENTLY\n"
                         "|most PERMANENTLY in JOBS: up to 17\n"
                         "|the total includes 77-79 messages of 1 stream without a mirror: they "
                         "stay in rg1, and are lost if it never returns\n");
     streams[0].naming.unrecoverable = -1;
     fates[0].loss.is_known = false;
-    expect_facts(&plan, "You lose|77-136 messages, an UNKNOWN number of them PERMANENTLY\n"
+    expect_facts(&plan, "You lose|77 messages (up to 136), an UNKNOWN number of them PERMANENTLY\n"
                         "|most known PERMANENTLY in ORDERS: up to 2\n"
                         "|the total includes all messages of 1 stream");
 }

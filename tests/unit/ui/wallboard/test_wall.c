@@ -340,7 +340,7 @@ static void one_unknown_mirror_leaves_no_most_to_be_lost(void **state)
     world_start(&world);
     world_run(&world, 30);
     (void)ui_draw(ui, world.model);
-    assert_true(holds(ui, " 0-610 messages"));
+    assert_true(holds(ui, "no message is known to be missing"));
     world_put(&world, (struct event){.type = EVT_MIRROR,
                                      .u.mirror = {.server = "rg2-n1",
                                                   .cluster = "rg2",
@@ -468,7 +468,7 @@ static void a_board_that_cannot_read_the_buckets_marks_its_figure(void **state)
     for (int i = 0; i < 4; i++) {
         ui_resize(ui, i % 2 == 0 ? 80 : 120, i % 2 == 0 ? 24 : 36);
         (void)ui_draw(ui, world.model);
-        assert_true(holds(ui, " messages (own estimate)"));
+        assert_true(holds(ui, ", own estimate)"));
         assert_true(holds(ui, "DOWN in") == (i < 2));
         world_run(&world, i == 1 ? 70 : 0);
     }

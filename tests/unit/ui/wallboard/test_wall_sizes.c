@@ -124,7 +124,7 @@ static void the_outage_has_its_figure(void **state)
     (void)state;
     large_kill(world);
     check_sizes(ROLE_HEADLINE_CRIT,
-                (const char *const[]){"not served", "618-1,102 messages", NULL});
+                (const char *const[]){"not served", "618 messages (up to 1,102", NULL});
 }
 
 static void the_run_has_its_operator(void **state)

@@ -236,7 +236,7 @@ static void loss_is_never_zero_when_it_is_unknown(void **state)
     assert_string_equal(text, "at risk: UNKNOWN (12 of 12 mirrors)");
     loss = (struct total_loss_view){.mirrors = 12, .unknown = 2, .low = 1204, .high = 1814};
     (void)total_loss_text(&loss, AT_RISK_LABEL, text, sizeof(text));
-    assert_string_equal(text, "at risk: 1,204-1,814 messages, 2 of 12 mirrors UNKNOWN");
+    assert_string_equal(text, "at risk: 1,204 messages (up to 1,814), 2 of 12 mirrors UNKNOWN");
     loss.high = -1;
     loss.unknown = 0;
     loss.growing_per_s = 320;
@@ -256,7 +256,7 @@ static void streams_lost_whole_are_said_whatever_is_known_of_the_rest(void **sta
     assert_string_equal(text, "at risk: UNKNOWN, 1 stream unmirrored");
     loss = (struct total_loss_view){.mirrors = 2, .low = 3, .high = 9, .bare = 4};
     (void)total_loss_text(&loss, AT_RISK_LABEL, text, sizeof(text));
-    assert_string_equal(text, "at risk: 3-9 messages, 4 streams have no mirror");
+    assert_string_equal(text, "at risk: 3 messages (up to 9), 4 streams have no mirror");
 }
 
 static void loss_is_shown_only_in_doubt_and_the_quorum_always(void **state)
@@ -276,8 +276,9 @@ static void loss_is_shown_only_in_doubt_and_the_quorum_always(void **state)
     assert_non_null(strstr(verdict_line(&views.top, 200), "2 of 12 mirrors UNKNOWN"));
     assert_non_null(strstr(verdict_line(&views.top, 70), "at risk: 1,204+ msgs, 2 UNKNOWN"));
     situation_make(SITUATION_DOWN_WITH_DISSENT, &views);
-    assert_non_null(strstr(verdict_line(&views.top, 120), "at risk: 1,204-1,814 messages +320/s"));
-    assert_non_null(strstr(verdict_line(&views.top, 80), "at risk: 1,204-1,814 messages +320/s"));
+    assert_non_null(
+        strstr(verdict_line(&views.top, 120), "at risk: 1,204 messages (up to 1,814) +320/s"));
+    assert_non_null(strstr(verdict_line(&views.top, 80), "at risk: 1,204-1,814 msgs, rising"));
     assert_non_null(strstr(verdict_line(&views.top, 40), "at risk: 1,204-1,814"));
     assert_non_null(strstr(quorum_line(&views.top, 80), "no further server may fail"));
     assert_null(strstr(next_line(&views.top, 200), "would lose")); /* the headline has it */
