@@ -5,6 +5,7 @@
  *        differ only in the stream or server that they name share a row.
  * See:   tests/unit/report/incident/test_review_story.c
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,8 +14,9 @@
 #include "farshore/core/log_parts.h"
 
 #define TIMELINE_ROWS 100
-#define ALIKE_NS (30 * NS_PER_S) /* between two lines that share a row */
-#define ALIKE_LEAST 3            /* fewer lines keep their own rows */
+#define SAME_END_NS (30 * NS_PER_S) /* between the end of a run and its line */
+#define ALIKE_NS (30 * NS_PER_S)    /* between two lines that share a row */
+#define ALIKE_LEAST 3               /* fewer lines keep their own rows */
 
 static const char *severity_label(enum severity severity)
 {
@@ -74,7 +76,8 @@ static size_t count_alike(struct rows *all, size_t at, bool takes)
     size_t count = 0;
     for (size_t i = at + 1; i < all->tally.count && first->topic != TOPIC_REGION; i++) {
         struct row *row = &all->rows[i];
-        if (instant_after(row->line->when, last) > ALIKE_NS || log_is_mark(first->text)) {
+        if (instant_after(row->line->when, last) > ALIKE_NS || log_is_mark(first->text) ||
+            log_is_run_done(first->text)) {
             break;
         }
         if (!row->is_shared && row->line->severity == first->severity &&
@@ -120,7 +123,7 @@ static void put_rows(struct rows *all, struct instant from, size_t most, struct 
         if (all->rows[i].is_shared) {
             continue;
         }
-        if (shown++ >= most) {
+        if (shown++ >= most && !log_is_run_done(all->rows[i].line->text)) {
             more++;
             continue;
         }
@@ -209,13 +212,55 @@ static struct rows find_lines(const struct review *review, const struct review_i
     return all;
 }
 
+struct run_end {
+    struct review_line line;
+    char text[256];
+};
+
+static bool has_end(const struct rows *all, const struct review_action *action)
+{
+    for (size_t i = 0; i < all->tally.count; i++) {
+        const struct review_line *line = all->rows[i].line;
+        if (log_is_run_done(line->text) &&
+            strncmp(line->text, action->verb, strlen(action->verb)) == 0 &&
+            llabs(instant_after(line->when, action->end)) < SAME_END_NS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A failback may end long after the incident's last line, or after its limit of lines. */
+static void add_end(struct rows *all, const struct review_action *action, struct run_end *end)
+{
+    if (action->state != ACT_DONE || action->verb == NULL || has_end(all, action) ||
+        tally_add(&all->rows, &all->tally, sizeof(*all->rows), SIZE_MAX) == NULL) {
+        return;
+    }
+    (void)snprintf(end->text, sizeof(end->text), "%s by %s" LOG_RUN_DONE, action->verb,
+                   action->operator_name != NULL ? action->operator_name : "?");
+    end->line = (struct review_line){.when = action->end, .severity = SEV_OK, .text = end->text};
+    size_t at = all->tally.count - 1;
+    for (; at > 0 && instant_after(all->rows[at - 1].line->when, action->end) > 0; at--) {
+        all->rows[at] = all->rows[at - 1];
+    }
+    all->rows[at].line = &end->line;
+}
+
 void markdown_timeline(const struct review *review, const struct review_incident *incident,
                        struct strbuf *out)
 {
     struct rows all = find_lines(review, incident, true);
+    struct run_end *ends = calloc(review->action_tally.count + 1, sizeof(*ends));
+    for (size_t i = 0; ends != NULL && i < review->action_tally.count; i++) {
+        if (review_is_of(&review->actions[i], incident)) {
+            add_end(&all, &review->actions[i], &ends[i]);
+        }
+    }
     strbuf_put(out, "## Timeline\n\n" OPEN_MARK
                     "pages, calls, messages and decisions that farshore did not see.\n\n");
     put_rows(&all, put_table_head(review, incident, out), TIMELINE_ROWS, out);
+    free(ends);
 }
 
 void markdown_log(const struct review *review, const struct review_incident *incident,

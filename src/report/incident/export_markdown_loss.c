@@ -32,6 +32,14 @@ static struct message_range range_of(const struct review_loss *row)
                          : (struct message_range){0, -1};
 }
 
+/* The same as a part of a sum. */
+static struct message_range share_of(const struct review_loss *row, struct allowance *unseen)
+{
+    struct message_range range = range_of(row);
+    range.high = allowance_add(unseen, row->unseen, range.high);
+    return range;
+}
+
 static void put_messages(struct strbuf *out, struct message_range range)
 {
     char text[RUN_OUTCOME_BYTES] = "";
@@ -105,6 +113,27 @@ static void put_caveat(const struct net_loss *loss, enum loss_caveat caveat, str
     }
 }
 
+/* The reader has seen the failover's figure, so explain a final count that is outside its range. */
+static void put_difference(const struct net_loss *loss, struct strbuf *out)
+{
+    const struct message_range counted = loss->parts[NET_STRANDED], estimate = loss->estimate;
+    bool is_fewer = counted.high >= 0 && counted.high < estimate.low;
+    bool is_more = estimate.high >= 0 && counted.low > estimate.high;
+    if (!loss->is_final || (!is_fewer && !is_more)) {
+        return;
+    }
+    strbuf_put(out, " The failover had estimated ");
+    put_messages(out, estimate);
+    strbuf_put(out, ", which is ");
+    phase_put_count(is_fewer ? estimate.low - counted.high : counted.low - estimate.high, "message",
+                    out);
+    strbuf_put(
+        out, is_fewer ? " too many: it counts sequence numbers, including those of finished jobs, "
+                        "replaced values and expired messages that the old streams had removed."
+                      : " too few: it cannot count a last burst, or what a cut-off region accepted "
+                        "after the plan.");
+}
+
 static void put_net_table(const struct net_loss *loss, struct strbuf *out)
 {
     bool has_waiting = loss->parts[NET_WAITING].high != 0;
@@ -125,6 +154,7 @@ static void put_net_table(const struct net_loss *loss, struct strbuf *out)
     if (loss->parts[NET_NOT_NEEDED].low > 0) {
         strbuf_put(out, " Those not needed had expired, been processed, replaced or sent again.");
     }
+    put_difference(loss, out);
     for (enum loss_caveat caveat = 0; caveat < LOSS_CAVEATS; caveat++) {
         if (loss->has[caveat]) {
             put_caveat(loss, caveat, out);
@@ -157,13 +187,20 @@ static void put_at_risk(const struct review *review, const struct review_inciden
         return;
     }
     struct message_range sum = range_of_rest(rows, &tally);
+    struct allowance unseen = {0};
     for (size_t i = 0; i < tally.count; i++) {
-        message_range_add(&sum, range_of(&rows[i]).low, range_of(&rows[i]).high);
+        const struct message_range share = share_of(&rows[i], &unseen);
+        message_range_add(&sum, share.low, share.high);
     }
     strbuf_put(out, " At ");
     markdown_clock(out, at);
     strbuf_put(out, ", the mirrors lacked ");
-    put_messages(out, sum);
+    put_messages(out, (struct message_range){sum.low, sum.high < 0 ? -1 : sum.low});
+    if (sum.high > sum.low) {
+        strbuf_put(out, " (up to ");
+        markdown_range(out, (struct message_range){sum.high, sum.high});
+        strbuf_put(out, ")");
+    }
     strbuf_put(out, ", by this recording's estimate.");
 }
 
@@ -194,19 +231,25 @@ static const char *const kind_nouns[KINDS] = {"stream", "KV bucket", "object sto
 struct kind_sum {
     int64_t streams;
     struct message_range first, second;
+    struct allowance unseen; /* of the messages at risk */
     int64_t most;
     char largest[VIEW_QUALIFIED_BYTES];
 };
+
+static enum kind kind_of(const char *stream)
+{
+    const char *slash = strrchr(stream, '/');
+    const char *name = slash != NULL ? slash + 1 : stream;
+    return strncmp(name, "KV_", 3) == 0    ? KIND_BUCKET
+           : strncmp(name, "OBJ_", 4) == 0 ? KIND_OBJECTS
+                                           : KIND_STREAM;
+}
 
 static void add_to_kind(struct kind_sum sums[KINDS], const char *account, const char *stream,
                         struct message_range first, struct message_range second)
 {
     stream = stream != NULL ? stream : "?";
-    const char *slash = strrchr(stream, '/');
-    const char *name = slash != NULL ? slash + 1 : stream;
-    struct kind_sum *sum = &sums[strncmp(name, "KV_", 3) == 0    ? KIND_BUCKET
-                                 : strncmp(name, "OBJ_", 4) == 0 ? KIND_OBJECTS
-                                                                 : KIND_STREAM];
+    struct kind_sum *sum = &sums[kind_of(stream)];
     int64_t most = wide_later(wide_later(first.low, first.high), second.low);
     sum->streams++;
     message_range_add(&sum->first, first.low, first.high);
@@ -260,8 +303,9 @@ static void put_risks(const struct review_incident *incident, struct strbuf *out
         return;
     }
     for (size_t i = 0; i < tally.count; i++) {
+        enum kind kind = rows[i].origin != NULL ? kind_of(rows[i].origin) : KIND_STREAM;
         add_to_kind(sums, incident->has_accounts ? rows[i].account : NULL, rows[i].origin,
-                    range_of(&rows[i]), (struct message_range){0});
+                    share_of(&rows[i], &sums[kind].unseen), (struct message_range){0});
     }
     strbuf_put(out, "What the mirrors lacked at ");
     markdown_clock(out, at);

@@ -273,6 +273,8 @@ bool review_net_loss(const struct review *review, const struct review_incident *
     const struct coverage coverage = add_reconciles(&recovery, out);
     review_recovery_free(&recovery);
     add_estimate(estimate, &coverage, out);
+    out->estimate = estimate.stranded;
+    add(&out->estimate, estimate.lost);
     if (coverage.is_retired && parts[NET_WAITING].high != 0) {
         give_up_waiting(out);
     }

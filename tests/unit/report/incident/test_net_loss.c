@@ -314,11 +314,48 @@ static void a_failover_that_stopped_has_only_an_upper_bound(void **state)
     expect(expected);
 }
 
+static void a_count_below_the_estimate_is_explained(void **state)
+{
+    (void)state;
+    fail_over(FAILED_OVER);
+    DONE("reconcile", "2 streams reconciled, 1,605 messages recovered, 636 not needed, 0 lost",
+         "copy.A", "copy.B");
+    expect("2,241 = 1,605 + 636 + 0 + 0");
+    expect_text("had estimated 2,321-2,659 messages, which is 80 messages too many: ");
+}
+
+static void a_count_above_the_estimate_is_explained(void **state)
+{
+    (void)state;
+    fail_over(FAILED_OVER);
+    DONE("reconcile", "2 streams reconciled, 2,660 messages recovered, 0 lost", "copy.A", "copy.B");
+    expect("2,660 = 2,660 + 0 + 0 + 0");
+    expect_text("which is 1 message too few: ");
+}
+
+static void a_full_timeline_still_has_the_end_of_the_failback(void **state)
+{
+    (void)state;
+    fail_over("2 streams failed over, 0-918 messages lost");
+    for (int i = 0; i < 400; i++) {
+        char note[32];
+        (void)snprintf(note, sizeof(note), "note %d", i);
+        world_put(&story.world, (struct event){.type = EVT_MARK, .u.mark.text = note});
+    }
+    DONE("failback", "2 streams failed back", "move.A");
+    expect("0-918 = 0 + 0 + 0 + 0-918; no_copy");
+    expect_text("| OK | failback by ? is DONE |");
+    assert_null(strstr(page.text, "| OK | failover by ?")); /* that run has its own line */
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
+        TEST(a_count_below_the_estimate_is_explained),
+        TEST(a_count_above_the_estimate_is_explained),
+        TEST(a_full_timeline_still_has_the_end_of_the_failback),
         TEST(a_tally_is_read_as_it_was_printed),
         TEST(a_reconcile_replaces_the_estimate),
         TEST(without_a_reconcile_the_loss_is_open),
