@@ -179,7 +179,7 @@ static void put_shortfalls(const struct executor *exec, struct strbuf *out)
     static const char *const words[SHORTFALLS][2] = {
         [SHORT_UNREAD] = {"reconcile ", " with the folders that were not read"},
         [SHORT_LOST] = {"messages of ",
-                        " are lost for good, because no tail mirror or folder has them"},
+                        " are lost, unless a gate's folder that was not imported has them"},
         [SHORT_UNSURE] = {"messages of ", " may be lost"},
     };
     struct stream_group groups[SHORTFALLS] = {0};

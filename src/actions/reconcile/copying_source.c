@@ -317,6 +317,7 @@ void copying_account(const struct copying *copying, struct copying_state *out)
             (struct plan_recovery){.missing = tail_record_missing(&out->goal),
                                    .unknown = tail_record_unknown(&out->goal),
                                    .is_open = tail_record_is_open(&out->goal),
+                                   .knows_no_gates = !out->goal.has_gates && !out->goal.is_imported,
                                    .awaits_import = tail_record_awaits_import(&out->goal)};
     }
 }

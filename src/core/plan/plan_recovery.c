@@ -32,8 +32,12 @@ void plan_recovery_put(const struct plan_recovery *recovery, struct strbuf *out)
     char count[NUMBER_TEXT_BYTES];
     number_print_grouped(count, (int64_t)recovery->missing);
     if (recovery->missing > 0) {
-        strbuf_put_parts(out, TEXT_PARTS(count, " or more messages are ",
-                                         recovery->awaits_import ? "only" : "lost for good"));
+        strbuf_put_parts(
+            out, TEXT_PARTS(count, " or more messages are ",
+                            recovery->awaits_import ? "only"
+                            : recovery->knows_no_gates
+                                ? "lost, unless you ran gates by hand and --import their exports"
+                                : "lost for good"));
     } else if (recovery->awaits_import) {
         strbuf_put(out, "unreplicated messages may be");
     }
@@ -320,6 +324,7 @@ void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream)
         .unknown = tail.mirror == NULL ? tail_record_unknown(&tail.record) : 0,
         .is_open = tail.mirror == NULL && tail_record_is_open(&tail.record),
         .awaits_import = tail_record_awaits_import(&tail.record),
+        .knows_no_gates = !tail.record.has_gates && !tail.record.is_imported,
         .is_uncounted = tail.mirror != NULL && missing > 0,
         .reads_folders = tail.has_folders,
         .reads_tail_mirror = tail.mirror != NULL};

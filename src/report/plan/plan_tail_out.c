@@ -210,6 +210,8 @@ struct plan_recovery plan_total_recovery(const struct plan *plan, bool awaits_im
             total.unknown += own->unknown;
             total.is_open = total.is_open || own->is_open;
             total.awaits_import = awaits_import;
+            total.knows_no_gates =
+                total.knows_no_gates || (own->knows_no_gates && own->missing > 0);
             total.is_uncounted = total.is_uncounted || own->is_uncounted;
         }
     }

@@ -144,8 +144,8 @@ static void a_stream_that_is_not_fully_reconciled_is_named_with_what_is_left(voi
     (void)state;
     expect_remarks(whole, whole, "");
     expect_remarks(whole, lost,
-                   "1 STREAM IS NOT FULLY RECONCILED: messages of B are lost for good, because "
-                   "no tail mirror or folder has them");
+                   "1 STREAM IS NOT FULLY RECONCILED: messages of B are lost, unless "
+                   "a gate's folder that was not imported has them");
     expect_remarks(unread, unread,
                    "2 STREAMS ARE NOT FULLY RECONCILED: reconcile A and 1 more with the folders "
                    "that were not read");
