@@ -11,6 +11,7 @@
  */
 #include "core/events/source.h"
 #include "core/health/applications.h"
+#include "core/health/death.h"
 #include "core/health/run_effects.h"
 #include "core/health/unrecovered.h"
 #include "farshore/base/array.h"
@@ -238,6 +239,12 @@ static void close_stages(struct incident_row *row, enum stage_state rest)
 static void end_incident(const struct stage_ctx *ctx, enum stage last, enum stage_state rest)
 {
     struct incident_row *row = ctx->row;
+    struct run_view run;
+    if (find_run(ctx, RUN_RELOCATES_STREAMS, &run) &&
+        !was_recorded_before(ctx->model, (struct version){0, 6, 0})) {
+        row->has_failed_back = (run.traits & RUN_RETURNS_HOME) != 0;
+        row->has_demoted = text_equal(run.verb, name_of(&names_plan_verb, VERB_DEMOTE));
+    }
     close_stages(row, rest);
     row->ended.mono_ns = ctx->model->mono_ns;
     row->ended.at_ns = is_done(row, last) ? row->stages[last].at_ns : ctx->seen_at_ns;
@@ -513,6 +520,8 @@ static const struct state_field columns[] = {
     COLUMN_ADDED("back_is_shared", stages[STAGE_BACK].is_shared, STATE_BOOL),
     COLUMN_ADDED("reconciled_is_shared", stages[STAGE_RECONCILED].is_shared, STATE_BOOL),
     COLUMN_ADDED("protected_is_shared", stages[STAGE_PROTECTED].is_shared, STATE_BOOL),
+    COLUMN_ADDED("has_failed_back", has_failed_back, STATE_BOOL),
+    COLUMN_ADDED("has_demoted", has_demoted, STATE_BOOL),
 };
 #undef ROW
 

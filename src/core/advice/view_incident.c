@@ -43,7 +43,7 @@ static enum stage current_of(const struct incident_view *incident)
     return incident->is_over ? STAGES : current;
 }
 
-/* Later runs hide the one that ended the incident, but the roles show which it was. */
+/* For a process that did not see the run which ended the incident, the roles show which it was. */
 static bool is_demoted(const struct model *model, const struct incident_view *incident)
 {
     return incident->is_over && model_roles(model).standby != ROW_NONE &&
@@ -103,6 +103,9 @@ bool incident_read(const struct model *model, struct incident_view *out)
     }
     out->current = current_of(out);
     read_runs(model, out);
+    if (row->has_failed_back || row->has_demoted) {
+        out->is_by_demote = row->has_demoted;
+    }
     return true;
 }
 

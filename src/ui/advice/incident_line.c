@@ -25,8 +25,7 @@ static void read_parts(const struct incident_view *incident, bool is_short, stru
     char text[STAGE_TEXT_BYTES];
 
     incident_print_clock(text, incident, false);
-    segment_set(&parts[0], is_late ? ROLE_CRIT : ROLE_TITLE, incident->is_over ? 3 * STAGES + 4 : 1,
-                text);
+    segment_set(&parts[0], is_late ? ROLE_CRIT : ROLE_TITLE, 1, text);
     incident_print_clock(text, incident, true);
     segment_set_brief(&parts[0], 3 * STAGES + 5, text);
     for (enum stage stage = 0; stage < STAGES; stage++) {

@@ -413,10 +413,27 @@ static void a_waived_import_ends_the_advice_and_can_follow_later(void **state)
     assert_non_null(strstr(line(), "reconcile T,demote T"));
 }
 
+static void a_later_switchover_does_not_rename_the_failback(void **state)
+{
+    (void)state;
+    fail_over();
+    bring_rg1_back();
+    post_run("failback", ACT_RUNNING, no_steps);
+    streams[MIRROR].servers = RG1; /* the roles are as after that switchover */
+    streams[MIRROR].leader = 1;
+    pass(5);
+    post_run("failback", ACT_DONE, no_steps);
+    pass(10);
+    post_run("switchover", ACT_DONE, no_steps);
+    pass(10);
+    assert_non_null(strstr(line(), "failback T"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
     const struct CMUnitTest tests[] = {
+        TEST(a_later_switchover_does_not_rename_the_failback),
         TEST(a_reconcile_with_messages_lost_for_good_is_not_next_again),
         TEST(a_stream_that_never_had_a_mirror_does_not_make_the_last_stage_partial),
         cmocka_unit_test_setup_teardown(

@@ -57,8 +57,9 @@ static void a_narrow_screen_drops_only_the_oldest_stage(void **state)
         "0:21 of RTO 5:00  detected 0:20  [failover]  apps  return  reconcile  failback");
     assert_string_equal(drawn(incident_at(STAGE_RECONCILED, 20), 79),
                         "T+1:21  failover 0:40  apps 1:00  return 1:20  [reconcile]  failback");
-    assert_string_equal(drawn(incident_at(STAGES, 20), 79),
-                        "failover 0:40  apps 1:00  return 1:20  reconcile 1:40  failback 2:00");
+    assert_string_equal(
+        drawn(incident_at(STAGES, 20), 79),
+        "OVER  failover 0:40  apps 1:00  return 1:20  reconcile 1:40  failback 2:00");
 }
 
 static void a_wide_screen_has_the_same_names(void **state)
