@@ -30,6 +30,9 @@ struct consumer_pace_view {
 /* index is that of view_consumer(). */
 void view_consumer_pace(const struct model *model, size_t index, struct consumer_pace_view *out);
 
+/* Is it lagging or falling behind? Cheap enough to call for all consumers in each frame. */
+bool view_consumer_is_slow(const struct model *model, size_t index);
+
 /* The index of its stream, for view_stream(). */
 size_t view_consumer_stream(const struct model *model, size_t index);
 

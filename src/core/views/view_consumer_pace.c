@@ -9,6 +9,7 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/view_stream_state.h"
 #include "farshore/core/view_streams.h"
 #include "farshore/core/wide.h"
 
@@ -71,6 +72,18 @@ void view_consumer_pace(const struct model *model, size_t index, struct consumer
     out->rate = rate_of(first->delivered, last->delivered, span_ms, age_ns);
     out->growth = rate_of(first->pending, last->pending, span_ms, age_ns);
     out->pace = pace_of(row, &out->rate);
+}
+
+bool view_consumer_is_slow(const struct model *model, size_t index)
+{
+    struct consumer_pace_view view;
+
+    if (model->consumers[index].pending < PACE_PENDING_LEAST ||
+        view_stream_is_interim(model, view_consumer_stream(model, index))) {
+        return false;
+    }
+    view_consumer_pace(model, index, &view);
+    return view.pace == PACE_LAGGING || view.pace == PACE_FALLING_BEHIND;
 }
 
 size_t view_consumer_stream(const struct model *model, size_t index)

@@ -65,17 +65,18 @@ bool view_fate_brief(const struct model *model, size_t index, const struct fate_
     return fate_with_writes(model, index, options, NULL, out);
 }
 
-/* A handover has the consumers that a failover moves, but not the number of all. */
+/* The consumers that a failover moves. The server's own count includes those that feed an origin's copies. */
 static struct value count_consumers(const struct model *model, const struct stream_row *row,
                                     bool is_live)
 {
-    int64_t count = row->is_past ? 0 : row->consumers;
-    for (uint32_t i = row->first_consumer; row->is_past && i != ROW_NONE;
-         i = model->consumers[i].next) {
+    bool is_listed =
+        row->is_past || row->first_mirror != ROW_NONE || row->first_consumer != ROW_NONE;
+    int64_t count = is_listed ? 0 : row->consumers;
+    for (uint32_t i = row->first_consumer; i != ROW_NONE; i = model->consumers[i].next) {
         count++;
     }
-    return value_at(model, count, row->is_past && count == 0 ? NEVER : row->sample_mono_ns,
-                    is_live);
+    bool is_unread = row->is_past || (row->consumers > 0 && row->config_mono_ns == NEVER);
+    return value_at(model, count, is_unread && count == 0 ? NEVER : row->sample_mono_ns, is_live);
 }
 
 bool view_stream(const struct model *model, size_t index, struct stream_view *out)

@@ -9,12 +9,15 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/view_consumer_pace.h"
+#include "farshore/core/view_streams.h"
 
 #include "stream_detail.h"
 #include "stream_table.h"
 #include "ui/view/marks.h"
 
 #define FOLDED_STATES 4
+#define WORST_CONSUMER_COLS 32
 
 static size_t smaller(size_t a, size_t b)
 {
@@ -264,13 +267,56 @@ static void draw_title(const struct screen *screen, const struct area *area)
     header_end(&line, hint);
 }
 
+/* The consumers that do not keep up, and the one of them with the most pending messages. */
+static size_t count_slow_consumers(const struct model *model, struct consumer_view *worst)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < view_consumers(model); i++) {
+        struct consumer_view view;
+        if (view_consumer_is_slow(model, i)) {
+            view_consumer(model, i, &view);
+            if (count++ == 0 || view.pending.number > worst->pending.number) {
+                *worst = view;
+            }
+        }
+    }
+    return count;
+}
+
+/* False, with nothing drawn, if all consumers keep up. */
+static bool draw_slow_consumers(const struct screen *screen, const struct area *area, int y)
+{
+    struct consumer_view worst;
+    size_t count = count_slow_consumers(screen->model, &worst);
+    struct line line = line_begin(area, y);
+    char hint[96] = "", name[2 * UI_NAME_BYTES];
+
+    if (count == 0) {
+        return false;
+    }
+    line_to(&line, 1);
+    line_tally(&line, ROLE_WARN, count);
+    line_put(&line, ROLE_WARN, count == 1 ? " consumer is behind" : " consumers are behind");
+    hint_add(screen, ACTION_CONSUMERS, "list", hint, sizeof(hint));
+    line_printf(&line, ROLE_DIM, "  %s  ", hint);
+    if (line_left(&line) >= WORST_CONSUMER_COLS) {
+        line_tally(&line, ROLE_TEXT, (size_t)worst.pending.number);
+        line_put(&line, ROLE_TEXT, " pending for ");
+        (void)snprintf(name, sizeof(name), "%s on %s", worst.consumer, worst.stream);
+        line_field(&line, ROLE_TEXT, line_left(&line) - 1, name);
+    }
+    return true;
+}
+
 static int mirrors_want(const struct screen *screen, int cols)
 {
     int count = screen->mirrors->count > STREAM_TABLE_ROWS ? STREAM_TABLE_ROWS
                                                            : (int)screen->mirrors->count;
+    struct consumer_view worst;
 
     (void)cols;
-    return 2 + (count > 0 ? count : 1);
+    return 2 + (count > 0 ? count : 1) + (count_slow_consumers(screen->model, &worst) > 0 ? 1 : 0);
 }
 
 static void mirrors_draw(const struct screen *screen, const struct area *area)
@@ -278,6 +324,9 @@ static void mirrors_draw(const struct screen *screen, const struct area *area)
     struct area list = area_part(area, 0, 1, area->cols, area->rows - 1);
 
     draw_title(screen, area);
+    if (list.rows > 1 && draw_slow_consumers(screen, &list, 0)) {
+        list = area_part(&list, 0, 1, list.cols, list.rows - 1);
+    }
     if (list.rows > 0) {
         draw_rows(screen, &list);
     }

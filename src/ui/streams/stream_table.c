@@ -1,7 +1,7 @@
 /*
  * stream_table.c - the columns and cells of the table of streams.
  *
- * How:   names get their whole width first, and the other columns are dropped by rank to make room.
+ * How:   the name, the state and the lag always stay. Other columns are dropped by rank to make room.
  * Rules: the lag is origin minus mirror, never the server's figure. Every number shows its trust.
  * See:   tests/unit/ui/screen/test_streams.c; tests/golden/large
  */
@@ -21,6 +21,7 @@
 #define GAP 2
 #define STATE_COLS 10
 #define PROGRESS_COLS 16
+#define LAG_COLS 7
 #define LOSS_COLS 16
 #define LOSS_WANTED_COLS 32
 #define SPARK_COLS 6
@@ -121,14 +122,15 @@ static int clamp(int value, int least, int most)
     return value > most ? most : value < least ? (least < most ? least : most) : value;
 }
 
-/* A name needs all the width that the state and the loss or the progress leave, the stream's first. */
+/* A name needs all the width that the state, the lag and the loss or the progress leave, the stream's first. */
 static void widen_for_names(struct table *table, int cols)
 {
     const struct mirror_rows *rows = table->screen->mirrors;
     bool is_ascii = table->screen->root.grid->is_ascii;
     struct column *account = &table->at[COL_ACCOUNT], *stream = &table->at[COL_STREAM];
     size_t first = rows->count < STREAM_TABLE_ROWS ? rows->count : STREAM_TABLE_ROWS;
-    int left = cols - GAP - (table->at[COL_STATE].least + GAP) - (LOSS_COLS + GAP);
+    int left =
+        cols - GAP - (table->at[COL_STATE].least + GAP) - (LAG_COLS + GAP) - (LOSS_COLS + GAP);
 
     account->want = name_set_cols(&NAME_SET(rows->rows, first, account), is_ascii);
     stream->want = name_set_cols(&NAME_SET(rows->rows, first, stream), is_ascii);
@@ -192,7 +194,7 @@ static void place(struct table *table, int cols, int account_rank)
         [COL_PROGRESS] = {.head = rows->in_run > 0 ? "STEPS DONE" : NULL,
                           .rank = 1,
                           .least = PROGRESS_COLS},
-        [COL_LAG] = {.head = "LAG", .rank = 4, .least = 7, .is_right = true},
+        [COL_LAG] = {.head = "LAG", .least = LAG_COLS, .is_right = true},
         [COL_LAG_TIME] = {.head = "LAG TIME", .rank = RANK_EXTRA, .is_right = true},
         [COL_SPARK] = {.rank = 5, .least = SPARK_COLS, .want = SPARK_WANTED_COLS},
         [COL_WRITES] = {.head = "WRITE RATE", .rank = RANK_EXTRA + 2, .is_right = true},
@@ -247,8 +249,13 @@ static void draw_numbers(const struct table *table, const struct line *line,
     enum theme_role role = value_text(text + 1, FORM_LAG, &view->lag_ns);
     struct stream_view stream = {.consumers = {.age_ns = -1, .trust = TRUST_UNKNOWN}};
 
-    column_value(line, &at[COL_LAG], FORM_COUNT, &view->lag_msgs);
-    column_text(line, &at[COL_LAG_TIME], role, view->is_lag_at_least ? text : text + 1);
+    if (view->is_unprotected) { /* a lag of 0 would suggest a copy in the other region */
+        column_text(line, &at[COL_LAG], ROLE_NO_VALUE, "-");
+        column_text(line, &at[COL_LAG_TIME], ROLE_NO_VALUE, "-");
+    } else {
+        column_value(line, &at[COL_LAG], FORM_COUNT, &view->lag_msgs);
+        column_text(line, &at[COL_LAG_TIME], role, view->is_lag_at_least ? text : text + 1);
+    }
     column_value(line, &at[COL_WRITES], FORM_RATE, &view->rate_per_s);
     if (view->contact_ns.trust == TRUST_UNKNOWN && row->row->kind != ROW_OF_STREAM) {
         column_text(line, &at[COL_CONTACT], ROLE_NO_VALUE, "never");

@@ -1,6 +1,7 @@
 /*
  * test_consumer_pace.c - a consumer's rate, and whether it keeps up.
  */
+#include "core/model/model_impl.h"
 #include "support/cmocka_all.h"
 
 #include <string.h>
@@ -133,11 +134,27 @@ static void in_an_old_recording_only_a_consumer_without_a_filter_has_a_rate(void
     assert_int_equal(sample(10, 0).rate.number, 10000);
 }
 
+static void a_stream_does_not_count_the_consumers_that_feed_its_copies(void **state)
+{
+    size_t stream = view_consumer_stream(world->model, 0);
+    struct stream_view view;
+    int64_t listed = 0;
+
+    (void)state;
+    for (size_t i = 0; i < view_consumers(world->model); i++) {
+        listed += view_consumer_stream(world->model, i) == stream ? 1 : 0;
+    }
+    world->model->streams[stream].consumers = listed + 2;
+    assert_true(view_stream(world->model, stream, &view));
+    assert_int_equal(view.consumers.number, listed);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_stream_does_not_count_the_consumers_that_feed_its_copies),
         TEST(a_growing_backlog_is_falling_behind_from_the_third_sample),
         TEST(a_backlog_that_does_not_move_is_lagging),
         TEST(noise_and_a_fresh_burst_are_no_backlog),

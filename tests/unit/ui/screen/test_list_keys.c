@@ -566,11 +566,25 @@ static void a_runs_interim_copies_are_listed_only_on_request(void **state)
     plan_destroy(plan);
 }
 
+static void the_main_screen_has_the_lag_and_the_slow_consumers_at_every_width(void **state)
+{
+    (void)state;
+    for (int cols = 40; cols <= 200; cols += 4) {
+        ui_resize(ui, cols, 36);
+        const char *heads = strstr(draw(ui), " STATE ");
+        assert_non_null(heads);
+        heads += strlen(" STATE ");
+        assert_memory_equal(heads + strspn(heads, " "), "LAG ", 4);
+        SHOWS("8 consumers are behind");
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(the_main_screen_has_the_lag_and_the_slow_consumers_at_every_width),
         TEST(every_list_has_a_filter_sort_orders_and_names),
         TEST(a_filter_stays_on_its_own_list),
         TEST(a_page_without_a_list_says_that_it_has_no_filter),

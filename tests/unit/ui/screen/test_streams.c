@@ -213,7 +213,7 @@ static void bars_of_the_selected_row_take_no_severity(void **state)
     for (int is_selected = 0; is_selected < 2; is_selected++) {
         struct ui *ui = open_ui(120, 36, false, is_selected ? "jj" : "");
         for (int x = 0; x < 120; x++) {
-            int y = ui->layout.panels[PANEL_MIRRORS].y + 4;
+            int y = ui->layout.panels[PANEL_MIRRORS].y + 5;
             bars[is_selected] += grid_cell(&ui->grid, x, y)->role == ROLE_SPARK ? 1 : 0;
         }
         ui_destroy(ui);
@@ -270,7 +270,7 @@ static void a_failed_over_stream_keeps_its_one_row(void **state)
     EXPECT("STREAMS 5,", "ORDERS SPLIT BRAIN", "failed over to ORDERS_MIRROR");
 }
 
-static void names_are_whole_before_any_other_column_gets_room(void **state)
+static void names_are_whole_before_any_optional_column_gets_room(void **state)
 {
     static const char name[] = "customer-identity-verification-events-de-1";
 
@@ -278,7 +278,7 @@ static void names_are_whole_before_any_other_column_gets_room(void **state)
     put_stream("BILLING", name, NULL);
     put_stream("BILLING", "customer-identity-verification-events-fr-1", NULL);
     run(1);
-    for (int cols = 76; cols < 170; cols += 3) {
+    for (int cols = 85; cols < 170; cols += 3) {
         show(cols, 36, "");
         EXPECT(name, "NO MIRROR");
     }
@@ -512,7 +512,7 @@ int main(void)
         TEST(zero_lag_and_no_data_look_different_also_in_ascii),
         TEST(the_minute_before_a_death_stays_on_the_screen),
         TEST(a_failed_over_stream_keeps_its_one_row),
-        TEST(names_are_whole_before_any_other_column_gets_room),
+        TEST(names_are_whole_before_any_optional_column_gets_room),
         TEST(an_account_stays_if_only_it_tells_two_rows_apart),
         TEST(a_marked_row_is_not_folded_away),
         cmocka_unit_test(scales_are_round_and_hold_their_peak),
