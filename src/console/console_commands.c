@@ -243,6 +243,7 @@ void console_stop_jobs(struct console *console)
         console->lab_job.is_running = false;
     }
     console_check_end(console);
+    console_export_end(console);
 }
 
 void console_command(void *context, const char *line)
@@ -257,6 +258,8 @@ void console_command(void *context, const char *line)
         load_keymap(console, rest[0] != '\0' ? rest : "default");
     } else if (strncmp(line, "reload", length) == 0) {
         console_load_assets(console);
+    } else if (strncmp(line, "export", length) == 0) {
+        console_export(console, rest);
     } else if (console->replay != NULL) {
         ui_show_message(console->ui, SEV_WARN,
                         "this command needs live data: return to live first");

@@ -21,6 +21,7 @@
 #define CONSOLE_WORDS 8
 #define WALL_THEME_BYTES 256
 
+struct export_command;
 struct replay;
 struct replay_opening;
 struct worker;
@@ -55,13 +56,16 @@ struct console {
     int64_t streams_mono_ns;    /* time of the first undrawn stream change; 0 if none */
     int64_t drawn_second;       /* the UTC second that the last frame showed */
     uint64_t drawn_revision, drawn_lines, drawn_mirrors;
-    struct replay *replay;          /* the recording being viewed; NULL when live */
-    struct replay_opening *opening; /* a recording that is slow to open; NULL if none */
-    bool is_opening;                /* the operator must still be notified when it is open */
+    struct replay *replay;             /* the recording being viewed; NULL when live */
+    struct replay_opening *opening;    /* a recording that is slow to open; NULL if none */
+    bool is_opening;                   /* the look-back begins as soon as it is open */
+    struct ui_replay_request deferred; /* the last move in time that was requested meanwhile */
+    char deferred_text[256];
     ev_timer replay_timer;          /* active while the replay plays or searches */
     struct strbuf screen, reported; /* ui_save() output: current, and last published */
     struct loop_queue *loop_queue;  /* delivers workers' results to the loop */
     struct lab_job lab_job;
+    struct export_command *export; /* NULL unless one is running */
     struct check_job check_job;
     struct ready_report check_report; /* the last; it has no checks before the first */
     char candidate[ASSET_PATH_BYTES];
@@ -93,6 +97,10 @@ void console_mark(void *context, const char *note);
 /* console_check.c: `:check`. console_check_end() cancels a running survey and waits for it. */
 void console_check(struct console *console);
 void console_check_end(struct console *console);
+
+/* console_export.c: `:export`. `file` may be "". console_export_end() cancels a running export. */
+void console_export(struct console *console, const char *file);
+void console_export_end(struct console *console);
 
 /* console_crash.c: restore the terminal when the program crashes. */
 void crash_handlers_install(void);

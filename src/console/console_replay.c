@@ -13,11 +13,12 @@
 #include "console_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "replay/replay.h"
 #include "replay/replay_opening.h"
 
 #define OPEN_MS 150 /* longest time to block on opening; then it is polled */
-#define OPEN_POLL_NS (NS_PER_S / 4)
+#define OPEN_POLL_NS (NS_PER_S / 20)
 #define LEAVE_MS 2000
 
 const struct model *console_model(const struct console *console)
@@ -85,8 +86,8 @@ static void begin_look_back(struct console *console)
     }
     if (status == ST_OK && !replay_opening_is_done(console->opening, OPEN_MS)) {
         console->is_opening = true;
-        ui_show_message(console->ui, SEV_WARN,
-                        "opening the recording (slow disk); still showing live data");
+        ui_show_message(console->ui, SEV_INFO,
+                        "opening the recording; the screen is live until then");
         return;
     }
     console->is_opening = false;
@@ -131,8 +132,12 @@ static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
         console->wants_draw = true;
     }
     if (console->is_opening && replay_opening_is_done(console->opening, 0)) {
-        console->is_opening = false;
-        ui_show_message(console->ui, SEV_INFO, "the recording is open now: look back again");
+        ui_show_message(console->ui, SEV_INFO, ""); /* the key bar returns */
+        begin_look_back(console);
+        if (console->replay != NULL && console->deferred.action != UI_REPLAY_BEGIN) {
+            replay_request(console->replay, &console->deferred);
+        }
+        console_replay_show(console);
         console->wants_draw = true;
     }
     wake_later(console);
@@ -154,6 +159,11 @@ void console_replay(void *context, const struct ui_replay_request *request)
         ui_show_message(console->ui, SEV_INFO, "live again");
     } else if (console->replay != NULL) {
         replay_request(console->replay, request);
+    }
+    if (console->is_opening) {
+        text_copy(console->deferred_text, sizeof(console->deferred_text), request->text);
+        console->deferred = *request;
+        console->deferred.text = console->deferred_text;
     }
     console_replay_show(console);
     wake_later(console);

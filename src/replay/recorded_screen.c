@@ -15,6 +15,7 @@ const struct ui_command console_commands[] = {
     {"reload", "reload the theme and keymap"},
     {"status", "show the output of `farshore status`"},
     {"check", "check whether a failover would work now"},
+    {"export", "export [FILE]: write the post-mortem of this recording"},
     {"lab", "lab FAULT…: inject or heal a fault: kill rg1, heal rg1-rg2"},
 };
 const size_t console_command_count = ARRAY_COUNT(console_commands);

@@ -60,7 +60,7 @@ class Replay(Nowhere):
 
     @unittest.skipUnless("FS_SLOW_DISK" in os.environ, "nothing is preloaded under a sanitizer")
     def test_a_slow_disk_does_not_hold_the_console(self):
-        """It stays live while the recording is opened, and says when it is."""
+        """It stays live while the recording is opened, and then looks back without a second key."""
         path = os.path.join(self.folder.name, "slow.frec")
         terminal = Terminal([PROGRAM, "--config", self.config, "--record", path],
                             env={"LD_PRELOAD": os.environ["FS_SLOW_DISK"], "FS_SLOW_MS": "3000"})
@@ -71,8 +71,7 @@ class Replay(Nowhere):
         self.press(terminal, b"e", b"EVIDENCE")  # not 3 s later
         self.assertNotIn(b"is open now", terminal.output)
         terminal.type(b"\x1b")
-        self.expect(terminal, b"the recording is open now")
-        self.press(terminal, b" ", b"PAST -00:00:0", b"TIMELINE")
+        self.expect(terminal, b"PAST -00:00:0", b"TIMELINE")
         self.press(terminal, b" ", b"live again")
         terminal.type(b"q")
         self.assertEqual(terminal.wait(), 0)
@@ -83,6 +82,18 @@ class Replay(Nowhere):
         self.addCleanup(terminal.close)
         self.expect(terminal, b"rg1")
         self.press(terminal, b" ", b"recording is off")
+        self.press(terminal, b":export\r", b"cannot export: recording is off")
+
+    def test_export_writes_the_post_mortem_and_replaces_no_file(self):
+        terminal, _ = self.record("export.frec", (b"mthe pager rang\r",))
+        path = os.path.join(self.folder.name, "a b.md")
+        self.press(terminal, f":export {path}\r".encode(), b"wrote ")
+        with open(path, "r+") as file:
+            self.assertIn("the pager rang", file.read())
+            file.write("edited")
+        self.press(terminal, f":export {path}\r".encode(), b"already exists")
+        with open(path) as file:
+            self.assertTrue(file.read().endswith("edited"))
 
     def test_a_file_is_walked_through(self):
         """The same screen, by its keys; wrong times are said, and stay to be mended."""
