@@ -107,7 +107,11 @@ static void step_segments(const struct top_facts *facts, const struct top_keys *
         return;
     }
     step_segment(facts, keys, &parts[PART_STEP]);
-    if (keys->step[0] != '\0' && keys->arm[0] != '\0') {
+    if (keys->kill[0] != '\0') { /* a newcomer needs this more than the reminder to arm */
+        (void)snprintf(text, sizeof(text), "%.100s starts an outage", keys->kill);
+        segment_set(&parts[PART_ARM], ROLE_TEXT, 2, text);
+        segment_set_brief(&parts[PART_ARM], 4, text);
+    } else if (keys->step[0] != '\0' && keys->arm[0] != '\0') {
         (void)snprintf(text, sizeof(text), "read-only: %s arms first", keys->arm);
         segment_set(&parts[PART_ARM], ROLE_TEXT, 2, text);
         (void)snprintf(text, sizeof(text), "%s arms first", keys->arm);
@@ -137,7 +141,7 @@ static void acting_segment(const struct acting_view *acting, const char *key, in
 /* Draw a part in the rest of the line, and highlight each "[key]" in it. */
 static void put_part(struct line *line, const struct segment *part, const struct top_keys *keys)
 {
-    const char *const labels[] = {keys->step, keys->fence, keys->arm, keys->run};
+    const char *const labels[] = {keys->step, keys->fence, keys->arm, keys->run, keys->kill};
     bool is_ascii = line->area.grid->is_ascii;
     struct line start = *line;
     char before[SEGMENT_BYTES];

@@ -37,6 +37,7 @@ struct top_keys {
     char fence[KEY_LABEL_BYTES]; /* where a fence is the alternative to the step */
     char arm[KEY_LABEL_BYTES];   /* while the console is read-only */
     char run[KEY_LABEL_BYTES];   /* while this console has a run of its own */
+    char kill[SEGMENT_BYTES];    /* in a calm lab, the command that kills the primary */
 };
 
 struct top_facts {

@@ -178,6 +178,23 @@ enum action top_step_key(const struct screen *screen, const struct step_view *st
     return action != ACTION_NONE && (is_bound || has_words) ? ACTION_NEXT : action;
 }
 
+static void read_lab_hint(const struct screen *screen, struct top_keys *keys)
+{
+    struct session_view session;
+    struct region_view region;
+    char key[2 * KEY_NAME_BYTES];
+
+    view_session(screen->model, &session);
+    for (size_t i = 0; text_equal(session.mode, "lab") && i < view_regions(screen->model); i++) {
+        view_region(screen->model, i, &region);
+        if (region.role == ROLE_PRIMARY) {
+            key_now(screen, ACTION_COMMAND, key, sizeof(key));
+            (void)snprintf(keys->kill, sizeof(keys->kill), "[%s%slab kill %s]", key,
+                           strlen(key) > 1 ? " " : "", region.name);
+        }
+    }
+}
+
 void top_keys_read(const struct screen *screen, struct top_facts *facts)
 {
     struct top_keys *keys = &facts->keys;
@@ -189,6 +206,10 @@ void top_keys_read(const struct screen *screen, struct top_facts *facts)
     }
     if (action != ACTION_NONE) {
         key_label(screen, top_step_key(screen, &facts->step), "", keys->step, sizeof(keys->step));
+    }
+    if (facts->trouble == 0 &&
+        (facts->step.kind == STEP_NOTHING || action == action_of_verb(VERB_LEADER))) {
+        read_lab_hint(screen, keys);
     }
     if (facts->step.kind == STEP_FENCE) {
         key_label(screen, action_of_verb(VERB_FENCE), "", keys->fence, sizeof(keys->fence));

@@ -98,7 +98,7 @@ static void an_outage_shows_what_fails_its_cost_and_the_key(void **state)
     assert_true(shows(35, " n failover  F fence  D flip DNS  A arm  ENTER details"));
     assert_false(shows(-1, "EVIDENCE"));
     look(80, 24, "");
-    assert_true(shows(1, "at risk: 0-338 messages"));
+    assert_true(shows(1, "at risk: 0-338 msgs"));
     assert_true(shows(2, "[n] fail over to rg2, or [F] fence"));
     assert_true(shows(2, "[A] arms first"));
     assert_true(shows(4, "gateway"));
@@ -282,9 +282,28 @@ static void without_the_system_account_no_server_or_link_is_claimed(void **state
     assert_false(shows(-1, "quorum"));
 }
 
+static void only_a_calm_lab_says_how_to_kill_the_primary(void **state)
+{
+    (void)state;
+    look(80, 24, "");
+    assert_false(shows(-1, "lab kill"));
+    world_put(&world, (struct event){.type = EVT_START, .u.start.mode = "lab"});
+    world_run(&world, 1);
+    look(80, 24, "");
+    assert_true(shows(2, "[:lab kill rg1] starts an outage"));
+    world.leader_region = 0;
+    world_run(&world, 60);
+    look(80, 24, "");
+    assert_true(shows(2, "move the meta leader") && shows(2, "[:lab kill rg1] starts an outage"));
+    kill_primary();
+    look(80, 24, "");
+    assert_false(shows(-1, "lab kill"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(only_a_calm_lab_says_how_to_kill_the_primary, begin, end),
         cmocka_unit_test_setup_teardown(an_event_of_several_lines_reads_forwards_and_is_not_cut,
                                         begin, end),
         cmocka_unit_test_setup_teardown(a_healthy_screen_is_green_and_offers_no_action, begin, end),
