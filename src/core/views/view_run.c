@@ -9,6 +9,7 @@
 
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
+#include "core/util/run_id.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -31,18 +32,6 @@ static const char *const act_step_words[] = {
 };
 const struct name_table names_act_step_state = {act_step_words, ARRAY_COUNT(act_step_words)};
 
-/* The start time in an id such as "20261123T031244Z-failover-9f3a"; 0 if the id is invalid. */
-static int64_t begun_at(const char *run)
-{
-    static const char form[] = "dddd-dd-ddTdd:dd:ddZ"; /* d: the next character of the id */
-    char text[sizeof(form)] = "";
-    int64_t at_ns = 0;
-    for (size_t i = 0; i < sizeof(form) - 1 && *run != '\0'; i++) {
-        text[i] = form[i] == 'd' || form[i] == 'T' || form[i] == 'Z' ? *run++ : form[i];
-    }
-    return time_parse_rfc3339(text, strlen(text), &at_ns) ? at_ns : 0;
-}
-
 static void count_steps(const struct run_row *row, struct run_view *out)
 {
     out->known = row->step_count;
@@ -63,7 +52,7 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
     if (row == NULL) {
         return false;
     }
-    int64_t begun_at_ns = begun_at(row->run);
+    int64_t begun_at_ns = run_id_time(row->run);
     out->run = row->run;
     out->verb = row->verb;
     out->traits = row->traits;
