@@ -105,6 +105,7 @@ void forms_refresh(struct forms *forms)
         return;
     }
     if (forms->form == OPEN_FORM_PLAN) {
+        session_note_plan(forms->host.session);
         (void)planning_fill(forms);
     } else if (forms->form == OPEN_FORM_APPROVAL) {
         approval_form_fill(forms);

@@ -70,7 +70,6 @@ static void add_age(struct forms *forms)
 
 bool planning_fill(struct forms *forms)
 {
-    session_note_plan(forms->host.session);
     const char *delay = find_delay(forms);
 
     if (forms->planning.has_pages) {

@@ -280,7 +280,6 @@ static const struct state_field model_columns[] = {
     COLUMN("meta_sized_mono_ns", meta.sized_mono_ns, STATE_TIME),
     COLUMN("meta_judged_mono_ns", meta.judged_mono_ns, STATE_TIME),
     COLUMN("is_alive_counted", meta.is_alive_counted, STATE_BOOL),
-    COLUMN_ATTENTION(meta.attention),
     COLUMN_ENUM("recorder", recorder.health, names_recorder_health),
     COLUMN("recorder_since_mono_ns", recorder.since.mono_ns, STATE_TIME),
     COLUMN("recorder_since_at_ns", recorder.since.at_ns, STATE_I64),
@@ -312,6 +311,7 @@ static const struct state_field model_columns[] = {
     COLUMN_ADDED("meta_was_rescued", meta.was_rescued, STATE_BOOL),
     COLUMN_ADDED("observer_serving_standby", observer.serving_standby, STATE_TEXT),
     COLUMN_ADDED("observer_has_dns_detour", observer.has_dns_detour, STATE_BOOL),
+    COLUMN_ATTENTION(meta.attention),
 };
 #undef ROW
 

@@ -998,9 +998,9 @@ static const struct state_field mirror_columns[] = {
     COLUMN_ADDED("earlier_pause_ns", earlier_pause_ns, STATE_I64),
     COLUMN_ADDED("pauses", pauses, STATE_I64),
     COLUMN_ADDED("is_hidden", is_hidden, STATE_BOOL),
-    COLUMN_ATTENTION(attention),
     COLUMN_OF("logged_state", logged_state, STATE_BYTE, .count = 1, .limit = MIRROR_CAUGHT_UP + 2,
               .is_added = true),
+    COLUMN_ATTENTION(attention),
 };
 #undef ROW
 

@@ -24,6 +24,7 @@
 #define SWITCHOVERS FS_FIXTURES "/recordings/switchovers-observer.frec" /* there and back */
 #define RELEASED FS_FIXTURES "/0.1.0/failover.frec"
 
+static const char id[] = "20261123T031244Z-switchover-9f3a";
 static struct strbuf text;
 static struct recorder *recorder;
 static char folder[64], path[96];
@@ -145,15 +146,15 @@ static void lines_from_an_older_snapshot_fold_too(void **state)
     assert_int_equal(count_in_text("step promote."), 0);
 }
 
-static void the_replay_steps_over_the_blips_of_a_reclaim_only(void **state)
+static void the_replay_steps_over_brief_and_intended_blips(void **state)
 {
     (void)state;
     size_t stops = step_through(TUTORIAL, false);
-    assert_int_equal(count_in_text("rg2 OK -> DEGRADED"),
-                     3); /* the cut link, and twice a slow probe */
+    assert_int_equal(count_in_text("rg2 OK -> DEGRADED"), 0);
+    assert_int_equal(count_in_text("rg1 SUSPECT -> DOWN"), 1);
     assert_int_equal(count_in_text("has 1 incident."), 1);
     assert_int_equal(step_through(TUTORIAL, true), stops);
-    assert_int_equal(count_in_text("rg2 OK -> DEGRADED"), 3);
+    assert_int_equal(count_in_text("rg2 OK -> DEGRADED"), 0);
 }
 
 static void a_review_keeps_the_blips_and_marks_them(void **state)
@@ -197,6 +198,8 @@ static void probe(unsigned seconds, enum write_result result)
                                                .subject = "orders.farshore-probe",
                                                .result = result,
                                                .stream = result == WRITE_TAKEN ? "ORDERS" : NULL}});
+        world_post(&world,
+                   &(struct event){.type = EVT_LOCK, .u.lock = {.state = LOCK_OTHERS, .run = id}});
         pass(1);
         while (view_transition(world.model, transitions, &change)) {
             transitions++;
@@ -210,7 +213,6 @@ static void probe(unsigned seconds, enum write_result result)
 
 static void report_run(enum act_state state, const char *step)
 {
-    static const char id[] = "20261123T031244Z-switchover-9f3a";
     world_post(&world, &(struct event){.type = EVT_RUN,
                                        .u.run = {.run = id,
                                                  .verb = "switchover",
@@ -324,7 +326,7 @@ int main(void)
         TEST(the_log_page_has_a_failover_in_three_rows_until_it_is_unfolded),
         TEST(a_switchover_moves_the_streams_before_dns_without_an_alarm),
         TEST(lines_from_an_older_snapshot_fold_too),
-        TEST(the_replay_steps_over_the_blips_of_a_reclaim_only),
+        TEST(the_replay_steps_over_brief_and_intended_blips),
         TEST(a_review_keeps_the_blips_and_marks_them),
         TEST(a_brief_pause_is_exported_but_neither_rings_nor_counts),
         TEST(an_intended_pause_is_no_second_incident),

@@ -400,7 +400,7 @@ static void the_lock_names_who_acts_where_no_run_is_known(void **state)
 static void tell_back(void *context, const struct event *event)
 {
     struct event copy = *event;
-    assert_true(event->type == EVT_RUN || event->type == EVT_STEP);
+    assert_true(event->type == EVT_RUN || event->type == EVT_STEP || event->type == EVT_RUN_TOTALS);
     assert_true(hand_over_age(&copy, *(const int64_t *)context));
     if (copy.type == EVT_RUN) {
         assert_false(copy.u.run.is_here);

@@ -215,7 +215,7 @@ static void derived_data_equals_the_full_computation(void **state)
 static void receive(void *context, const struct event *event)
 {
     struct event copy = *event;
-    if (event->type == EVT_RUN || !view_knows_step(other.model, &event->u.step)) {
+    if (event->type != EVT_STEP || !view_knows_step(other.model, &event->u.step)) {
         world_post(&other, &copy);
         ++*(uint32_t *)context;
     }
@@ -240,7 +240,7 @@ static void another_process_learns_the_state_of_every_step(void **state)
         }
         events = 0;
         hand_over_run(world.model, &(struct event_sink){&events, receive});
-        assert_int_equal(events, 1);
+        assert_int_equal(events, 2); /* the run and its totals */
         for (int i = 0; i < 1500; i++) {
             report(random_below(KINDS), random_below(STREAMS), random_below(5));
         }

@@ -174,6 +174,8 @@ static void mark_derived(const struct state_table *table, char *known)
         DERIVED(struct run_row, traits);
         DERIVED(struct run_row, counts);
         DERIVED(struct run_row, named);
+        DERIVED(struct run_row, totals);
+        DERIVED(struct run_row, begun_phases);
         DERIVED(struct run_row, first_open);
         DERIVED(struct run_row, by_role);
         DERIVED(struct run_row, by_stream);

@@ -50,7 +50,7 @@ static void a_stalled_mirror_is_not_ok(void **state)
     (void)state;
     world->mirror[0].is_stalled = true;
     world->mirror[0].contact_ns = 9000000000;
-    world_run(world, 3);
+    world_run(world, 13);
     assert_int_equal(strncmp(title_of(world), "! 1 mirror STALLED ", 19), 0);
     end(world);
 }
@@ -111,7 +111,7 @@ static void a_region_in_doubt_comes_first(void **state)
     world->mirror[0].is_stalled = true;
     world_kill(world, 0);
     world_run(world, 5);
-    assert_int_equal(strncmp(title_of(world), "! rg1 SUSPECT", 13), 0);
+    assert_int_equal(strncmp(title_of(world), "!! rg1 SUSPECT", 14), 0);
     end(world);
 }
 

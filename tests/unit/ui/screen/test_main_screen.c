@@ -223,7 +223,7 @@ static void a_failover_is_named_and_unprotected(void **state)
     assert_false(shows(1, "at risk"));
 }
 
-static void like_events_fold_and_the_log_has_each(void **state)
+static void single_probes_are_only_in_the_log(void **state)
 {
     static const char *const subjects[] = {"a.probe", "b.probe", "c.probe"};
 
@@ -235,7 +235,7 @@ static void like_events_fold_and_the_log_has_each(void **state)
                       .u.write = {.via = "rg1", .subject = subjects[i], .result = WRITE_DENIED}});
     }
     look(120, 36, "");
-    assert_true(shows(-1, "3 write probes: denied"));
+    assert_false(shows(-1, "denied"));
     assert_false(shows(-1, "b.probe"));
     look(120, 36, "L");
     assert_true(shows(-1, "b.probe"));
@@ -319,7 +319,7 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(a_warning_in_healthy_regions_is_named_in_the_headline,
                                         begin, end),
-        cmocka_unit_test_setup_teardown(like_events_fold_and_the_log_has_each, begin, end),
+        cmocka_unit_test_setup_teardown(single_probes_are_only_in_the_log, begin, end),
         cmocka_unit_test_setup_teardown(without_the_system_account_no_server_or_link_is_claimed,
                                         begin, end),
     };

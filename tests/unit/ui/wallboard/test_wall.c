@@ -107,7 +107,7 @@ static void a_dead_standby_leaves_the_service_unprotected(void **state)
     world_run(&world, 20);
     world_kill(&world, 1);
     world_run(&world, 5);
-    expect_answers(&world, "SERVING FROM rg1", SEV_WARN, "UNKNOWN");
+    expect_answers(&world, "SERVING FROM rg1", SEV_CRIT, "UNKNOWN");
     world_run(&world, 20);
     expect_answers(&world, "SERVING FROM rg1", SEV_CRIT, "UNPROTECTED");
     world_destroy(&world);
@@ -125,7 +125,7 @@ static void the_standby_serves_only_once_dns_points_to_it(void **state)
     world_run(&world, 20);
     world_kill(&world, 0);
     world_run(&world, 5);
-    expect_answers(&world, "UNKNOWN", SEV_WARN, "AT RISK");
+    expect_answers(&world, "UNKNOWN", SEV_CRIT, "AT RISK");
     world_run(&world, 15);
     expect_answers(&world, "NOT SERVING", SEV_CRIT, "AT RISK");
     world_act(&world, ACT_RUNNING);

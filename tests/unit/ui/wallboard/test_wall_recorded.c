@@ -75,11 +75,8 @@ static void check_story(const char *path, const char *frames)
 
 static bool has_unintended_stall(const struct model *model)
 {
-    bool has_stall = false;
-    for (size_t i = 0; i < view_mirrors(model); i++) {
-        has_stall = has_stall || view_mirror_state(model, i) == MIRROR_STALLED;
-    }
-    return has_stall && !view_mirrors_are_intended(model, MIRROR_STALLED);
+    enum mirror_state state = MIRROR_CAUGHT_UP;
+    return view_mirror_warning(model, &state) > 0 && state == MIRROR_STALLED;
 }
 
 static void play(const char *path)
