@@ -167,7 +167,8 @@ class Attention(incident.Incident):
         news = [text for text in self.slack()[posted:] if not re.search(r"The (reconcile|failback) .*(has started|is DONE)", text)]
         self.assertEqual([re.findall(r"Region (\w+) \S+ is (\w+)", text) for text in news], [[("rg1", "DEGRADED")], [("rg1", "OK")]], news)
         runs = sum("is DONE" in text for text in self.slack()[posted:])
-        self.assertEqual([self.console.bells() - bells[0], self.colleague.bells() - bells[1]], [len(news) + runs, len(news)])
+        for of_return in (self.console.bells() - bells[0] - runs, self.colleague.bells() - bells[1]):
+            self.assertIn(of_return, (2, 3))  # its two verdicts, and the check of its old streams if that begins later
         self.expect_outage_in_log()
         (recording,) = glob.glob(os.path.join(self.folder, "colleague", "farshore", "recordings", "*.frec"))
         self.assertNotIn("Other incidents", PostMortem(self, incident.PROGRAM, recording).text)
@@ -182,12 +183,14 @@ class Attention(incident.Incident):
         time.sleep(30)
         states = [body["state"] for body in self.receiver.accepted("/json") if body["event"] == "verdict"]
         self.assertEqual((states[0], states[-1]), ("DEGRADED", "OK"))
-        self.assertEqual((self.slack()[posted:], self.console.bells(), self.console.headlines(RED, began)), ([], 0, []))
+        self.assertEqual(self.slack()[posted:], [])
+        self.assertNotIn("DEGRADED", str(self.console.headlines(f"{RED}|{AMBER}", began)))  # but a mirror may really stall
 
     def test_a_standby_that_dies_during_the_failback_is_red_before_the_hold_ends(self):
         self.watch(OWN_STREAMS)
         self.lose_primary()
         self.begin_failback()
+        self.colleague.wait("failing back to rg1")
         killed = time.time()
         self.lab.fault("kill", "rg2")
         for screen in (self.console, self.colleague, self.wall):

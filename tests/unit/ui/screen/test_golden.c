@@ -319,7 +319,7 @@ static void hostile_names_break_nothing(void **state)
     world_start(&world);
     world_run(&world, 30);
     mirror->is_stalled = true;
-    world_run(&world, 8);
+    world_run(&world, 15);
     shoot_all(&world, "hostile");
     world_destroy(&world);
 }
