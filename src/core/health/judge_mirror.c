@@ -12,8 +12,6 @@
  * See:   tests/unit/core/sources/test_model_mirrors.c
  */
 #include "core/model/model_impl.h"
-#include "farshore/base/array.h"
-#include "farshore/core/view_stream_state.h"
 #include "farshore/core/wide.h"
 #include "moved.h"
 #include "run_effects.h"
@@ -229,23 +227,4 @@ void judge_mirror_attention(struct model *model, uint32_t mirror)
     bool is_intended = has_warning && model_age(model, row->since.mono_ns) <= RUN_STALL_MOST_NS &&
                        run_explains(model, EFFECT_MIRROR_STATE, row->stream);
     attention_update(&row->attention, model->mono_ns, has_warning && !is_intended);
-}
-
-size_t view_mirror_warning(const struct model *model, enum mirror_state *state)
-{
-    static const enum mirror_state worst_first[] = {MIRROR_STALLED, MIRROR_LAST_KNOWN,
-                                                    MIRROR_BEHIND, MIRROR_UNKNOWN, MIRROR_ASLEEP};
-    size_t counts[MIRROR_CAUGHT_UP + 1] = {0}, count = 0;
-    for (uint32_t i = 0; i < model->shown_count; i++) {
-        const struct mirror_row *row = &model->mirrors[model->shown[i]];
-        if (!row->attention.is_quiet && model->streams[row->stream].gone_mono_ns == NEVER &&
-            !view_stream_is_interim(model, row->stream)) {
-            counts[row->state]++;
-        }
-    }
-    for (size_t i = 0; i < ARRAY_COUNT(worst_first) && count == 0; i++) {
-        *state = worst_first[i];
-        count = counts[*state];
-    }
-    return count;
 }

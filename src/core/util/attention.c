@@ -8,6 +8,15 @@
 #define LASTING_S 10
 #define WINDOW_S 60
 
+static int count_bits(uint64_t bits)
+{
+    int count = 0;
+    for (; bits != 0; bits &= bits - 1) {
+        count++;
+    }
+    return count;
+}
+
 void attention_update(struct attention *attention, int64_t mono_ns, bool has_warning)
 {
     const uint64_t window = ((UINT64_C(1) << WINDOW_S) - 1) << 1;
@@ -18,6 +27,5 @@ void attention_update(struct attention *attention, int64_t mono_ns, bool has_war
     past &= window;
     attention->second = second;
     attention->seconds = past | (has_warning ? 1 : 0);
-    attention->is_quiet =
-        !has_warning || (attention->is_quiet && __builtin_popcountll(past) < LASTING_S);
+    attention->is_quiet = !has_warning || (attention->is_quiet && count_bits(past) < LASTING_S);
 }

@@ -10,7 +10,9 @@
 #include "core/health/judge.h"
 #include "core/health/loss.h"
 #include "core/health/origin_break.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/view_stream_state.h"
 #include "farshore/core/view_streams.h"
 #include "farshore/core/wide.h"
 
@@ -202,4 +204,23 @@ enum mirror_limit view_mirror_limit(const struct mirror_view *mirror, int64_t la
     bool is_reported = mirror->state == MIRROR_CAUGHT_UP || mirror->state == MIRROR_BEHIND;
     bool is_silent = !is_reported && is_beyond(&mirror->contact_ns, lag_warn_ns, false);
     return is_silent && mirror->seen_limit_ns <= 0 ? LIMIT_TIME : LIMIT_KEPT;
+}
+
+size_t view_mirror_warning(const struct model *model, enum mirror_state *state)
+{
+    static const enum mirror_state worst_first[] = {MIRROR_STALLED, MIRROR_LAST_KNOWN,
+                                                    MIRROR_BEHIND, MIRROR_UNKNOWN, MIRROR_ASLEEP};
+    size_t counts[MIRROR_CAUGHT_UP + 1] = {0}, count = 0;
+    for (uint32_t i = 0; i < model->shown_count; i++) {
+        const struct mirror_row *row = &model->mirrors[model->shown[i]];
+        if (!row->attention.is_quiet && model->streams[row->stream].gone_mono_ns == NEVER &&
+            !view_stream_is_interim(model, row->stream)) {
+            counts[row->state]++;
+        }
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(worst_first) && count == 0; i++) {
+        *state = worst_first[i];
+        count = counts[*state];
+    }
+    return count;
 }
