@@ -42,6 +42,7 @@ KINDS = {
 READERS = {"watch:LIVE": "$KV.LIVE.a", "ordered:FEED": "feed.a"}
 IDLE = ["$KV.IDLE.a", "$KV.IDLE.b", "$KV.IDLE.c"]
 OLD, TAIL, NEW = ([f"{word}{number}" for number in range(count)] for word, count in (("old", 20), ("tail", 5), ("new", 8)))
+LEAST_GAP = 1000
 WAIVE = ["G4", "G13", "G60"]
 REPLICAS = int(os.environ.get("REPLICAS", "1"))
 
@@ -91,6 +92,7 @@ def lose_super_cluster(site, apps):
     site.wait_for_meta_leader()
     write(site, TAIL, "east")
     wait_for(apps, TAIL[-1])
+    retry("the tail mirror's copy", lambda: last_seq(site, "FARSHORE_TAIL_FEED", "east") == len(OLD + TAIL))  # no gate's export is read
     apps.process.send_signal(signal.SIGSTOP)
     site.kill("east")
     site.start("west")
@@ -107,7 +109,7 @@ def lose_domain(site, apps):
 
 
 def fail_over_after_kill(site, stop_at):
-    """The first run dies before it purges its markers. Another machine finishes. Returns the planned gaps."""
+    """The first run dies before it purges its markers. Another machine finishes."""
     plan = site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
     gaps = {row["stream"]: row["sequence_gap"] for row in plan["streams"] if "sequence_gap" in row}
     check("the streams with readers and the buckets get a gap, without a waiver",
@@ -123,7 +125,6 @@ def fail_over_after_kill(site, stop_at):
     site.expire_lock()
     site.finish("failover", waive=WAIVE, retry_on=AFTER_LOSS + AFTER_RESTART)
     check("the second run does not enlarge the gap", last_seq(site, "FEED") - state["last_seq"] in (0, 1), site.info("FEED"))
-    return gaps
 
 
 def check_streams(site, when, region, idle_end):
@@ -150,7 +151,8 @@ def play(site, stop_at, lose, limit):
     if limit == 0:
         site.finish("failover", waive=WAIVE, retry_on=AFTER_LOSS + AFTER_RESTART)
     else:
-        idle_end = len(IDLE) + fail_over_after_kill(site, stop_at)["KV_IDLE"]
+        fail_over_after_kill(site, stop_at)
+        idle_end = len(IDLE) + LEAST_GAP  # each process adds its own bound of the loss
         check_streams(site, "after the failover", "west", idle_end)
     write(site, NEW, "west")
     apps.process.send_signal(signal.SIGCONT)
