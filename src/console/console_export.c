@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sysexits.h>
 #include <time.h>
 
 #include "console_impl.h"
@@ -17,9 +18,11 @@
 #include "farshore/base/subprocess.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_incident.h"
 #include "farshore/net/worker.h"
 
 #define TIMEOUT_NS (30 * NS_PER_MINUTE)
+#define LEAD_NS NS_PER_MINUTE
 #define OUTPUT_BYTES 4096
 #define EXIT_INCOMPLETE 1 /* of `farshore export`: the file was written, but events are missing */
 #define ERROR_PREFIX "farshore: "
@@ -29,6 +32,7 @@ struct export_command {
     struct worker *worker;
     atomic_bool is_stopping;
     char recording[FILE_PATH_BYTES], file[FILE_PATH_BYTES];
+    char from[DURATION_TEXT_BYTES]; /* just before the incident on the screen; "" none */
     int exit_status;
     struct err err;
 };
@@ -40,9 +44,8 @@ static void take_error(struct export_command *export, const char *text)
     text_clean(export->err.text, sizeof(export->err.text), text, strcspn(text, ";\n"));
 }
 
-static void run_export(void *context)
+static void run_child(struct export_command *export)
 {
-    struct export_command *export = context;
     char program[FILE_PATH_BYTES];
     const char *const argv[] = {system_program_to_run(program),
                                 "export",
@@ -51,6 +54,8 @@ static void run_export(void *context)
                                 "--output",
                                 export->file,
                                 export->recording,
+                                export->from[0] != '\0' ? "--from" : NULL,
+                                export->from,
                                 NULL};
     const struct subprocess child = {.name = "farshore export",
                                      .argv = argv,
@@ -63,6 +68,17 @@ static void run_export(void *context)
     }
     export->exit_status = result.exit_status;
     subprocess_result_end(&result);
+}
+
+static void run_export(void *context)
+{
+    struct export_command *export = context;
+    run_child(export);
+    if (export->exit_status == EX_USAGE &&
+        export->from[0] != '\0') { /* the recording began later */
+        export->from[0] = '\0';
+        run_child(export);
+    }
 }
 
 static void report_export(void *context)
@@ -110,6 +126,11 @@ void console_export(struct console *console, const char *file)
     export->console = console;
     export->exit_status = -1;
     choose_file(file, export->file);
+    struct incident_view incident;
+    if (view_incident(session_model(console->session), &incident) &&
+        incident.began_at_ns > LEAD_NS) {
+        (void)time_print_iso(export->from, incident.began_at_ns - LEAD_NS);
+    }
     ui_show_message(console->ui, SEV_INFO, "writing the post-mortem");
     enum fs_status status =
         session_record_path(console->session, export->recording, sizeof(export->recording))

@@ -51,6 +51,7 @@ struct incident_view {
     const char *region;
     bool is_over;
     bool is_by_demote;    /* a demote takes the place of the failback */
+    int64_t began_at_ns;  /* UTC; 0 unknown */
     int64_t elapsed_ns;   /* since the outage began, or how long it lasted; -1 unknown */
     int64_t objective_ns; /* the earliest one of a stage that is still awaited; 0 none */
     enum stage current;   /* STAGES once it is over */

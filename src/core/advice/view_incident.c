@@ -119,6 +119,7 @@ bool view_incident(const struct model *model, struct incident_view *out)
     if (!incident_read(model, out) || row == NULL) {
         return false;
     }
+    out->began_at_ns = row->began_at_ns;
     view_observer(model, &observer);
     bool is_reported = observer.state == OBSERVER_ALIVE && !text_equal(model->mode, "observe") &&
                        row->stages[STAGE_DETECTED].is_shared;
