@@ -25,7 +25,7 @@ OWN_STREAMS = 5  # of a lab that keeps names
 RED, AMBER = r"\[[\d;]*[34]8;5;203m", r"\[[\d;]*[34]8;5;214m"
 CALM = r"\A.*\n *all 3 regions are OK for (?!00:0)[\d:]+ *\n"
 # What an amber headline may say from the failover's end to the failback's.
-EXPECTED = (r"rg1 (is )?(DOWN|DEGRADED)( for)? [\d:]+(, \S+( \S+)*)?|OK in \w+|rg1 is back|checking that .*|confidence \w+"
+EXPECTED = (r"(rg1 (is )?(DOWN|DEGRADED)( for)? [\d:]+|watching rg\d)(, .*)?|OK in \w+|rg1 is back|checking that .*|confidence \w+"
             r"|failed over( to rg2)?(, unprotected)?|failing back to rg1|.* stranded.*|(all )?3 regions (are )?OK( for [\d:]+)?")
 
 
@@ -183,8 +183,8 @@ class Attention(incident.Incident):
         time.sleep(30)
         states = [body["state"] for body in self.receiver.accepted("/json") if body["event"] == "verdict"]
         self.assertEqual((states[0], states[-1]), ("DEGRADED", "OK"))
-        self.assertEqual(self.slack()[posted:], [])
-        self.assertNotIn("DEGRADED", str(self.console.headlines(f"{RED}|{AMBER}", began)))  # but a mirror may really stall
+        self.assertEqual((self.slack()[posted:], self.console.bells(), self.console.headlines(RED, began)), ([], 0, []))
+        self.assertNotIn("DEGRADED", str(self.console.headlines(AMBER, began)))  # but a mirror may be ASLEEP
 
     def test_a_standby_that_dies_during_the_failback_is_red_before_the_hold_ends(self):
         self.watch(OWN_STREAMS)

@@ -12,6 +12,7 @@
  * See:   tests/unit/core/sources/test_model_mirrors.c
  */
 #include "core/model/model_impl.h"
+#include "death.h"
 #include "farshore/core/wide.h"
 #include "moved.h"
 #include "run_effects.h"
@@ -20,6 +21,7 @@
 #include "witness_impl.h"
 
 #define CONNECTING_NS (10 * NS_PER_S) /* for a new mirror to reach its origin */
+#define RESTART_NS (30 * NS_PER_S)
 
 /* Interpolate a mirror's sequence between its last two samples. It is rounded up, or each message
  * of a slow stream would count as missing for one round. */
@@ -90,7 +92,27 @@ static bool is_origin_silent(const struct model *model, const struct stream_row 
                               MISSES * interval);
 }
 
-/* True if the mirror may still be in back-off: no contact since the origin or its link returned. */
+/* When a server of either region came back from a restart with which the mirror's contact ended; NEVER. */
+static int64_t find_restart(const struct model *model, const struct mirror_row *row)
+{
+    int64_t back_mono_ns = NEVER;
+    if (row->contact_mono_ns <= model->begun_mono_ns ||
+        was_recorded_before(model, (struct version){0, 6, 0})) {
+        return NEVER;
+    }
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *server = &model->servers[i];
+        bool is_on_route = server->region == model->streams[row->origin].region ||
+                           server->region == model->streams[row->stream].region;
+        if (server->name != NULL && server->state == SERVER_UP && is_on_route &&
+            server->since.mono_ns < row->contact_mono_ns + RESTART_NS) {
+            back_mono_ns = wide_later(back_mono_ns, server->since.mono_ns);
+        }
+    }
+    return back_mono_ns;
+}
+
+/* True if the mirror may still be in back-off: no contact since the origin, its link or a server returned. */
 static bool is_just_back(const struct model *model, const struct mirror_row *row)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
@@ -104,6 +126,7 @@ static bool is_just_back(const struct model *model, const struct mirror_row *row
     }
     int64_t back_mono_ns =
         wide_later(row->gap_end_mono_ns, judge_back_ns(model, origin->region, mirror->region));
+    back_mono_ns = wide_later(back_mono_ns, find_restart(model, row));
     return model_age(model, back_mono_ns) < ASLEEP_NS && row->contact_mono_ns < back_mono_ns &&
            !judge_is_link_quiet(model, origin->region, mirror->region);
 }

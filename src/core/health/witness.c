@@ -25,6 +25,7 @@
 #include "witness_impl.h"
 
 /* A probe that hangs ends by its own time-out before this. */
+#define RECONNECT_NS (700 * NS_PER_MS)
 #define PROBE_FRESH_NS (5 * NS_PER_S)
 
 int64_t witness_fresh_ns(const struct model *model)
@@ -359,7 +360,12 @@ static int64_t gone_since(const struct model *model, const struct region_row *ro
     }
     bool is_broken = row->is_configured && row->conn != CONN_UP && row->conn_mono_ns != NEVER &&
                      received->newest_mono_ns <= row->conn_mono_ns + model->interval_ns / 2;
-    return is_broken && gateways > 0 && down == gateways ? row->conn_mono_ns : NEVER;
+    /* One server may have had all of them, and our connection then moves to the next. */
+    bool is_reconnecting = row->verdict <= VERDICT_DEGRADED &&
+                           model_age(model, row->conn_mono_ns) < RECONNECT_NS &&
+                           !was_recorded_before(model, (struct version){0, 6, 0});
+    return is_broken && !is_reconnecting && gateways > 0 && down == gateways ? row->conn_mono_ns
+                                                                             : NEVER;
 }
 
 static void discard_old_samples(struct witness *out, size_t count, int64_t gone_mono_ns)

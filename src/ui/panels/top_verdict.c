@@ -363,8 +363,9 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
     }
     alarms_print_brief(text, &facts->alarms, facts->alarms.worst);
     /* The headline has said so already, or a run's interim copies cause it. */
-    bool is_known = facts->alarms.worst == ALARM_UNPROTECTED &&
-                    (facts->outage.is_unprotected || facts->acting.is_acting);
+    bool is_known = facts->alarms.worst == ALARM_UNFINISHED ||
+                    (facts->alarms.worst == ALARM_UNPROTECTED &&
+                     (facts->outage.is_unprotected || facts->acting.is_acting));
     if (wanted == SEV_WARN && text[0] != '\0' && !is_harm(facts->alarms.worst) && !is_known) {
         segment_set_brief(add(out, wanted, RANK_URGENT, "stream alarm: %s", text), RANK_OTHER,
                           alarm_label(facts->alarms.worst));
@@ -408,9 +409,10 @@ static void add_all_ok(const struct top_facts *facts, struct headline *out)
     }
     if (facts->watched.name == NULL) {
         add_healthy_time(facts, out);
-    } else if (out->count == 0) {
-        (void)add(out, SEV_OK, RANK_STAYS, "watching %s: %s", facts->watched.name,
-                  facts->watched.reason);
+    } else if (out->count == 0 || !facts->acting.is_acting) {
+        (void)add(out, SEV_OK, RANK_OTHER, "watching %s", facts->watched.name);
+        out->clause = out->count;
+        (void)add(out, SEV_OK, RANK_IMPACT, "%s", facts->watched.reason);
     }
     if (out->severity < SEV_WARN && facts->step.severity >= SEV_WARN) {
         out->clause = out->count;

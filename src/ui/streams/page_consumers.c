@@ -213,7 +213,7 @@ static void widen(const struct screen *screen, const struct listing_visible *vis
 static const struct listing_kind consumers = {
     .page = PAGE_CONSUMERS,
     .title = "CONSUMERS",
-    .note = "Only durable consumers of mirrored or promoted streams.",
+    .note = "Only consumers of mirrored or promoted streams.",
     .empty = "No durable consumer of a mirrored stream has been reported. Consumers are sampled "
              "with the stream configs, about every 10s.",
     .slots = count_slots,

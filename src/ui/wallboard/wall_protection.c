@@ -263,10 +263,16 @@ static bool is_protected(const struct protection_ctx *ctx)
     struct wall_text *text = &ctx->out->text;
     char range[SEGMENT_BYTES] = "";
 
-    wall_text_add(text, ROLE_TEXT, 1, "%u %s CAUGHT UP in %s", ctx->loss.mirrors,
-                  rows->has_sources ? (ctx->loss.mirrors == 1 ? "copy is" : "copies are")
-                                    : (ctx->loss.mirrors == 1 ? "mirror is" : "mirrors are"),
-                  ctx->standby->view.name);
+    if (rows->states[MIRROR_CAUGHT_UP] <
+        rows->mirrors) { /* the others' warnings are brief so far */
+        wall_text_add(text, ROLE_TEXT, 1, "%zu of %zu mirrors CAUGHT UP",
+                      rows->states[MIRROR_CAUGHT_UP], rows->mirrors);
+    } else {
+        wall_text_add(text, ROLE_TEXT, 1, "%u %s CAUGHT UP in %s", ctx->loss.mirrors,
+                      rows->has_sources ? (ctx->loss.mirrors == 1 ? "copy is" : "copies are")
+                                        : (ctx->loss.mirrors == 1 ? "mirror is" : "mirrors are"),
+                      ctx->standby->view.name);
+    }
     if (ctx->loss.low > 0) {
         message_range_print((struct message_range){ctx->loss.low, ctx->loss.low}, range,
                             sizeof(range));

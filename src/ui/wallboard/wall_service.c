@@ -168,7 +168,10 @@ static bool are_streams_failing(const struct service_ctx *ctx)
     if (unfinished > 0) {
         (void)snprintf(reason, sizeof(reason), "a run has left %u stream%s UNFINISHED", unfinished,
                        unfinished == 1 ? "" : "s");
-        return answer_failing(ctx, false, reason);
+        /* A stream that the servers are moving goes on accepting writes. */
+        bool is_move =
+            (run_traits_of(top->alarms.first[ALARM_UNFINISHED].verb) & RUN_MOVES_LIVE) != 0;
+        return is_move ? answer_unknown(ctx, reason) : answer_failing(ctx, false, reason);
     }
     return top->outage.is_partial &&
            answer_failing(ctx, false, "some streams have not failed over");

@@ -321,6 +321,28 @@ static void a_stall_deserves_attention_after_ten_seconds(void **state)
     assert_true(has_mirror_warning());
 }
 
+static enum mirror_state state_after_silence(int64_t seconds)
+{
+    struct event report = world_mirror("APP", "ORDERS_MIRROR", "ORDERS", seconds * NS_PER_S);
+    world_post(&world, &report);
+    return world_mirror_view(&world, "APP", "ORDERS_MIRROR").state;
+}
+
+static void a_mirror_that_lost_contact_in_a_restart_is_asleep(void **state)
+{
+    (void)state;
+    pass(120);
+    streams[MIRROR].is_backing_off = true;
+    world.is_alive[2] = false;
+    pass(5);
+    world.is_alive[2] = true;
+    pass(8);
+    assert_int_equal(state_after_silence(13), MIRROR_ASLEEP);
+    assert_int_equal(state_after_silence(60), MIRROR_STALLED); /* since before the restart */
+    pass(90);
+    assert_int_equal(state_after_silence(103), MIRROR_STALLED);
+}
+
 static void no_flood_of_warnings_pushes_the_outage_out_of_the_log(void **state)
 {
     (void)state;
@@ -625,6 +647,7 @@ int main(void)
         TEST(the_gateways_of_a_returning_region_get_time_to_connect),
         TEST(a_step_that_is_unknown_here_may_pause_any_stream),
         TEST(a_stall_deserves_attention_after_ten_seconds),
+        TEST(a_mirror_that_lost_contact_in_a_restart_is_asleep),
         TEST(no_flood_of_warnings_pushes_the_outage_out_of_the_log),
         TEST(a_mirror_may_stall_for_two_minutes_while_its_origin_moves),
         TEST(a_line_stays_folded_when_the_run_then_promotes_its_mirror),

@@ -70,6 +70,7 @@ static void a_leader_whose_region_is_suspect_is_not_named(void **state)
         world.is_alive[i] = false;
     }
     world_conn(&world, "rg1", CONN_LOST);
+    world_pass(&world, 700 * WORLD_MS);
     world_round(&world); /* the others' gateways are gone: no need to wait for misses */
     world_tick(&world);
     struct meta_view view = world_meta_view(&world);

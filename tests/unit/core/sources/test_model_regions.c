@@ -138,6 +138,19 @@ static void a_broken_connection_and_the_others_gateways_need_no_three_misses(voi
     world_end(&world);
 }
 
+static void one_server_that_had_all_connections_makes_no_region_suspect(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    world_seconds(&world, 5);
+    kill_region(0); /* the others are out of reach until we have reconnected */
+    world_conn(&world, "rg1", CONN_LOST);
+    world_pass(&world, 100 * WORLD_MS);
+    world_round(&world);
+    assert_int_equal(verdict_of("rg1"), VERDICT_DEGRADED);
+    world_end(&world);
+}
+
 static void a_dying_region_paints_no_neighbour(void **state)
 {
     (void)state;
@@ -474,6 +487,7 @@ int main(void)
         cmocka_unit_test(gateway_trouble_that_lasts_is_both_regions_trouble),
         cmocka_unit_test(a_broken_connection_and_the_others_gateways_need_no_three_misses),
         cmocka_unit_test(a_dying_region_paints_no_neighbour),
+        cmocka_unit_test(one_server_that_had_all_connections_makes_no_region_suspect),
         cmocka_unit_test(a_region_that_returns_paints_no_neighbour_while_its_gateways_connect),
         cmocka_unit_test(a_cut_between_two_that_live_degrades_both_after_an_interval),
         cmocka_unit_test(a_reason_names_our_own_connection_once),

@@ -91,7 +91,12 @@ static void a_stalled_mirror_turns_the_banner_red(void **state)
     world_run(&world, 20);
     expect_answers(&world, "SERVING FROM rg1", SEV_OK, "PROTECTED");
     world.mirror[0].is_stalled = true;
-    world_run(&world, 20);
+    world_run(&world, 6);
+    struct ui *ui = open_wall(120, 36, NULL);
+    (void)ui_draw(ui, world.model);
+    assert_true(holds(ui, "1 of 2 mirrors CAUGHT UP"));
+    ui_destroy(ui);
+    world_run(&world, 14);
     expect_answers(&world, "SERVING FROM rg1", SEV_CRIT, "AT RISK");
     world_destroy(&world);
 }
