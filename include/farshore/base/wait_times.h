@@ -211,6 +211,8 @@ struct wait_time {
 #define WAIT_RESTORE_ASSIGNED WAIT_UP_TO(2000, 50)
 /* Without progress, for a stream to move to another region. */
 #define WAIT_MOVE WAIT_UP_TO(180000, 100)
+/* For a server to learn that a stream has moved away from it. */
+#define WAIT_OLD_REPLICA WAIT_UP_TO(5000, 250)
 /* For the servers to report the space that another move has freed. */
 #define WAIT_MOVE_SPACE WAIT_UP_TO(3000, 1000)
 /* For a restoring server to see the assignments of its consumers. */

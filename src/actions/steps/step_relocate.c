@@ -292,7 +292,7 @@ static bool has_arrived(struct step_ctx *ctx, const struct position *at)
 }
 
 /* For a mirror: NO if another client has meanwhile sent its origin to the mirror's region. */
-static enum step_check check_apart(struct step_ctx *ctx)
+static enum step_check query_apart(struct step_ctx *ctx)
 {
     char origin[STREAM_NAME_BYTES];
     const char *region = ctx->step->expect;
@@ -313,6 +313,17 @@ static enum step_check check_apart(struct step_ctx *ctx)
                         origin, region);
     }
     api_reply_end(&reply);
+    return checked;
+}
+
+/* A busy server that has just given up the origin can still respond as if it had it. */
+static enum step_check check_apart(struct step_ctx *ctx)
+{
+    struct wait wait = step_wait(ctx, WAIT_OLD_REPLICA);
+    enum step_check checked = query_apart(ctx);
+    while (checked == STEP_CHECK_NO && wait_pause(&wait)) {
+        checked = query_apart(ctx);
+    }
     return checked;
 }
 

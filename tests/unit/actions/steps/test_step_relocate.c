@@ -43,6 +43,7 @@ static struct world {
     const char *declared;     /* RELOCATE_DECLARED */
     const char *old_servers;  /* RELOCATE_OLD_SERVERS */
     const char *body;         /* of the step, if not the usual one */
+    int origin_in_west;       /* A mirrors O, of which so many replies say that */
     int crossed;              /* so many moves are refused, because the retention has changed */
     bool is_lock_lost, is_east_down;
     bool is_detached;     /* both servers list the stream without a placement */
@@ -112,6 +113,8 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
             "500000,\"reserved_storage\":%llu,\"config\":{\"max_storage\":%d}}}\n",
             world.is_east_down ? "arbiter" : "east", (unsigned long long)world.reserved,
             world.server_limit);
+    } else if (strcmp(request->subject, "$JS.API.STREAM.INFO.O") == 0) {
+        strbuf_put(&reply->body, world.origin_in_west-- > 0 ? INFO("east", WEST) : AT_HOME);
     } else if (strcmp(request->subject, "$JS.API.CONSUMER.NAMES.A") == 0) {
         strbuf_put(&reply->body, "{\"consumers\":[\"FARSHORE_MOVE_7\",\"worker\"]}");
     } else if (strcmp(request->subject, "$JS.API.CONSUMER.LIST.A") == 0) {
@@ -176,6 +179,9 @@ static enum fs_status run(const char *const *infos)
         step.values[step.value_count++] =
             (struct plan_value){RELOCATE_OLD_SERVERS, world.old_servers};
     }
+    if (world.origin_in_west > 0) {
+        step.values[step.value_count++] = (struct plan_value){RELOCATE_APART_FROM, "\"O\""};
+    }
     if (world.watcher != NULL) {
         step.values[step.value_count++] = (struct plan_value){RELOCATE_WATCHERS, "1"};
     }
@@ -205,6 +211,17 @@ static int begin(void **state)
     (void)state;
     world = (struct world){.account = "{\"limits\":{\"max_storage\":-1}}", .server_limit = 2000000};
     return 0;
+}
+
+static void one_stale_reply_about_the_origin_does_not_stop_its_mirror(void **state)
+{
+    (void)state;
+    world.origin_in_west = 1;
+    assert_int_equal(RUN(AT_HOME, AT_HOME, ARRIVED), ST_OK);
+    world.origin_in_west = 100;
+    assert_int_equal(RUN(AT_HOME), ST_REFUSED);
+    assert_non_null(strstr(world.err.text, "O goes back to west"));
+    assert_string_equal(world.sent, "");
 }
 
 static void a_move_is_sent_once_and_reports_its_progress(void **state)
@@ -642,6 +659,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_move_is_sent_once_and_reports_its_progress, begin),
+        cmocka_unit_test_setup(one_stale_reply_about_the_origin_does_not_stop_its_mirror, begin),
         cmocka_unit_test_setup(a_move_in_progress_is_only_awaited, begin),
         cmocka_unit_test_setup(a_cancelled_move_is_started_again, begin),
         cmocka_unit_test_setup(a_stream_arrives_although_an_application_has_removed_its_placement,
