@@ -14,6 +14,7 @@
 #include "ui_impl.h"
 
 #define BELL_PAUSE_NS (2 * NS_PER_S)
+#define LOOK_UP_NS (2 * NS_PER_S)     /* a shorter alarm has ended before anyone looks */
 #define JUST_ENDED_NS (10 * NS_PER_S) /* an older end was read from a journal */
 
 /* True if the condition has begun since the last call. */
@@ -66,7 +67,11 @@ static bool has_changed(struct ui_bell *bell, const struct model *model)
     view_moved_problem(model, &moved);
     bool has_alarm = moved.severity == SEV_CRIT || view_has_two_writers(model);
     bool is_changed = has_begun(&bell->has_moved_alarm, has_alarm);
-    bool is_critical = has_begun(&bell->is_critical, has_critical_alarm(model));
+    if (has_begun(&bell->is_critical, has_critical_alarm(model))) {
+        bell->critical_mono_ns = model_mono_ns(model);
+    }
+    bool has_lasted = model_mono_ns(model) - bell->critical_mono_ns >= LOOK_UP_NS;
+    bool is_critical = has_begun(&bell->has_lasted, bell->is_critical && has_lasted);
     for (size_t i = 0; i < view_regions(model) && i < UI_BELL_REGIONS; i++) {
         view_region(model, i, &region);
         region.verdict = region_news(&region);

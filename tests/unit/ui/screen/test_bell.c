@@ -38,6 +38,22 @@ static void a_healthy_start_is_silent_and_an_outage_is_not(void **state)
     world_destroy(&world);
 }
 
+static void a_stall_rings_once_after_it_has_lasted(void **state)
+{
+    struct ui *ui = NULL;
+
+    (void)state;
+    assert_int_equal(ui_create(&(struct ui_options){0}, &ui, NULL), ST_OK);
+    world_init(&world, 3);
+    world_start(&world);
+    assert_int_equal(rings_in(ui, 120), 0);
+    world.mirror[0].is_stalled = true;
+    assert_int_equal(rings_in(ui, 12), 0);
+    assert_int_equal(rings_in(ui, 60), 1);
+    ui_destroy(ui);
+    world_destroy(&world);
+}
+
 static int rings_for_run(struct ui *ui, bool is_here, enum act_state state)
 {
     world_put(&world, (struct event){.type = EVT_RUN,
@@ -70,6 +86,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_healthy_start_is_silent_and_an_outage_is_not),
+        cmocka_unit_test(a_stall_rings_once_after_it_has_lasted),
         cmocka_unit_test(any_run_rings_when_it_stops_and_only_our_own_when_it_ends),
     };
 
