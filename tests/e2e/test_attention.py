@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import re
+import signal
 import sys
 import time
 
@@ -191,6 +192,8 @@ class Attention(incident.Incident):
         self.lose_primary()
         self.begin_failback()
         self.colleague.wait("failing back to rg1")
+        pid = int(self.console.tmux("display", "-p", "#{pane_pid}"))
+        self.addCleanup(os.kill, pid, signal.SIGKILL)  # a run outlives its terminal
         killed = time.time()
         self.lab.fault("kill", "rg2")
         for screen in (self.console, self.colleague, self.wall):

@@ -53,7 +53,8 @@ int main(int argc, char **argv)
     struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
     ev_signal_init(&term, on_signal, SIGTERM);
     ev_signal_start(loop, &term);
-    struct session_options options = {.loop = loop, .config = &config, .mode = "test"};
+    /* A plan probes at every interval. */
+    struct session_options options = {.loop = loop, .config = &config, .mode = "plan"};
     enum fs_status status = session_open(&options, &session, &err);
     if (status == ST_OK) {
         status = bus_add_sink(session_bus(session), (struct event_sink){.put = put}, &err);
