@@ -123,7 +123,8 @@ static void take_verdict(struct search *search, const struct recording_incident 
     }
     search->open[slot].begin = before == VERDICT_OK && after == VERDICT_DEGRADED ? entry : NULL;
     search->open[slot].attention.is_quiet = before == VERDICT_OK;
-    attention_update(&search->open[slot].attention, entry->mono_ns, after == VERDICT_DEGRADED);
+    attention_update(&search->open[slot].attention, entry->mono_ns,
+                     search->open[slot].begin != NULL);
 }
 
 void replay_blips_update(struct replay_blips *blips, const char *path,

@@ -177,14 +177,14 @@ class Attention(incident.Incident):
     def test_a_quick_restart_reaches_only_the_json_webhook(self):
         self.watch(OWN_STREAMS)
         self.console.wait(CALM, 60)
-        began, posted = time.time(), len(self.slack())
+        began, posted, bells = time.time(), len(self.slack()), self.console.bells()
         self.lab.fault("term", "rg1/rg1-n2")
         time.sleep(3)
         self.lab.fault("start", "rg1/rg1-n2")
         time.sleep(30)
         states = [body["state"] for body in self.receiver.accepted("/json") if body["event"] == "verdict"]
         self.assertEqual((states[0], states[-1]), ("DEGRADED", "OK"))
-        self.assertEqual((self.slack()[posted:], self.console.bells(), self.console.headlines(RED, began)), ([], 0, []))
+        self.assertEqual((self.slack()[posted:], self.console.bells(), self.console.headlines(RED, began)), ([], bells, []))
         self.assertNotIn("DEGRADED", str(self.console.headlines(AMBER, began)))  # but a mirror may be ASLEEP
 
     def test_a_standby_that_dies_during_the_failback_is_red_before_the_hold_ends(self):

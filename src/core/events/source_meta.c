@@ -413,8 +413,12 @@ static void tick(struct model *model)
         judge_meta(model);
     }
     struct meta_state *meta = &model->meta;
+    bool has_warning = meta->alive < meta->size;
+    for (uint32_t i = 0; i < model->region_count; i++) { /* a region's verdict says it already */
+        has_warning &= severity_of_verdict(model->regions[i].verdict) < SEV_WARN;
+    }
     if (meta->size > 0 && !meta->is_alive_counted) {
-        attention_update(&meta->attention, model->mono_ns, meta->alive < meta->size);
+        attention_update(&meta->attention, model->mono_ns, has_warning);
     }
 }
 

@@ -654,8 +654,10 @@ void run_effect_of_verdict(struct model *model, uint32_t region, enum verdict be
         row->blip_run = run != ROW_NONE ? run : 0;
     }
     attention_update(&row->attention, model->mono_ns,
-                     row->verdict == VERDICT_DEGRADED && row->blip_run == 0);
-    row->is_blip_news = row->is_blip_news || (is_blip && !row->attention.is_quiet);
+                     row->verdict == VERDICT_DEGRADED && row->blip_run == 0 &&
+                         !judge_is_clearing(model, row));
+    row->is_blip_news = row->is_blip_news ||
+                        (is_blip && (!row->attention.is_quiet || judge_is_clearing(model, row)));
     /* The line with which the DEGRADED began shares its fate, also when that ends in something worse. */
     struct change_row *first = before == VERDICT_DEGRADED && row->blip_run != old_run
                                    ? find_previous(model, &about, 0)

@@ -274,8 +274,13 @@ static void a_region_that_returns_is_degraded_at_once(void **state)
     (void)state;
     kill_rg1();
     world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = true;
+    world_conn(&world, "rg1", CONN_UP);
     pass(3);
     assert_int_equal(news_of_rg1(), VERDICT_DEGRADED);
+    probe(20, WRITE_TAKEN); /* its clear time was healthy, and does not count for the next blip */
+    probe(3, WRITE_TIMEOUT);
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_DEGRADED);
+    assert_int_equal(news_of_rg1(), VERDICT_OK);
 }
 
 static void the_gateways_of_a_returning_region_get_time_to_connect(void **state)
