@@ -18,7 +18,8 @@ struct service {
     char *account_key;         /* of a subject; NULL unknown */
     bool is_older;             /* out since before the recording */
     struct instant good, from; /* last success; start of the outage */
-    struct instant bad;        /* first failure, if it never succeeded */
+    struct instant bad;        /* first failure; of a write, since its last success */
+    bool was_paused;           /* no probe was sent just before the failure at `bad` */
 };
 
 struct fault_note {

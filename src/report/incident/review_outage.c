@@ -3,7 +3,7 @@
  *
  * Why:   a region can be down without user impact, and the reverse, so objectives are measured
  *        against the service.
- * How:   write probes report each second which stream accepts a subject's writes, through any
+ * How:   write probes report which stream accepts a subject's writes, through any
  *        region. A service is out once it has had no success for OUT_NS.
  * Rules: an inconclusive probe is not a failure. Services are tracked for the whole time range.
  */
@@ -15,6 +15,9 @@
 #include "review_impl.h"
 
 #define OUT_NS (3 * NS_PER_S)
+/* From a server's fault until a probe fails, if probes were rare before: by an error, and by a timeout. */
+#define ERROR_AFTER_NS (1500 * NS_PER_MS)
+#define TIMEOUT_AFTER_NS (5 * NS_PER_S)
 #define FIRST_PROBE_NS (10 * NS_PER_S) /* every probe has run once by then */
 
 static struct service *find_service(struct watch *watch, bool is_write, const char *name,
@@ -112,6 +115,28 @@ static void take_failure(const struct watch *watch, struct service *service, str
     }
 }
 
+/*
+ * While all is well, the last success can be 10 s old. Such a pause is no failure, so the failures must last by
+ * themselves. If a region's trouble has set the probes off, that also dates the outage.
+ */
+static void take_write_failure(const struct watch *watch, struct service *service,
+                               struct instant now, int64_t after_ns)
+{
+    if (is_set(service->good) &&
+        (!is_set(service->bad) || instant_after(service->good, service->bad) >= 0)) {
+        int64_t pause_ns = instant_after(now, service->good);
+        service->bad = now;
+        service->was_paused = pause_ns > ERROR_AFTER_NS + NS_PER_S / 2;
+        if (service->was_paused && pause_ns > after_ns && watch->open != NULL &&
+            !is_set(watch->calm)) {
+            service->good = instant_before(now, after_ns);
+        }
+    }
+    if (!service->was_paused || instant_after(now, service->bad) >= ERROR_AFTER_NS) {
+        take_failure(watch, service, now);
+    }
+}
+
 static void take_write(struct watch *watch, const struct evt_write *write, struct instant now)
 {
     struct service *service = find_service(watch, true, write->subject, NULL, write->account_key);
@@ -126,7 +151,8 @@ static void take_write(struct watch *watch, const struct evt_write *write, struc
     case WRITE_NO_RESPONDERS:
     case WRITE_TIMEOUT:
     case WRITE_ERROR:
-        take_failure(watch, service, now);
+        take_write_failure(watch, service, now,
+                           write->result == WRITE_TIMEOUT ? TIMEOUT_AFTER_NS : ERROR_AFTER_NS);
         break;
     case WRITE_DENIED:
         break;
