@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sysexits.h>
 #include <time.h>
 
 #include "console_impl.h"
@@ -25,6 +24,7 @@
 #define LEAD_NS NS_PER_MINUTE
 #define OUTPUT_BYTES 4096
 #define EXIT_INCOMPLETE 1 /* of `farshore export`: the file was written, but events are missing */
+#define EXIT_BAD_OPTION 64
 #define ERROR_PREFIX "farshore: "
 
 struct export_command {
@@ -74,7 +74,7 @@ static void run_export(void *context)
 {
     struct export_command *export = context;
     run_child(export);
-    if (export->exit_status == EX_USAGE &&
+    if (export->exit_status == EXIT_BAD_OPTION &&
         export->from[0] != '\0') { /* the recording began later */
         export->from[0] = '\0';
         run_child(export);
