@@ -120,7 +120,7 @@ void alarms_note_move(struct model *model, uint32_t stream, uint32_t region)
     }
 }
 
-/* While a promoted mirror is copied back, it stands for the stream that the applications know. */
+/* While a promoted mirror is copied back, it represents the stream that the applications know. */
 static const char *name_for_applications(const struct model *model, const struct stream_row *row)
 {
     for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {

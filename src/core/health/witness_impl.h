@@ -85,7 +85,7 @@ void witness_set_probe(const struct model *model, const struct probe_row *row, s
 bool witness_counts_write(const struct model *model, const struct write_row *row, uint32_t region,
                           uint32_t via);
 
-/* For how long a write probe's result counts. Probes are rarer while all is well. */
+/* For how long a write probe's result counts. Probes are rarer while all regions are OK. */
 int64_t witness_write_fresh_ns(const struct model *model, const struct write_row *row);
 
 /* In a fixed order: class A first. Returns how many. */

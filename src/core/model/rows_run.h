@@ -110,7 +110,7 @@ uint32_t run_find_step(const struct run_row *run, enum step_role role, const cha
 /* The first of the known steps about a stream of this name, in any account; ROW_NONE. */
 uint32_t run_first_step_of(const struct run_row *run, const char *stream);
 
-/* When the run will end at its pace so far, in UTC; 0 if that cannot be told yet. */
+/* When the run will end at its pace so far, in UTC; 0 if that is not known yet. */
 int64_t run_extrapolate_end(const struct run_row *run);
 
 void run_derive(struct model *model, struct run_row *run);

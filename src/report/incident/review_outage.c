@@ -116,7 +116,7 @@ static void take_failure(const struct watch *watch, struct service *service, str
 }
 
 /*
- * While all is well, the last success can be 10 s old. Such a pause is no failure, so the failures must last by
+ * In a calm period, the last success can be 10 s old. Such a pause is no failure, so the failures must last by
  * themselves. If a region's trouble has set the probes off, that also dates the outage.
  */
 static void take_write_failure(const struct watch *watch, struct service *service,
