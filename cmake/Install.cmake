@@ -4,8 +4,8 @@ set(data ${CMAKE_INSTALL_DATADIR}/farshore)
 install(TARGETS farshore farshore-lab RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT programs)
 install(DIRECTORY themes keymaps DESTINATION ${data})
 install(DIRECTORY examples DESTINATION ${data} USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE)
-install(PROGRAMS scripts/servers scripts/dns-servers scripts/kubernetes scripts/go scripts/conda-forge
-        DESTINATION ${data}/scripts)
+install(PROGRAMS scripts/servers scripts/dns-servers scripts/kubernetes DESTINATION ${data}/scripts)
+install(PROGRAMS scripts/fetch/go scripts/fetch/conda-forge DESTINATION ${data}/scripts/fetch)
 install(DIRECTORY packaging/grafana packaging/helm packaging/prometheus DESTINATION ${data})
 install(FILES docs/farshore.schema.json DESTINATION ${data})
 

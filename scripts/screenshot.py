@@ -23,7 +23,7 @@ import time
 from collections.abc import Iterator
 
 sys.dont_write_bytecode = True
-from screen_svg import Frame, Row, animation, parse, picture, text_of  # noqa: E402
+from manual.screen_svg import Frame, Row, animation, parse, picture, text_of  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 USER, HOST = "oncall", "ops1"

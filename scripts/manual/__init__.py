@@ -1,1 +1,1 @@
-"""The parts of scripts/man.py: one module reads the program's help, and each other one writes a kind of page."""
+"""The generators of the manual: the pages that scripts/man.py writes, and the pictures of scripts/screenshot.py."""

@@ -2,7 +2,7 @@
 """Where the servers' CPU time goes in a failover that keeps names, by their own profiler (PROFILEZ).
 
 It profiles the surviving servers three times: during the outage with the observer stopped, with the observer, and during the run.
-The profiles stay in the folder, for `scripts/go tool pprof -top -cum FOLDER/run-*`. The server is FARSHORE_NATS_SERVER.
+The profiles stay in the folder, for `scripts/fetch/go tool pprof -top -cum FOLDER/run-*`. The server is FARSHORE_NATS_SERVER.
 """
 import argparse
 import asyncio

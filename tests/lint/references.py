@@ -17,7 +17,7 @@ SUFFIXES = (".c", ".h", ".cmake", ".py", ".sh", ".txt", "")
 DOC = re.compile(r'(?<![\w/-])(docs/[\w/-]+\.md|[A-Z][A-Z-]{2,}\.md)(?:(?:,)? \\?"([^"\\\n]+)\\?")?')
 PATH = re.compile(r"(?<![\w/.$}~-])((?:src|include|tests|scripts|cmake|docs|keymaps|themes)"
                   r"/[\w./-]*\w\.(?:c|h|py|md|txt|cmake|yaml|conf))\b")
-SCRIPT = re.compile(r"(?<![\w/.$}~-])(scripts/[a-z-]+)\b(?![./])")
+SCRIPT = re.compile(r"(?<![\w/.$}~-])(scripts(?:/[a-z-]+)+)\b(?![./])")
 SEE = re.compile(r"^ ?[*#]?\s*See:\s*(.*)$")
 NAME = re.compile(r"\b([a-z][a-z0-9_]*\.(?:c|h|py))\b")
 

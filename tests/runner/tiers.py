@@ -31,9 +31,9 @@ NATS_SERVERS = {QUICK: {NEWEST: NEWEST}, DEFAULT: {OLDER: OLDER},
 PROGRAMS = {
     QUICK: {"FARSHORE_DNS_SERVERS": ["scripts/dns-servers"]},
     DEFAULT: {"FARSHORE_KUBERNETES": ["scripts/kubernetes"]},
-    EXTENDED: {"FARSHORE_MOTO": ["scripts/moto"], "FARSHORE_PROMTOOL": ["scripts/promtool"], "FARSHORE_NSC": ["scripts/nsc"],
-               "FARSHORE_PROMETHEUS": ["scripts/promtool", "prometheus"],
-               "FARSHORE_CLIENTS": ["scripts/clients"], "FARSHORE_FRAMEWORKS": ["scripts/frameworks"]},
+    EXTENDED: {"FARSHORE_MOTO": ["scripts/fetch/moto"], "FARSHORE_PROMTOOL": ["scripts/fetch/promtool"],
+               "FARSHORE_PROMETHEUS": ["scripts/fetch/promtool", "prometheus"], "FARSHORE_NSC": ["scripts/fetch/nsc"],
+               "FARSHORE_CLIENTS": ["scripts/clients"], "FARSHORE_FRAMEWORKS": ["scripts/fetch/frameworks"]},
     FULL: {"FARSHORE_OPERATORS": ["scripts/operators", "all"]},
 }
 # The parts of --extended, each of at most an hour on 2 cores, and the CMake files that list their labs, as patterns.
@@ -158,7 +158,7 @@ class Tier:
             versions = {version: word for tier in up_to(self.name) for version, word in NATS_SERVERS.get(tier, {}).items()}
             found += [self.search(f"nats-server {version}", version, ["scripts/servers", word])
                       for version, word in versions.items()]
-            found += [self.search(command[0].removeprefix("scripts/"), variable, command)
+            found += [self.search(command[0].rpartition("/")[2], variable, command)
                       for tier in up_to(self.name) for variable, command in PROGRAMS[tier].items()]
         if self.has_labs and self.name != QUICK:
             found.append(self.search("Go applications", "applications", [sys.executable, "-B", "tests/integration/support/go_programs.py"]))

@@ -35,7 +35,7 @@ def find_moto() -> str | None:
     given = os.environ.get("FARSHORE_MOTO")
     if given is not None:
         return given or None
-    script = pathlib.Path(__file__).resolve().parents[3] / "scripts" / "moto"
+    script = pathlib.Path(__file__).resolve().parents[3] / "scripts/fetch/moto"
     return subprocess.run([script, "--cached"], capture_output=True, text=True, check=False).stdout.strip() or None
 
 
@@ -200,7 +200,7 @@ def test_all(moto: Moto) -> None:
 def run() -> int:
     program = find_moto()
     if program is None:
-        print("skip: moto is not installed; scripts/moto installs it")
+        print("skip: moto is not installed; scripts/fetch/moto installs it")
         return 77
     moto = Moto(free_ports(1)[0])
     with tempfile.TemporaryDirectory(prefix="farshore-test-") as home, tempfile.TemporaryFile("w+") as log:

@@ -374,7 +374,7 @@ def printed(hub, has_nsc):
     if nsc := os.environ.get("FARSHORE_NSC"):
         os.environ["PATH"] = os.path.dirname(nsc) + os.pathsep + os.environ["PATH"]
     if has_nsc and not shutil.which("nsc"):
-        print("no nsc (see scripts/nsc): skipped")
+        print("no nsc (see scripts/fetch/nsc): skipped")
         sys.exit(77)
     site = Printed(hub, has_nsc)
     check_replication(site)

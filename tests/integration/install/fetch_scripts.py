@@ -52,13 +52,13 @@ class Scripts(unittest.TestCase):
 
     def test_a_recent_go_on_the_path_is_used(self):
         self.write_program("go", GO)
-        self.assertEqual(self.run_script("go", "version").stdout, "go version go1.26.3\n")
+        self.assertEqual(self.run_script("fetch/go", "version").stdout, "go version go1.26.3\n")
 
     def test_an_old_go_is_replaced_once_by_that_of_conda_forge(self):
         self.write_program("go", "echo go1.19.8")
         self.write_conda("go", self.write_program("new-go", GO))
         for _ in range(2):
-            self.assertEqual(self.run_script("go", "version").stdout, "go version go1.26.3\n")
+            self.assertEqual(self.run_script("fetch/go", "version").stdout, "go version go1.26.3\n")
         [arguments] = (self.folder / "arguments").read_text().splitlines()
         self.assertIn("--override-channels --channel conda-forge go-nocgo=1.26", arguments)
 

@@ -35,7 +35,7 @@ def require_programs():
     static_folder()
     server_path()
     if not os.environ.get("FARSHORE_NSC"):
-        skip("FARSHORE_NSC is not set; scripts/nsc prints its value")
+        skip("FARSHORE_NSC is not set; scripts/fetch/nsc prints its value")
 
 
 class HostedSite(Testbed, abc.ABC):

@@ -62,10 +62,10 @@ def find_drivers():
     """The command for each runtime. An empty FARSHORE_FRAMEWORKS says that there are none."""
     folder = os.environ.get("FARSHORE_FRAMEWORKS")
     if folder is None:
-        folder = subprocess.run([HERE.parents[2] / "scripts" / "frameworks", "--cached"], stdout=subprocess.PIPE, text=True,
+        folder = subprocess.run([HERE.parents[2] / "scripts/fetch/frameworks", "--cached"], stdout=subprocess.PIPE, text=True,
                                 check=False).stdout.strip()
     if not folder:
-        print("skip: the frameworks are not installed; scripts/frameworks installs them")
+        print("skip: the frameworks are not installed; scripts/fetch/frameworks installs them")
         sys.exit(77)
     # Python is isolated (-I), because the tests' module nkeys would hide the one of nats.py.
     return {"python": [f"{folder}/bin/python", "-IB", HERE / "framework_pods" / "pod.py"],

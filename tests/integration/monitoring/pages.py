@@ -38,7 +38,7 @@ class Site(Testbed):
 
     def __init__(self, receiver):
         if not os.environ.get("FARSHORE_PROMETHEUS"):
-            print("no Prometheus: FARSHORE_PROMETHEUS is empty; `scripts/promtool prometheus` prints its value")
+            print("no Prometheus: FARSHORE_PROMETHEUS is empty; `scripts/fetch/promtool prometheus` prints its value")
             sys.exit(77)
         super().__init__(farshore=FARSHORE)
         self.receiver, self.observers, self.watchers = receiver, [], []

@@ -251,7 +251,7 @@ def follow_page(nsc):
 
 def main():
     if not (nsc := os.environ.get("FARSHORE_NSC") or shutil.which("nsc")):
-        print("no nsc (see scripts/nsc): skipped")
+        print("no nsc (see scripts/fetch/nsc): skipped")
         sys.exit(77)
     follow_page([nsc])
     finish()

@@ -326,7 +326,7 @@ def operator_mode():
     if nsc := os.environ.get("FARSHORE_NSC"):
         os.environ["PATH"] = os.path.dirname(nsc) + os.pathsep + os.environ["PATH"]
     if not shutil.which("nsc"):
-        print("no nsc (see scripts/nsc): skipped")
+        print("no nsc (see scripts/fetch/nsc): skipped")
         sys.exit(77)
     with OperatorSite(failover={"keep_names": True}) as site:
         site.add_stream("app", "east", "ORDERS", subjects=["orders.>"])

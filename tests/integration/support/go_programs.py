@@ -8,7 +8,7 @@ import os
 import pathlib
 import subprocess
 
-GO = pathlib.Path(__file__).resolve().parents[3] / "scripts/go"
+GO = pathlib.Path(__file__).resolve().parents[3] / "scripts/fetch/go"
 
 
 def build(folder):
@@ -28,5 +28,5 @@ def build(folder):
 
 if __name__ == "__main__":
     for module in sorted(pathlib.Path(__file__).resolve().parents[1].glob("**/go.mod")):
-        if module.parent.name != "framework_pods":  # scripts/frameworks builds it, and only for --extended
+        if module.parent.name != "framework_pods":  # scripts/fetch/frameworks builds it, and only for --extended
             print(build(module.parent))

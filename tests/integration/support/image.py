@@ -99,7 +99,7 @@ class Image:
         require_namespaces()
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="image-", dir=folder))
         context, layout, self.root = self.folder / "context", self.folder / "oci", self.folder / "root"
-        subprocess.run([SOURCE / "scripts/image-context", context, f"{arch}={static}"], stdout=subprocess.DEVNULL, check=True)
+        subprocess.run([SOURCE / "scripts/release/image-context", context, f"{arch}={static}"], stdout=subprocess.DEVNULL, check=True)
         self.buildah("bud", "--platform", f"linux/{arch}", "-f", SOURCE / "packaging/Containerfile", "-t", "farshore", context)
         self.buildah("push", "--disable-compression", "farshore", f"oci:{layout}")
 

@@ -17,7 +17,7 @@ def program() -> str:
     """The path of promtool. Without one, the test ends as skipped."""
     path = os.environ.get("FARSHORE_PROMTOOL")
     if not path:
-        print("no promtool: FARSHORE_PROMTOOL is empty; scripts/promtool prints its value")
+        print("no promtool: FARSHORE_PROMTOOL is empty; scripts/fetch/promtool prints its value")
         sys.exit(77)
     return path
 
