@@ -31,7 +31,7 @@ def pages() -> list[dict[str, str]]:
 def actions() -> dict[str, str]:
     """The help of each action. Verbs and pages describe their own."""
     fixed = re.findall(rf'\] = \{{{STRING}, (?:NULL|"[^"]*"), ACTION_\w+,\s+{STRING}\}}', sources.read("src/ui/view/action.c"))
-    verbs = sources.members(sources.read("src/core/plan/*.c"), "verb")
+    verbs = sources.members(sources.read("src/core/plan/**/*.c"), "verb")
     return {**dict(fixed), **{name.removeprefix("verb_"): verb["form_help"] for name, verb in verbs.items() if "form_help" in verb},
             **{page["name"]: page["help"] for page in pages()}}
 

@@ -4,7 +4,7 @@
  * Why:   every age is measured on the monotonic clock, every label is wall time.
  * How:   clock_gettime(2), which the vDSO answers without a system call.
  * Rules: core never calls this; time reaches it in events.
- * See:   include/farshore/core/event.h
+ * See:   include/farshore/core/events/event.h
  */
 #include "farshore/base/clock.h"
 

@@ -11,11 +11,11 @@
 
 #include "commands.h"
 #include "farshore/base/clock.h"
-#include "farshore/core/view_alarms.h"
+#include "farshore/core/health/view_alarms.h"
 #include "farshore/feeds/state_store.h"
+#include "farshore/session/session_state.h"
+#include "farshore/session/user_name.h"
 #include "live_session.h"
-#include "session/session_state.h"
-#include "session/user_name.h"
 
 #define EXIT_UNKNOWN 2
 #define EXIT_REFUSED 3

@@ -10,15 +10,15 @@
 #include <unistd.h>
 
 #include "commands.h"
-#include "connect/operator.h"
 #include "farshore/actions/approval.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_out.h"
+#include "farshore/connect/operator.h"
+#include "farshore/core/util/json_out.h"
 #include "farshore/net/nats_lib.h"
-#include "report/plan/approval_lines.h"
-#include "session/session_state.h"
-#include "session/user_name.h"
+#include "farshore/report/approval_lines.h"
+#include "farshore/session/session_state.h"
+#include "farshore/session/user_name.h"
 
 #define EXIT_UNDECIDED 1
 #define EXIT_UNKNOWN 2

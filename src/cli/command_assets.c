@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "commands.h"
-#include "replay/assets.h"
+#include "farshore/replay/assets.h"
 
 int check_assets(const struct options *options)
 {

@@ -16,14 +16,14 @@
 #include <ev.h>
 
 #include "commands.h"
-#include "failover/prepare/check_survey.h"
 #include "farshore/base/system.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/forecast.h"
+#include "farshore/core/guards/forecast.h"
+#include "farshore/failover/check_survey.h"
 #include "farshore/net/nats_lib.h"
+#include "farshore/report/check.h"
+#include "farshore/report/status.h"
 #include "live_session.h"
-#include "report/check/check.h"
-#include "report/status/status.h"
 
 struct check_args {
     bool verbose;

@@ -13,15 +13,15 @@
 #include <sys/stat.h>
 
 #include "commands.h"
-#include "config/config_json_schema.h"
-#include "config/config_kube.h"
-#include "discovery/discovery.h"
-#include "discovery/discovery_edges.h"
-#include "discovery/discovery_kube.h"
 #include "farshore/base/file.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/config/config_json_schema.h"
+#include "farshore/config/config_kube.h"
+#include "farshore/discovery/discovery.h"
+#include "farshore/discovery/discovery_edges.h"
+#include "farshore/discovery/discovery_kube.h"
 #include "farshore/net/nats_lib.h"
-#include "setup/setup_rbac.h"
+#include "farshore/setup/setup_rbac.h"
 
 #define CLOSE_MS 500
 

@@ -4,7 +4,7 @@
 #include <limits.h>
 
 #include "commands.h"
-#include "console/console.h"
+#include "farshore/console/console.h"
 
 static int open_console(const struct options *options, struct config *config)
 {

@@ -11,10 +11,10 @@
 
 #include "cli/lab/lab_program.h"
 #include "commands.h"
-#include "drill/drill_list.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/base/text_file.h"
+#include "farshore/drill/drill_list.h"
 #include "output.h"
 
 /* ---- the command line ---- */

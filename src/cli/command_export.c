@@ -14,8 +14,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/moment.h"
 #include "farshore/base/number.h"
+#include "farshore/report/export.h"
 #include "output.h"
-#include "report/incident/export.h"
 
 #define EXIT_LOST 1
 #define EXIT_NO_RECORDING 3

@@ -8,18 +8,18 @@
 #include <unistd.h>
 
 #include "commands.h"
-#include "config/config.h"
-#include "config/secret.h"
-#include "failover/run/domain_watcher.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
-#include "gate/gate.h"
-#include "gate/gate_print.h"
-#include "gate/gate_process.h"
-#include "gate/gate_removed.h"
+#include "farshore/config/config.h"
+#include "farshore/config/secret.h"
+#include "farshore/failover/domain_watcher.h"
+#include "farshore/gate/gate.h"
+#include "farshore/gate/gate_print.h"
+#include "farshore/gate/gate_process.h"
+#include "farshore/gate/gate_removed.h"
+#include "farshore/store/store_export.h"
 #include "own_process.h"
-#include "store/store_export.h"
 
 #define EXIT_NOTHING_TO_EXPORT 1
 #define EXIT_REFUSED 2

@@ -23,13 +23,6 @@
 #include <unistd.h>
 
 #include "commands.h"
-#include "config/disk_check.h"
-#include "config/state_folder.h"
-#include "connect/operator.h"
-#include "failover/run/keep.h"
-#include "failover/run/kube_watchdog.h"
-#include "failover/run/live_run.h"
-#include "failover/run/watchdogs.h"
 #include "farshore/actions/domain_keeper.h"
 #include "farshore/actions/journal_state.h"
 #include "farshore/actions/keeper.h"
@@ -42,10 +35,17 @@
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/step_kind.h"
+#include "farshore/config/disk_check.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/connect/operator.h"
+#include "farshore/core/plan/step_kind.h"
+#include "farshore/failover/keep.h"
+#include "farshore/failover/kube_watchdog.h"
+#include "farshore/failover/live_run.h"
+#include "farshore/failover/watchdogs.h"
 #include "farshore/feeds/run_watch.h"
 #include "farshore/net/nats_lib.h"
-#include "session/session_state.h"
+#include "farshore/session/session_state.h"
 
 #define EXIT_NONE_RUNNING 1
 #define EXIT_STOPPED 2

@@ -8,7 +8,7 @@
 
 #include "cli/lab/lab_program.h"
 #include "commands.h"
-#include "console/console.h"
+#include "farshore/console/console.h"
 
 #define OWN(member) OPTION_IN(struct lab_options, member)
 

@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "commands.h"
-#include "config/config.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "webhooks/post.h"
+#include "farshore/config/config.h"
+#include "farshore/webhooks/post.h"
 
 /* PagerDuty gets a trigger and its resolve, so that the test leaves no incident open. */
 static bool test_webhook(const struct config *config, const struct config_webhook *webhook)

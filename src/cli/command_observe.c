@@ -9,10 +9,10 @@
 #include <stdio.h>
 
 #include "commands.h"
-#include "console/console.h"
 #include "farshore/base/duration.h"
+#include "farshore/console/console.h"
 #include "farshore/net/listen_address.h"
-#include "session/session_state.h"
+#include "farshore/session/session_state.h"
 
 struct observe_args {
     const char *listen;

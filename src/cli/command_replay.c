@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "commands.h"
-#include "console/replay_console.h"
 #include "farshore/base/array.h"
+#include "farshore/console/replay_console.h"
 
 struct replay_args {
     const char *at, *speed;

@@ -6,7 +6,7 @@
  * How:   a session observes until it knows which streams were failed over. `plan` prints the steps;
  *        `run` executes them, but only in a lab.
  * Rules: it changes nothing through NATS, so it needs no plan engine, lock or journal.
- * See:   farshore/core/view_return.h, farshore/lab/lab_return.h; docs/tasks/return.md "Without gates"
+ * See:   farshore/core/views/view_return.h, farshore/lab/lab_return.h; docs/tasks/return.md "Without gates"
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,12 +18,12 @@
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_return.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_return.h"
 #include "farshore/lab/lab_return.h"
+#include "farshore/report/return_out.h"
+#include "farshore/session/session.h"
 #include "live_session.h"
-#include "report/plan/return_out.h"
-#include "session/session.h"
 
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3

@@ -13,16 +13,16 @@
 #include <ev.h>
 
 #include "commands.h"
-#include "failover/run/live_run.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/view_gap.h"
+#include "farshore/core/health/view_gap.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/failover/live_run.h"
 #include "farshore/net/nats_lib.h"
-#include "report/format/command_out.h"
-#include "report/format/plain_out.h"
-#include "report/plan/guard_words.h"
-#include "session/session_first_look.h"
+#include "farshore/report/command_out.h"
+#include "farshore/report/guard_words.h"
+#include "farshore/report/plain_out.h"
+#include "farshore/session/session_first_look.h"
 #include "verb_options.h"
 
 #define EXIT_STOPPED 2

@@ -11,11 +11,11 @@
 #include <ev.h>
 
 #include "commands.h"
-#include "failover/run/watchdogs.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/failover/watchdogs.h"
+#include "farshore/report/status.h"
 #include "live_session.h"
-#include "report/status/status.h"
 
 #define FIRST_NS NS_PER_S /* --watch: longest wait for initial data before printing */
 

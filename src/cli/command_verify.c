@@ -12,7 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/record/verify.h"
-#include "replay/verify_screens.h"
+#include "farshore/replay/verify_screens.h"
 
 struct verify_args {
     bool frames;

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 
 #include "commands.h"
-#include "connect/wall_config.h"
-#include "console/console.h"
+#include "farshore/connect/wall_config.h"
+#include "farshore/console/console.h"
 
 static int open_wall(const struct options *options, struct config *config)
 {

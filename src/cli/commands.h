@@ -11,8 +11,8 @@
 #include <stddef.h>
 #include <stdio.h>
 
-#include "config/config.h"
-#include "config/options.h"
+#include "farshore/config/config.h"
+#include "farshore/config/options.h"
 
 #define COMMAND_GROUPS 4
 

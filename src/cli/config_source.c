@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 #include "commands.h"
-#include "config/config_schema.h"
-#include "discovery/discovery.h"
 #include "farshore/base/file.h"
-#include "report/status/status.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/discovery/discovery.h"
+#include "farshore/report/status.h"
 
 static bool is_set(const char *variable)
 {

@@ -12,7 +12,7 @@
 #include <ev.h>
 
 #include "farshore/base/duration.h"
-#include "session/session_first_look.h"
+#include "farshore/session/session_first_look.h"
 
 #define LIVE_SESSION_SIGNALS 3
 #define LIVE_SESSION_DEFAULT_NS (3 * NS_PER_S) /* without --for */

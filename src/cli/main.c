@@ -9,10 +9,10 @@
 
 #include "cli/lab/lab_program.h"
 #include "commands.h"
-#include "config/version.h"
 #include "farshore/base/log.h"
 #include "farshore/base/system.h"
 #include "farshore/base/thread.h"
+#include "farshore/config/version.h"
 #include "farshore/net/nats_version.h"
 #include "own_process.h"
 

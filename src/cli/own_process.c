@@ -18,7 +18,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/number.h"
 #include "farshore/base/system.h"
-#include "gate/gate_print.h"
+#include "farshore/gate/gate_print.h"
 
 #define RESTART_S 5
 #define EXIT_BY_SIGNAL 128 /* plus its number, as in a shell */

@@ -10,7 +10,7 @@
 #ifndef FARSHORE_CLI_OWN_PROCESS_H
 #define FARSHORE_CLI_OWN_PROCESS_H
 
-#include "config/options.h"
+#include "farshore/config/options.h"
 
 #define EXIT_CANNOT_EXECUTE 127
 

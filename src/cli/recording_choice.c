@@ -13,10 +13,10 @@
 #include <unistd.h>
 
 #include "commands.h"
-#include "config/config.h"
-#include "config/state_folder.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config.h"
+#include "farshore/config/state_folder.h"
 #include "farshore/record/recording.h"
 
 #define EARLIER_MOST 64 /* recordings that are considered in place of the newest */

@@ -13,7 +13,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/verb.h"
+#include "farshore/core/plan/verb.h"
 #include "help_text.h"
 #include "verb_options.h"
 

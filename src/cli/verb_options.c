@@ -12,7 +12,7 @@
 #include "commands.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/verb.h"
+#include "farshore/core/plan/verb.h"
 
 #define PREFIX_VERBS_MOST 5
 

@@ -9,8 +9,8 @@
 
 #include <stdbool.h>
 
-#include "config/options.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/config/options.h"
 
 /* Does this option of `plan` or `run` have an effect on the verb? False for an unknown verb. */
 bool verb_uses_option(const char *verb, const char *option);

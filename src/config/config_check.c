@@ -11,12 +11,12 @@
 #include <string.h>
 #include <strings.h>
 
-#include "config.h"
-#include "config_schema.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
-#include "farshore/core/alias.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/core/util/alias.h"
 #include "farshore/net/url.h"
 
 #define NAME_BYTES 260 /* a domain name, its trailing dot, and slack */

@@ -10,10 +10,10 @@
  */
 #include <string.h>
 
-#include "config.h"
-#include "config_schema.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/events_probe.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/core/events/events_probe.h"
 
 #define INTERVAL_NS NS_PER_S
 #define TIMEOUT_NS (1500 * NS_PER_MS)

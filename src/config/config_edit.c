@@ -4,13 +4,13 @@
  * libyaml cannot write comments, so its events only locate the entry, and the text is spliced. A value
  * in flow style is valid in both a block and a flow mapping.
  */
-#include "config_edit.h"
+#include "farshore/config/config_edit.h"
 
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "config_types.h"
+#include "farshore/config/config_types.h"
 #include "farshore/net/yaml_scan.h"
 
 #define PATH_BYTES 256

@@ -6,18 +6,18 @@
  *        config_walk.c. It may allow more: `config check` has the exact rules.
  * See:   docs/tasks/install.md; tests/e2e/test_schema.py; scripts/man.py builds farshore.yaml(5) from it
  */
-#include "config_json_schema.h"
+#include "farshore/config/config_json_schema.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "config_schema.h"
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/json_out.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/core/util/json_out.h"
 
 #define DEFINITIONS_MAX 48
 #define PATH_BYTES 96

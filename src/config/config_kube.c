@@ -4,17 +4,17 @@
  * Rules: pure. Names are checked against Kubernetes' own rules, because they become parts of URLs.
  * See:   docs/tasks/kubernetes.md "Set-up"; tests/unit/config/test_config_kube.c
  */
-#include "config_kube.h"
+#include "farshore/config/config_kube.h"
 
 #include <string.h>
 
-#include "config.h"
-#include "config_schema.h"
 #include "config_walk.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/events_kube.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/core/events/events_kube.h"
 
 #define ERROR(place, ...) config_problem_add(problems, CONFIG_ERROR, place, __VA_ARGS__)
 #define WARNING(place, ...) config_problem_add(problems, CONFIG_WARNING, place, __VA_ARGS__)

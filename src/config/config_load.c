@@ -12,10 +12,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config.h"
-#include "config_schema.h"
 #include "config_walk.h"
 #include "farshore/base/file.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_schema.h"
 
 static const struct config_place whole_file = {0, 0};
 

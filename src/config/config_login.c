@@ -5,9 +5,9 @@
  *        one whole; the two are never merged.
  * See:   docs/reference/configuration.md "Logins"
  */
-#include "config_login.h"
+#include "farshore/config/config_login.h"
 
-#include "config_schema.h"
+#include "farshore/config/config_schema.h"
 
 const struct config_login *config_first_login(const struct config_list *logins)
 {

@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "config_schema.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/config/config_schema.h"
 
 #define CONFIG_MASK "…"
 

@@ -8,7 +8,7 @@
  * Rules: no file and no clock; variables only through the caller's function.
  * See:   docs/reference/configuration.md; tests/unit/config/test_config_parse.c, tests/fuzz/fuzz_config_file.c
  */
-#include "config.h"
+#include "farshore/config/config.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -18,10 +18,10 @@
 #include <yaml.h>
 
 #include "config_mask.h"
-#include "config_schema.h"
 #include "config_walk.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config_schema.h"
 
 struct config_chunk {
     struct config_chunk *next;

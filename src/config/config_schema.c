@@ -6,7 +6,7 @@
  * Rules: a new key is one line here and one member in config_types.h.
  * See:   docs/reference/configuration.md; config_parse.c walks these.
  */
-#include "config_schema.h"
+#include "farshore/config/config_schema.h"
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"

@@ -11,16 +11,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config.h"
 #include "config_mask.h"
-#include "config_schema.h"
-#include "config_steps.h"
 #include "config_steps_mask.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/config/config_steps.h"
+#include "farshore/config/secret.h"
 #include "farshore/net/nats_secret.h"
-#include "secret.h"
 
 static void put_indent(struct strbuf *out, unsigned depth)
 {

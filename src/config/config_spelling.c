@@ -8,11 +8,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "config.h"
 #include "config_walk.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/config/config.h"
 
 #define DIGITS "0123456789"
 #define NUMBER_BYTES 40

@@ -7,18 +7,18 @@
  *        is hidden (config_steps_mask.h).
  * See:   docs/reference/formats.md "Custom steps"; tests/unit/config/steps/test_config_steps.c
  */
-#include "config_steps.h"
+#include "farshore/config/config_steps.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "config.h"
-#include "config_schema.h"
 #include "config_steps_mask.h"
 #include "config_walk.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_schema.h"
 #include "farshore/net/digest.h"
 
 const struct config_steps *config_steps_of(const struct config *config, enum plan_verb verb)

@@ -7,12 +7,12 @@
 #include <string.h>
 #include <strings.h>
 
-#include "config.h"
 #include "config_mask.h"
-#include "config_schema.h"
-#include "config_steps.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/config/config_steps.h"
 
 #define ERROR(place, ...) config_problem_add(problems, CONFIG_ERROR, place, __VA_ARGS__)
 

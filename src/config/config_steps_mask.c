@@ -13,7 +13,7 @@
 
 #include "config_mask.h"
 #include "farshore/base/array.h"
-#include "farshore/core/custom_placeholders.h"
+#include "farshore/core/plan/custom_placeholders.h"
 
 #define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGITS "0123456789"

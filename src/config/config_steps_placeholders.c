@@ -6,11 +6,11 @@
  */
 #include <string.h>
 
-#include "config.h"
-#include "config_schema.h"
-#include "config_steps.h"
 #include "farshore/base/array.h"
-#include "farshore/core/custom_placeholders.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/config/config_steps.h"
+#include "farshore/core/plan/custom_placeholders.h"
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define WORD_BYTES_MOST 24

@@ -3,11 +3,11 @@
  *
  * See:   config_schema.c; docs/tasks/custom-steps.md
  */
-#include "config_schema.h"
-#include "config_steps.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/plan_custom.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/config/config_steps.h"
+#include "farshore/core/plan/plan_custom.h"
 
 #define AT(type, member) offsetof(struct type, member)
 #define FROM(type, key, member, from, text)                                                        \

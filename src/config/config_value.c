@@ -11,11 +11,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "config.h"
-#include "config_schema.h"
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_schema.h"
 
 #define NAME_MOST 64
 #define HOST_MOST 253

@@ -14,7 +14,7 @@
 
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
-#include "farshore/core/alias.h"
+#include "farshore/core/util/alias.h"
 
 void *config_walk_alloc(struct config_walk *walk, size_t bytes)
 {

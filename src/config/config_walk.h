@@ -8,8 +8,8 @@
 
 #include <yaml.h>
 
-#include "config.h"
-#include "config_schema.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_schema.h"
 
 #define CONFIG_SHOWN_BYTES 65    /* of a wrong value in a message */
 #define CONFIG_SCALAR_BYTES 4096 /* of a value before it is checked or split at commas */

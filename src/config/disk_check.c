@@ -1,7 +1,7 @@
 /*
  * disk_check.c - check whether one of farshore's folders is writable, and its free space.
  */
-#include "disk_check.h"
+#include "farshore/config/disk_check.h"
 
 #include <errno.h>
 #include <stdio.h>

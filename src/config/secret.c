@@ -6,7 +6,7 @@
  * Rules: buffers are wiped before they are freed; err never holds a secret.
  * See:   secret.h
  */
-#include "secret.h"
+#include "farshore/config/secret.h"
 
 #include <stdio.h>
 #include <stdlib.h>

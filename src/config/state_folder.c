@@ -3,12 +3,12 @@
  *
  * See:   https://specifications.freedesktop.org/basedir-spec/latest/
  */
-#include "state_folder.h"
+#include "farshore/config/state_folder.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "secret.h"
+#include "farshore/config/secret.h"
 
 bool state_folder(const char *name, char *out, size_t out_bytes)
 {

@@ -4,16 +4,16 @@
  * How:   parsing certificates is slow, so it is done only when the hash has changed.
  * See:   config_files.h; tests/integration/keep_names/rotation.py
  */
-#include "config_files.h"
+#include "farshore/connect/config_files.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "config/config.h"
-#include "config/secret.h"
 #include "farshore/base/array.h"
 #include "farshore/base/hash.h"
-#include "login.h"
+#include "farshore/config/config.h"
+#include "farshore/config/secret.h"
+#include "farshore/connect/login.h"
 
 struct scan {
     const struct config *config;

@@ -14,16 +14,16 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "config/config.h"
-#include "config/config_kube.h"
-#include "config/config_schema.h"
-#include "config/secret.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_kube.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/config/secret.h"
+#include "farshore/connect/kube_connect.h"
+#include "farshore/connect/login.h"
 #include "farshore/net/nats_secret.h"
-#include "kube_connect.h"
-#include "login.h"
 
 #define PATH_BYTES 4096
 

@@ -5,15 +5,15 @@
  *        regions reaches a program or a URL, and those only if they are plain names.
  * See:   tests/unit/connect/test_custom_steps.c
  */
-#include "custom_steps.h"
+#include "farshore/connect/custom_steps.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "config/config_schema.h"
-#include "config/secret.h"
-#include "farshore/core/custom_placeholders.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/config/secret.h"
+#include "farshore/core/plan/custom_placeholders.h"
 
 #define PATH_BYTES 4096
 #define FETCHED_MOST (2 * CONFIG_MAX_STEP_VALUES + 1) /* headers, variables and the URL */

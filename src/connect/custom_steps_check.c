@@ -10,10 +10,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/config_schema.h"
-#include "config/secret.h"
-#include "custom_steps.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/config/secret.h"
+#include "farshore/connect/custom_steps.h"
 #include "farshore/net/nats_secret.h"
 
 #define PATH_BYTES 4096

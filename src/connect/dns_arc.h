@@ -4,8 +4,8 @@
 #ifndef FARSHORE_CONNECT_DNS_ARC_H
 #define FARSHORE_CONNECT_DNS_ARC_H
 
-#include "config/config.h"
-#include "farshore/core/plan.h"
+#include "farshore/config/config.h"
+#include "farshore/core/plan/plan.h"
 #include "farshore/providers/arc_setup.h"
 
 /*

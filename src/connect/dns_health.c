@@ -11,8 +11,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/verb.h"
+#include "farshore/core/plan/verb.h"
+#include "farshore/core/util/json_decode.h"
 
 #define CACHE_NS (30 * NS_PER_S) /* how long a health check's result is cached */
 

@@ -15,7 +15,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/verb.h"
+#include "farshore/core/plan/verb.h"
 
 #define MOVE_NS (5 * NS_PER_S)
 /* A provider that throttles, or returns page after page, is alive, and is worth this longer wait. */

@@ -5,22 +5,22 @@
  *        addresses in canonical form. Names are in lower case, as in the model.
  * See:   dns_read.c reads them; core/plan_flip.c; tests/unit/connect/test_dns_records.c
  */
-#include "dns_records.h"
+#include "farshore/connect/dns_records.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "config/secret.h"
 #include "dns_arc.h"
 #include "dns_records_impl.h"
 #include "farshore/actions/flip.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/alias.h"
-#include "farshore/core/step_kind.h"
+#include "farshore/config/config.h"
+#include "farshore/config/secret.h"
+#include "farshore/core/plan/step_kind.h"
+#include "farshore/core/util/alias.h"
 
 static enum fs_status fetch(void *context, struct strbuf *out, struct err *err)
 {

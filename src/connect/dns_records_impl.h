@@ -4,8 +4,8 @@
 #ifndef FARSHORE_CONNECT_DNS_RECORDS_IMPL_H
 #define FARSHORE_CONNECT_DNS_RECORDS_IMPL_H
 
-#include "config/config.h"
-#include "dns_records.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/dns_records.h"
 
 /* The source of a provider's secret, which is fetched again for each request. */
 struct source {

@@ -1,18 +1,18 @@
 /*
  * kube_connect.c - opens the Kubernetes client of a region, as the configuration describes it.
  */
-#include "kube_connect.h"
+#include "farshore/connect/kube_connect.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config_kube.h"
-#include "config/secret.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/step_kind.h"
+#include "farshore/config/config_kube.h"
+#include "farshore/config/secret.h"
+#include "farshore/core/plan/step_kind.h"
 
 #define UID_BYTES 64
 

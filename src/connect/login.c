@@ -6,12 +6,12 @@
  * Rules: every text is wiped by login_forget().
  * See:   docs/reference/configuration.md "Logins"
  */
-#include "login.h"
+#include "farshore/connect/login.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/secret.h"
+#include "farshore/config/secret.h"
 
 #define PATH_BYTES 4096
 

@@ -8,15 +8,15 @@
  *        `done` the connection's thread may reuse that storage.
  * See:   docs/reference/configuration.md "Logins"
  */
-#include "logins.h"
+#include "farshore/connect/logins.h"
 
 #include <stdlib.h>
 #include <unistd.h>
 
 #include <ev.h>
 
-#include "config/config.h"
 #include "farshore/base/system.h"
+#include "farshore/config/config.h"
 #include "farshore/net/worker.h"
 
 #define RETRY_FIRST_S 10.0

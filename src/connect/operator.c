@@ -4,19 +4,19 @@
  * Rules: secrets are wiped as soon as the connections have them.
  * See:   login.c
  */
-#include "operator.h"
+#include "farshore/connect/operator.h"
 
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
 #include "farshore/base/file.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/login.h"
 #include "farshore/net/nats_lib.h"
-#include "login.h"
 
 struct operator_login {
     struct login login;

@@ -9,16 +9,16 @@
  *        both are wiped at once. Excess permissions of `view` on the server are not detected.
  * See:   docs/reference/configuration.md "Logins"; tests/unit/connect/test_wall_config.c
  */
-#include "wall_config.h"
+#include "farshore/connect/wall_config.h"
 
 #include <string.h>
 #include <sys/stat.h>
 
-#include "config/config_kube.h"
-#include "config/config_schema.h"
-#include "config/secret.h"
 #include "farshore/base/text.h"
-#include "login.h"
+#include "farshore/config/config_kube.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/config/secret.h"
+#include "farshore/connect/login.h"
 
 #define PATH_BYTES 4096
 #define REMEDY "The wallboard needs a view-only user as `view`; \"farshore setup users\" prints one"

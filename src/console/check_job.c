@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "farshore/base/system.h"
-#include "farshore/core/forecast.h"
-#include "farshore/core/model_copy.h"
+#include "farshore/core/events/model_copy.h"
+#include "farshore/core/guards/forecast.h"
 #include "farshore/net/nats_lib.h"
 
 static void run_survey(void *context)

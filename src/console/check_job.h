@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CONSOLE_CHECK_JOB_H
 #define FARSHORE_CONSOLE_CHECK_JOB_H
 
-#include "failover/prepare/check_survey.h"
+#include "farshore/failover/check_survey.h"
 #include "farshore/net/worker.h"
 
 struct check_job_options {

@@ -9,7 +9,7 @@
  *        restored on every exit path.
  * See:   docs/develop/architecture.md "From a key to an action"; ui.h for the wiring
  */
-#include "console.h"
+#include "farshore/console/console.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -20,7 +20,7 @@
 #include "console_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/view_streams.h"
+#include "farshore/core/views/view_streams.h"
 #include "farshore/net/turn.h"
 #include "farshore/ui/connections.h"
 #include "farshore/ui/message.h"

@@ -17,7 +17,7 @@
 #include "farshore/base/text.h"
 #include "farshore/lab/lab.h"
 #include "farshore/net/worker.h"
-#include "report/status/status.h"
+#include "farshore/report/status.h"
 
 static const char *nth_asset(struct console *console, enum asset_kind kind, const char *line,
                              size_t n)

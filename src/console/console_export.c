@@ -17,7 +17,7 @@
 #include "farshore/base/subprocess.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_incident.h"
+#include "farshore/core/advice/view_incident.h"
 #include "farshore/net/worker.h"
 
 #define TIMEOUT_NS (30 * NS_PER_MINUTE)

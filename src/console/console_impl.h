@@ -7,16 +7,16 @@
 #include <ev.h>
 
 #include "check_job.h"
-#include "console.h"
 #include "console/forms/forms.h"
-#include "failover/prepare/check_survey.h"
+#include "farshore/console/console.h"
+#include "farshore/failover/check_survey.h"
 #include "farshore/net/loop_queue.h"
+#include "farshore/replay/assets.h"
+#include "farshore/replay/recorded_screen.h"
+#include "farshore/session/session.h"
 #include "farshore/ui/replay_view.h"
 #include "farshore/ui/ui.h"
-#include "replay/assets.h"
-#include "replay/recorded_screen.h"
 #include "screen_loop.h"
-#include "session/session.h"
 
 #define CONSOLE_WORDS 8
 #define WALL_THEME_BYTES 256

@@ -14,8 +14,8 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "replay/replay.h"
-#include "replay/replay_opening.h"
+#include "farshore/replay/replay.h"
+#include "farshore/replay/replay_opening.h"
 
 #define OPEN_MS 150 /* longest time to block on opening; then it is polled */
 #define OPEN_POLL_NS (NS_PER_S / 20)

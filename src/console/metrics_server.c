@@ -13,9 +13,9 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/report/status.h"
+#include "farshore/webhooks/webhooks.h"
 #include "observer_check.h"
-#include "report/status/status.h"
-#include "webhooks/webhooks.h"
 
 #define CLIENT_TIMEOUT_NS (10 * NS_PER_S) /* Prometheus' default scrape timeout */
 #define PAGE_LIFE_NS NS_PER_S             /* counted from the end of rendering */

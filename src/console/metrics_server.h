@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "farshore/core/model.h"
+#include "farshore/core/model/model.h"
 #include "farshore/net/http_server.h"
 
 /* Zero-initialise. */

@@ -12,10 +12,10 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_moved.h"
-#include "farshore/core/view_run.h"
-#include "farshore/core/wide.h"
-#include "report/format/prometheus_out.h"
+#include "farshore/core/health/view_moved.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_run.h"
+#include "farshore/report/prometheus_out.h"
 
 #define TICK_S 1.
 #define SETTLE_NS NS_PER_MINUTE /* after a pause, and before a problem is confirmed */

@@ -7,8 +7,8 @@
 #include <ev.h>
 
 #include "check_job.h"
-#include "report/check/check_history.h"
-#include "session/session.h"
+#include "farshore/report/check_history.h"
+#include "farshore/session/session.h"
 
 /* Zero-initialise, and set interval_ns. While that is 0, the functions do nothing. */
 struct observer_check {

@@ -3,15 +3,13 @@
  *
  * Rules: a job is a child process, whose own rules decide what is safe. The observer adds what only
  *        its long view knows: every region is OK, and no other run is open.
- * See:   observer_mirror.h; observer_objects.h; failover/run/repair_job.h; docs/reference/configuration.md "Copies"
+ * See:   observer_mirror.h; observer_objects.h; failover/repair_job.h; docs/reference/configuration.md "Copies"
  */
 #include "observer_jobs.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "config/state_folder.h"
 #include "farshore/actions/orphan_snapshots.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
@@ -21,12 +19,14 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/base/wall_clock.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_alarms.h"
-#include "farshore/core/view_orphans.h"
-#include "farshore/core/view_run.h"
+#include "farshore/config/config.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/core/health/view_alarms.h"
+#include "farshore/core/health/view_orphans.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_run.h"
 #include "farshore/feeds/state_store.h"
-#include "session/session_state.h"
+#include "farshore/session/session_state.h"
 
 #define TICK_S 1.
 #define LINK_NS (20 * NS_PER_S)        /* the next new stream waits for this */

@@ -10,11 +10,11 @@
 
 #include <ev.h>
 
-#include "failover/run/repair_job.h"
+#include "farshore/failover/repair_job.h"
+#include "farshore/session/session.h"
 #include "observer_mirror.h"
 #include "observer_objects.h"
 #include "observer_orphans.h"
-#include "session/session.h"
 
 /* Zero-initialise. */
 struct observer_jobs {

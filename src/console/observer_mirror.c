@@ -21,8 +21,8 @@
 #include "farshore/base/subprocess.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_unmirrored.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_unmirrored.h"
 
 #define TIMEOUT_NS (2 * NS_PER_MINUTE)
 #define OUTPUT_BYTES ((size_t)16 << 20)

@@ -7,12 +7,12 @@
 #ifndef FARSHORE_CONSOLE_OBSERVER_MIRROR_H
 #define FARSHORE_CONSOLE_OBSERVER_MIRROR_H
 
-#include "config/config_login.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/model.h"
-#include "farshore/core/names.h"
-#include "farshore/core/observer_warning.h"
-#include "farshore/core/view_copies.h"
+#include "farshore/config/config_login.h"
+#include "farshore/core/formats/names.h"
+#include "farshore/core/formats/observer_warning.h"
+#include "farshore/core/model/model.h"
+#include "farshore/core/views/view_copies.h"
 
 /* A child lists all streams, so each of them lengthens the pause before one that is not urgent. */
 #define OBSERVER_STREAM_PAUSE_NS INT64_C(2000000)

@@ -12,7 +12,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 #define LEAST_GROWTH_BYTES (INT64_C(1) << 20)
 #define GROWTH_PART 8     /* of the origins' bytes */

@@ -7,7 +7,7 @@
 #define FARSHORE_CONSOLE_OBSERVER_OBJECTS_H
 
 #include "farshore/base/err.h"
-#include "farshore/core/view_copies.h"
+#include "farshore/core/views/view_copies.h"
 #include "observer_mirror.h"
 
 struct observer_objects {

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/names.h"
+#include "farshore/core/formats/names.h"
 
 /* Zero-initialise, and set the first two members. */
 struct observer_orphans {

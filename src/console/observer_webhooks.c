@@ -7,11 +7,11 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/view_moved.h"
+#include "farshore/core/health/view_moved.h"
 #include "farshore/feeds/state_store.h"
-#include "session/session_state.h"
-#include "webhooks/tracker.h"
-#include "webhooks/webhooks.h"
+#include "farshore/session/session_state.h"
+#include "farshore/webhooks/tracker.h"
+#include "farshore/webhooks/webhooks.h"
 
 static void log_line(void *context, enum severity severity, const char *text)
 {

@@ -6,8 +6,8 @@
 
 #include <ev.h>
 
-#include "farshore/core/view.h"
-#include "session/session.h"
+#include "farshore/core/views/view.h"
+#include "farshore/session/session.h"
 
 /* Zero-initialise. It must outlive the session, whose bus it listens to. */
 struct observer_webhooks {

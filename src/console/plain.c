@@ -15,18 +15,18 @@
 
 #include <ev.h>
 
-#include "console.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/view.h"
+#include "farshore/console/console.h"
+#include "farshore/core/views/view.h"
+#include "farshore/report/plain_lines.h"
+#include "farshore/report/plain_out.h"
+#include "farshore/report/status.h"
+#include "farshore/session/session.h"
 #include "metrics_server.h"
 #include "notify.h"
 #include "observer_check.h"
 #include "observer_jobs.h"
 #include "observer_webhooks.h"
-#include "report/format/plain_out.h"
-#include "report/status/plain_lines.h"
-#include "report/status/status.h"
-#include "session/session.h"
 
 #define FIRST_REPORT_S 3.
 

@@ -8,7 +8,7 @@
  *        restored on every exit path.
  * See:   replay.h; console.c does the same for live data
  */
-#include "replay_console.h"
+#include "farshore/console/replay_console.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,9 +20,9 @@
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/replay/assets.h"
+#include "farshore/replay/replay.h"
 #include "farshore/ui/message.h"
-#include "replay/assets.h"
-#include "replay/replay.h"
 
 struct replay_console {
     const struct replay_options *options;

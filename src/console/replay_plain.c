@@ -10,10 +10,10 @@
 #include <poll.h>
 #include <stdio.h>
 
-#include "farshore/core/witness.h"
-#include "replay/replay_impl.h"
-#include "replay_console.h"
-#include "report/status/plain_lines.h"
+#include "farshore/console/replay_console.h"
+#include "farshore/core/health/witness.h"
+#include "farshore/replay/replay_state.h"
+#include "farshore/report/plain_lines.h"
 
 #define FOLLOW_MS 250
 

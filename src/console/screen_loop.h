@@ -9,7 +9,7 @@
 
 #include <ev.h>
 
-#include "farshore/core/model.h"
+#include "farshore/core/model/model.h"
 #include "farshore/ui/term.h"
 #include "farshore/ui/ui.h"
 

@@ -1,19 +1,19 @@
 /*
  * discovery.c - look-ups in what was discovered, and the use of each login.
  */
-#include "discovery.h"
+#include "farshore/discovery/discovery.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config_schema.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/account_shares.h"
-#include "farshore/core/account_tier.h"
-#include "farshore/core/wide.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/core/formats/account_shares.h"
+#include "farshore/core/formats/account_tier.h"
+#include "farshore/core/util/wide.h"
 
 /* For farshore's buckets, its journal and the canary. */
 #define AMPLE_BYTES (INT64_C(128) << 20)

@@ -13,17 +13,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config_schema.h"
 #include "discovery_domains.h"
-#include "discovery_edges.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/jsz.h"
-#include "farshore/core/move_copy.h"
-#include "farshore/core/rehearsal.h"
-#include "farshore/core/tail_mirror.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/core/formats/move_copy.h"
+#include "farshore/core/formats/rehearsal.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/discovery/discovery_edges.h"
 
 #define TEXT_BYTES 256
 

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "discovery.h"
+#include "farshore/discovery/discovery.h"
 
 #define ASK_JSZ_BODY "{\"accounts\":true,\"streams\":true,\"config\":true,\"limit\":20000}"
 

@@ -11,10 +11,10 @@
 
 #include <string.h>
 
-#include "config/config_schema.h"
-#include "discovery_edges.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/discovery/discovery_edges.h"
 
 struct discovery_region *discovery_find_domain(struct discovery *found, const char *domain)
 {

@@ -4,8 +4,8 @@
 #ifndef FARSHORE_DISCOVERY_DISCOVERY_DOMAINS_H
 #define FARSHORE_DISCOVERY_DISCOVERY_DOMAINS_H
 
-#include "discovery.h"
-#include "farshore/core/jsz.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/discovery/discovery.h"
 
 /* Take the VARZ reply of the server that a login is connected to. Do so before any other reply. */
 void discovery_take_own_varz(struct discovery *found, const struct jsz_reply *reply);

@@ -9,7 +9,7 @@
  *        if it is plainly less fit than the others, and never if it has farshore's buckets.
  * See:   docs/tasks/configure.md "Regions and URLs"; tests/unit/discovery/test_discovery_domains.c
  */
-#include "discovery_edges.h"
+#include "farshore/discovery/discovery_edges.h"
 
 #include <string.h>
 

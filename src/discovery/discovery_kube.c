@@ -5,7 +5,7 @@
  *        outage. Only the metadata of workloads is requested.
  * See:   docs/tasks/kubernetes.md "Set-up"; tests/integration/kubernetes/set_up.py
  */
-#include "discovery_kube.h"
+#include "farshore/discovery/discovery_kube.h"
 
 #include <fnmatch.h>
 #include <stdio.h>
@@ -13,14 +13,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/config_schema.h"
-#include "config/secret.h"
-#include "discovery.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/config/secret.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/discovery/discovery.h"
 #include "farshore/net/kube.h"
 
 #define TIMEOUT_NS (10 * NS_PER_S) /* an exec plugin runs within it */

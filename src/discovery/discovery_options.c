@@ -11,10 +11,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/config_schema.h"
-#include "config/secret.h"
-#include "discovery.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/config/secret.h"
+#include "farshore/discovery/discovery.h"
 #include "farshore/net/nats_context.h"
 
 /* The login inside $NATS_URL is moved here, where a configuration can refer to it. */

@@ -3,11 +3,11 @@
  */
 #include <string.h>
 
-#include "discovery.h"
 #include "discovery_domains.h"
-#include "discovery_edges.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/views/view_topology.h"
+#include "farshore/discovery/discovery.h"
+#include "farshore/discovery/discovery_edges.h"
 
 #define ACCOUNTS_LISTED 10
 

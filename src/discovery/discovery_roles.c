@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "discovery.h"
-#include "discovery_edges.h"
 #include "farshore/base/text.h"
+#include "farshore/discovery/discovery.h"
+#include "farshore/discovery/discovery_edges.h"
 
 #define NO_REGION DISCOVERY_MISSING
 

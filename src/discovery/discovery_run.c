@@ -17,8 +17,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "connect/login.h"
-#include "discovery.h"
 #include "discovery_decode.h"
 #include "discovery_domains.h"
 #include "farshore/base/assert.h"
@@ -28,7 +26,9 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
+#include "farshore/connect/login.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/discovery/discovery.h"
 #include "farshore/feeds/account_scan.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/nats_queue.h"

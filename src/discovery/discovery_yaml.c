@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "config/config_edit.h"
-#include "discovery.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_edit.h"
+#include "farshore/discovery/discovery.h"
 
 /* A JSON string is a double-quoted YAML scalar, but for the characters that only YAML restricts. */
 void discovery_put_quoted(struct strbuf *out, const char *text)

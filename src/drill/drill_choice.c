@@ -5,9 +5,9 @@
  */
 #include <string.h>
 
-#include "drill_list.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
+#include "farshore/drill/drill_list.h"
 
 enum fs_status drill_choose(struct drill_session *session, const char *name, struct err *err)
 {

@@ -1,7 +1,7 @@
 /*
  * drill_list.c - the list of drills. A new drill is its descriptor and one line here.
  */
-#include "drill_list.h"
+#include "farshore/drill/drill_list.h"
 
 #include "farshore/base/array.h"
 

@@ -5,24 +5,24 @@
  *        no meta leader for that. With less evidence than that, the gate waits without a limit.
  * See:   gate.h; docs/tasks/gates.md; tests/integration/keep_names/gate.py
  */
-#include "gate.h"
+#include "farshore/gate/gate.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/file.h>
 
-#include "config/config.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/self_fence.h"
+#include "farshore/config/config.h"
+#include "farshore/core/formats/self_fence.h"
+#include "farshore/gate/gate_print.h"
+#include "farshore/gate/gate_process.h"
+#include "farshore/gate/gate_removed.h"
 #include "gate_aside.h"
 #include "gate_compare.h"
-#include "gate_print.h"
-#include "gate_process.h"
 #include "gate_query.h"
-#include "gate_removed.h"
 #include "gate_votes.h"
 
 #define FIRST_ROUND_NS NS_PER_S

@@ -25,10 +25,10 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/json_out.h"
-#include "gate_links.h"
-#include "gate_print.h"
-#include "store/store.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/gate/gate_links.h"
+#include "farshore/gate/gate_print.h"
+#include "farshore/store/store.h"
 
 #define PATH(out, ...) make_path((out), TEXT_PARTS(__VA_ARGS__))
 

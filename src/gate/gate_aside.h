@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#include "gate_store.h"
+#include "farshore/gate/gate_store.h"
 
 /* In the set-aside folder, laid out like "streams". Neither an export nor a watcher offers these. */
 #define GATE_UNIDENTIFIED "unidentified"

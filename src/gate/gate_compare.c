@@ -3,7 +3,7 @@
  *
  * How:   a stream is replaced if a run has recorded that for its name and region, another region runs a
  *        stream of that name, and the folder is no replica of that one. The record is the list of
- *        replaced origins (core/replaced.h), or the metadata of the recreated mirror, which is all that
+ *        replaced origins (core/formats/replaced.h), or the metadata of the recreated mirror, which is all that
  *        older releases wrote. A failover that keeps no names deletes nothing; its trace is the origin's
  *        own mirror with the origin's subjects.
  * Rules: the list counts only from the lock's account (gate_record.h), and a mirror's metadata only for

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_GATE_GATE_COMPARE_H
 #define FARSHORE_GATE_GATE_COMPARE_H
 
-#include "gate_store.h"
+#include "farshore/gate/gate_store.h"
 
 /* Why a store `is_in_doubt`, and what to do, as a clause. */
 #define GATE_DOUBT                                                                                 \

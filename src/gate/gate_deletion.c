@@ -5,7 +5,7 @@
  *        subject. So the request's subject proves nothing about its sender.
  * Rules: the server's own meta state must show the request's SHA-256 in the metadata of the journal, in
  *        the account that holds the lock. A folder is renamed first, so that no part of one is ever listed.
- * See:   gate_folders.h; src/actions/steps/step_clear.c; tests/unit/gate/test_gate_folders.c
+ * See:   gate_folders.h; src/actions/steps/recovery/step_clear.c; tests/unit/gate/test_gate_folders.c
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -15,13 +15,13 @@
 #include <unistd.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/replaced.h"
+#include "farshore/core/formats/replaced.h"
+#include "farshore/gate/gate_print.h"
 #include "farshore/net/digest.h"
+#include "farshore/store/store.h"
+#include "farshore/store/store_bytes.h"
 #include "gate_aside.h"
 #include "gate_folders_impl.h"
-#include "gate_print.h"
-#include "store/store.h"
-#include "store/store_bytes.h"
 
 #define DELETING "deleting"         /* in the set-aside folder */
 #define HIDDEN_PREFIX ".set-aside-" /* of a folder that stayed on another file system */

@@ -17,7 +17,7 @@
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "farshore/net/nats_secret.h"
 #include "gate_folders_impl.h"
 

@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/watcher_report.h"
+#include "farshore/core/formats/watcher_report.h"
 
 /* The texts are copied. */
 struct gate_folders_options {

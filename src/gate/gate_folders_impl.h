@@ -6,10 +6,10 @@
 
 #include <pthread.h>
 
-#include "farshore/core/watcher_fetch.h"
+#include "farshore/core/formats/watcher_fetch.h"
 #include "farshore/net/nats_conn.h"
+#include "farshore/store/store_export.h"
 #include "gate_folders.h"
-#include "store/store_export.h"
 
 struct gate_job {
     struct gate_folders *folders;

@@ -6,7 +6,7 @@
 #ifndef FARSHORE_GATE_GATE_IDENTITY_H
 #define FARSHORE_GATE_GATE_IDENTITY_H
 
-#include "gate_store.h"
+#include "farshore/gate/gate_store.h"
 
 enum gate_identity {
     GATE_IS_OTHER,   /* no failover has deleted its stream */

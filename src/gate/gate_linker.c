@@ -18,8 +18,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
 #include "farshore/base/thread.h"
-#include "gate_print.h"
-#include "gate_removed.h"
+#include "farshore/gate/gate_print.h"
+#include "farshore/gate/gate_removed.h"
 
 #define IDLE_TICK_NS (2 * NS_PER_S)
 #define BUSY_TICK_NS (200 * NS_PER_MS) /* while something is held */

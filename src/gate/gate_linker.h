@@ -7,8 +7,8 @@
 #ifndef FARSHORE_GATE_GATE_LINKER_H
 #define FARSHORE_GATE_GATE_LINKER_H
 
-#include "farshore/core/watcher_report.h"
-#include "gate.h"
+#include "farshore/core/formats/watcher_report.h"
+#include "farshore/gate/gate.h"
 
 /* A proof of contact that is older than this no longer shows that no failover happened. */
 #define GATE_PROOF_NS INT64_C(2500000000)

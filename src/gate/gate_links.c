@@ -10,7 +10,7 @@
  *        truncate unacknowledged writes, and before 2.11 for a purge to a sequence.
  * See:   gate_links.h; tests/unit/gate/test_gate_links.c
  */
-#include "gate_links.h"
+#include "farshore/gate/gate_links.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -24,7 +24,7 @@
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
-#include "store/store_export.h"
+#include "farshore/store/store_export.h"
 
 #define UNIT_DEPTH 3
 #define DEEPEST 6        /* ACCOUNT/streams/NAME/obs/CONSUMER/o.dat */

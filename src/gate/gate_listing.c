@@ -14,11 +14,11 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/gate/gate_store.h"
+#include "farshore/store/store_export.h"
 #include "gate_folders_impl.h"
-#include "gate_store.h"
-#include "store/store_export.h"
 
 #define PAGE_NS NS_PER_S /* no further folder is read after this time */
 #define PAGE_END_BYTES 64

@@ -1,7 +1,7 @@
 /*
  * gate_print.c - write a line that may have names from a store or a server.
  */
-#include "gate_print.h"
+#include "farshore/gate/gate_print.h"
 
 #include <stdarg.h>
 #include <stdlib.h>

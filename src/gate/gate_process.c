@@ -4,7 +4,7 @@
  * How:   a process counts if it has one of the store's files open. An idle server closes them all,
  *        so a nats-server also counts if its command line or its configuration names the store.
  */
-#include "gate_process.h"
+#include "farshore/gate/gate_process.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -15,17 +15,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "connect/login.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/system.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/wide.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/login.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/net/nats_expiry.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/nats_queue.h"

@@ -4,10 +4,10 @@
 #ifndef FARSHORE_GATE_GATE_QUERY_H
 #define FARSHORE_GATE_GATE_QUERY_H
 
-#include "config/config_types.h"
 #include "farshore/base/err.h"
-#include "farshore/core/validity.h"
-#include "gate_replies.h"
+#include "farshore/config/config_types.h"
+#include "farshore/core/formats/validity.h"
+#include "farshore/gate/gate_replies.h"
 
 /* A watcher pings each second, so contact that is older than this was interrupted. */
 #define GATE_CALM_NS INT64_C(1500000000)

@@ -3,7 +3,7 @@
  *
  * See: gate_record.h; tests/unit/gate/test_gate.c
  */
-#include "gate_record.h"
+#include "farshore/gate/gate_record.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,7 @@
  *        is kept apart, with its Raft logs, until a tail record identifies it or a person deletes it.
  * See:   gate_removed.h; tests/unit/gate/test_gate_links.c
  */
-#include "gate_removed.h"
+#include "farshore/gate/gate_removed.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -17,12 +17,12 @@
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/gate/gate_print.h"
+#include "farshore/store/store.h"
+#include "farshore/store/store_bytes.h"
+#include "farshore/store/store_export.h"
 #include "gate_aside.h"
 #include "gate_identity.h"
-#include "gate_print.h"
-#include "store/store.h"
-#include "store/store_bytes.h"
-#include "store/store_export.h"
 
 static int is_block(const struct dirent *entry)
 {

@@ -3,7 +3,7 @@
  *
  * See: gate_replies.h; tests/unit/gate/test_gate.c
  */
-#include "gate_replies.h"
+#include "farshore/gate/gate_replies.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,11 +11,11 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
-#include "farshore/core/home_marker.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/tail_record.h"
+#include "farshore/core/formats/home_marker.h"
+#include "farshore/core/formats/tail_record.h"
+#include "farshore/core/plan/plan_step.h"
 #include "farshore/feeds/survey.h"
-#include "store/store.h"
+#include "farshore/store/store.h"
 
 #define STAGES_CATCH_UP "2.12.4"
 #define IN_CONTACT_NS (3 * NS_PER_S) /* the meta leader sends a heartbeat each second */

@@ -13,8 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "connect/login.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -22,7 +20,9 @@
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/watcher_fetch.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/login.h"
+#include "farshore/core/formats/watcher_fetch.h"
 #include "farshore/net/nats_lib.h"
 #include "gate_folders.h"
 #include "gate_linker.h"

@@ -9,8 +9,8 @@
 
 #include <stdio.h>
 
-#include "config/config_types.h"
-#include "farshore/core/watcher_report.h"
+#include "farshore/config/config_types.h"
+#include "farshore/core/formats/watcher_report.h"
 
 /* Everything is borrowed until gate_service_close(). */
 struct gate_service_options {

@@ -5,7 +5,7 @@
  *         STORE/jetstream/SYSTEM_ACCOUNT/_js_/GROUP.
  * See:    gate_store.h; tests/unit/gate/test_gate.c
  */
-#include "gate_store.h"
+#include "farshore/gate/gate_store.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -17,9 +17,9 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/tail_record.h"
-#include "store/store.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/tail_record.h"
+#include "farshore/store/store.h"
 
 #define PEERS_BYTES_MOST 65536
 

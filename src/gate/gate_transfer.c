@@ -11,11 +11,11 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/gate/gate_store.h"
 #include "farshore/net/sealing.h"
+#include "farshore/store/store.h"
+#include "farshore/store/store_export.h"
 #include "gate_folders_impl.h"
-#include "gate_store.h"
-#include "store/store.h"
-#include "store/store_export.h"
 
 _Static_assert(WATCHER_KEY_BYTES == SEALING_KEY_BYTES, "the request has an X25519 key");
 

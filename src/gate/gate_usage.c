@@ -9,9 +9,9 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/store/store_bytes.h"
 #include "gate_aside.h"
 #include "gate_folders_impl.h"
-#include "store/store_bytes.h"
 
 #define COUNT_PAUSE_NS (3 * NS_PER_S)
 #define NAMES_MOST 3

@@ -9,7 +9,7 @@
 #ifndef FARSHORE_GATE_GATE_VOTES_H
 #define FARSHORE_GATE_GATE_VOTES_H
 
-#include "gate_store.h"
+#include "farshore/gate/gate_store.h"
 
 enum gate_support {
     GATE_OUTVOTED,    /* most of the stream's replicas disagree, whatever the silent servers have */

@@ -14,17 +14,17 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/secret.h"
-#include "connect/config_files.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
-#include "gate.h"
+#include "farshore/config/secret.h"
+#include "farshore/connect/config_files.h"
+#include "farshore/gate/gate.h"
+#include "farshore/gate/gate_print.h"
+#include "farshore/gate/gate_process.h"
 #include "gate_aside.h"
 #include "gate_compare.h"
 #include "gate_linker.h"
-#include "gate_print.h"
-#include "gate_process.h"
 #include "gate_query.h"
 #include "gate_service.h"
 

@@ -15,7 +15,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/alias.h"
+#include "farshore/core/util/alias.h"
 #include "provider_impl.h"
 #include "set_draft.h"
 

@@ -16,7 +16,7 @@
  * return ST_OK, nothing was sent, and provider_swap() reports a refusal. */
 struct provider_driver {
     struct provider_honesty honesty;
-    bool has_aliases;  /* a value may be an alias (core/alias.h) */
+    bool has_aliases;  /* a value may be an alias (core/util/alias.h) */
     bool has_switches; /* it supports options.switches */
     enum fs_status (*check)(const struct provider_options *options, struct err *err);
     /* May be NULL. After check: fills unset options from the environment. Their texts are copied. */
@@ -137,7 +137,7 @@ void provider_put_name(struct strbuf *out, const char *name);
 
 /*
  * Append a value, clean and normalized: an address in its shortest form, a name as above. Returns
- * false if it is invalid for the type (it is then only cleaned), and for an alias (core/alias.h).
+ * false if it is invalid for the type (it is then only cleaned), and for an alias (core/util/alias.h).
  */
 bool provider_put_value(struct strbuf *out, const char *type, const char *value, size_t length);
 

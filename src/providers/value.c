@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/alias.h"
+#include "farshore/core/util/alias.h"
 #include "provider_impl.h"
 
 #define CLEAN_GROWTH 4 /* "\xNN" for a byte */

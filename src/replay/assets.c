@@ -1,7 +1,7 @@
 /*
  * assets.c - themes and keymaps by name or path; see assets.h.
  */
-#include "assets.h"
+#include "farshore/replay/assets.h"
 
 #include <dirent.h>
 #include <stdio.h>

@@ -1,12 +1,12 @@
 /*
  * recorded_screen.c - redraw a recorded console: for replay, `verify --frames` and asciicasts.
  */
-#include "recorded_screen.h"
+#include "farshore/replay/recorded_screen.h"
 
 #include <string.h>
 
-#include "assets.h"
 #include "farshore/base/array.h"
+#include "farshore/replay/assets.h"
 #include "farshore/ui/saved.h"
 
 const struct ui_command console_commands[] = {

@@ -5,22 +5,22 @@
  * Rules: a failed move shows a message and leaves the position unchanged. Nothing here waits.
  * See:   replay.h; include/farshore/ui/replay_view.h; tests/unit/replay/test_replay.c
  */
-#include "replay.h"
+#include "farshore/replay/replay.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/version.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/moment.h"
 #include "farshore/base/text.h"
+#include "farshore/config/version.h"
+#include "farshore/replay/replay_state.h"
 #include "replay_chart.h"
 #include "replay_difference.h"
-#include "replay_impl.h"
 
 #define SPEED_LEAST_PCT 25
 #define FIRST_LOOK_NS (2 * NS_PER_S) /* a console has no data before this */

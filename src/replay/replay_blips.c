@@ -7,18 +7,18 @@
  * Rules: a blip that cannot be read, or exceeds BLIPS_MOST, deserves attention.
  * See:   core/health/run_effects.c; tests/unit/console/test_intended_effects.c
  */
-#include "replay_blips.h"
+#include "farshore/replay/replay_blips.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/attention.h"
-#include "farshore/core/view.h"
+#include "farshore/core/util/attention.h"
+#include "farshore/core/views/view.h"
 #include "farshore/record/player.h"
-#include "replay_impl.h"
-#include "replay_strip.h"
+#include "farshore/replay/replay_state.h"
+#include "farshore/replay/replay_strip.h"
 
 #define BLIPS_MOST 4096
 #define REGIONS 16

@@ -4,7 +4,7 @@
  * Why:   curves and stages need the model at every moment, and reading a day takes many seconds.
  * How:   the index gives the lanes at once. A second player then reads a few milliseconds at a time:
  *        from shortly before the position to the end, then the rest, then whatever is appended.
- * See:   include/farshore/core/chart.h; tests/unit/replay/test_replay_chart.c
+ * See:   include/farshore/core/advice/chart.h; tests/unit/replay/test_replay_chart.c
  */
 #include "replay_chart.h"
 
@@ -12,9 +12,9 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/chart.h"
-#include "farshore/core/wide.h"
-#include "replay_strip.h"
+#include "farshore/core/advice/chart.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/replay/replay_strip.h"
 
 #define EVENTS_PER_CHECK 128
 #define REDRAW_NS (200 * NS_PER_MS)

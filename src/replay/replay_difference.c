@@ -14,10 +14,10 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/kube_overview.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/advice/kube_overview.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_topology.h"
 
 #define LABEL_COLS 26
 #define VALUE_BYTES 160

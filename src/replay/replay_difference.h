@@ -4,8 +4,8 @@
 #ifndef FARSHORE_REPLAY_REPLAY_DIFFERENCE_H
 #define FARSHORE_REPLAY_REPLAY_DIFFERENCE_H
 
-#include "farshore/core/model.h"
-#include "replay_list.h"
+#include "farshore/core/model/model.h"
+#include "farshore/replay/replay_list.h"
 
 /*
  * Fill a list with the differences, the most important kinds first, and its title with both times.

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/event_table.h"
-#include "replay_impl.h"
+#include "farshore/core/events/event_table.h"
+#include "farshore/replay/replay_state.h"
 
 #define VALUE_BYTES 96
 

@@ -4,7 +4,7 @@
  * How:   a second player replays the file, a few milliseconds per call, and compares each new log
  *        line. It starts at the current position and wraps around.
  * Rules: the position does not move until a line is chosen. Results remain after the search ends.
- * See:   replay_impl.h
+ * See:   replay_state.h
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,8 +13,8 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view.h"
-#include "replay_impl.h"
+#include "farshore/core/views/view.h"
+#include "farshore/replay/replay_state.h"
 
 #define BUDGET_NS (15 * NS_PER_MS)
 #define TEXT_BYTES 128

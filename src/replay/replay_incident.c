@@ -3,14 +3,14 @@
  *
  * How:   a console that still records publishes a mark on its bus; otherwise it goes to the marks
  *        file.
- * See:   farshore/record/marks.h; replay_impl.h
+ * See:   farshore/record/marks.h; replay_state.h
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "replay_impl.h"
+#include "farshore/replay/replay_state.h"
 #include "replay_outages.h"
 
 const struct replay_blips *replay_find_blips(const struct replay *replay)

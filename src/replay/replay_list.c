@@ -1,7 +1,7 @@
 /*
  * replay_list.c - a growing list of lines, for search results and differences.
  */
-#include "replay_list.h"
+#include "farshore/replay/replay_list.h"
 
 #include <stdarg.h>
 #include <stdio.h>

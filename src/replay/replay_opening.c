@@ -6,7 +6,7 @@
  * Rules: the thread owns the struct until it is joined. Its message is stored until then.
  * See:   console_replay.c
  */
-#include "replay_opening.h"
+#include "farshore/replay/replay_opening.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "replay_impl.h"
+#include "farshore/replay/replay_state.h"
 
 struct replay_opening {
     struct replay_open_options options;

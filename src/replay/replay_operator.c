@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "farshore/core/view.h"
+#include "farshore/core/views/view.h"
+#include "farshore/replay/recorded_screen.h"
+#include "farshore/replay/replay_state.h"
 #include "farshore/ui/saved.h"
-#include "recorded_screen.h"
-#include "replay_impl.h"
 
 struct replay_operator {
     struct recorded_screen screen;

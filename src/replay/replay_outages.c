@@ -12,9 +12,9 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/incident.h"
-#include "farshore/core/json_decode.h"
-#include "replay_strip.h"
+#include "farshore/core/formats/incident.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/replay/replay_strip.h"
 
 #define REGIONS 16
 

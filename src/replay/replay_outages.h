@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "farshore/record/recording.h"
-#include "replay_blips.h"
+#include "farshore/replay/replay_blips.h"
 
 struct replay_outages {
     size_t count;

@@ -3,11 +3,11 @@
  *
  * How:   each call seeks to the recorded time that is due. Above normal speed, stretches without an
  *        incident or mark are skipped, with a message.
- * See:   replay_impl.h
+ * See:   replay_state.h
  */
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "replay_impl.h"
+#include "farshore/replay/replay_state.h"
 
 /* Of recorded time. */
 #define AFTER_NS (10 * NS_PER_S) /* played after an incident */

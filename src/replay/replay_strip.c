@@ -3,18 +3,18 @@
  *
  * Why:   reading a day's frames takes seconds, and a damaged frame cannot be read at all.
  * How:   verdicts are reconstructed from incidents ("rg1 OK -> SUSPECT") and frame summaries.
- * See:   docs/reference/formats.md "Recording"; include/farshore/core/chart.h;
+ * See:   docs/reference/formats.md "Recording"; include/farshore/core/advice/chart.h;
  *        tests/unit/replay/test_replay_strip.c
  */
-#include "replay_strip.h"
+#include "farshore/replay/replay_strip.h"
 
 #include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/chart.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/advice/chart.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
 
 #define SEAM_NS (5 * NS_PER_S) /* between two frames of one recorder; more is a hole */
 

@@ -16,8 +16,8 @@
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/record/recorder.h"
+#include "farshore/replay/replay_state.h"
 #include "replay_chart.h"
-#include "replay_impl.h"
 
 #define NAME_BYTES 256
 #define STAMP_BYTES 17          /* "20261218T021405Z" and NUL */

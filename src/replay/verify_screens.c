@@ -6,19 +6,19 @@
  * Rules: a screen that cannot be compared is counted with its reason, never as equal.
  * See:   farshore/ui/saved.h; tests/e2e/test_recording.py
  */
-#include "verify_screens.h"
+#include "farshore/replay/verify_screens.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/version.h"
 #include "farshore/base/text.h"
-#include "farshore/core/snapshot.h"
-#include "farshore/core/view.h"
+#include "farshore/config/version.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/views/view.h"
 #include "farshore/record/player.h"
+#include "farshore/replay/recorded_screen.h"
 #include "farshore/ui/saved.h"
-#include "recorded_screen.h"
 
 struct screens {
     struct screens_report *report;

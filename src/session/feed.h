@@ -8,7 +8,7 @@
 #define FARSHORE_SESSION_FEED_H
 
 #include "farshore/net/loop_queue.h"
-#include "session.h"
+#include "farshore/session/session.h"
 
 /* What a feed may use; all of it outlives the feed. */
 struct feed_env {

@@ -7,7 +7,7 @@
  * Rules: a user's journals of all deployments share a folder; other deployments' are skipped.
  * See:   docs/reference/formats.md "Journal"
  */
-#include "run_history.h"
+#include "farshore/session/run_history.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -16,14 +16,14 @@
 
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/estimate.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/lock_value.h"
-#include "farshore/core/step_kind.h"
-#include "farshore/core/verb.h"
-#include "farshore/core/view_kept.h"
-#include "farshore/core/view_run.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/lock_value.h"
+#include "farshore/core/plan/estimate.h"
+#include "farshore/core/plan/step_kind.h"
+#include "farshore/core/plan/verb.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_kept.h"
+#include "farshore/core/views/view_run.h"
 
 #define PATH_BYTES 4096
 

@@ -13,13 +13,13 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/plan_pending.h"
-#include "farshore/core/step_kind.h"
-#include "farshore/core/step_stream.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_topology.h"
-#include "run_history.h"
-#include "session/bus/bus.h"
+#include "farshore/core/formats/step_stream.h"
+#include "farshore/core/plan/plan_pending.h"
+#include "farshore/core/plan/step_kind.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_topology.h"
+#include "farshore/session/bus.h"
+#include "farshore/session/run_history.h"
 
 static bool is_promotion(const struct journal_step *step)
 {

@@ -6,7 +6,7 @@
  *        that feed.h lists.
  * See:   docs/develop/architecture.md "Threads"
  */
-#include "session.h"
+#include "farshore/session/session.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,8 +15,6 @@
 
 #include <ev.h>
 
-#include "config/config.h"
-#include "config/version.h"
 #include "farshore/base/alloc.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
@@ -25,18 +23,20 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/view.h"
+#include "farshore/config/config.h"
+#include "farshore/config/version.h"
+#include "farshore/core/views/view.h"
 #include "farshore/net/loop_queue.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/turn.h"
+#include "farshore/session/session_state.h"
+#include "farshore/session/user_name.h"
 #include "feed.h"
 #include "session/bus/sleep_watch.h"
 #include "session/bus/verdict_events.h"
 #include "session_nats.h"
 #include "session_preview.h"
 #include "session_recorder.h"
-#include "session_state.h"
-#include "user_name.h"
 
 #define CLOSE_WAIT_MS 500
 

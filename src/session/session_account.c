@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "connect/logins.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/logins.h"
 #include "farshore/feeds/account_feed.h"
 #include "feed.h"
 #include "session_nats.h"

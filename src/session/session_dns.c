@@ -12,11 +12,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
 #include "farshore/base/alloc.h"
 #include "farshore/base/text.h"
-#include "farshore/core/alias.h"
-#include "farshore/core/view_run.h"
+#include "farshore/config/config.h"
+#include "farshore/core/util/alias.h"
+#include "farshore/core/views/view_run.h"
 #include "feed.h"
 
 #define VALUE_BYTES 1025

@@ -4,9 +4,9 @@
 #ifndef FARSHORE_SESSION_SESSION_DNS_H
 #define FARSHORE_SESSION_SESSION_DNS_H
 
-#include "config/config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/config/config_types.h"
 #include "farshore/feeds/dns_feed.h"
 
 /*

@@ -11,11 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "connect/dns_records.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_dns.h"
-#include "farshore/core/view_run.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/dns_records.h"
+#include "farshore/core/views/view_dns.h"
+#include "farshore/core/views/view_run.h"
 #include "farshore/feeds/dns_api.h"
 #include "feed.h"
 #include "session_dns.h"

@@ -2,15 +2,15 @@
  * session_first_look.c - speed up a new session's first requests, and stop observing once the
  * replies agree with the observer.
  *
- * See:   include/farshore/core/agreement.h; tests/integration/monitoring/early_start.py
+ * See:   include/farshore/core/views/agreement.h; tests/integration/monitoring/early_start.py
  */
-#include "session_first_look.h"
+#include "farshore/session/session_first_look.h"
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_kube.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_kube.h"
 
 #define CHECK_S 0.005
 #define EXTENSION_S 0.1

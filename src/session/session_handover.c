@@ -7,24 +7,24 @@
  * Rules: the recording must be of this super-cluster, which a live server's id proves; another
  *        deployment's sequences would give a false loss. Recordings are opened only if a silent
  *        region was never seen. Their contents are untrusted input, like all handed-over state.
- * See:   include/farshore/core/handover.h; session_state.c
+ * See:   include/farshore/core/events/handover.h; session_state.c
  */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/state_folder.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/log.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
-#include "farshore/core/event_codec.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_kept.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_kept.h"
 #include "farshore/net/worker.h"
 #include "farshore/record/player.h"
 #include "feed.h"

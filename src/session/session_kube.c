@@ -8,12 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config_kube.h"
-#include "connect/kube_connect.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_kube.h"
+#include "farshore/config/config_kube.h"
+#include "farshore/connect/kube_connect.h"
+#include "farshore/core/views/view_kube.h"
 #include "farshore/feeds/kube_feed.h"
 #include "farshore/net/worker.h"
 #include "feed.h"

@@ -12,16 +12,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "connect/logins.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/connections.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_run.h"
-#include "farshore/core/view_subjects.h"
-#include "farshore/core/view_watchers.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/logins.h"
+#include "farshore/core/formats/connections.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/plan/plan_step.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_run.h"
+#include "farshore/core/views/view_watchers.h"
 
 struct session_nats {
     const struct feed_env *env;

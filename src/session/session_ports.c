@@ -5,17 +5,17 @@
  * Why:   no other region can confirm that it is down, and nats.c does not say why a connect failed. A
  *        host that refuses the connection shows that our own link works and that no server listens.
  * Rules: no port is probed while the connection is up, because a server with TLS logs each probe.
- * See:   core/health/witness_own.c; docs/tasks/topologies.md
+ * See:   core/health/regions/witness_own.c; docs/tasks/topologies.md
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/config/config.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_topology.h"
 #include "farshore/feeds/probe_feed.h"
 #include "feed.h"
 

@@ -9,12 +9,12 @@
 
 #include <string.h>
 
-#include "config/config.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/model_copy.h"
-#include "farshore/core/wide.h"
+#include "farshore/config/config.h"
+#include "farshore/core/events/model_copy.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/net/worker.h"
 
 #define PAUSE_NS NS_PER_S

@@ -1,12 +1,12 @@
 /*
- * session_preview.h - keep the model's preview (core/preview.h) up to date. Thread: the loop's.
+ * session_preview.h - keep the model's preview (core/advice/preview.h) up to date. Thread: the loop's.
  */
 #ifndef FARSHORE_SESSION_SESSION_PREVIEW_H
 #define FARSHORE_SESSION_SESSION_PREVIEW_H
 
-#include "config/config_types.h"
-#include "farshore/core/preview.h"
-#include "session/bus/bus.h"
+#include "farshore/config/config_types.h"
+#include "farshore/core/advice/preview.h"
+#include "farshore/session/bus.h"
 
 struct loop_queue;
 struct worker;

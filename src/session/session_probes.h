@@ -4,8 +4,8 @@
 #ifndef FARSHORE_SESSION_SESSION_PROBES_H
 #define FARSHORE_SESSION_SESSION_PROBES_H
 
-#include "config/config_types.h"
 #include "farshore/base/err.h"
+#include "farshore/config/config_types.h"
 #include "farshore/feeds/probe_feed.h"
 
 /*

@@ -10,26 +10,26 @@
  *         it is needed. A shard is written again until the bucket acknowledges it.
  * Rules:  never listen longer than needed: the subscription gets a copy of every pull request.
  * Thread: the loop's, except for the client's hooks.
- * See:    include/farshore/core/pull_log.h; tests/integration/keep_names/pull_again.py
+ * See:    include/farshore/core/plan/pull_log.h; tests/integration/keep_names/pull_again.py
  */
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "connect/logins.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/account.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/pull_log.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_kept.h"
-#include "farshore/core/view_moved.h"
-#include "farshore/core/view_run.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/logins.h"
+#include "farshore/core/formats/account.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/health/view_moved.h"
+#include "farshore/core/plan/pull_log.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_kept.h"
+#include "farshore/core/views/view_run.h"
 #include "farshore/net/nats_client.h"
 #include "feed.h"
 

@@ -14,20 +14,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "config/state_folder.h"
-#include "config/version.h"
 #include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/incident.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/model_copy.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/snapshot.h"
-#include "farshore/core/view.h"
+#include "farshore/config/config.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/config/version.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/events/model_copy.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/formats/incident.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/views/view.h"
 #include "farshore/record/recorder.h"
 
 #define LARGE_ROWS 2000 /* a snapshot of more would take the loop about 10 ms */

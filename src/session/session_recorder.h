@@ -9,9 +9,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "config/config_types.h"
 #include "farshore/base/err.h"
-#include "session/bus/bus.h"
+#include "farshore/config/config_types.h"
+#include "farshore/session/bus.h"
 
 struct session_recorder;
 

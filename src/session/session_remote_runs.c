@@ -10,16 +10,16 @@
 
 #include <stdlib.h>
 
-#include "config/config.h"
-#include "connect/logins.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_moved.h"
-#include "farshore/core/view_run.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/logins.h"
+#include "farshore/core/health/view_moved.h"
+#include "farshore/core/views/view_run.h"
 #include "farshore/feeds/outage_watch.h"
 #include "farshore/feeds/run_watch.h"
+#include "farshore/session/session_state.h"
 #include "feed.h"
-#include "session_state.h"
 
 #define SLACK_NS NS_PER_S /* allowed delay between our run's end and its last stored state */
 

@@ -7,8 +7,8 @@
 #ifndef FARSHORE_SESSION_SESSION_REMOTE_RUNS_H
 #define FARSHORE_SESSION_SESSION_REMOTE_RUNS_H
 
-#include "farshore/core/event.h"
-#include "farshore/core/model.h"
+#include "farshore/core/events/event.h"
+#include "farshore/core/model/model.h"
 
 /* Passes on only events that change the model and are not about this process's own run. */
 struct remote_run_filter {

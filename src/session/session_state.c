@@ -8,7 +8,7 @@
  *        the bus, and writes the verdict history.
  * See:   include/farshore/feeds/state_store.h; docs/tasks/observer.md "The observer"
  */
-#include "session_state.h"
+#include "farshore/session/session_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,11 +16,11 @@
 
 #include <ev.h>
 
-#include "config/config.h"
-#include "config/version.h"
-#include "connect/config_files.h"
-#include "connect/logins.h"
-#include "farshore/core/view.h"
+#include "farshore/config/config.h"
+#include "farshore/config/version.h"
+#include "farshore/connect/config_files.h"
+#include "farshore/connect/logins.h"
+#include "farshore/core/views/view.h"
 #include "farshore/feeds/state_store.h"
 #include "farshore/net/worker.h"
 #include "feed.h"

@@ -7,13 +7,13 @@
  */
 #include <stdlib.h>
 
-#include "config/disk_check.h"
-#include "config/state_folder.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
+#include "farshore/config/disk_check.h"
+#include "farshore/config/state_folder.h"
 #include "farshore/net/worker.h"
+#include "farshore/session/run_history.h"
 #include "feed.h"
-#include "run_history.h"
 
 #define PUBLISH_NS (5 * NS_PER_S) /* keep publishing: a promoted stream may be reported late */
 

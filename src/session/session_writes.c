@@ -11,16 +11,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "connect/logins.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
-#include "farshore/core/mqtt.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/logins.h"
+#include "farshore/core/formats/mqtt.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_account.h"
 #include "farshore/feeds/write_probe.h"
 #include "feed.h"
 

@@ -4,7 +4,7 @@
  * Why:   getpwuid_r() may query LDAP, which can be in the region that is down. So it runs on a thread,
  *        which is left behind if it is slow.
  */
-#include "user_name.h"
+#include "farshore/session/user_name.h"
 
 #include <pwd.h>
 #include <stdio.h>

@@ -17,10 +17,10 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/account_tier.h"
-#include "farshore/core/auto_mark.h"
-#include "farshore/core/wide.h"
-#include "setup_mirror.h"
+#include "farshore/core/formats/account_tier.h"
+#include "farshore/core/formats/auto_mark.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/setup/setup_mirror.h"
 
 #define TIERS 5
 #define LIMIT_NAME_BYTES 192

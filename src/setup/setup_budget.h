@@ -2,14 +2,14 @@
  * setup_budget.h - all that farshore has made, in sum, against each limit that applications share with it.
  *
  * The limits are an account's streams, file storage and memory, for each tier, and the storage and memory of
- * each region's servers. core/budget.h has the rule.
+ * each region's servers. core/formats/budget.h has the rule.
  *
  * Source  docs/reference/configuration.md "The budget"
  */
 #ifndef FARSHORE_SETUP_SETUP_BUDGET_H
 #define FARSHORE_SETUP_SETUP_BUDGET_H
 
-#include "config/config_login.h"
+#include "farshore/config/config_login.h"
 #include "setup_room.h"
 
 struct setup_budget;

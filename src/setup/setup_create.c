@@ -5,9 +5,9 @@
  * How:   every request passes api_change(). The origin is read again under the lock, because the
  *        confirmation may have taken minutes. STREAM.INFO of the mirror decides the outcome.
  * Rules: the journal names no cluster, so that plans do not take it for a run that moved streams.
- * See:   setup_create.h; src/actions/steps/mirror_start.c for why some mirrors start with one replica
+ * See:   setup_create.h; src/actions/steps/mirrors/mirror_start.c for why some mirrors start with one replica
  */
-#include "setup_create.h"
+#include "farshore/setup/setup_create.h"
 
 #include <limits.h>
 #include <signal.h>
@@ -16,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/state_folder.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/mirror_direct.h"
 #include "farshore/actions/mirror_link.h"
@@ -28,14 +27,15 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/scaling.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/scaling.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json_decode.h"
 #include "farshore/feeds/survey.h"
-#include "setup_query.h"
-#include "setup_tail.h"
+#include "farshore/setup/setup_query.h"
+#include "farshore/setup/setup_tail.h"
 
 #define HEARTBEAT_NS NS_PER_S /* of a mirror's consumer */
 #define SUBJECT_MOST_BYTES (SETUP_NAME_BYTES + 64)

@@ -2,17 +2,17 @@
  * setup_differences.c - show the mirrors that differ from their origins.
  *
  * Rules: one listing shows removed messages only for an origin that drops none by itself.
- * See:   core/copy_compare.h; tests/integration/keep_names/repair.py
+ * See:   core/formats/copy_compare.h; tests/integration/keep_names/repair.py
  */
-#include "setup_differences.h"
+#include "farshore/setup/setup_differences.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/copy_compare.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/formats/copy_compare.h"
+#include "farshore/core/health/view_coverage.h"
 
 static bool is_archive(const struct config_list *archives, const char *account, const char *stream)
 {

@@ -10,7 +10,7 @@
  *        and no copy in FARSHORE_JOURNAL, where they would push out those of failovers.
  * See:   setup_erase.h; tests/integration/setup/follow.py
  */
-#include "setup_erase.h"
+#include "farshore/setup/setup_erase.h"
 
 #include <dirent.h>
 #include <inttypes.h>
@@ -18,15 +18,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/state_folder.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/object_chunks.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
 
 #define JOURNALS_FOLDER "erased"
 #define JOURNALS_MOST 100

@@ -9,7 +9,7 @@
  *        not start. VARZ reports routes and gateways without their passwords.
  * See:   setup_extra.h; tests/integration/setup/extra_server.py
  */
-#include "setup_extra.h"
+#include "farshore/setup/setup_extra.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,9 +17,9 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/jsz.h"
-#include "setup_advice.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/setup/setup_advice.h"
 
 #define TEXT_BYTES 1024
 #define VARZ_WAIT_NS (2 * NS_PER_S)

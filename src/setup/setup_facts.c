@@ -4,7 +4,7 @@
  * Source: nats-server monitor.go (Accountz)
  * See:    setup_facts.h; tests/unit/setup/test_setup.c
  */
-#include "setup_facts.h"
+#include "farshore/setup/setup_facts.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,12 +12,12 @@
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/account_tier.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/watcher_report.h"
+#include "farshore/core/formats/account_tier.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/watcher_report.h"
+#include "farshore/core/health/view_coverage.h"
 #include "farshore/feeds/survey.h"
 
 #define NKEY_LENGTH 56

@@ -7,7 +7,7 @@
  *        the applications' streams to grow. The observer's must also leave budget for later streams.
  * See:   setup_fit.h; tests/unit/setup/test_setup.c
  */
-#include "setup_fit.h"
+#include "farshore/setup/setup_fit.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,14 +16,14 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/account_tier.h"
-#include "farshore/core/reduced_mirror.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/account_tier.h"
+#include "farshore/core/formats/reduced_mirror.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/setup/setup_spread.h"
+#include "farshore/setup/setup_tail.h"
 #include "setup_budget.h"
 #include "setup_room.h"
-#include "setup_spread.h"
-#include "setup_tail.h"
 
 #define TAIL_WINDOW_NS (900 * NS_PER_S)     /* three times the default stream RPO */
 #define QUEUE_WINDOW_NS (86400 * NS_PER_S)  /* how long a job may wait while others are finished */

@@ -7,12 +7,12 @@
  */
 #include <string.h>
 
-#include "config/config_edit.h"
 #include "farshore/base/text_file.h"
-#include "setup_advice.h"
-#include "setup_gate.h"
-#include "setup_login_files.h"
-#include "setup_logins.h"
+#include "farshore/config/config_edit.h"
+#include "farshore/setup/setup_advice.h"
+#include "farshore/setup/setup_gate.h"
+#include "farshore/setup/setup_login_files.h"
+#include "farshore/setup/setup_logins.h"
 
 #define OPERATOR_MARK "with-operator"
 

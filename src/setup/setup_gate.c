@@ -7,21 +7,21 @@
  *        the end of the watcher's container, as for lack of memory, makes the pod unready.
  * See:   docs/tasks/gates.md "Gates"; the chart `nats` of github.com/nats-io/k8s, version 2.14.2
  */
-#include "setup_gate.h"
+#include "farshore/setup/setup_gate.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "config/version.h"
-#include "connect/operator.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/jsz.h"
-#include "farshore/core/replaced.h"
-#include "farshore/core/self_fence.h"
-#include "setup_login_files.h"
-#include "setup_permissions.h"
+#include "farshore/config/config.h"
+#include "farshore/config/version.h"
+#include "farshore/connect/operator.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/core/formats/replaced.h"
+#include "farshore/core/formats/self_fence.h"
+#include "farshore/setup/setup_login_files.h"
+#include "farshore/setup/setup_permissions.h"
 
 #define FOLDER "/etc/farshore-gate"
 #define CONFIG_FILE FOLDER "/gate.yaml"

@@ -4,15 +4,15 @@
  * Facts: a server applies subject mappings to what clients and leaf nodes send, but not to its own
  *        requests. So the standby's mirrors reach the real primary while its clients are mapped. A
  *        third hub receives those requests from a leaf node, and would map them.
- * See:   core/domain_access.h; docs/tasks/topologies.md "The link"; tests/integration/domains/setup.py
+ * See:   core/formats/domain_access.h; docs/tasks/topologies.md "The link"; tests/integration/domains/setup.py
  */
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/domain_access.h"
-#include "farshore/core/js_api.h"
-#include "setup_advice.h"
+#include "farshore/core/formats/domain_access.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/setup/setup_advice.h"
 
 #define SCRIPT_START "set -e\naccount=${1:?usage: sh FILE ACCOUNT}\n"
 

@@ -1,7 +1,7 @@
 /*
  * setup_login_files.c - see setup_login_files.h.
  */
-#include "setup_login_files.h"
+#include "farshore/setup/setup_login_files.h"
 
 #include <errno.h>
 #include <fnmatch.h>

@@ -5,7 +5,7 @@
  *        its logins has connected. A password that exists is never replaced.
  * See:   tests/integration/setup/manual_steps.py and printed_logins.py
  */
-#include "setup_logins.h"
+#include "farshore/setup/setup_logins.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -13,15 +13,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/config_edit.h"
-#include "config/secret.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/subprocess.h"
 #include "farshore/base/text_file.h"
 #include "farshore/base/wait.h"
-#include "setup_advice.h"
-#include "setup_login_files.h"
+#include "farshore/config/config_edit.h"
+#include "farshore/config/secret.h"
+#include "farshore/setup/setup_advice.h"
+#include "farshore/setup/setup_login_files.h"
 
 #define LOGINS "logins"
 #define BACKUP "before-logins.yaml"

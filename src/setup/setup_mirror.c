@@ -1,9 +1,9 @@
 /*
  * setup_mirror.c - decide which streams get a mirror, and where.
  *
- * See:   setup_mirror.h; core/mirror_config.h; tests/unit/setup/test_setup.c
+ * See:   setup_mirror.h; core/plan/mirror_config.h; tests/unit/setup/test_setup.c
  */
-#include "setup_mirror.h"
+#include "farshore/setup/setup_mirror.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,19 +12,19 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/auto_mark.h"
-#include "farshore/core/canary.h"
-#include "farshore/core/counters.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/move_copy.h"
-#include "farshore/core/mqtt.h"
-#include "farshore/core/pair_notes.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/rehearsal.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/stream_limits.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/formats/auto_mark.h"
+#include "farshore/core/formats/canary.h"
+#include "farshore/core/formats/counters.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/move_copy.h"
+#include "farshore/core/formats/mqtt.h"
+#include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/formats/rehearsal.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/plan/plan_step.h"
+#include "farshore/core/util/edit.h"
 
 const char *setup_mirror_obstacle(const struct setup_facts *facts,
                                   const struct ready_stream *origin)

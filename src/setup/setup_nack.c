@@ -10,7 +10,7 @@
  * See:   setup_nack.h; NACK's deploy/crds.yml, internal/controller/stream_controller.go and
  *        controllers/jetstream/stream.go; tests/unit/setup/test_setup.c
  */
-#include "setup_nack.h"
+#include "farshore/setup/setup_nack.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -20,8 +20,8 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/hash.h"
-#include "farshore/core/account_tier.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/account_tier.h"
+#include "farshore/core/formats/stream_info.h"
 
 #define KUBE_NAME_BYTES 64 /* a DNS label */
 #define HASH_DIGITS 10

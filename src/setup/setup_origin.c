@@ -7,17 +7,17 @@
  *        the two. Where they do not, every stream that may be the promoted mirror is left out.
  * See:   setup_origin.h; tests/unit/setup/test_setup.c
  */
-#include "setup_origin.h"
+#include "farshore/setup/setup_origin.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/home_marker.h"
-#include "farshore/core/listed.h"
-#include "farshore/core/mirror_config.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/promoted.h"
+#include "farshore/core/formats/home_marker.h"
+#include "farshore/core/formats/listed.h"
+#include "farshore/core/formats/promoted.h"
+#include "farshore/core/plan/mirror_config.h"
+#include "farshore/core/plan/plan_step.h"
 
 #define REMEDY "\"farshore plan failback\" or \"demote\" protects it again"
 

@@ -1,29 +1,29 @@
 /*
  * setup_permissions.c - the subjects that each of farshore's logins publishes and subscribes to.
  *
- * Rules: the operator's subjects are those that the steps declare (core/step_subjects.h). Only what
+ * Rules: the operator's subjects are those that the steps declare (core/formats/step_subjects.h). Only what
  *        monitoring, the observer and the drills need is listed here.
  * See:   setup_permissions.h; docs/tasks/configure.md "Least-privilege users"
  */
-#include "setup_permissions.h"
+#include "farshore/setup/setup_permissions.h"
 
 #include <string.h>
 
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/account_shares.h"
-#include "farshore/core/canary.h"
-#include "farshore/core/dead_connections.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/leaf_link.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/pull_bridge.h"
-#include "farshore/core/rehearsal.h"
-#include "farshore/core/step_subjects.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/view_subjects.h"
-#include "farshore/core/watcher_report.h"
+#include "farshore/core/formats/account_shares.h"
+#include "farshore/core/formats/canary.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/rehearsal.h"
+#include "farshore/core/formats/step_subjects.h"
+#include "farshore/core/formats/watcher_report.h"
+#include "farshore/core/guards/leaf_link.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/plan/dead_connections.h"
+#include "farshore/core/plan/pull_bridge.h"
 
 /* clang-format off */
 #define MONITORING SYS_PING "\n" SYS_PING ".*\n"

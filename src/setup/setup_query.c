@@ -6,7 +6,7 @@
  * Why:   survey_run() opens connections of its own, and sees only the configured regions.
  * See:   setup_query.h
  */
-#include "setup_query.h"
+#include "farshore/setup/setup_query.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,10 +15,10 @@
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/jsz.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/watcher_report.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/core/formats/watcher_report.h"
+#include "farshore/core/util/small_json.h"
 #include "farshore/feeds/survey.h"
 
 #define JSZ_BODY "{\"accounts\":true,\"streams\":true,\"limit\":20000}"

@@ -8,14 +8,14 @@
  *        configuration has a section for them.
  * See:   docs/tasks/kubernetes.md "Kubernetes permissions"; tests/integration/kubernetes/set_up.py
  */
-#include "setup_rbac.h"
+#include "farshore/setup/setup_rbac.h"
 
 #include <string.h>
 
-#include "config/config_kube.h"
-#include "config/config_schema.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config_kube.h"
+#include "farshore/config/config_schema.h"
 
 #define RBAC_GROUP "rbac.authorization.k8s.io"
 #define OWN_NAMESPACE "farshore"

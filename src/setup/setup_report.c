@@ -3,19 +3,19 @@
  *
  * See: setup_report.h; tests/unit/setup/test_setup.c
  */
-#include "setup_report.h"
+#include "farshore/setup/setup_report.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/number.h"
-#include "farshore/core/mqtt.h"
-#include "farshore/core/pair_notes.h"
-#include "farshore/core/scaling.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/wide.h"
-#include "setup_tail.h"
+#include "farshore/core/formats/mqtt.h"
+#include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/formats/scaling.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/setup/setup_tail.h"
 
 #define LINE "%-8s "
 #define SUGGESTED_LIMIT 1000

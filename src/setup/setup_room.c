@@ -17,10 +17,10 @@
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/account_tier.h"
-#include "farshore/core/placement.h"
-#include "farshore/core/tail_mirror.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/account_tier.h"
+#include "farshore/core/formats/placement.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/util/wide.h"
 
 #define TIERS 5
 #define UNLIMITED INT64_MAX

@@ -7,9 +7,9 @@
 #ifndef FARSHORE_SETUP_SETUP_ROOM_H
 #define FARSHORE_SETUP_SETUP_ROOM_H
 
-#include "farshore/core/budget.h"
-#include "farshore/core/json_decode.h"
-#include "setup_facts.h"
+#include "farshore/core/formats/budget.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/setup/setup_facts.h"
 
 #define SETUP_MIB (INT64_C(1) << 20)
 

@@ -1,11 +1,11 @@
 /*
- * setup_shares.h - print the exports, imports and mappings of core/account_shares.h as nsc commands.
+ * setup_shares.h - print the exports, imports and mappings of core/formats/account_shares.h as nsc commands.
  */
 #ifndef FARSHORE_SETUP_SETUP_SHARES_H
 #define FARSHORE_SETUP_SETUP_SHARES_H
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/account_shares.h"
+#include "farshore/core/formats/account_shares.h"
 
 /* Append the part of a shell script that adds them to all accounts, and pushes those. */
 void setup_put_nsc_shares(const struct share_names *names, struct strbuf *out);

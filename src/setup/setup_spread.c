@@ -3,13 +3,13 @@
  *
  * Rules: a deployment that cannot have the streams keeps its one lock, with a warning.
  */
-#include "setup_spread.h"
+#include "farshore/setup/setup_spread.h"
 
 #include <stdio.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/tail_mirror.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/tail_mirror.h"
 
 static unsigned count_replicas(const struct setup_state *state, unsigned servers)
 {

@@ -3,19 +3,19 @@
  *
  * Rules: a stream that has a tail mirror's name is never changed. A held one may have the only copy
  *        of acknowledged messages.
- * See:   setup_tail.h; include/farshore/core/tail_mirror.h; tests/unit/setup/test_setup.c
+ * See:   setup_tail.h; include/farshore/core/formats/tail_mirror.h; tests/unit/setup/test_setup.c
  */
-#include "setup_tail.h"
+#include "farshore/setup/setup_tail.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/tail_mirror.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/util/small_json.h"
 
 /* The origin's tags stay, because they may say on which disks its data is allowed. */
 static void put_placement(const struct ready_stream *origin, struct strbuf *out)

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "setup_advice.h"
+#include "farshore/setup/setup_advice.h"
 
 #define DOCUMENTATION "Documentation="
 #define USUAL_PROGRAM "/usr/local/bin/farshore"

@@ -10,9 +10,9 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/own_names.h"
-#include "setup_advice.h"
-#include "setup_permissions.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/setup/setup_advice.h"
+#include "farshore/setup/setup_permissions.h"
 #include "setup_shares.h"
 
 #define LABEL_BYTES 64

@@ -1,12 +1,12 @@
 /*
- * setup_warnings.c - see setup_warnings.h and include/farshore/core/observer_warning.h.
+ * setup_warnings.c - see setup_warnings.h and include/farshore/core/formats/observer_warning.h.
  */
-#include "setup_warnings.h"
+#include "farshore/setup/setup_warnings.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/observer_warning.h"
+#include "farshore/core/formats/observer_warning.h"
 
 struct omitted {
     const struct setup_mirror *first; /* a mirror, if there is one */

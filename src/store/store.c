@@ -1,7 +1,7 @@
 /*
  * store.c - a stream's stored config, and the Raft groups that the meta group has assigned.
  */
-#include "store.h"
+#include "farshore/store/store.h"
 
 #include "store_cipher.h"
 #include "store_raft.h"

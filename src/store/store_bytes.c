@@ -1,14 +1,14 @@
 /*
  * store_bytes.c - bounded reading of the server's files and of its binary encodings.
  */
-#include "store_bytes.h"
+#include "farshore/store/store_bytes.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/file.h"
-#include "farshore/core/s2_block.h"
+#include "farshore/core/util/s2_block.h"
 
 struct store_bytes store_bytes_of(const struct strbuf *buf)
 {

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_STORE_STORE_CHECKSUM_H
 #define FARSHORE_STORE_STORE_CHECKSUM_H
 
-#include "store_bytes.h"
+#include "farshore/store/store_bytes.h"
 
 struct store_checksum {
     uint64_t v0[4], v1[4], mul0[4], mul1[4];

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_STORE_STORE_CIPHER_H
 #define FARSHORE_STORE_STORE_CIPHER_H
 
-#include "store_bytes.h"
+#include "farshore/store/store_bytes.h"
 
 /* A folder with meta.inf and msgs/: a stream, or a Raft log. */
 struct store_folder {

@@ -13,8 +13,8 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/file.h"
-#include "farshore/core/stream_limits.h"
-#include "store.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/store/store.h"
 #include "store_deleted.h"
 
 #define STATE_MAGIC_AND_VERSION (22 | 2 << 8)

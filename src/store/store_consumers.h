@@ -4,7 +4,7 @@
 #ifndef FARSHORE_STORE_STORE_CONSUMERS_H
 #define FARSHORE_STORE_STORE_CONSUMERS_H
 
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "store_cipher.h"
 
 /*

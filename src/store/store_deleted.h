@@ -4,7 +4,7 @@
 #ifndef FARSHORE_STORE_STORE_DELETED_H
 #define FARSHORE_STORE_STORE_DELETED_H
 
-#include "store_bytes.h"
+#include "farshore/store/store_bytes.h"
 
 struct store_range {
     uint64_t first, last;

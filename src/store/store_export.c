@@ -8,7 +8,7 @@
  *        published subject.
  * See:   docs/reference/formats.md "The gate export"; tests/unit/store/test_store.c
  */
-#include "store_export.h"
+#include "farshore/store/store_export.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -19,9 +19,9 @@
 #include "farshore/base/file.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/stream_message.h"
-#include "store.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/stream_message.h"
+#include "farshore/store/store.h"
 #include "store_checksum.h"
 #include "store_consumers.h"
 #include "store_gaps.h"

@@ -5,7 +5,7 @@
 #ifndef FARSHORE_STORE_STORE_GAPS_H
 #define FARSHORE_STORE_STORE_GAPS_H
 
-#include "farshore/core/tail_record.h"
+#include "farshore/core/formats/tail_record.h"
 #include "store_block.h"
 #include "store_deleted.h"
 

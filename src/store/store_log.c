@@ -13,7 +13,7 @@
 
 #include <string.h>
 
-#include "farshore/core/write_probe_header.h"
+#include "farshore/core/formats/write_probe_header.h"
 #include "store_subject.h"
 
 #define STATE_MAGIC 42

@@ -12,8 +12,8 @@
 #include <openssl/evp.h>
 
 #include "farshore/base/file.h"
-#include "farshore/core/meta_members.h"
-#include "store.h"
+#include "farshore/core/formats/meta_members.h"
+#include "farshore/store/store.h"
 #include "store_block.h"
 #include "store_checksum.h"
 

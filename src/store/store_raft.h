@@ -4,7 +4,7 @@
 #ifndef FARSHORE_STORE_STORE_RAFT_H
 #define FARSHORE_STORE_STORE_RAFT_H
 
-#include "store_bytes.h"
+#include "farshore/store/store_bytes.h"
 
 /* The first byte of an operation, as the server numbers them. */
 enum {

@@ -4,7 +4,7 @@
  * The newest notice about each incident is never dropped. However long a webhook was away, it therefore
  * ends up with the present state, and no incident stays open.
  */
-#include "outbox.h"
+#include "farshore/webhooks/outbox.h"
 
 #include <string.h>
 

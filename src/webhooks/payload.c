@@ -11,11 +11,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_out.h"
+#include "farshore/config/config.h"
+#include "farshore/core/util/json_out.h"
 
 #define KEY_BYTES 256         /* PagerDuty takes 255 characters */
 #define SUMMARY_BYTES 1025    /* PagerDuty takes 1,024 characters */

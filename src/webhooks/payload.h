@@ -6,9 +6,9 @@
 #ifndef FARSHORE_WEBHOOKS_PAYLOAD_H
 #define FARSHORE_WEBHOOKS_PAYLOAD_H
 
-#include "config/config_types.h"
 #include "farshore/base/strbuf.h"
-#include "notice.h"
+#include "farshore/config/config_types.h"
+#include "farshore/webhooks/notice.h"
 
 /* Does the notice pass the webhook's filters, and does its type have a message for it? */
 bool payload_is_wanted(const struct config_webhook *webhook, const struct notice *notice);

@@ -4,16 +4,16 @@
  * The URL is a secret, and a response may echo the request. So a result quotes neither a message of
  * libcurl that names the host, nor a response body other than one of Slack's error codes.
  */
-#include "post.h"
+#include "farshore/webhooks/post.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "config/secret.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
+#include "farshore/config/secret.h"
 #include "farshore/net/http_call.h"
 #include "farshore/net/http_retry.h"
 #include "farshore/net/url.h"

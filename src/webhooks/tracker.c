@@ -4,7 +4,7 @@
  * Only OK resolves a region's incident. BLIND and UNKNOWN say nothing about the region, so they neither
  * trigger nor resolve it, and neither does a DEGRADED that a run intends. An observer that reaches no region at all has one incident for that.
  */
-#include "tracker.h"
+#include "farshore/webhooks/tracker.h"
 
 #include <stdio.h>
 #include <stdlib.h>

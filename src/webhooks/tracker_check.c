@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 #include "farshore/base/text.h"
-#include "report/check/check_history.h"
+#include "farshore/report/check_history.h"
 #include "tracker_impl.h"
 
 _Static_assert(READY_CHECKS_MOST <= 64, "struct check_topic has a bit for each check");

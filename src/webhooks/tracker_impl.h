@@ -4,8 +4,8 @@
 #ifndef FARSHORE_WEBHOOKS_TRACKER_IMPL_H
 #define FARSHORE_WEBHOOKS_TRACKER_IMPL_H
 
-#include "config/config_types.h"
-#include "tracker.h"
+#include "farshore/config/config_types.h"
+#include "farshore/webhooks/tracker.h"
 
 #define TRACKER_PENDING 128
 

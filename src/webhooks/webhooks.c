@@ -3,7 +3,7 @@
  *
  * The mutex guards the outboxes and is never held during a request.
  */
-#include "webhooks.h"
+#include "farshore/webhooks/webhooks.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "config/config.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -19,8 +18,9 @@
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/config/config.h"
+#include "farshore/report/prometheus_out.h"
 #include "payload.h"
-#include "report/format/prometheus_out.h"
 
 #define JOIN_NS (2 * NS_PER_S) /* only a read from a hung file system takes this long */
 #define LINE_BYTES (ERR_TEXT_BYTES + 256)

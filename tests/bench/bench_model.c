@@ -12,9 +12,9 @@
 #include <time.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/snapshot.h"
-#include "farshore/core/view.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/views/view.h"
 
 #define MIRRORS 10000U
 #define ROUNDS 70U

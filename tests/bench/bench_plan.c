@@ -14,10 +14,10 @@
 #include <time.h>
 
 #include "console/forms/plan_job.h"
-#include "failover/prepare/plan_request.h"
 #include "farshore/base/array.h"
 #include "farshore/base/hash.h"
-#include "farshore/core/model_copy.h"
+#include "farshore/core/events/model_copy.h"
+#include "farshore/failover/plan_request.h"
 #include "support/core/sized_world.h"
 
 #define TARGET_MS_PER_STREAM 0.75

@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/event_table.h"
-#include "farshore/core/model.h"
-#include "farshore/core/snapshot.h"
+#include "farshore/core/events/event_table.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/model/model.h"
 #include "farshore/record/player.h"
 #include "farshore/record/recorder.h"
 #include "farshore/record/recording.h"

@@ -17,8 +17,8 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/event_codec.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/event_table.h"
 #include "farshore/feeds/nats_feed.h"
 #include "farshore/net/nats_lib.h"
 

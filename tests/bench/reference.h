@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 
 #define REFERENCE_STREAMS 12
 #define REFERENCE_SERVERS 7

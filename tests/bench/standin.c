@@ -22,7 +22,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/json.h"
+#include "farshore/core/util/json.h"
 
 #define CLUSTERS 2
 

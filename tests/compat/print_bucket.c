@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/event_codec.h"
-#include "farshore/core/lock_value.h"
-#include "farshore/core/snapshot.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/formats/lock_value.h"
 #include "state_value.h"
 
 struct reading {

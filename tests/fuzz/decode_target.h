@@ -11,7 +11,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_table.h"
 #include "feeds/decode/decode.h"
 
 /* Every text of every event may reach a terminal: it must be clean. */

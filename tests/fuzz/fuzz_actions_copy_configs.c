@@ -7,8 +7,8 @@
 
 #include "actions/reconcile/queue_progress.h"
 #include "actions/reconcile/subject_route.h"
-#include "farshore/core/promoted.h"
-#include "farshore/core/tail_record.h"
+#include "farshore/core/formats/promoted.h"
+#include "farshore/core/formats/tail_record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

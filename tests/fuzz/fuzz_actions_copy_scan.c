@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "actions/steps/repair_impl.h"
+#include "actions/steps/mirrors/repair_impl.h"
 #include "farshore/base/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -4,7 +4,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "actions/steps/flip_changes.h"
+#include "actions/steps/dns/flip_changes.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/strbuf.h"
 

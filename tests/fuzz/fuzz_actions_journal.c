@@ -12,7 +12,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
-#include "farshore/core/guard_accepted.h"
+#include "farshore/core/guards/guard_accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

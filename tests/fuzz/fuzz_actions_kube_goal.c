@@ -8,7 +8,7 @@
 #include "farshore/actions/kube_goal.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/step_kind.h"
+#include "farshore/core/plan/step_kind.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

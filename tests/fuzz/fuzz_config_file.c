@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "config/config_edit.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text_file.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_edit.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

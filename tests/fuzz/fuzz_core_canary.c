@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/canary.h"
+#include "farshore/core/formats/canary.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

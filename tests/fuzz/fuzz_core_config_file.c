@@ -7,7 +7,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/plan_origin.h"
+#include "farshore/core/plan/plan_origin.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

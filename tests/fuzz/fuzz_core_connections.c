@@ -8,8 +8,8 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/client_census.h"
-#include "farshore/core/connections.h"
+#include "farshore/core/formats/client_census.h"
+#include "farshore/core/formats/connections.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 #include <stdint.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/drop.h"
+#include "farshore/core/formats/drop.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -9,12 +9,12 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/lifted_limits.h"
-#include "farshore/core/overrides.h"
-#include "farshore/core/reduced_mirror.h"
+#include "farshore/core/formats/lifted_limits.h"
+#include "farshore/core/formats/overrides.h"
+#include "farshore/core/formats/reduced_mirror.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json.h"
+#include "farshore/core/util/json_decode.h"
 
 /* Any note may be read, and a restored mirror no longer counts as reduced. */
 static void reduce_and_restore(struct json_span config)

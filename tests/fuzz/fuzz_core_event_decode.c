@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/event_codec.h"
+#include "farshore/core/events/event_codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -8,8 +8,8 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/event_delta.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_delta.h"
+#include "farshore/core/events/event_table.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -9,7 +9,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

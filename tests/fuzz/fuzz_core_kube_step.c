@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/plan_kube.h"
+#include "farshore/core/plan/plan_kube.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,7 +7,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/leaf_link.h"
+#include "farshore/core/guards/leaf_link.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/meta_members.h"
+#include "farshore/core/formats/meta_members.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

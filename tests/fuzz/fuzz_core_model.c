@@ -9,11 +9,11 @@
 
 #include "../support/core/marks.h"
 #include "farshore/base/assert.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/event_codec.h"
-#include "farshore/core/snapshot.h"
-#include "farshore/core/view.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/health/witness.h"
+#include "farshore/core/views/view.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

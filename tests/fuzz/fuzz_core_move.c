@@ -3,9 +3,9 @@
  */
 #include <stdint.h>
 
-#include "farshore/core/account_tier.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/move.h"
+#include "farshore/core/formats/account_tier.h"
+#include "farshore/core/formats/move.h"
+#include "farshore/core/guards/guard.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/mqtt.h"
+#include "farshore/core/formats/mqtt.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/auto_mark.h"
-#include "farshore/core/orphan.h"
-#include "farshore/core/queue_floors.h"
-#include "farshore/core/queue_mirror.h"
+#include "farshore/core/formats/auto_mark.h"
+#include "farshore/core/formats/orphan.h"
+#include "farshore/core/formats/queue_floors.h"
+#include "farshore/core/formats/queue_mirror.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/get_bridge.h"
-#include "farshore/core/pull_bridge.h"
+#include "farshore/core/plan/get_bridge.h"
+#include "farshore/core/plan/pull_bridge.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

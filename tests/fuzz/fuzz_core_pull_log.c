@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/pull_log.h"
+#include "farshore/core/plan/pull_log.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

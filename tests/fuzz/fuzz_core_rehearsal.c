@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/rehearsal_plan.h"
+#include "farshore/core/plan/rehearsal_plan.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

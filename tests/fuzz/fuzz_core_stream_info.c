@@ -7,7 +7,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/stream_info.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,7 +7,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/health/witness.h"
 
 #define WORD_BYTES 4
 #define FRESH_NS (5 * NS_PER_S / 2)

@@ -5,7 +5,7 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/assert.h"
-#include "farshore/core/watcher_report.h"
+#include "farshore/core/formats/watcher_report.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "discovery/discovery.h"
 #include "discovery/discovery_decode.h"
 #include "discovery/discovery_domains.h"
 #include "farshore/base/assert.h"
+#include "farshore/config/config.h"
+#include "farshore/discovery/discovery.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

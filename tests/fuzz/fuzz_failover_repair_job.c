@@ -5,8 +5,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "failover/run/repair_job.h"
 #include "farshore/base/assert.h"
+#include "farshore/failover/repair_job.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

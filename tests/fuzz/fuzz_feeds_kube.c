@@ -6,7 +6,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_table.h"
 #include "feeds/kube/kube_reply.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -6,13 +6,13 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/assert.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/outage_record.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/run_totals.h"
-#include "farshore/core/view_alarms.h"
-#include "farshore/core/view_gap.h"
-#include "farshore/core/view_run.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/events/outage_record.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/run_totals.h"
+#include "farshore/core/health/view_alarms.h"
+#include "farshore/core/health/view_gap.h"
+#include "farshore/core/views/view_run.h"
 #include "feeds/kv/run_watch_impl.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

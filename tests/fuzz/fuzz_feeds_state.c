@@ -6,8 +6,8 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/assert.h"
-#include "farshore/core/model.h"
-#include "farshore/core/view_kept.h"
+#include "farshore/core/model/model.h"
+#include "farshore/core/views/view_kept.h"
 #include "feeds/kv/state_value.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

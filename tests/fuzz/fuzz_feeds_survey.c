@@ -7,9 +7,9 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/permission.h"
-#include "farshore/core/readiness_settings.h"
-#include "farshore/core/setting_compare.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/core/formats/setting_compare.h"
+#include "farshore/core/guards/readiness_settings.h"
 #include "feeds/inventory/survey_decode.h"
 #include "feeds/inventory/survey_settings.h"
 

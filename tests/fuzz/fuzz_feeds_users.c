@@ -7,7 +7,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/permission.h"
+#include "farshore/core/formats/permission.h"
 #include "feeds/inventory/survey_impl.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

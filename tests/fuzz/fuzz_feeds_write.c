@@ -7,7 +7,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/account_routes.h"
+#include "farshore/core/formats/account_routes.h"
 #include "farshore/net/nats_client.h"
 #include "feeds/probe/write_decode.h"
 

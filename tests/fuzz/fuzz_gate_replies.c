@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "gate/gate_replies.h"
+#include "farshore/gate/gate_replies.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

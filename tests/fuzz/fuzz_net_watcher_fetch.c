@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/watcher_fetch.h"
+#include "farshore/core/formats/watcher_fetch.h"
 #include "farshore/net/sealing.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

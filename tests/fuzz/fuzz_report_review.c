@@ -7,8 +7,8 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/event_codec.h"
-#include "report/incident/export.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/report/export.h"
 #include "report/incident/export_csv.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

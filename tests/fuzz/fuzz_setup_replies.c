@@ -8,11 +8,11 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "setup/setup_advice.h"
-#include "setup/setup_extra.h"
-#include "setup/setup_fit.h"
-#include "setup/setup_nack.h"
-#include "setup/setup_tail.h"
+#include "farshore/setup/setup_advice.h"
+#include "farshore/setup/setup_extra.h"
+#include "farshore/setup/setup_fit.h"
+#include "farshore/setup/setup_nack.h"
+#include "farshore/setup/setup_tail.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

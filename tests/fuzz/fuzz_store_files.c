@@ -11,9 +11,9 @@
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/file.h"
-#include "store/store.h"
+#include "farshore/store/store.h"
+#include "farshore/store/store_export.h"
 #include "store/store_checksum.h"
-#include "store/store_export.h"
 
 #define STREAM "streams/A/S/t/stream/"
 #define GROUP "streams/A/S/t/raft/S-G/"

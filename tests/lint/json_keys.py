@@ -3,7 +3,7 @@
 
 Usage: json_keys.py ROOT
 Rules: json_key_is() with a literal belongs to the readers of recordings alone, whose formats depend on
-       the order of their keys. All other code uses a table or a path (core/json_decode.h).
+       the order of their keys. All other code uses a table or a path (core/util/json_decode.h).
 """
 
 import pathlib
@@ -23,7 +23,7 @@ def main():
         text = "" if name.startswith(ALLOWED) else path.read_text(encoding="utf-8")
         for match in KEY_TEST.finditer(text):
             line = text.count("\n", 0, match.start()) + 1
-            findings.append(f"src/{name}:{line}: use a table or a path of core/json_decode.h")
+            findings.append(f"src/{name}:{line}: use a table or a path of core/util/json_decode.h")
     print("\n".join(findings), end="\n" if findings else "")
     return 1 if findings else 0
 

@@ -5,8 +5,8 @@ Why:   a dependency that points up or sideways is cheap to add and expensive to 
 How:   every #include of src/ and include/farshore/ is read as text and looked up in the tables
        below and in order.txt; so is every USES of an fs_module() in src/*/CMakeLists.txt. An include
        that no table knows is an error, so that a new library is decided here and not by accident.
-Rules: MODULES is the table of docs/develop/architecture.md. A module with a folder in include/farshore is used
-       only through that folder. calls.py holds function calls to the same order.
+Rules: MODULES is the table of docs/develop/architecture.md. A module is used only through its
+       folder in include/farshore. calls.py holds function calls to the same order.
 Usage: layers.py ROOT        prints file:line: message for each finding; exit 1 when there is one
 """
 import pathlib
@@ -15,6 +15,11 @@ import sys
 
 ORDER = [line for line in (pathlib.Path(__file__).parent / "order.txt").read_text().splitlines()
          if line and not line.startswith("#")]
+
+# The largest folders have the same subfolders, by feature. Those share their folder's place in the order.
+BY_FEATURE = {"core/health", "core/plan", "core/guards", "actions/steps"}
+FEATURES = {"consumers", "custom", "dns", "domains", "kubernetes", "limits", "logins", "loss", "mirrors", "moves", "names",
+            "promotion", "recovery", "regions", "rehearsal", "sourcing"}
 
 # What each module may use directly. It may also use all that those may use.
 DIRECT = {
@@ -89,7 +94,13 @@ def library_of(header):
     return None
 
 
+def without_feature(folder: str) -> str:
+    parent, _, name = folder.rpartition("/")
+    return parent if parent in BY_FEATURE and name in FEATURES else folder
+
+
 def points_up(folder, used):
+    folder, used = without_feature(folder), without_feature(used)
     return folder in ORDER and used in ORDER and ORDER.index(used) > ORDER.index(folder)
 
 
@@ -126,10 +137,8 @@ class Layers:
                 self.say(path, line, f'"{header}" is not in this folder: give its path from src/')
         elif ".." in parts or not (self.root / "src" / header).is_file():
             self.say(path, line, f'"{header}" is not a path from src/')
-        elif parts[0] != module and (self.root / "include/farshore" / parts[0]).is_dir():
-            self.say(path, line, f'"{header}" is private to {parts[0]}')
         elif parts[0] != module:
-            self.check_module(path, line, module, parts[0])
+            self.say(path, line, f'"{header}" is private to {parts[0]}')
         else:
             folder, used = self.folder_of(path), "/".join(parts[:-1])
             if points_up(folder, used):
@@ -153,8 +162,9 @@ class Layers:
         if path.suffix != ".c" or first is None:
             return
         own = path.stem + ".h"
-        if (self.root / "include/farshore" / module / own).is_file():
-            own = f"farshore/{module}/{own}"
+        folder = without_feature(self.folder_of(path)) if module == "core" else module
+        if (self.root / "include/farshore" / folder / own).is_file():
+            own = f"farshore/{folder}/{own}"
         elif not (path.parent / own).is_file():
             return
         if first[1] != own:
@@ -202,8 +212,12 @@ class Layers:
         for folder in sorted({p.parent for p in sources}):
             files = sorted(p for p in folder.iterdir() if p.is_file())
             name = self.folder_of(files[0])
-            if name not in ORDER and name.split("/")[0] in MODULES:
+            if without_feature(name) not in ORDER and name.split("/")[0] in MODULES:
                 self.say(files[0], 1, f"the folder {name} is not in tests/lint/order.txt")
+        public = self.root / "include/farshore"
+        for header in sorted(public.glob("core/**/*.h")):
+            if header.parent.relative_to(public).as_posix() not in ORDER:
+                self.say(header, 1, "a header of core belongs in a folder that is named like its source's")
 
     def run(self):
         self.check_folders()

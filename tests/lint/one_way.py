@@ -21,11 +21,11 @@ RULES = (
     Rule(r"\b(clock_sleep_ns|clock_nanosleep|nanosleep|usleep|sleep)\(",
          ("src/actions/", "src/discovery/", "src/drill/", "src/failover/", "src/gate/", "src/setup/"), "",
          "wait with base/wait.h, and put the times into base/wait_times.h"),
-    Rule(r'"\$(JS\.API|SYS\.REQ)\.', ("include/", "src/"), "include/farshore/core/js_api.h", "take the subject from core/js_api.h"),
+    Rule(r'"\$(JS\.API|SYS\.REQ)\.', ("include/", "src/"), "include/farshore/core/formats/js_api.h", "take the subject from core/formats/js_api.h"),
     Rule(r"\bvalues\[[^]]*\] *=[^=]|\bvalue_count *(\+\+|--|[-+]?=[^=])", ("src/core/plan/",), "src/core/plan/step_builder.c",
          "add a step's values with step_builder.h"),
     Rule(r'"[^"]*\{\\"\w+\\":(\\"|[^"])*%|\b(JOIN|STRBUF_PUT)\(\w+, *"\{\\"',
-         ("src/actions/", "src/core/plan/", "src/failover/", "src/setup/"), "", "build JSON with core/small_json.h"),
+         ("src/actions/", "src/core/plan/", "src/failover/", "src/setup/"), "", "build JSON with core/util/small_json.h"),
 )
 COMMENT = re.compile(r'("(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])\')|/\*.*?\*/', re.S)
 

@@ -56,7 +56,7 @@ class OneWayTest(Tree):
     def test_each_second_way_is_found_outside_its_owner(self):
         text = ('/* sleep(1), "$JS.API.INFO" */\nclock_sleep_ns(1); wait_sleep(1);\nask("$JS.API.INFO");\nstep->values[0] = value;\n'
                 'x = step->values[0].name;\nprint("{\\"seq\\":%d}");\nJOIN(plan, "{\\"a\\":", a);\nask("{\\"a\\":1}");\n')
-        for name in ("src/actions/a.c", "src/core/plan/a.c", "src/core/plan/step_builder.c", "include/farshore/core/js_api.h"):
+        for name in ("src/actions/a.c", "src/core/plan/a.c", "src/core/plan/step_builder.c", "include/farshore/core/formats/js_api.h"):
             self.put(name, text)
         self.assertEqual([finding.split(": ")[0].removeprefix("src/") for finding in one_way.check(self.root)],
                          [*(f"actions/a.c:{line}" for line in (2, 3, 6, 7)), *(f"core/plan/a.c:{line}" for line in (3, 4, 6, 7)),
@@ -87,7 +87,7 @@ class LayersTest(Tree):
         self.check_one("src/ui/term/a.c", '#include "farshore/feeds/nats.h"\n', "ui may not use feeds")
 
     def test_public_headers_are_held_too(self):
-        self.check_one("include/farshore/core/a.h", '#include "farshore/ui/grid.h"\n',
+        self.check_one("include/farshore/core/util/a.h", '#include "farshore/ui/grid.h"\n',
                        "core may not use ui")
 
     def test_public_header_may_not_include_a_private_one(self):
@@ -106,9 +106,24 @@ class LayersTest(Tree):
         self.check_one("src/ui/term/a.c", '#include "ui/panels/a.h"\n', "ui/term may not use ui/panels")
 
     def test_session_may_not_use_the_console(self):
+        self.put("include/farshore/console/a.h", "/* a */\n")
+        self.assertEqual(self.findings("src/cli/a.c", '#include "farshore/console/a.h"\n'), [])
+        self.check_one("src/session/a.c", '#include "farshore/console/a.h"\n', "session may not use console")
+
+    def test_module_without_public_headers_is_private(self):
         self.put("src/console/a.h", "/* a */\n")
-        self.assertEqual(self.findings("src/cli/a.c", '#include "console/a.h"\n'), [])
-        self.check_one("src/session/a.c", '#include "console/a.h"\n', "session may not use console")
+        self.check_one("src/cli/a.c", '#include "console/a.h"\n', "private to console")
+
+    def test_feature_has_its_folders_place_in_the_order(self):
+        self.put("src/core/plan/dns/a.h", "/* a */\n")
+        self.assertEqual(self.findings("src/core/plan/moves/b.c", '#include "core/plan/dns/a.h"\n'), [])
+        self.check_one("src/core/health/dns/b.c", '#include "core/plan/dns/a.h"\n', "core/health/dns may not use core/plan/dns")
+
+    def test_unknown_feature_is_refused(self):
+        self.check_one("src/core/plan/misc/a.c", "/* a */\n", "not in tests/lint/order.txt")
+
+    def test_header_of_core_needs_a_folder(self):
+        self.check_one("include/farshore/core/a.h", "/* a */\n", "named like its source's")
 
     def test_folder_without_a_place_in_the_order(self):
         self.check_one("src/ui/misc/a.c", "/* a */\n", "not in tests/lint/order.txt")

@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 
 #define DNS_OF_RG1 "192.0.2.10 192.0.2.11"
 #define DNS_OF_RG2 "198.51.100.10"

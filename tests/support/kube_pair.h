@@ -6,7 +6,7 @@
 #ifndef FARSHORE_TESTS_KUBE_PAIR_H
 #define FARSHORE_TESTS_KUBE_PAIR_H
 
-#include "farshore/core/view_kube.h"
+#include "farshore/core/views/view_kube.h"
 
 struct kube_feed {
     void (*put)(struct event event); /* stamps the event and applies it */

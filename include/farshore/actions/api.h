@@ -22,9 +22,9 @@
 #include "farshore/actions/permit.h"
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/drop.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/formats/drop.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/stream_ref.h"
 #include "farshore/net/nats_conn.h"
 
 #define API_WAIT_NS (5 * INT64_C(1000000000)) /* default reply timeout */

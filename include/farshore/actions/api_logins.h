@@ -4,7 +4,7 @@
  * A request acts in the account of its connection, so a `struct api` is bound to one account. The
  * handle from api_open() uses each region's first application login, whose account has farshore's
  * own streams. A handle from api_in_account() uses a connection only after a server has confirmed
- * its account (core/account.h), and again after each reconnect. System account requests always use
+ * its account (core/formats/account.h), and again after each reconnect. System account requests always use
  * a system login.
  *
  * Thread  any but the event loop's, because calls block. Concurrent calls are safe.
@@ -17,8 +17,8 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/plan_permissions.h"
-#include "farshore/core/strategy.h"
+#include "farshore/core/model/strategy.h"
+#include "farshore/core/plan/plan_permissions.h"
 #include "farshore/net/nats_conn.h"
 
 struct api;
@@ -66,7 +66,7 @@ void api_close(struct api *api);
  */
 struct api *api_in_account(struct api *api, const char *key);
 
-/* The same account, for a step: it sends only the subjects that the kind declares (core/step_subjects.h). */
+/* The same account, for a step: it sends only the subjects that the kind declares (core/formats/step_subjects.h). */
 struct api *api_for_step(struct api *api, enum plan_kind kind);
 
 /* A handle for the same step, if any, in the account of farshore's own streams. NULL gives NULL. */

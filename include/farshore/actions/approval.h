@@ -11,7 +11,7 @@
 #define FARSHORE_ACTIONS_APPROVAL_H
 
 #include "farshore/actions/api.h"
-#include "farshore/core/approval_value.h"
+#include "farshore/core/formats/approval_value.h"
 
 /*
  * Read the request that a run is waiting on now.

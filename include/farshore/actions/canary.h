@@ -1,5 +1,5 @@
 /*
- * canary.h - create, load and remove the streams of `farshore drill canary` (core/canary.h).
+ * canary.h - create, load and remove the streams of `farshore drill canary` (core/formats/canary.h).
  *
  * Thread  any but the loop's: calls wait. The load has two threads of its own.
  * Source  docs/tasks/drills.md "canary"
@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/core/canary.h"
+#include "farshore/core/formats/canary.h"
 
 #define CANARY_RATE_PER_S 50
 #define CANARY_MAX_BYTES (INT64_C(16) << 20) /* of each stream, where the account has the space */

@@ -9,8 +9,8 @@
 #define FARSHORE_ACTIONS_COPY_SCAN_H
 
 #include "farshore/actions/api.h"
-#include "farshore/core/copy_compare.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/formats/copy_compare.h"
+#include "farshore/core/util/stream_ref.h"
 
 /* Consecutive sequences of a copy, which are consecutive in its origin too. */
 struct seq_range {

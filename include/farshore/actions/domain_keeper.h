@@ -21,7 +21,7 @@ struct domain_keeper_options {
     const struct api_right *right; /* its lock comes from lock_follow() */
     const char *from, *to;         /* the regions of the old origins, and of their successors */
     /* The run whose streams are watched. If it is NULL or names none, the records of the promotions
-     * in `to` do (core/promoted.h). */
+     * in `to` do (core/formats/promoted.h). */
     const struct journal_state *run;
     bool (*is_over)(void *context); /* polled several times a second; true stops the watchdog */
     void (*report)(void *context, const char *line);

@@ -17,7 +17,7 @@
 
 #include "farshore/actions/api.h"
 #include "farshore/actions/journal_state.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 #include "farshore/providers/record_set.h"
 
 #define FLIP_HISTORY_VALUE "flips" /* name of the journal value with a flip's entries */

@@ -17,8 +17,8 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/names.h"
-#include "farshore/core/plan_step.h"
+#include "farshore/core/formats/names.h"
+#include "farshore/core/plan/plan_step.h"
 
 #define JOURNAL_RUN_BYTES 64 /* "20261123T031244Z-failover-9f3a" */
 
@@ -35,16 +35,17 @@ struct journal_head {
     const char *run, *verb, *from, *to;
     const char *hash;     /* of the plan */
     const char *sentence; /* the typed confirmation phrase */
-    const char
-        *accepted;     /* the reasons that its waivers cover (core/guard_accepted.h); not cleaned */
-    const char *risks; /* the findings that failover.accept covered, one on each line */
+    const char *
+        accepted; /* the reasons that its waivers cover (core/guards/guard_accepted.h); not cleaned */
+    const char *risks;     /* the findings that failover.accept covered, one on each line */
     const char *reason;    /* the operator's reason for the run */
     const char *death;     /* --assert-death's reason */
     const char *operator_, /* the user name that the servers report, else the OS user */
         *host;
     const char *cluster; /* of the servers: docs/reference/formats.md "Journal"; NULL if unknown */
     const char *copy;    /* JOURNAL_COPY_AWAITED; NULL in the journals of older versions */
-    const char *outcome; /* as planned (core/plan_outcome.h), for the process that ends the run */
+    const char
+        *outcome; /* as planned (core/plan/plan_outcome.h), for the process that ends the run */
 };
 
 /* No custom step of the run starts before the journal's copy has its intent. */

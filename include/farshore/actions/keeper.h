@@ -17,8 +17,8 @@
 #include <stddef.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/core/event.h"
-#include "farshore/core/plan_step.h"
+#include "farshore/core/events/event.h"
+#include "farshore/core/plan/plan_step.h"
 
 struct keeper_options {
     struct api *api;

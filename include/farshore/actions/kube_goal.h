@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/plan_kube.h"
+#include "farshore/core/plan/plan_kube.h"
 
 #define KUBE_POLICY_BYTES 4096
 #define KUBE_PAUSE_BYTES 512

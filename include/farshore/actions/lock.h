@@ -27,8 +27,8 @@
 #include "farshore/actions/permit.h"
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/lock_value.h"
-#include "farshore/core/plan_facts.h"
+#include "farshore/core/formats/lock_value.h"
+#include "farshore/core/plan/plan_facts.h"
 
 #define LOCK_BEAT_NS (3 * INT64_C(1000000000))
 #define LOCK_SILENCE_NS (15 * INT64_C(1000000000)) /* expiry without a heartbeat */

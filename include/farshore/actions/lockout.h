@@ -1,5 +1,5 @@
 /*
- * lockout.h - get into an account whose connection limit a dead region has filled (core/dead_connections.h).
+ * lockout.h - get into an account whose connection limit a dead region has filled (core/plan/dead_connections.h).
  *
  * The lock is in such an account, so this comes before it. It is for a confirmed run and an armed console.
  *
@@ -9,7 +9,7 @@
 #define FARSHORE_ACTIONS_LOCKOUT_H
 
 #include "farshore/actions/api.h"
-#include "farshore/core/dead_connections.h"
+#include "farshore/core/plan/dead_connections.h"
 
 /* Do the region's servers refuse an application login for its account's limit? Waits while one connects. */
 bool lockout_is_in_force(struct api *api, const char *region);

@@ -11,7 +11,7 @@
 #define FARSHORE_ACTIONS_MIRROR_DIRECT_H
 
 #include "farshore/actions/api.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 /* True if a mirror in the domain of this origin must have only one replica until it has caught up. */
 bool mirror_direct_copies_alone(struct json_span origin_config, uint64_t messages);

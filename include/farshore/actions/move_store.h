@@ -1,5 +1,5 @@
 /*
- * move_store.h - the records of unfinished moves (core/move.h) on the servers, and the state of their streams.
+ * move_store.h - the records of unfinished moves (core/formats/move.h) on the servers, and the state of their streams.
  *
  * All records are one value in the stream FARSHORE_JOURNAL, which only operators can write. A summary in
  * the bucket FARSHORE_STATE, which every console can read, raises the alarm.
@@ -11,7 +11,7 @@
 #define FARSHORE_ACTIONS_MOVE_STORE_H
 
 #include "farshore/actions/api.h"
-#include "farshore/core/move.h"
+#include "farshore/core/formats/move.h"
 
 /*
  * Append the JSON array of the stored moves: {"run": RUN, "move": RECORD} each.

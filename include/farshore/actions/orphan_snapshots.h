@@ -15,7 +15,7 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/file.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 #define ORPHAN_SNAPSHOTS_FOLDER "deleted" /* for state_folder() */
 

@@ -1,7 +1,7 @@
 /*
  * own_spread.h - keep farshore's lock, state and journal in both regions of a super-cluster.
  *
- * Each region gets a lock stream, and a copy of the state bucket and of the journal stream (core/own_names.h).
+ * Each region gets a lock stream, and a copy of the state bucket and of the journal stream (core/formats/own_names.h).
  * The bucket FARSHORE_LOCK is closed: it no longer accepts the key `lock`, so an older farshore cannot run.
  * If the region of the three original streams dies, a failover restores them in the other one.
  *

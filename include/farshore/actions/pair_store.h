@@ -1,5 +1,5 @@
 /*
- * pair_store.h - read and change the notes and reservations of a JetStream domain (core/pair_notes.h).
+ * pair_store.h - read and change the notes and reservations of a JetStream domain (core/formats/pair_notes.h).
  *
  * `api` is a handle in the account of the streams.
  *
@@ -9,7 +9,7 @@
 #define FARSHORE_ACTIONS_PAIR_STORE_H
 
 #include "farshore/actions/api.h"
-#include "farshore/core/promoted.h"
+#include "farshore/core/formats/promoted.h"
 
 #define API_SUBJECTS_OVERLAP 10065 /* code: another stream has one of the subjects */
 

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_ACTIONS_PLAN_HASH_H
 #define FARSHORE_ACTIONS_PLAN_HASH_H
 
-#include "farshore/core/plan.h"
+#include "farshore/core/plan/plan.h"
 
 #define PLAN_HASH_BYTES 65
 

@@ -8,7 +8,7 @@
 #define FARSHORE_ACTIONS_REHEARSAL_H
 
 #include "farshore/actions/api.h"
-#include "farshore/core/rehearsal_plan.h"
+#include "farshore/core/plan/rehearsal_plan.h"
 
 /*
  * Compare a stream's config and consumers with its steps, and a sample of its messages with the real

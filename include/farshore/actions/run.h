@@ -6,7 +6,7 @@
  * resumed from its journal and reaches the same end state.
  *
  * Thread  the run's own, which blocks. Hooks are called concurrently, on it and on its workers.
- * Source  docs/reference/formats.md "Journal"; core/plan_step.h defines when a step is satisfied
+ * Source  docs/reference/formats.md "Journal"; core/plan/plan_step.h defines when a step is satisfied
  */
 #ifndef FARSHORE_ACTIONS_RUN_H
 #define FARSHORE_ACTIONS_RUN_H
@@ -17,7 +17,7 @@
 
 #include "farshore/actions/api.h"
 #include "farshore/actions/journal_state.h"
-#include "farshore/core/plan_step.h"
+#include "farshore/core/plan/plan_step.h"
 #include "farshore/providers/provider.h"
 
 /* A worker has at most two requests in flight, and the servers' JetStream API queue holds 10,000. */
@@ -75,7 +75,7 @@ struct run_cluster {
     struct err error;
 };
 
-/* What the steps of core/plan_kube.h need. */
+/* What the steps of core/plan/plan_kube.h need. */
 struct run_kubernetes {
     struct run_cluster *clusters;
     size_t cluster_count;
@@ -84,7 +84,7 @@ struct run_kubernetes {
     bool is_left_out;   /* no further Kubernetes step runs, and DNS does not wait for them */
 };
 
-/* The record of a stream's move (core/move.h). */
+/* The record of a stream's move (core/formats/move.h). */
 struct run_move {
     const char *account_key, *stream, *record;
 };
@@ -117,7 +117,7 @@ struct run_options {
     const struct run_provider *providers; /* for the DNS flip steps */
     size_t provider_count;
     const char *operator_; /* named in the comments of DNS changes; NULL if unknown */
-    const char *outcome;   /* of the whole plan (core/plan_outcome.h); NULL if unknown */
+    const char *outcome;   /* of the whole plan (core/plan/plan_outcome.h); NULL if unknown */
     struct run_kubernetes kubernetes;
     const struct run_custom *custom; /* run_custom.h; NULL: no command or HTTP step can run */
     struct run_hooks hooks;

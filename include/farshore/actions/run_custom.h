@@ -1,5 +1,5 @@
 /*
- * run_custom.h - what a run needs for the team's own commands and HTTP calls (core/plan_custom.h).
+ * run_custom.h - what a run needs for the team's own commands and HTTP calls (core/plan/plan_custom.h).
  *
  * The executor never reads a command from a step, which may come from a journal. It asks the caller, which
  * has this machine's configuration.
@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/plan_step.h"
+#include "farshore/core/plan/plan_step.h"
 #include "farshore/net/http_call.h"
 
 /* The journal's value of a step that the operator settled: docs/reference/formats.md "Custom steps". */

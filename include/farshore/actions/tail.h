@@ -12,8 +12,8 @@
 #include <stdatomic.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/plan_tail.h"
+#include "farshore/core/plan/plan_step.h"
+#include "farshore/core/plan/plan_tail.h"
 
 /* Count the tail. out is always filled, with `why` on failure; free it with tail_end(). */
 enum fs_status tail_count(struct api *api, const struct plan_step *step, struct plan_tail *out);

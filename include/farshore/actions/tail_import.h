@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/plan_recovery.h"
+#include "farshore/core/plan/plan_recovery.h"
 
 /* Zero it before its first use. It owns the rows' strings. */
 struct tail_imports {

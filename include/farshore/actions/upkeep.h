@@ -38,7 +38,7 @@ struct orphans_options {
 };
 
 /*
- * One turn on the observer's mirrors and tail mirrors of deleted and recreated streams (core/orphan.h).
+ * One turn on the observer's mirrors and tail mirrors of deleted and recreated streams (core/formats/orphan.h).
  * It holds the lock for about LOCK_BRIEF_NS, and not during a snapshot. Each line of the report begins
  * with "done", "due", "failed", "unknown" or "kept".
  */
@@ -49,7 +49,7 @@ struct requeue_options {
     const char *account, *queue;
     uint64_t from_seq;
     const char *subject; /* a filter: these jobs count whenever they were published; NULL none */
-    const char *floors;  /* which jobs are finished (core/queue_floors.h); NULL unknown */
+    const char *floors;  /* which jobs are finished (core/formats/queue_floors.h); NULL unknown */
 };
 
 /* Publish the jobs that only a work queue's mirror has to the queue again. err explains a failure. */

@@ -22,7 +22,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 #include "farshore/net/nats_client.h"
 
 #define ACCOUNT_FEED_RATE 100 /* STREAM.INFO requests a second, on average */

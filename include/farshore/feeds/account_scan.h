@@ -2,7 +2,7 @@
  * account_scan.h - read all streams of one connection's account, once, without the system account.
  *
  * Each stream is handed over in the shape of a server's JSZ reply, so that whatever reads JSZ reads this
- * too. The "server" is the endpoint of the stream's cluster (core/events_account_api.h).
+ * too. The "server" is the endpoint of the stream's cluster (core/events/events_account_api.h).
  *
  * It only reads, and blocks for seconds: each silent stream is waited for 3 s, 256 side by side.
  * Thread: any but the loop's.
@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "farshore/core/jsz.h"
+#include "farshore/core/formats/jsz.h"
 #include "farshore/net/nats_client.h"
 
 struct account_scan_options {

@@ -10,7 +10,7 @@
 #define FARSHORE_FEEDS_DNS_API_H
 
 #include "farshore/base/err.h"
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 #include "farshore/net/loop_queue.h"
 
 struct ev_loop;

@@ -18,7 +18,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 
 #define DNS_RESOLV_CONF "/etc/resolv.conf"
 
@@ -28,7 +28,7 @@ struct dns_feed;
 /* The values of a record when it points to one region. */
 struct dns_feed_target {
     const char *region;
-    const char *values;    /* a set, as in core/events_dns.h */
+    const char *values;    /* a set, as in core/events/events_dns.h */
     const char *page_text; /* found only on this region's page; NULL if unknown */
 };
 

@@ -1,5 +1,5 @@
 /*
- * kube_feed.h - the state of one Kubernetes cluster, as the events of core/events_kube.h.
+ * kube_feed.h - the state of one Kubernetes cluster, as the events of core/events/events_kube.h.
  *
  * The feed sends only GET requests, each with a deadline and a size limit, and never requests a Secret.
  * Each kind of object is polled independently, so a slow or forbidden one delays no other.
@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 
 struct ev_loop;
 struct kube_client;

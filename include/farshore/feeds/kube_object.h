@@ -6,8 +6,8 @@
 #ifndef FARSHORE_FEEDS_KUBE_OBJECT_H
 #define FARSHORE_FEEDS_KUBE_OBJECT_H
 
-#include "farshore/core/event.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/events/event.h"
+#include "farshore/core/util/json_decode.h"
 
 #define KUBE_NAME_BYTES 254 /* a DNS subdomain */
 #define KUBE_OBJECT_TEXT_BYTES 6144

@@ -23,8 +23,8 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/event.h"
-#include "farshore/core/strategy.h"
+#include "farshore/core/events/event.h"
+#include "farshore/core/model/strategy.h"
 #include "farshore/net/nats_client.h"
 
 #define NATS_FEED_REGIONS 16 /* configured ones and discovered clusters together */
@@ -95,7 +95,7 @@ void nats_feed_hurry_applications(struct nats_feed *feed);
 void nats_feed_want_consumers(struct nats_feed *feed);
 
 /*
- * The busiest connections (core/connections.h), sorted. CONNZ is requested only from this call, when it is
+ * The busiest connections (core/formats/connections.h), sorted. CONNZ is requested only from this call, when it is
  * due: call it about once a second while they are displayed.
  *
  * Returns  a table that is valid until the next call or the close; NULL without memory.

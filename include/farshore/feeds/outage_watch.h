@@ -6,7 +6,7 @@
 #ifndef FARSHORE_FEEDS_OUTAGE_WATCH_H
 #define FARSHORE_FEEDS_OUTAGE_WATCH_H
 
-#include "farshore/core/outage_record.h"
+#include "farshore/core/events/outage_record.h"
 
 struct run_watch;
 

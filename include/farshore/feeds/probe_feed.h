@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 
 #define PROBE_ANY_STATUS (-1)
 

@@ -19,8 +19,8 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/event.h"
-#include "farshore/core/model.h"
+#include "farshore/core/events/event.h"
+#include "farshore/core/model/model.h"
 #include "farshore/feeds/nats_feed.h"
 
 struct ev_loop;
@@ -48,7 +48,7 @@ enum fs_status run_watch_add_domain(struct run_watch *watch, const struct nats_e
 bool run_watch_knows_run(const struct run_watch *watch);
 
 /*
- * The key `outage` (core/outage_record.h) is read only on request. Its events reach the sink, and then
+ * The key `outage` (core/events/outage_record.h) is read only on request. Its events reach the sink, and then
  * on_outage is called; is_read is false if they were not the whole current record. Set it before
  * run_watch_add_domain() and the first poll.
  */

@@ -22,9 +22,9 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/event.h"
-#include "farshore/core/model.h"
-#include "farshore/core/strategy.h"
+#include "farshore/core/events/event.h"
+#include "farshore/core/model/model.h"
+#include "farshore/core/model/strategy.h"
 #include "farshore/feeds/nats_feed.h"
 
 struct ev_loop;

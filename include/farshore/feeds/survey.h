@@ -19,8 +19,8 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/readiness_facts.h"
+#include "farshore/core/guards/readiness_facts.h"
+#include "farshore/core/util/json_decode.h"
 #include "farshore/net/nats_conn.h"
 
 enum survey_use {

@@ -25,7 +25,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 #include "farshore/feeds/nats_feed.h"
 
 #define WRITE_PROBE_SUBJECTS 64 /* of all accounts together */

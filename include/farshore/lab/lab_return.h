@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/return_shown.h"
+#include "farshore/core/advice/return_shown.h"
 
 struct lab_return_progress {
     const char *step; /* "alone:rg1-n1" */

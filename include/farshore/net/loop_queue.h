@@ -18,7 +18,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 
 #define LOOP_QUEUE_DATA_BYTES 800
 #define LOOP_QUEUE_RECENT 8

@@ -21,7 +21,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/names.h"
+#include "farshore/core/formats/names.h"
 #include "farshore/net/nats_login.h"
 
 #define NATS_CONNECT_MS 4000    /* for one server: enough for TLS over a 500 ms WAN */

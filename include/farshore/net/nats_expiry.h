@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-#include "farshore/core/validity.h"
+#include "farshore/core/formats/validity.h"
 #include "farshore/net/nats_login.h"
 
 #define NATS_CERTIFICATES_MOST 64

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "farshore/core/names_dns.h"
+#include "farshore/core/formats/names_dns.h"
 
 /* All records of one name and type, as the provider has them. Texts are clean. */
 struct record_set {

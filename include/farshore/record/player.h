@@ -20,8 +20,8 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/event.h"
-#include "farshore/core/model.h"
+#include "farshore/core/events/event.h"
+#include "farshore/core/model/model.h"
 #include "farshore/record/recording.h"
 
 struct player;

@@ -17,8 +17,8 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/event.h"
-#include "farshore/core/names_recorder.h"
+#include "farshore/core/events/event.h"
+#include "farshore/core/formats/names_recorder.h"
 
 #define RECORDER_SUFFIX ".frec"
 #define RECORDER_INCIDENTS 64 /* per index entry; further ones are only counted */

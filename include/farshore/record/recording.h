@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 
 #define RECORDING_FORMAT 1
 #define RECORDING_FRAMES 100000          /* per file; further ones are reported and ignored */

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_UI_ACTION_H
 #define FARSHORE_UI_ACTION_H
 
-#include "farshore/core/verb.h"
+#include "farshore/core/plan/verb.h"
 #include "farshore/ui/panel_list.h"
 
 enum action_class {

@@ -19,7 +19,7 @@
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/names.h"
+#include "farshore/core/formats/names.h"
 
 #define FORM_LINES 160
 #define FORM_CHOICES 6

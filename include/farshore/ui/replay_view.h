@@ -13,8 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "farshore/core/model.h"
-#include "farshore/core/names.h"
+#include "farshore/core/formats/names.h"
+#include "farshore/core/model/model.h"
 
 struct chart;
 struct ui;

@@ -24,9 +24,9 @@
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/counters.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/write_probe_header.h"
+#include "farshore/core/formats/counters.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/write_probe_header.h"
 
 #define MAX_MSGS 16384
 #define MAX_BYTES (256 * 1024 * 1024)

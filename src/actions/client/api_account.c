@@ -16,8 +16,8 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/login_refusal.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/login_refusal.h"
 
 #define RETRY_NS (300 * NS_PER_MS) /* between two requests about one connection */
 /* api_accounts() waits this long to connect, and again for a reply */

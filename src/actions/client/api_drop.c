@@ -1,7 +1,7 @@
 /*
  * api_drop.c - read the servers again before a request that can remove messages.
  *
- * How:   core/drop.h decides. This file gets it the stream and its holder as they are now. An update
+ * How:   core/formats/drop.h decides. This file gets it the stream and its holder as they are now. An update
  *        usually follows its step's own STREAM.INFO, which then serves, so that a failover needs no
  *        further round trip.
  * Rules: a stream that does not respond proves nothing, so the request waits. Only the steps for a
@@ -13,10 +13,10 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wall_clock.h"
-#include "farshore/core/canary.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/move.h"
-#include "farshore/core/rehearsal.h"
+#include "farshore/core/formats/canary.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/move.h"
+#include "farshore/core/formats/rehearsal.h"
 
 #define FRESH_NS NS_PER_S
 

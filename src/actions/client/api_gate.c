@@ -10,7 +10,7 @@
 #include "farshore/actions/lock.h"
 #include "farshore/actions/own_regions.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 
 enum fs_status api_check_request(const struct api_right *right, const char *subject,
                                  const char *body, struct err *err)

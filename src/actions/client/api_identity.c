@@ -22,11 +22,11 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_lines.h"
-#include "farshore/core/jsz.h"
-#include "farshore/core/move.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/core/formats/move.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/json_lines.h"
 
 #define VALID_NS (10 * NS_PER_S)
 #define STALL_NS NS_PER_S

@@ -8,8 +8,8 @@
 
 #include "farshore/actions/api.h"
 #include "farshore/actions/own_regions.h"
-#include "farshore/core/account.h"
-#include "farshore/core/own_names.h"
+#include "farshore/core/formats/account.h"
+#include "farshore/core/formats/own_names.h"
 #include "farshore/net/nats_queue.h"
 
 #define REGION_BYTES 64

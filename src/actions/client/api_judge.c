@@ -10,8 +10,8 @@
 
 #include "api_impl.h"
 #include "farshore/base/array.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_decode.h"
 
 static const struct {
     int64_t code;

@@ -14,11 +14,11 @@
 
 #include "farshore/actions/api.h"
 #include "farshore/base/text.h"
-#include "farshore/core/closed_mirror.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_limits.h"
+#include "farshore/core/formats/closed_mirror.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
 
 #define NAME_BYTES 1024 /* 255 bytes, each perhaps shown as \xNN */
 #define PAGE 256

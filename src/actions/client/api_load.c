@@ -10,8 +10,8 @@
 #include "api_impl.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/wide.h"
 
 #define SMOOTHING 16                  /* replies */
 #define SAMPLE_MOST_NS (2 * NS_PER_S) /* this process may have been suspended */

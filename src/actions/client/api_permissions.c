@@ -15,7 +15,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 
 #define ANSWER_NS (2 * NS_PER_S)
 #define CONNECT_NS NS_PER_S

@@ -13,7 +13,7 @@
 #include "api_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 #define OVERLAPPING_MOST 6
 

@@ -3,7 +3,7 @@
  *
  * Why:   permissions are printed and tested by what each kind of step declares. A request outside that
  *        would work with wide permissions, and fail in the middle of a run with least privilege.
- * See:   include/farshore/core/step_subjects.h; tests/unit/actions/client/test_api_permissions.c
+ * See:   include/farshore/core/formats/step_subjects.h; tests/unit/actions/client/test_api_permissions.c
  */
 #include <stdlib.h>
 #include <string.h>

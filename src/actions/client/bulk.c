@@ -18,9 +18,9 @@
 #include "api_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/small_json.h"
 
 #define PART_BYTES 1000000 /* 128 KiB is 20 times slower: the server pauses after each window */
 #define HEADER_RESERVE_BYTES 8192 /* of max_payload, reserved for headers */

@@ -29,7 +29,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "lock_impl.h"
 
 #define ABANDONED_NS (600 * NS_PER_S) /* a heartbeat this old is probably abandoned */

@@ -3,7 +3,7 @@
  *
  * Why:   no bucket spans two domains, and a failover must work while one of them is dead.
  * How:   each region's lock has a thread, which renews it, or takes it once the region responds.
- *        While one is lacking, the others carry the run's mark (core/lock_value.h). A run that holds
+ *        While one is lacking, the others carry the run's mark (core/formats/lock_value.h). A run that holds
  *        them all erases the marks, unless they show two runs that did not know of each other.
  * Rules: no lock is held while another is awaited, and they are taken in the order of their regions'
  *        names. A region's mutex is taken before the set's.

@@ -12,9 +12,9 @@
 #include "api_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/small_json.h"
 #include "lock_impl.h"
 
 struct lock_key lock_key_of(const char *stream)

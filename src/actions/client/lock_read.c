@@ -11,7 +11,7 @@
 #include "farshore/actions/own_regions.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 #include "lock_impl.h"
 
 void lock_decode(struct lock_view *out, const char *text, size_t length, const char *run)

@@ -19,7 +19,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 #include "lock_impl.h"
 
 #define BRIEF_NS (100 * NS_PER_MS) /* for the reply to a delete, including the round trip */

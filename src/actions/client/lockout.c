@@ -13,7 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/login_refusal.h"
+#include "farshore/core/formats/login_refusal.h"
 
 #define CONNECT_NS (5 * NS_PER_S)
 #define ADMIT_NS (10 * NS_PER_S) /* a refused login is tried again every second */

@@ -8,9 +8,9 @@
 
 #include "farshore/actions/lock.h"
 #include "farshore/actions/own_streams.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/own_names.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json_decode.h"
 
 #define OWN_EDITS_MOST 6
 

@@ -16,10 +16,10 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/permission.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json_out.h"
 
 /* The changes of one call. Guarded by the pool's mutex. */
 struct pair_request {

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "farshore/base/clock.h"
-#include "farshore/core/canary.h"
-#include "farshore/core/rehearsal.h"
+#include "farshore/core/formats/canary.h"
+#include "farshore/core/formats/rehearsal.h"
 
 struct permit {
     atomic_bool is_revoked;

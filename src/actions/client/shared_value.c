@@ -15,7 +15,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 
 #define ANSWER_NS NS_PER_S
 #define NOT_FOUND 404

@@ -1,8 +1,8 @@
 /*
  * stream_bridge.c - the connection and the thread of a bridge.
  *
- * How:   nats.c's threads pass requests and replies to core/pull_bridge.h, and the bridge's thread
- *        sends what that decides. Direct gets are repeated at once (core/get_bridge.h). Each consumer's fillers have an
+ * How:   nats.c's threads pass requests and replies to core/plan/pull_bridge.h, and the bridge's thread
+ *        sends what that decides. Direct gets are repeated at once (core/plan/get_bridge.h). Each consumer's fillers have an
  *        inbox of their own, because servers drop them only when it loses its subscriber.
  * See:   stream_bridge.h; tests/integration/keep_names/bridge.py
  */
@@ -20,9 +20,9 @@
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/get_bridge.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/plan/get_bridge.h"
+#include "farshore/core/util/wide.h"
 
 #define BUSY_NS (5 * NS_PER_MS)  /* between two passes while a request waits */
 #define IDLE_NS (50 * NS_PER_MS) /* and otherwise */

@@ -12,7 +12,7 @@
 #include <pthread.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/core/pull_bridge.h"
+#include "farshore/core/plan/pull_bridge.h"
 
 struct stream_bridge;
 

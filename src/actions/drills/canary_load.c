@@ -22,9 +22,9 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/small_json.h"
 
 #define MESSAGE_NS (NS_PER_S / CANARY_RATE_PER_S)
 #define PUBLISH_WAIT_NS NS_PER_S

@@ -12,9 +12,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/lifted_limits.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/lifted_limits.h"
+#include "farshore/core/util/small_json.h"
 
 #define NAME_BYTES 256
 #define ACK_WAIT_NS (5 * NS_PER_S)

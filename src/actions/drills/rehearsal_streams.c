@@ -13,10 +13,10 @@
 #include "actions/streams/stored_message.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/stream_ref.h"
 
 #define SAMPLES 16
 

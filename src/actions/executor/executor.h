@@ -109,7 +109,7 @@ struct step_value **executor_values_of(struct executor *exec, size_t index);
 
 /* ---- run_outcome.c ---- */
 
-/* Write the outcome of a completed run (core/run_outcome.h) to an empty buffer. */
+/* Write the outcome of a completed run (core/formats/run_outcome.h) to an empty buffer. */
 void run_put_outcome(const struct executor *exec, struct strbuf *out);
 
 /* ---- run_schedule.c ---- */

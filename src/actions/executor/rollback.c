@@ -18,13 +18,13 @@
 #include <string.h>
 
 #include "actions/client/api_impl.h"
-#include "actions/steps/step_snapshot.h"
+#include "actions/steps/promotion/step_snapshot.h"
 #include "executor.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
 
 #define MIRROR_WAIT_NS (10 * NS_PER_S) /* the mirror's Raft group has to form first */
 

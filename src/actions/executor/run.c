@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-#include "actions/steps/approval_impl.h"
+#include "actions/steps/custom/approval_impl.h"
 #include "actions/steps/step_each.h"
 #include "executor.h"
 #include "farshore/actions/lock.h"

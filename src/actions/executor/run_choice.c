@@ -8,8 +8,8 @@
 
 #include "executor.h"
 #include "farshore/base/text.h"
-#include "farshore/core/step_stream.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/formats/step_stream.h"
+#include "farshore/core/util/stream_ref.h"
 
 enum fs_status run_check_steps(const struct plan_step *steps, size_t step_count, struct err *err)
 {

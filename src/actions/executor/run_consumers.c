@@ -9,7 +9,7 @@
  *        run was asked to stop. Every change still passes the gate, which checks the lock.
  * See:   tests/unit/actions/executor/test_run_consumers.c
  */
-#include "actions/steps/consumer_lists.h"
+#include "actions/steps/consumers/consumer_lists.h"
 #include "actions/steps/step_each.h"
 #include "executor.h"
 #include "farshore/base/clock.h"

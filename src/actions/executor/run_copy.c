@@ -31,8 +31,8 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_decode.h"
 
 #define PIECE_BYTES ((size_t)128 << 10)
 #define ANSWER_NS NS_PER_S

@@ -12,11 +12,11 @@
 
 #include "farshore/actions/run.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/plan_custom.h"
-#include "farshore/core/plan_kube.h"
-#include "farshore/core/step_kind.h"
-#include "farshore/core/step_stream.h"
+#include "farshore/core/formats/step_stream.h"
+#include "farshore/core/plan/plan_custom.h"
+#include "farshore/core/plan/plan_kube.h"
+#include "farshore/core/plan/step_kind.h"
+#include "farshore/core/util/json_decode.h"
 
 /* A stream's name, as one step mentions it. */
 struct mention {

@@ -18,7 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "farshore/core/plan_step.h"
+#include "farshore/core/plan/plan_step.h"
 
 #define RUN_LANE 0 /* the lane of the steps that belong to no stream */
 #define RUN_NONE SIZE_MAX

@@ -11,7 +11,7 @@
 #include "executor.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
-#include "farshore/core/step_subjects.h"
+#include "farshore/core/formats/step_subjects.h"
 
 #define CREATED "created_ns"
 #define SKEW_NS NS_PER_S /* between two servers, where a journal has no creation time */

@@ -10,7 +10,7 @@
 
 #include "executor.h"
 #include "farshore/base/text.h"
-#include "farshore/core/plan_kube.h"
+#include "farshore/core/plan/plan_kube.h"
 
 static const struct plan_step *step_of(const struct executor *exec, size_t task)
 {

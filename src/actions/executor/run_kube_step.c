@@ -3,13 +3,13 @@
  *
  * Rules: every request follows a read in the same turn. That read is what settles an unknown outcome, a conflict
  *        and a crash alike.
- * See:   run_kube.h; actions/steps/step_kube.h; tests/unit/actions/executor/test_run_kube.c
+ * See:   run_kube.h; actions/steps/kubernetes/step_kube.h; tests/unit/actions/executor/test_run_kube.c
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "actions/steps/step_kube.h"
+#include "actions/steps/kubernetes/step_kube.h"
 #include "executor.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"

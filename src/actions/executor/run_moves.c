@@ -13,7 +13,7 @@
 #include "farshore/actions/move_store.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 /* One stream that the run is about. */
 struct entry {

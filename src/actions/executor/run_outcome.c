@@ -1,13 +1,13 @@
 /*
  * run_outcome.c - a completed run's outcome: what its plan promised, and what its steps have copied.
  *
- * See:   core/run_outcome.h; tests/unit/actions/executor/test_run_outcome.c
+ * See:   core/formats/run_outcome.h; tests/unit/actions/executor/test_run_outcome.c
  */
-#include "farshore/core/run_outcome.h"
+#include "farshore/core/formats/run_outcome.h"
 #include "actions/reconcile/copy_tally.h"
 #include "executor.h"
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/util/wide.h"
 
 struct copies {
     struct copy_tally tally;

@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 #include "executor.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 
 struct search {
     const struct run_options *options;

@@ -5,7 +5,7 @@
  *        moved streams into a region removes that region's entries for them at its end.
  * Rules: a delete waits while the update has no result. If it is refused, the failover continues and
  *        reports that: the recreated mirrors are records too, but only from the end of the run.
- * See:   include/farshore/core/replaced.h; tests/integration/keep_names/gate.py
+ * See:   include/farshore/core/formats/replaced.h; tests/integration/keep_names/gate.py
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,9 +15,9 @@
 #include "executor.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/replaced.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/replaced.h"
+#include "farshore/core/util/edit.h"
 
 #define RECORD_STEP "record-replaced" /* in the journal; it is no step of the plan */
 #define ANSWER_NS (2 * NS_PER_S)

@@ -10,12 +10,12 @@
 #include <string.h>
 
 #include "actions/reconcile/copy_tally.h"
-#include "actions/steps/step_admit.h"
-#include "actions/steps/step_await_mirrors.h"
+#include "actions/steps/consumers/step_admit.h"
+#include "actions/steps/moves/step_await_mirrors.h"
 #include "executor.h"
 #include "farshore/base/text.h"
-#include "farshore/core/name_fit.h"
-#include "farshore/core/tail_record.h"
+#include "farshore/core/formats/tail_record.h"
+#include "farshore/core/util/name_fit.h"
 
 #define NAMES_BYTES 90 /* for the names of other streams; the rest are only counted */
 #define NAME_CHARS 56  /* of a stream that a remark names */

@@ -4,7 +4,7 @@
  * Why:   each step checks its own goal, but a later step can undo that goal: the deleted origin
  *        exists again, or the promoted mirror is a mirror again. An outdated journal would repeat
  *        such a step on the wrong stream.
- * How:   the state of each pair (core/lifecycle.h) shows which steps are left, as it does for a new
+ * How:   the state of each pair (core/model/lifecycle.h) shows which steps are left, as it does for a new
  *        plan.
  * See:   include/farshore/actions/run_continue.h; tests/integration/keep_names/resumed.py
  */
@@ -16,8 +16,8 @@
 #include "farshore/actions/pair_store.h"
 #include "farshore/actions/run_continue.h"
 #include "farshore/base/text.h"
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/strategy.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/model/strategy.h"
 
 struct settle_ctx {
     struct api *api;

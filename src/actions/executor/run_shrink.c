@@ -14,7 +14,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/run_outcome.h"
+#include "farshore/core/formats/run_outcome.h"
 
 #define DUE_NS (200 * NS_PER_S) /* of the rescue's 300 s; the rest is for retries */
 

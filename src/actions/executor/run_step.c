@@ -17,9 +17,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/step_subjects.h"
-#include "farshore/core/view_subjects.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/step_subjects.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/util/wide.h"
 
 #define RECLAIM_NS (20 * NS_PER_S)
 /* Query timeouts start short and double: 2.11 does not reply for a stream that was just deleted. */

@@ -33,7 +33,7 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "journal_line.h"
 
 #define RESERVE_BYTES (256 << 10) /* reserved after the last line */

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 #include "journal_line.h"
 
 #define LINE_START "{\"n\":"

@@ -15,7 +15,7 @@
 
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 #include "journal_line.h"
 #include "journal_text.h"
 

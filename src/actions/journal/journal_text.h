@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "farshore/core/json.h"
+#include "farshore/core/util/json.h"
 
 /*
  * Copy the next JSON value if it is a string. Any other value is skipped and gives NULL. Without

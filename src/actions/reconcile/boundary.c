@@ -12,8 +12,8 @@
 #include "farshore/actions/pair_store.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
 
 #define SKEW_NS (10 * NS_PER_S) /* between the servers' clocks and that of farshore's machine */
 #define GAPS_MOST 256           /* to step over in search of a sequence that both streams hold */

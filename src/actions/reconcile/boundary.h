@@ -2,7 +2,7 @@
  * boundary.h - the last sequence that two streams of different JetStream domains have in common.
  *
  * One was the mirror of the other, and both have accepted writes since. The record of the promotion
- * (core/promoted.h) has that sequence, unless an application promoted the stream.
+ * (core/formats/promoted.h) has that sequence, unless an application promoted the stream.
  *
  * Thread  any but the event loop's.
  */

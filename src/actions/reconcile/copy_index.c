@@ -22,7 +22,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/health/view_subjects.h"
 
 #define NEAR_MS 2000 /* tolerance between two regions' timestamps of one message */
 #define SPAN_MS 60000

@@ -5,9 +5,9 @@
  */
 #include "copy_tally.h"
 
-#include "farshore/core/json_decode.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/wide.h"
 
 struct copy_tally copy_tally_of(const struct copying_state *state)
 {

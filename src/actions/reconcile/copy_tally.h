@@ -7,7 +7,7 @@
 #define FARSHORE_ACTIONS_COPY_TALLY_H
 
 #include "copying.h"
-#include "farshore/core/outcome_counts.h"
+#include "farshore/core/formats/outcome_counts.h"
 
 #define STEP_TALLY "tally" /* the value of a COPY that is done */
 /* Of a COPY or ERASE that has left conflicting messages: {"messages", "in" or "path"}. */

@@ -4,7 +4,7 @@
  *
  * The fenced stream may also be a deleted origin's tail mirror, or the folders that gates set aside.
  * All state is derived from the two streams, so any process can continue an interrupted copy. Only
- * a queue, which cannot be compared, relies on the record of the tail (core/tail_record.h).
+ * a queue, which cannot be compared, relies on the record of the tail (core/formats/tail_record.h).
  *
  * Thread  one run's.
  */
@@ -16,10 +16,10 @@
 #include "boundary.h"
 #include "copy_index.h"
 #include "farshore/actions/api.h"
-#include "farshore/core/plan_recovery.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/tail_record.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/tail_record.h"
+#include "farshore/core/plan/plan_recovery.h"
+#include "farshore/core/plan/plan_step.h"
 #include "queue_progress.h"
 
 #define COPYING_REGION_BYTES 64

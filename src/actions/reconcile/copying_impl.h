@@ -9,7 +9,7 @@
 
 #include "copying.h"
 #include "farshore/base/system.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/util/stream_ref.h"
 #include "held_range.h"
 #include "import_file.h"
 #include "short_range.h"

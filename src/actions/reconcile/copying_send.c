@@ -34,10 +34,10 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wall_clock.h"
-#include "farshore/core/permission.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/wide.h"
 #include "subject_route.h"
 
 #define IN_FLIGHT_MOST 4096

@@ -1,7 +1,7 @@
 /*
  * copying_source.c - where a copy's messages come from, and which of the origin's they cover.
  *
- * See:   copying.h; include/farshore/core/tail_record.h
+ * See:   copying.h; include/farshore/core/formats/tail_record.h
  */
 
 #include "copy_message.h"
@@ -9,8 +9,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/small_json.h"
 #include "refused_stream.h"
 
 #define CREATED_SKEW_NS (5 * NS_PER_S) /* each replica dates the stream by its own clock */

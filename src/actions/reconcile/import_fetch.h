@@ -9,7 +9,7 @@
 #include <stdatomic.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/core/plan_step.h"
+#include "farshore/core/plan/plan_step.h"
 
 struct import_fetch_options {
     struct api *api;

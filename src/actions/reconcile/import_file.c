@@ -20,8 +20,8 @@
 #include "farshore/actions/tail_import.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/stream_ref.h"
-#include "farshore/core/tail_record.h"
+#include "farshore/core/formats/tail_record.h"
+#include "farshore/core/util/stream_ref.h"
 #include "farshore/net/nats_secret.h"
 #include "import_lines.h"
 

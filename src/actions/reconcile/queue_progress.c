@@ -11,11 +11,11 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/permission.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/stream_limits.h"
-#include "farshore/core/tail_record.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/formats/tail_record.h"
+#include "farshore/core/plan/plan_step.h"
+#include "farshore/core/util/edit.h"
 
 static uint64_t read_number(struct json_span config, const char *key)
 {

@@ -2,7 +2,7 @@
  * queue_progress.h - which messages of a fenced work queue or interest stream need no copy.
  *
  * A successor that deletes consumed messages cannot show what it has received, so a note
- * (core/pair_notes.h) records how far it was copied. From 2.14 on a queue also holds acknowledged messages until its
+ * (core/formats/pair_notes.h) records how far it was copied. From 2.14 on a queue also holds acknowledged messages until its
  * mirror has them, and their jobs must not run again.
  */
 #ifndef FARSHORE_ACTIONS_QUEUE_PROGRESS_H

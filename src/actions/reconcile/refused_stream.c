@@ -20,10 +20,10 @@
 #include "copying_impl.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
 
 #define SUBJECT_PREFIX "_REFUSED."
 #define PART_BYTES ((size_t)256 << 10)

@@ -16,7 +16,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
-#include "farshore/core/permission.h"
+#include "farshore/core/formats/permission.h"
 
 #define TOKENS_MOST 32
 #define TEXT_BYTES 1024

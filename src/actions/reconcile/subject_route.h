@@ -9,7 +9,7 @@
 #define FARSHORE_ACTIONS_SUBJECT_ROUTE_H
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 enum route_result {
     ROUTE_NONE, /* the stream stores nothing under that subject */

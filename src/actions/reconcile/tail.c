@@ -17,7 +17,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 #define SLOTS (4 * PLAN_TAIL_SUBJECTS) /* hash table size; a power of two */
 #define WORKERS 32

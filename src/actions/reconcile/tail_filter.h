@@ -10,7 +10,7 @@
 #define FARSHORE_ACTIONS_TAIL_FILTER_H
 
 #include "actions/streams/stream_reader.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/stream_info.h"
 
 struct tail_filter {
     struct api *api;

@@ -1,7 +1,7 @@
 /*
  * step.c - look up the operations of a step kind, and the helpers that most kinds use.
  *
- * See:   step.h; core/plan_step.h defines each kind's goal
+ * See:   step.h; core/plan/plan_step.h defines each kind's goal
  */
 #include "step.h"
 
@@ -13,10 +13,10 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/jsz.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/stream_ref.h"
 
 #define MIRROR_MSG_SIZE_TOO_SMALL 10030
 #define RECONFIGURING 10226

@@ -1,7 +1,7 @@
 /*
  * step.h - the operations of a step kind, and the helpers that several kinds share.
  *
- * Each kind of STEP_KIND_LIST (core/plan_names.h) has one struct step_ops, at the end of its file.
+ * Each kind of STEP_KIND_LIST (core/formats/plan_names.h) has one struct step_ops, at the end of its file.
  */
 #ifndef FARSHORE_ACTIONS_STEP_H
 #define FARSHORE_ACTIONS_STEP_H
@@ -11,10 +11,10 @@
 
 #include "farshore/actions/api.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/step_kind.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/plan/plan_step.h"
+#include "farshore/core/plan/step_kind.h"
 
 #define STEP_SUBJECT_BYTES                                                                         \
     ((size_t)2 * NATS_SUBJECT_BYTES) /* longest subject of a step's request */
@@ -278,7 +278,7 @@ const char *step_expect_region(const struct plan_step *step);
  * replica of it. False if the reply is malformed. */
 bool step_find_replica(struct json_span reply, const char *stream, struct json_span *detail);
 
-/* Wait until the servers have the record of the stream's move (core/move.h). */
+/* Wait until the servers have the record of the stream's move (core/formats/move.h). */
 enum fs_status step_await_record(struct step_ctx *ctx, struct err *err);
 
 /* Does a copy that ends at sequence `copied` have every message that source still holds up to
@@ -348,7 +348,7 @@ enum fs_status step_update(struct step_ctx *ctx,
                                                    struct strbuf *, struct err *),
                            struct api_reply *reply, struct err *err);
 /* FENCE or UNFENCE across domains, whose request send() makes: the stream's subjects are reserved while it
- * is fenced (core/pair_notes.h). */
+ * is fenced (core/formats/pair_notes.h). */
 enum fs_status step_send_reserving(struct step_ctx *ctx,
                                    enum fs_status (*send)(struct step_ctx *, struct api_reply *,
                                                           struct err *),
@@ -400,7 +400,7 @@ enum step_check step_check_assigned(struct step_ctx *ctx);
 /* The same for a step whose new subject matches `parked`. All such steps share one request, whose
  * list the stream enters when its update commits. *was_absent starts false, and lasts for the step. */
 enum step_check step_check_parked(struct step_ctx *ctx, const char *parked, bool *was_absent);
-/* As step_send() of an update that is built from a saved config, but without its limits (core/lifted_limits.h). */
+/* As step_send() of an update that is built from a saved config, but without its limits (core/formats/lifted_limits.h). */
 enum fs_status step_send_lifted(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
 /* STREAM.NAMES of the streams that have this subject, a JSON string. */
 enum step_check step_query_owners(struct step_ctx *ctx, struct json_span subject,

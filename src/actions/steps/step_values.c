@@ -3,7 +3,7 @@
  *
  * Rules: a value belongs to one stream: in a plan with many snapshots, each stream has its own
  *        {state}. The latest value of a name wins.
- * See:   step.h; core/plan_step.h
+ * See:   step.h; core/plan/plan_step.h
  */
 #include <stdlib.h>
 #include <string.h>

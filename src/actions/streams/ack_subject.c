@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/number.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 
 #define TOKENS_MOST 16
 #define SHORT_TOKENS 9

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 #define HISTORY_MOST 64 /* the largest KV history that clients allow */
 

@@ -16,8 +16,8 @@
 #include "actions/client/bulk.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/small_json.h"
 
 #define BATCH 500
 #define QUIET_NS (10 * NS_PER_S) /* longer than a consumer leader election */

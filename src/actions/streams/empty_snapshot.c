@@ -12,7 +12,7 @@
 #include "actions/client/bulk.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/util/small_json.h"
 
 #define BLOCK 512
 #define PATH_BYTES 1100

@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 /* Append a consumer that is done with the messages up to `floor`. config includes "Created". */
 void empty_snapshot_add_consumer(struct strbuf *snapshot, const char *name, struct json_span config,

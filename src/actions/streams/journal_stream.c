@@ -12,9 +12,9 @@
 #include "actions/client/api_impl.h"
 #include "farshore/actions/own_regions.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/util/small_json.h"
 #include "stored_message.h"
 
 #define ANSWER_NS (2 * NS_PER_S)

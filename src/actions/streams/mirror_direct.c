@@ -6,9 +6,9 @@
 #include "farshore/actions/mirror_direct.h"
 
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/stream_limits.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/stream_limits.h"
 
 #define CAUGHT_UP_LAG 100
 

@@ -9,10 +9,10 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/stream_ref.h"
 
 #define SETTLE_NS (700 * NS_PER_MS) /* contact this long after an election proves the link */
 #define SILENT_NS (3 * NS_PER_S)

@@ -11,10 +11,10 @@
 #include "farshore/actions/move_store.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/util/small_json.h"
 
 #define THREADS_MOST 32
 #define ANSWER_NS (2 * NS_PER_S)

@@ -16,8 +16,8 @@
 #include "farshore/actions/shared_value.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
 #include "journal_stream.h"
 
 #define FORMAT 1

@@ -9,8 +9,8 @@
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/small_json.h"
 #include "stream_reader.h"
 
 #define ID_BYTES 256

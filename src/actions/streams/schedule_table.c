@@ -15,8 +15,8 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/wide.h"
 
 #define SCHEDULER "Nats-Scheduler"
 #define NEXT "Nats-Schedule-Next"

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/s2_block.h"
+#include "farshore/core/util/s2_block.h"
 
 #define TAR_BLOCK 512
 #define TAR_SIZE 124 /* offset of the size field in a header */

@@ -10,10 +10,10 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/stream_ref.h"
 #include "farshore/net/nats_secret.h"
 
 #define SUBJECT_BYTES 4096

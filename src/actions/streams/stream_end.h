@@ -5,7 +5,7 @@
 #define FARSHORE_SRC_ACTIONS_STREAM_END_H
 
 #include "farshore/actions/api.h"
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 
 struct stream_end_query {
     const char *region; /* whose connection to use */

@@ -26,11 +26,11 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/closed_mirror.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/closed_mirror.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
 #include "stored_message.h"
 
 #define PULL 6000 /* per request; two are in flight, and a connection buffers 16,384 */
@@ -75,7 +75,7 @@ struct stream_reader {
 /* Consumer settings that a stream or account may restrict. */
 struct reader_limits {
     int64_t replicas, inactive_ns;
-    bool is_closed; /* core/closed_mirror.h */
+    bool is_closed; /* core/formats/closed_mirror.h */
 };
 
 static void put_config(struct strbuf *body, const struct stream_range *range,

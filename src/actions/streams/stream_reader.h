@@ -15,8 +15,8 @@
 #include <stdint.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/stream_message.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/stream_message.h"
 
 #define STREAM_SMALL_BYTES ((uint64_t)256 << 10)
 

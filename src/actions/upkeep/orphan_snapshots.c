@@ -15,17 +15,17 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "actions/steps/step_snapshot.h"
+#include "actions/steps/promotion/step_snapshot.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/copy_compare.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/orphan.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/copy_compare.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/orphan.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/wide.h"
 
 #define ARCHIVE "stream.tar.s2"
 #define CHECKSUM ARCHIVE ".sha256"

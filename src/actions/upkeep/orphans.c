@@ -5,7 +5,7 @@
  *        the lock each stream is proved again, and changed. A large snapshot gets a turn of its own.
  * Rules: the servers hold all state, so any observer continues after a kill. A stream of an unfinished
  *        move stays as it is. What a mirror stores after its snapshot is from the new stream.
- * See:   core/orphan.h; tests/integration/setup/orphans.py
+ * See:   core/formats/orphan.h; tests/integration/setup/orphans.py
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -18,10 +18,10 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
 #include "orphans_impl.h"
 
 #define LINES_MOST 20

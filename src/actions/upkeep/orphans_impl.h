@@ -4,8 +4,8 @@
 #ifndef FARSHORE_ACTIONS_ORPHANS_IMPL_H
 #define FARSHORE_ACTIONS_ORPHANS_IMPL_H
 
-#include "farshore/core/account.h"
-#include "farshore/core/orphan.h"
+#include "farshore/core/formats/account.h"
+#include "farshore/core/formats/orphan.h"
 #include "upkeep_impl.h"
 
 /* In the order of their deletion: the mirror is the evidence for its tail mirror. */

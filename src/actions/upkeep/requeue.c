@@ -5,7 +5,7 @@
  *        than the job, unless it is at or below its subject's ack floor. The mirror also stores each copy,
  *        whose id names the job's sequence, so a second run leaves that job out.
  * Rules: nothing is published while a subject is uncovered, because the mirror would take the copies too.
- * See:   core/health/taken_jobs.h; tests/integration/setup/orphans.py
+ * See:   core/health/mirrors/taken_jobs.h; tests/integration/setup/orphans.py
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,11 +20,11 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/permission.h"
-#include "farshore/core/queue_floors.h"
-#include "farshore/core/queue_mirror.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/core/formats/queue_floors.h"
+#include "farshore/core/formats/queue_mirror.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/small_json.h"
 #include "upkeep_impl.h"
 
 struct job {

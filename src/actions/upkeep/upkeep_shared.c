@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/util/small_json.h"
 #include "upkeep_impl.h"
 
 #define LIST_WAIT_NS (10 * NS_PER_S) /* the meta leader waits 4 s for silent streams */

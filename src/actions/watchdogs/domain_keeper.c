@@ -21,12 +21,12 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/listed.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/strategy.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/listed.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/model/strategy.h"
+#include "farshore/core/util/small_json.h"
 
 #define BACKOFF_DIVISOR 10 /* a fence waits for a tenth of the time that it has been failing */
 #define ANSWER_NS NS_PER_S

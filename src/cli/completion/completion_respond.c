@@ -15,15 +15,15 @@
 #include "cli/verb_help.h"
 #include "cli/verb_options.h"
 #include "completion.h"
-#include "config/state_folder.h"
-#include "drill/drill_list.h"
 #include "farshore/base/array.h"
 #include "farshore/base/file.h"
-#include "farshore/core/plan_names.h"
-#include "farshore/core/plan_origin.h"
-#include "farshore/core/verb.h"
-#include "replay/assets.h"
-#include "report/incident/export.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/core/formats/plan_names.h"
+#include "farshore/core/plan/plan_origin.h"
+#include "farshore/core/plan/verb.h"
+#include "farshore/drill/drill_list.h"
+#include "farshore/replay/assets.h"
+#include "farshore/report/export.h"
 
 #define NAME_BYTES 256
 

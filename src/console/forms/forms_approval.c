@@ -12,12 +12,12 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view.h"
+#include "farshore/core/views/view.h"
 #include "farshore/net/worker.h"
+#include "farshore/report/approval_lines.h"
+#include "farshore/session/session_state.h"
 #include "forms_impl.h"
-#include "report/plan/approval_lines.h"
 #include "run_form.h"
-#include "session/session_state.h"
 
 static const char *lock_region_of(const struct forms *forms)
 {

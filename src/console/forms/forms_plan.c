@@ -14,16 +14,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/model_copy.h"
-#include "farshore/core/self_fence.h"
+#include "farshore/config/config.h"
+#include "farshore/core/events/model_copy.h"
+#include "farshore/core/formats/self_fence.h"
 #include "farshore/net/worker.h"
+#include "farshore/report/plan_summary.h"
 #include "forms_impl.h"
 #include "marked_form.h"
-#include "report/plan/plan_summary.h"
 
 /* ---- the form ---- */
 

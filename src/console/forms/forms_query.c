@@ -10,12 +10,12 @@
  */
 #include <string.h>
 
-#include "failover/prepare/plan_kube_query.h"
 #include "farshore/actions/lockout.h"
 #include "farshore/base/clock.h"
+#include "farshore/failover/plan_kube_query.h"
 #include "farshore/net/worker.h"
+#include "farshore/session/session_state.h"
 #include "forms_impl.h"
-#include "session/session_state.h"
 
 #define KUBE_AGAIN_NS (15 * INT64_C(1000000000)) /* interval between Kubernetes dry runs */
 

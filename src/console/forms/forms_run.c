@@ -14,11 +14,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/state_folder.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/core/views/view.h"
 #include "forms_impl.h"
 #include "run_form.h"
 

@@ -13,15 +13,15 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "config/state_folder.h"
 #include "farshore/actions/run_copy.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/core/views/view.h"
 #include "farshore/feeds/run_watch.h"
 #include "farshore/net/worker.h"
+#include "farshore/session/session_state.h"
 #include "forms_impl.h"
 #include "run_form.h"
-#include "session/session_state.h"
 
 /* Open the arming form, and continue with this choice once the console is armed. */
 void run_arm_first(struct forms *forms, enum run_key choice)

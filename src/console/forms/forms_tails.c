@@ -10,12 +10,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "failover/prepare/plan_tails.h"
 #include "farshore/base/text.h"
+#include "farshore/failover/plan_tails.h"
 #include "farshore/net/worker.h"
+#include "farshore/report/plan_out.h"
+#include "farshore/report/plan_summary.h"
 #include "forms_impl.h"
-#include "report/plan/plan_out.h"
-#include "report/plan/plan_summary.h"
 
 static void forget_counts(struct tail_query *query)
 {

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/stream_ref.h"
-#include "farshore/core/view.h"
+#include "farshore/core/util/stream_ref.h"
+#include "farshore/core/views/view.h"
 #include "forms_impl.h"
 
 _Static_assert(sizeof(((struct ask *)NULL)->given) >= (size_t)ACTION_WORDS_BYTES,

@@ -11,10 +11,10 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/report/guard_groups.h"
+#include "farshore/report/guard_words.h"
+#include "farshore/report/plan_summary.h"
 #include "farshore/ui/action.h"
-#include "report/plan/guard_groups.h"
-#include "report/plan/guard_words.h"
-#include "report/plan/plan_summary.h"
 
 #define LINES_FOR_REST 24 /* form lines that long lists of streams must leave free */
 #define GROUP_SHOWN 3     /* a group of up to so many findings is shown in full */

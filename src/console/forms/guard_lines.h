@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CONSOLE_GUARD_LINES_H
 #define FARSHORE_CONSOLE_GUARD_LINES_H
 
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "farshore/ui/form.h"
 
 /* Add the finding's remedy, if it has one for the console. */

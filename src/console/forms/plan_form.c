@@ -13,11 +13,11 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/plan_kube_facts.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/plan/plan_kube_facts.h"
+#include "farshore/core/util/stream_ref.h"
+#include "farshore/report/plan_out.h"
+#include "farshore/report/plan_summary.h"
 #include "guard_lines.h"
-#include "report/plan/plan_out.h"
-#include "report/plan/plan_summary.h"
 
 #define STREAMS_SHOWN 12
 #define TITLE_BYTES 24

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CONSOLE_PLAN_FORM_H
 #define FARSHORE_CONSOLE_PLAN_FORM_H
 
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "farshore/ui/form.h"
 
 /* What the form shows above the confirmation phrase. */

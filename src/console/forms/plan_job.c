@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "farshore/core/guard_accepted.h"
-#include "farshore/core/short_phrase.h"
+#include "farshore/core/guards/guard_accepted.h"
+#include "farshore/core/guards/short_phrase.h"
 
 static void remember_reasons(struct plan_job *job, const struct guard_report *report)
 {

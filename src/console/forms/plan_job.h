@@ -9,7 +9,7 @@
 
 #include "farshore/actions/plan_hash.h"
 #include "farshore/actions/tail.h"
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "plan_form.h"
 
 #define PLAN_PAGES (PLAN_PAGE_STEPS + 1)

@@ -4,7 +4,7 @@
  * How:   it reads only the model, so a replay shows the same. It has a bar and one line for each
  *        phase; under a phase are its first unsure or refused steps, and one that is running. A run
  *        that is done shows its outcome instead.
- * See:   core/view_run.h; plan_form.c
+ * See:   core/views/view_run.h; plan_form.c
  */
 #include "run_form.h"
 
@@ -17,16 +17,16 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/name_fit.h"
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/run_outcome.h"
-#include "farshore/core/run_totals.h"
-#include "farshore/core/verb.h"
-#include "farshore/core/view_applications.h"
-#include "farshore/core/view_gap.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/formats/run_outcome.h"
+#include "farshore/core/formats/run_totals.h"
+#include "farshore/core/health/view_gap.h"
+#include "farshore/core/plan/verb.h"
+#include "farshore/core/util/name_fit.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_applications.h"
+#include "farshore/report/guard_words.h"
 #include "guard_lines.h"
-#include "report/plan/guard_words.h"
 
 #define BEFORE_SHOWN 60 /* steps listed before the current one */
 #define MISSING_NAMED 3 /* applications */

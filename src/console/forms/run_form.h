@@ -5,7 +5,7 @@
 #define FARSHORE_CONSOLE_RUN_FORM_H
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/view_run.h"
+#include "farshore/core/views/view_run.h"
 #include "farshore/ui/form.h"
 
 /* The choices in a run's form. Each value is the key that selects the choice. */

@@ -6,9 +6,9 @@
 #ifndef FARSHORE_CONSOLE_RUN_SKIPS_H
 #define FARSHORE_CONSOLE_RUN_SKIPS_H
 
-#include "config/options.h"
 #include "farshore/actions/journal.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/config/options.h"
+#include "farshore/core/util/stream_ref.h"
 #include "farshore/ui/form.h"
 #include "run_form.h"
 

@@ -3,7 +3,7 @@
  *
  * See: next_step.c, fence_window.c, quorum_advice.c
  */
-#include "farshore/core/advice.h"
+#include "farshore/core/advice/advice.h"
 
 #include <string.h>
 

@@ -9,14 +9,14 @@
 
 #include <string.h>
 
-#include "core/health/unrecovered.h"
+#include "core/health/recovery/unrecovered.h"
 #include "core/util/line.h"
 
 #include "farshore/base/duration.h"
-#include "farshore/core/name_fit.h"
-#include "farshore/core/state_trouble.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_watchers.h"
+#include "farshore/core/util/name_fit.h"
+#include "farshore/core/views/state_trouble.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_watchers.h"
 
 #define NAME_CHARS_MOST 80 /* of ADVICE_BYTES; a screen shortens a name further if it must */
 

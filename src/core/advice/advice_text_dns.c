@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "advice_text.h"
+#include "core/health/dns/standby_service.h"
 #include "core/health/judge.h"
-#include "core/health/standby_service.h"
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"

@@ -8,7 +8,7 @@
 
 #include "advice_text.h"
 #include "core/util/line.h"
-#include "farshore/core/login_refusal.h"
+#include "farshore/core/formats/login_refusal.h"
 
 /* Append the text, or as many whole words as fit. */
 static void text_words(struct step_view *out, const char *words)

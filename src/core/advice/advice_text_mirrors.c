@@ -5,9 +5,9 @@
  */
 #include "advice_text.h"
 #include "core/util/shell_word.h"
-#include "farshore/core/pair_notes.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_kept.h"
+#include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_kept.h"
 
 void step_text_bare(const struct step_region *region, struct step_view *out)
 {

@@ -9,9 +9,9 @@
 #include "core/util/shell_word.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/pair_notes.h"
-#include "farshore/core/plan_names.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/formats/plan_names.h"
+#include "farshore/core/util/wide.h"
 
 static void cost_split_brain_writes(struct step_view *out, const struct moved_view *moved)
 {

@@ -5,7 +5,7 @@
  * Rules: as in advice_text.c.
  */
 #include "advice_text.h"
-#include "core/health/unrecovered.h"
+#include "core/health/recovery/unrecovered.h"
 #include "core/util/line.h"
 
 /* "ORDERS and 2 more" */

@@ -4,18 +4,18 @@
  * How:   each row is a list of spans with exact times, and columns are computed only when it is drawn.
  *        Verdicts and stages are followed at every event; the curves are sampled once a second.
  * Rules: the stages are those of view_incident(), so they have the console's names and times.
- * See:   include/farshore/core/chart.h; tests/unit/core/advice/test_chart.c
+ * See:   include/farshore/core/advice/chart.h; tests/unit/core/advice/test_chart.c
  */
-#include "farshore/core/chart.h"
+#include "farshore/core/advice/chart.h"
 
 #include "chart_impl.h"
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/event.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_run.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/events/event.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_run.h"
 #include "incident_read.h"
 
 #define SPANS_MOST ((size_t)1 << 18) /* of a track: three days of samples */

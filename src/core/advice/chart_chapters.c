@@ -9,7 +9,7 @@
 #include "chart_impl.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 #define SAME_NS (2 * NS_PER_S)      /* between a run's end and its stage; a fault and its outage */
 #define SETTLING_NS (15 * NS_PER_S) /* after an outage, until the verdicts are OK */

@@ -9,7 +9,7 @@
 
 #include "chart_impl.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 #define VERDICTS (VERDICT_RETIRED + 1)
 #define CUTS 3 /* each is more than a quarter of the time */

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CORE_CHART_IMPL_H
 #define FARSHORE_CORE_CHART_IMPL_H
 
-#include "farshore/core/chart.h"
+#include "farshore/core/advice/chart.h"
 
 /* A recording may contain any time. Within this bound, differences cannot overflow. */
 #define CHART_TIME_MOST_NS (INT64_C(1) << 61)

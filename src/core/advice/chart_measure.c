@@ -6,13 +6,13 @@
  * See:   tests/unit/core/advice/test_chart.c
  */
 #include "chart_impl.h"
-#include "core/health/death.h"
+#include "core/health/regions/death.h"
 #include "core/model/model_impl.h"
 #include "core/model/rows_stream_state.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/outage_record.h"
-#include "farshore/core/view_outage.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/advice/view_outage.h"
+#include "farshore/core/events/outage_record.h"
+#include "farshore/core/util/wide.h"
 
 int64_t chart_measure_writes(const struct model *model, int64_t *died_ns)
 {

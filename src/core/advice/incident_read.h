@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CORE_INCIDENT_READ_H
 #define FARSHORE_CORE_INCIDENT_READ_H
 
-#include "farshore/core/view_incident.h"
+#include "farshore/core/advice/view_incident.h"
 
 /* As view_incident(), but also with the times that the observer has not confirmed yet. A recording
  * may end before it does. */

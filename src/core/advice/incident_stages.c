@@ -7,20 +7,20 @@
  *        The observer's times replace a process's own, so that all screens show the same.
  * Rules: a stage that was complete before this process watched has no time. A region that goes down again while
  *        its streams are still elsewhere continues the incident.
- * See:   include/farshore/core/view_incident.h; tests/unit/core/advice/test_incident_stages.c
+ * See:   include/farshore/core/advice/view_incident.h; tests/unit/core/advice/test_incident_stages.c
  */
 #include "core/events/source.h"
-#include "core/health/applications.h"
-#include "core/health/death.h"
+#include "core/health/consumers/applications.h"
+#include "core/health/recovery/unrecovered.h"
+#include "core/health/regions/death.h"
 #include "core/health/run_effects.h"
-#include "core/health/unrecovered.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/outage_record.h"
-#include "farshore/core/view_applications.h"
-#include "farshore/core/view_kept.h"
-#include "farshore/core/view_topology.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/events/outage_record.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_applications.h"
+#include "farshore/core/views/view_kept.h"
+#include "farshore/core/views/view_topology.h"
 #include "next_step.h"
 
 #define SETTLED_NS (15 * NS_PER_S) /* by then a new process has read all configs and the last run */

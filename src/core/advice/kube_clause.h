@@ -1,5 +1,5 @@
 /*
- * kube_clause.h - build the texts of farshore/core/kube_overview.h, clause by clause.
+ * kube_clause.h - build the texts of farshore/core/advice/kube_overview.h, clause by clause.
  */
 #ifndef FARSHORE_CORE_KUBE_CLAUSE_H
 #define FARSHORE_CORE_KUBE_CLAUSE_H

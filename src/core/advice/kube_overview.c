@@ -6,10 +6,10 @@
  *
  * See: tests/unit/ui/kube/test_kube.c
  */
-#include "farshore/core/kube_overview.h"
+#include "farshore/core/advice/kube_overview.h"
 
 #include "farshore/base/array.h"
-#include "farshore/core/view.h"
+#include "farshore/core/views/view.h"
 #include "kube_clause.h"
 
 static const char *const readiness_words[] = {

@@ -3,7 +3,7 @@
  *
  * See: tests/unit/ui/kube/test_kube.c
  */
-#include "farshore/core/kube_overview.h"
+#include "farshore/core/advice/kube_overview.h"
 
 #include "farshore/base/array.h"
 #include "kube_clause.h"

@@ -14,14 +14,14 @@
 #include <string.h>
 
 #include "advice_text.h"
-#include "core/health/death.h"
 #include "core/health/judge.h"
-#include "core/health/unrecovered.h"
+#include "core/health/recovery/unrecovered.h"
+#include "core/health/regions/death.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/login_refusal.h"
-#include "farshore/core/state_trouble.h"
-#include "farshore/core/view_watchers.h"
+#include "farshore/core/formats/login_refusal.h"
+#include "farshore/core/views/state_trouble.h"
+#include "farshore/core/views/view_watchers.h"
 
 enum rule_trait {
     OF_DEPLOYMENT = 1 << 0,  /* its advice names no region, although it too is tried on each */

@@ -6,14 +6,14 @@
 #ifndef FARSHORE_CORE_NEXT_STEP_H
 #define FARSHORE_CORE_NEXT_STEP_H
 
-#include "core/health/domain_pairs.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/strategy.h"
-#include "farshore/core/view_alarms.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/view_moved.h"
-#include "farshore/core/view_rescue.h"
-#include "farshore/core/witness.h"
+#include "core/health/domains/domain_pairs.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/health/view_alarms.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/health/view_moved.h"
+#include "farshore/core/health/witness.h"
+#include "farshore/core/model/strategy.h"
+#include "farshore/core/views/view_rescue.h"
 
 #define SITUATION_REGIONS 16
 #define STEP_NO_LOGIN "login: " /* prefix of a conn_fault: the credentials are unreadable */

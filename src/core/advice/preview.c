@@ -7,17 +7,17 @@
  *        for is no obstacle, and neither is a finding whose waiver it would print.
  * See:   next_step.c; session/session_preview.c; tests/unit/core/advice/test_preview.c
  */
-#include "farshore/core/preview.h"
+#include "farshore/core/advice/preview.h"
 
 #include <string.h>
 
 #include "core/plan/plan_impl.h"
-#include "core/plan/plan_unseen.h"
+#include "core/plan/promotion/plan_unseen.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/plan_pending.h"
-#include "farshore/core/verb.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/plan/plan_pending.h"
+#include "farshore/core/plan/verb.h"
 
 #define MIRRORS_MOST 5000 /* copying a larger model would hold up the event loop */
 

@@ -14,9 +14,9 @@
 
 #include "core/util/shell_word.h"
 #include "farshore/base/text.h"
-#include "farshore/core/return_text.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_return.h"
+#include "farshore/core/advice/return_text.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_return.h"
 
 static const char *const host_names[] = {
     [RETURN_SYSTEMD] = "systemd",

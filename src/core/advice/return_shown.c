@@ -3,14 +3,14 @@
  *
  * Rules: a stream with fewer replicas than the region has servers may be on other servers, so it
  *        counts only if this server lists it.
- * See:   include/farshore/core/return_shown.h; tests/unit/core/advice/test_return_shown.c
+ * See:   include/farshore/core/advice/return_shown.h; tests/unit/core/advice/test_return_shown.c
  */
-#include "farshore/core/return_shown.h"
+#include "farshore/core/advice/return_shown.h"
 
 #include <string.h>
 
 #include "core/util/versions.h"
-#include "farshore/core/listed.h"
+#include "farshore/core/formats/listed.h"
 
 struct scan {
     struct return_stream *streams;

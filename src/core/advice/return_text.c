@@ -3,16 +3,16 @@
  *
  * Rules: the action comes first, then the reason. Anything that a server did not report is shown as
  *        `?`.
- * See:   include/farshore/core/return_text.h; tests/unit/core/advice/test_return.c
+ * See:   include/farshore/core/advice/return_text.h; tests/unit/core/advice/test_return.c
  */
-#include "farshore/core/return_text.h"
-#include "farshore/core/move.h"
+#include "farshore/core/advice/return_text.h"
+#include "farshore/core/formats/move.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_return.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_return.h"
 
 #define NAMES_MOST 4
 #define COLUMN 10

@@ -6,14 +6,14 @@
 #include "topology_advice.h"
 
 #include "advice_text.h"
-#include "core/health/fate_impl.h"
-#include "core/health/loss.h"
-#include "core/health/sourcing.h"
+#include "core/health/loss/fate_impl.h"
+#include "core/health/loss/loss.h"
+#include "core/health/sourcing/sourcing.h"
 #include "core/util/line.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_sourcing.h"
-#include "farshore/core/view_stretch.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_sourcing.h"
+#include "farshore/core/views/view_stretch.h"
+#include "farshore/core/views/view_topology.h"
 
 static void begin_step(struct step_view *out, enum severity severity, const char *region)
 {

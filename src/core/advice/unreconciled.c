@@ -8,14 +8,14 @@
  */
 #include "unreconciled.h"
 
-#include "core/health/death.h"
 #include "core/health/judge.h"
-#include "core/health/loss.h"
-#include "core/health/moved.h"
-#include "core/health/unrecovered.h"
-#include "farshore/core/tail_mirror.h"
-#include "farshore/core/view_return.h"
-#include "farshore/core/wide.h"
+#include "core/health/loss/loss.h"
+#include "core/health/recovery/moved.h"
+#include "core/health/recovery/unrecovered.h"
+#include "core/health/regions/death.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_return.h"
 
 #define SKEW_NS (5 * NS_PER_S) /* between the clocks of servers and consoles */
 

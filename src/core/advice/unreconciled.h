@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CORE_UNRECONCILED_H
 #define FARSHORE_CORE_UNRECONCILED_H
 
-#include "farshore/core/run_outcome.h"
+#include "farshore/core/formats/run_outcome.h"
 #include "next_step.h"
 
 /* Of the streams that were failed over from this region. What is lost for good is not counted. */

@@ -5,14 +5,14 @@
  *        the current one is in brackets.
  * See:   incident_stages.c
  */
-#include "farshore/core/view_incident.h"
+#include "farshore/core/advice/view_incident.h"
 
-#include "core/health/unrecovered.h"
+#include "core/health/recovery/unrecovered.h"
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/view_kept.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_kept.h"
 #include "incident_read.h"
 
 #define HEARTBEAT_NS (25 * NS_PER_S) /* by then the observer's time of a stage has been read */

@@ -4,12 +4,12 @@
  * Rules: a failover is read from the same situation as the next step, so the two never disagree.
  * See:   tests/unit/ui/screen/test_main_screen.c
  */
-#include "farshore/core/view_outage.h"
+#include "farshore/core/advice/view_outage.h"
 
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
 #include "core/util/line.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/health/view_coverage.h"
 #include "next_step.h"
 #include "topology_advice.h"
 #include "unreconciled.h"

@@ -9,8 +9,8 @@
 #define FARSHORE_CORE_DELTA_KINDS_H
 
 #include "core/util/index.h"
-#include "farshore/core/event_delta.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_delta.h"
+#include "farshore/core/events/event_table.h"
 
 #define DELTA_FIELDS 64 /* maximum per event */
 

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "delta_impl.h"
-#include "farshore/core/event_delta.h"
+#include "farshore/core/events/event_delta.h"
 
 struct parts {
     struct event *event;

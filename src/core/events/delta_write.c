@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "delta_impl.h"
-#include "farshore/core/event_delta.h"
+#include "farshore/core/events/event_delta.h"
 
 #define AFTER_MOST_MS 1000000
 #define RUN_BYTES 65536 /* maximum length of a run */

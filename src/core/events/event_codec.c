@@ -6,7 +6,7 @@
  * Rules: core has no printf and no doubles; decoding cleans texts as ingest does.
  * See:   docs/develop/architecture.md "Events"; tests/unit/core/codec/test_event_codec.c
  */
-#include "farshore/core/event_codec.h"
+#include "farshore/core/events/event_codec.h"
 
 #include <string.h>
 

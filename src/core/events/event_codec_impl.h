@@ -4,9 +4,9 @@
 #ifndef FARSHORE_CORE_EVENT_CODEC_IMPL_H
 #define FARSHORE_CORE_EVENT_CODEC_IMPL_H
 
-#include "farshore/core/event_codec.h"
-#include "farshore/core/event_table.h"
-#include "farshore/core/json.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/event_table.h"
+#include "farshore/core/util/json.h"
 
 /* ,"name": */
 void codec_put_key(struct strbuf *buf, const char *name);

@@ -6,7 +6,7 @@
  * How:   delta_kinds.h keeps the last event of each kind, and which kind followed it.
  * See:   delta_write.c, delta_read.c; docs/reference/formats.md "Recording"
  */
-#include "farshore/core/event_delta.h"
+#include "farshore/core/events/event_delta.h"
 
 #include <string.h>
 

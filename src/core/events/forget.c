@@ -15,10 +15,10 @@
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/health/origin_break.h"
+#include "core/health/mirrors/origin_break.h"
+#include "core/health/promotion/subject_drift.h"
 #include "core/health/run_effects.h"
 #include "core/health/stream_life.h"
-#include "core/health/subject_drift.h"
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"

@@ -6,25 +6,25 @@
  *        consumers of origins, servers and verdicts.
  * See:   source_handover.c applies them; tests/unit/core/snapshot/test_handover.c
  */
-#include "farshore/core/handover.h"
+#include "farshore/core/events/handover.h"
 
 #include <string.h>
 
-#include "core/health/origin_break.h"
-#include "core/health/taken_jobs.h"
+#include "core/health/mirrors/origin_break.h"
+#include "core/health/mirrors/taken_jobs.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/ephemeral.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/pair_notes.h"
-#include "farshore/core/tail_mirror.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/watcher_report.h"
-#include "farshore/core/wide.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/formats/ephemeral.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/formats/watcher_report.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/health/witness.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 #include "handover_applications.h"
 #include "handover_kube.h"
 #include "handover_sourcing.h"

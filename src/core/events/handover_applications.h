@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CORE_HANDOVER_APPLICATIONS_H
 #define FARSHORE_CORE_HANDOVER_APPLICATIONS_H
 
-#include "farshore/core/model.h"
+#include "farshore/core/model/model.h"
 
 void hand_over_applications(const struct model *model, const struct event_sink *out);
 

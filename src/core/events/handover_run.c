@@ -5,13 +5,13 @@
  * How:   a long plan does not fit into one value of the bucket. Open steps, and those around the
  *        first open one, are sent in full. The others send only their states, with the preceding
  *        step. The totals cover all steps.
- * See:   include/farshore/core/handover.h; source_runs.c applies them
+ * See:   include/farshore/core/events/handover.h; source_runs.c applies them
  */
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/view_gap.h"
-#include "farshore/core/view_run.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/health/view_gap.h"
+#include "farshore/core/views/view_run.h"
 
 #define STEPS_BEFORE 100 /* around the current step; together they fit into one value */
 #define STEPS_AFTER 100

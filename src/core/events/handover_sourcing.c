@@ -6,8 +6,8 @@
 #include "handover_sourcing.h"
 
 #include "core/model/model_impl.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 
 static int64_t age_at(int64_t now_ns, int64_t mono_ns)
 {

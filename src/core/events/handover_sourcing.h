@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CORE_HANDOVER_SOURCING_H
 #define FARSHORE_CORE_HANDOVER_SOURCING_H
 
-#include "farshore/core/handover.h"
+#include "farshore/core/events/handover.h"
 
 /* An EVT_PAST_SOURCE for each source. */
 void hand_over_sources(const struct model *model, const struct event_sink *out);

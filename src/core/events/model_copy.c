@@ -6,7 +6,7 @@
  *        their destroy hooks. All blocks are cut from a few chunks, which are freed together.
  * See:   tests/unit/core/sources/test_model_copy.c, which searches a copy for pointers into its original
  */
-#include "farshore/core/model_copy.h"
+#include "farshore/core/events/model_copy.h"
 
 #include <string.h>
 

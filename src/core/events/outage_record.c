@@ -1,18 +1,18 @@
 /*
  * outage_record.c - compare the stored record of an outage with the model, and write a new one.
  *
- * See:   include/farshore/core/outage_record.h; tests/unit/core/fate/test_outage_record.c
+ * See:   include/farshore/core/events/outage_record.h; tests/unit/core/fate/test_outage_record.c
  */
-#include "farshore/core/outage_record.h"
+#include "farshore/core/events/outage_record.h"
 
-#include "core/health/death.h"
-#include "core/health/loss.h"
-#include "core/health/witness_impl.h"
+#include "core/health/loss/loss.h"
+#include "core/health/regions/death.h"
+#include "core/health/regions/witness_impl.h"
 #include "farshore/base/text.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 
 #define REGIONS_MOST 64 /* the bits of outage_reading.regions */
 

@@ -6,15 +6,15 @@
  *        are checked at the end.
  * Rules: row numbers are below their table's count, sums of times cannot overflow, enums and small
  *        numbers are in range, and chains of rows end.
- * See:   farshore/core/snapshot.h; tests/fuzz/fuzz_core_model.c
+ * See:   farshore/core/events/snapshot.h; tests/fuzz/fuzz_core_model.c
  */
-#include "farshore/core/snapshot.h"
+#include "farshore/core/events/snapshot.h"
 
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/json.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/json.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 /* Times are clamped so that their sums cannot overflow. */

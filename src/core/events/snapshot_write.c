@@ -2,9 +2,9 @@
  * snapshot_write.c - a model as JSON lines.
  *
  * How:   walks the tables of all sources; nothing here knows a row.
- * See:   farshore/core/snapshot.h; snapshot_read.c
+ * See:   farshore/core/events/snapshot.h; snapshot_read.c
  */
-#include "farshore/core/snapshot.h"
+#include "farshore/core/events/snapshot.h"
 
 #include <string.h>
 

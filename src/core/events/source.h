@@ -2,7 +2,7 @@
  * source.h - a data source: its event types, its tables, and how they are kept up to date.
  *
  * A source is one file in this folder that defines `const struct source source_NAME`. Its event
- * types are listed in farshore/core/event.h, and the source itself in core/model/model_impl.h.
+ * types are listed in farshore/core/events/event.h, and the source itself in core/model/model_impl.h.
  * source_dns.c is a complete example.
  *
  * Keys are string literals, because recordings and the state bucket store them: members may be
@@ -16,7 +16,7 @@
 #include "core/model/model_impl.h"
 #include "core/model/state_table.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_table.h"
 
 /* Every hook may be NULL. */
 struct source {

@@ -4,11 +4,11 @@
  * Only the meta leader responds to STREAM.NAMES, so a response implies a quorum. Servers also
  * report "no leader" during an election, so the quorum counts as lost only when that lasts.
  *
- * See:   core/health/witness_streams.c; tests/unit/core/health/test_account_api.c
+ * See:   core/health/regions/witness_streams.c; tests/unit/core/health/test_account_api.c
  */
-#include "core/health/witness_impl.h"
+#include "core/health/regions/witness_impl.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 #define REACHES_MOST (CONTACT_REGIONS * (CONTACT_REGIONS + 1))

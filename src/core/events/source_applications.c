@@ -4,13 +4,13 @@
  * Rules: a handover's parts may arrive in any order, and more than once. Of two samples the later one
  *        counts. The observer's times of the run's end and of each return replace this process's, so
  *        that all screens agree.
- * See:   core/health/applications.c draws the conclusions; tests/unit/core/harm/test_applications.c
+ * See:   core/health/consumers/applications.c draws the conclusions; tests/unit/core/harm/test_applications.c
  */
 #include <string.h>
 
-#include "core/health/applications.h"
-#include "core/health/edges.h"
-#include "farshore/core/wide.h"
+#include "core/health/consumers/applications.h"
+#include "core/health/regions/edges.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 #include "stream_identity.h"
 

@@ -6,19 +6,19 @@
  *        fewer replicas than its stream is kept until every server of the region has omitted it.
  * Rules: the ack floor must never be too high. It comes from the consumer's leader, or from a
  *        lagging follower after three rounds without a leader's report.
- * See:   include/farshore/core/view_kept.h; tests/unit/core/snapshot/test_handover.c
+ * See:   include/farshore/core/views/view_kept.h; tests/unit/core/snapshot/test_handover.c
  */
 
 #include <string.h>
 
-#include "core/health/applications.h"
-#include "core/health/harm.h"
+#include "core/health/consumers/applications.h"
 #include "core/health/judge.h"
-#include "core/health/taken_jobs.h"
+#include "core/health/mirrors/taken_jobs.h"
+#include "core/health/recovery/harm.h"
 #include "farshore/base/text.h"
-#include "farshore/core/ephemeral.h"
-#include "farshore/core/pair_notes.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/ephemeral.h"
+#include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 #include "stream_identity.h"
 

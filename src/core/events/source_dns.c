@@ -14,7 +14,7 @@
 #include "core/health/judge.h"
 #include "core/health/run_effects.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 #define LATE_NS (5 * NS_PER_S) /* longer than any timeout, so this process was stalled */

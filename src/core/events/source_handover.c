@@ -9,16 +9,16 @@
  */
 #include <string.h>
 
-#include "core/health/domain_pairs.h"
+#include "core/health/domains/domain_pairs.h"
 #include "core/health/judge.h"
-#include "core/health/moved.h"
-#include "core/health/origin_break.h"
-#include "core/health/taken_jobs.h"
-#include "core/health/write_peak.h"
+#include "core/health/loss/write_peak.h"
+#include "core/health/mirrors/origin_break.h"
+#include "core/health/mirrors/taken_jobs.h"
+#include "core/health/recovery/moved.h"
 #include "core/model/wiring.h"
 #include "farshore/base/number.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 #include "stream_identity.h"
 

@@ -5,13 +5,13 @@
  * only renews its own time. Inherited workloads are used until this process completes a list of its
  * own.
  *
- * See:   farshore/core/events_kube.h; tests/unit/core/kube/test_kube_source.c
+ * See:   farshore/core/events/events_kube.h; tests/unit/core/kube/test_kube_source.c
  */
 #include <string.h>
 
-#include "core/health/kube_log.h"
+#include "core/health/kubernetes/kube_log.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "kube_tables.h"
 
 #define AGE_STEP_NS (100 * NS_PER_MS)

@@ -7,12 +7,12 @@
  */
 #include <string.h>
 
-#include "core/health/death.h"
 #include "core/health/judge.h"
+#include "core/health/regions/death.h"
 #include "farshore/base/text.h"
-#include "farshore/core/jsz.h"
-#include "farshore/core/view_rescue.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/core/views/view_rescue.h"
+#include "farshore/core/views/view_topology.h"
 #include "source.h"
 
 #define LATE_REPORT_NS (2 * NS_PER_S) /* a reply may arrive so long after the rescue has ended */

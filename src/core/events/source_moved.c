@@ -1,10 +1,10 @@
 /*
  * source_moved.c - regions whose streams were failed over, and where those streams ended.
  *
- * See: core/health/moved.c; core/harm
+ * See: core/health/recovery/moved.c; core/harm
  */
-#include "core/health/harm.h"
-#include "core/health/moved.h"
+#include "core/health/recovery/harm.h"
+#include "core/health/recovery/moved.h"
 #include "source.h"
 
 static void apply_stream_end(struct model *model, const struct event *any)

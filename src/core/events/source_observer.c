@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/log_parts.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/model/log_parts.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 static bool has_same_headline(const char *a, const char *b)

@@ -2,10 +2,10 @@
  * source_outage.c - the shared record of a region's outage, as it was read from the state bucket.
  *
  * Rules: all numbers are untrusted. Whether a record applies is decided on each use.
- * See:   include/farshore/core/outage_record.h
+ * See:   include/farshore/core/events/outage_record.h
  */
-#include "core/health/death.h"
-#include "farshore/core/wide.h"
+#include "core/health/regions/death.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 static void apply_outage(struct model *model, const struct event *any)

@@ -15,8 +15,8 @@
 #include "core/model/wiring.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 #include "source.h"
 
 static struct probe_row *probe_of(struct model *model, const char *region, const char *name)

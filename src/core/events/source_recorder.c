@@ -5,8 +5,8 @@
  * Rules: the screen's state affects no health rule, and triggers no redraw.
  */
 #include "farshore/base/number.h"
-#include "farshore/core/log_parts.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/model/log_parts.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 static void note_health(struct model *model, enum recorder_health before,

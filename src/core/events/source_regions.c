@@ -1,12 +1,12 @@
 /*
  * source_regions.c - regions: their roles, our connections to them, and their verdicts.
  *
- * See: core/health/judge_region.c reaches the verdicts
+ * See: core/health/regions/judge_region.c reaches the verdicts
  */
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
-#include "farshore/core/login_refusal.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/login_refusal.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 /* Every ordered pair of configured regions should have a link. */

@@ -6,7 +6,7 @@
  *        ignored.
  * Rules: another process's run is known only from its reports. Silence ages it, but never ends it.
  *        All numbers are untrusted.
- * See:   include/farshore/core/view_run.h
+ * See:   include/farshore/core/views/view_run.h
  */
 #include <string.h>
 
@@ -14,11 +14,11 @@
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/log_parts.h"
-#include "farshore/core/run_outcome.h"
-#include "farshore/core/view_gap.h"
-#include "farshore/core/view_run.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/run_outcome.h"
+#include "farshore/core/health/view_gap.h"
+#include "farshore/core/model/log_parts.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_run.h"
 #include "source.h"
 
 #define LOG_AGE_MAX_NS (10 * NS_PER_S) /* older reports are applied, but not logged */

@@ -9,11 +9,11 @@
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/health/witness_impl.h"
+#include "core/health/regions/witness_impl.h"
 #include "core/model/wiring.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 #define LATE_REPLY_NS (3 * NS_PER_S)

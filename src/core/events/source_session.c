@@ -9,8 +9,8 @@
 #include "core/health/judge.h"
 #include "core/health/run_effects.h"
 #include "farshore/base/array.h"
-#include "farshore/core/log_parts.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/model/log_parts.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 static void apply_start(struct model *model, const struct event *any)

@@ -3,14 +3,14 @@
  *
  * Rules: a lag is believed only from the second report in a row with contact: right after a reconnect, a
  *        server still reports the lag from before the outage.
- * See:   core/health/sourcing.c draws the conclusions; tests/unit/core/fate/test_sourcing.c
+ * See:   core/health/sourcing/sourcing.c draws the conclusions; tests/unit/core/fate/test_sourcing.c
  */
 #include "core/health/judge.h"
 #include "core/health/run_effects.h"
-#include "core/health/sourcing.h"
+#include "core/health/sourcing/sourcing.h"
 #include "farshore/base/text.h"
-#include "farshore/core/tail_mirror.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 #define SAMPLE_BLUR_NS NS_PER_S /* a sample may have been taken so long before it arrived */

@@ -1,9 +1,9 @@
 /*
  * source_stream_states.c - the tables of the streams' states and trends. They have no events of their own.
  *
- * See: core/health/stream_states.c; core/health/trends.c
+ * See: core/health/stream_states.c; core/health/mirrors/trends.c
  */
-#include "core/health/trends.h"
+#include "core/health/mirrors/trends.h"
 #include "source.h"
 
 #define ROW struct stream_state_row

@@ -7,7 +7,7 @@
  * See: core/views/view_transfer.c; tests/unit/core/query/test_transfer.c
  */
 #include "core/model/rows_transfer.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 #define AGE_JITTER_NS (3 * NS_PER_S) /* ages are rounded to seconds, and replies are delayed */

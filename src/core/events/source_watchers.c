@@ -5,7 +5,7 @@
  * See:   core/views/view_watchers.c; tests/unit/core/query/test_watchers.c
  */
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 static struct watcher_row *take_row(struct model *model, const char *server, const char *region)

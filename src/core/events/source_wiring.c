@@ -13,7 +13,7 @@
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 #define LISTS_COUNTED 2

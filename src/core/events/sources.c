@@ -9,7 +9,7 @@
  */
 #include <string.h>
 
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "forget.h"
 #include "source.h"
 

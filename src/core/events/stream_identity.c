@@ -21,20 +21,20 @@
 
 #include <string.h>
 
-#include "core/health/harm.h"
 #include "core/health/judge.h"
-#include "core/health/moved.h"
-#include "core/health/origin_break.h"
+#include "core/health/mirrors/origin_break.h"
+#include "core/health/promotion/subject_drift.h"
+#include "core/health/recovery/harm.h"
+#include "core/health/recovery/moved.h"
 #include "core/health/run_effects.h"
 #include "core/health/stream_alarms.h"
-#include "core/health/subject_drift.h"
 #include "core/model/wiring.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/tail_record.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/tail_record.h"
+#include "farshore/core/plan/plan_step.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
 #include "source.h"
 
 /* A restarted server reports when it created its own replica, a moment after the stream's time. */

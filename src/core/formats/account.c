@@ -3,13 +3,13 @@
  *
  * Facts: in operator mode USER.INFO has the key in `account` and, from 2.10 on with some releases, the
  *        name in `account_name`. CONNZ leaves `account` out for the global account.
- * See:   include/farshore/core/account.h; tests/unit/core/parse/test_account.c
+ * See:   include/farshore/core/formats/account.h; tests/unit/core/parse/test_account.c
  */
-#include "farshore/core/account.h"
+#include "farshore/core/formats/account.h"
 
 #include <string.h>
 
-#include "farshore/core/small_json.h"
+#include "farshore/core/util/small_json.h"
 
 /* A text that is too long is none. */
 static bool find_text(struct json_span from, const char *path, char out[ACCOUNT_BYTES])

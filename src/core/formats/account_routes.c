@@ -3,15 +3,15 @@
  *
  * Facts: the exporter's details do not say whether any account imports a stream, so every export counts.
  *        A service export only brings requests in, and a stream import only brings messages in.
- * See:   include/farshore/core/account_routes.h; tests/unit/feeds/probe/test_write_shared.c
+ * See:   include/farshore/core/formats/account_routes.h; tests/unit/feeds/probe/test_write_shared.c
  */
-#include "farshore/core/account_routes.h"
+#include "farshore/core/formats/account_routes.h"
 
 #include <string.h>
 
 #include "core/util/wildcard.h"
 #include "farshore/base/text.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/util/small_json.h"
 
 void account_routes_request(const char *account_key, struct strbuf *out)
 {

@@ -1,5 +1,5 @@
 /*
- * account_shares.c - see include/farshore/core/account_shares.h.
+ * account_shares.c - see include/farshore/core/formats/account_shares.h.
  *
  * Why:   the view account imports only from the system account, which imports the rest. Users and watchers
  *        that are still in the system account then work together with those that have left it.
@@ -8,14 +8,14 @@
  *        leads to the JetStream API. A reply also enters it, and is harmless only because the server has not
  *        yet given the reply its subject (nats-server client.go processServiceImport). We do not rely on that.
  */
-#include "farshore/core/account_shares.h"
+#include "farshore/core/formats/account_shares.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/account.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/watcher_report.h"
+#include "farshore/core/formats/account.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/watcher_report.h"
 
 #define STATE_SUBJECTS "farshore.told.>"
 #define STATE_GET JS_KV_GET("FARSHORE_STATE")

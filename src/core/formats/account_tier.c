@@ -1,11 +1,11 @@
 /*
- * account_tier.c - see include/farshore/core/account_tier.h.
+ * account_tier.c - see include/farshore/core/formats/account_tier.h.
  *
  * Facts: a tier reports its usage for all replicas, and its limit for one.
  */
-#include "farshore/core/account_tier.h"
+#include "farshore/core/formats/account_tier.h"
 
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 static int64_t free_bytes_of(struct json_span usage, bool is_in_memory, int64_t factor)
 {

@@ -1,17 +1,17 @@
 /*
  * approval_value.c - read and write an approval request.
  *
- * See: include/farshore/core/approval_value.h; tests/fuzz/fuzz_actions_approval.c
+ * See: include/farshore/core/formats/approval_value.h; tests/fuzz/fuzz_actions_approval.c
  */
-#include "farshore/core/approval_value.h"
+#include "farshore/core/formats/approval_value.h"
 
 #include <string.h>
 
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/plan_phase.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/util/json_out.h"
 
 #define FORMAT 1
 #define CODE_DIGITS 4 /* of the id, in a phrase */

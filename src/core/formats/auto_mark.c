@@ -1,11 +1,11 @@
 /*
- * auto_mark.c - see include/farshore/core/auto_mark.h.
+ * auto_mark.c - see include/farshore/core/formats/auto_mark.h.
  */
-#include "farshore/core/auto_mark.h"
+#include "farshore/core/formats/auto_mark.h"
 
-#include "farshore/core/edit.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/tail_mirror.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/util/edit.h"
 
 enum fs_status auto_mark_put(struct json_span config, struct strbuf *out, struct err *err)
 {

@@ -1,9 +1,9 @@
 /*
- * budget.c - see include/farshore/core/budget.h.
+ * budget.c - see include/farshore/core/formats/budget.h.
  */
-#include "farshore/core/budget.h"
+#include "farshore/core/formats/budget.h"
 
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 #define PERCENT INT64_C(100)
 

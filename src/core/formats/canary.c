@@ -2,17 +2,17 @@
  * canary.c - the names of the canary's streams, the requests that its permit allows, and its result.
  *
  * Rules: the requests are an allowlist, so a new kind of step is refused until it is added here.
- * See:   include/farshore/core/canary.h; tests/unit/core/access/test_canary.c
+ * See:   include/farshore/core/formats/canary.h; tests/unit/core/access/test_canary.c
  */
-#include "farshore/core/canary.h"
+#include "farshore/core/formats/canary.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/util/json_out.h"
 
 const char *const canary_subjects[] = {CANARY_SUBJECT,
                                        SUBJECT_PARKING CANARY_STREAM ".>",

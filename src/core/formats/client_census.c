@@ -3,15 +3,15 @@
  *
  * See: tests/unit/feeds/monitor/test_feed_clients.c
  */
-#include "farshore/core/client_census.h"
+#include "farshore/core/formats/client_census.h"
 
 #include <string.h>
 
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/hash.h"
-#include "farshore/core/events_applications.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/events/events_applications.h"
+#include "farshore/core/util/wide.h"
 
 #define OWN_NAME "farshore"
 #define GLOBAL_ACCOUNT "$G" /* servers leave it out */

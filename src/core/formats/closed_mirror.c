@@ -1,13 +1,13 @@
 /*
  * closed_mirror.c - set a promoted mirror's max_consumers to 1, and restore it from its metadata.
  *
- * See:   include/farshore/core/closed_mirror.h; tests/unit/core/consumer/test_closed_mirror.c
+ * See:   include/farshore/core/formats/closed_mirror.h; tests/unit/core/consumer/test_closed_mirror.c
  */
-#include "farshore/core/closed_mirror.h"
+#include "farshore/core/formats/closed_mirror.h"
 
 #include "farshore/base/number.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/stream_limits.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/util/edit.h"
 
 #define NOTE_KEY "farshore.max_consumers" /* a number in a string */
 

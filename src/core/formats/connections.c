@@ -5,13 +5,13 @@
  *        use the server's clock, so that a delayed reply does not distort them.
  * See:   tests/unit/feeds/monitor/test_feed_connections.c
  */
-#include "farshore/core/connections.h"
+#include "farshore/core/formats/connections.h"
 
 #include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 #define RATE_LEAST_NS (500 * NS_PER_MS) /* the replies of one poll are closer together */
 

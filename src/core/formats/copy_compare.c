@@ -3,22 +3,22 @@
  *
  * Facts: a mirror keeps its origin's sequences and timestamps, and applies its own limits. It
  *        performs the roll-ups and message TTLs in the headers that it copies, if it allows them.
- * See:   include/farshore/core/copy_compare.h; tests/unit/core/parse/test_copy_compare.c
+ * See:   include/farshore/core/formats/copy_compare.h; tests/unit/core/parse/test_copy_compare.c
  */
-#include "farshore/core/copy_compare.h"
+#include "farshore/core/formats/copy_compare.h"
 
 #include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/jsz.h"
-#include "farshore/core/setting_rules.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/stream_limits.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/core/formats/setting_rules.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json_out.h"
 
 #define VALUE_BYTES 64
 #define EDITS_MOST 16                  /* more than a mirror shares with its origin */

@@ -4,14 +4,14 @@
  * Facts: a mirror creates a consumer on its origin, and gets the reply on $JSC.R, the messages on $JS.M
  *        and answers flow control on $JS.FC. From nats-server 2.15 on it also deletes that consumer.
  *        The rest of CONSUMER.> would let a client pull messages from the other region's consumers.
- * See:   include/farshore/core/domain_access.h; nats-server stream.go setupMirrorConsumer
+ * See:   include/farshore/core/formats/domain_access.h; nats-server stream.go setupMirrorConsumer
  */
-#include "farshore/core/domain_access.h"
+#include "farshore/core/formats/domain_access.h"
 
 #include <stddef.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 
 #define UPDATE_PLAIN JS_STREAM_UPDATE ">"
 #define UPDATE_BY_DOMAIN "$JS.*.API.STREAM.UPDATE.>"

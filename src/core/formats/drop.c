@@ -4,21 +4,21 @@
  * Facts: a purge without a sequence above 1 removes all messages of its filter, and one beyond the
  *        stream's end also those that arrive before it. A first_seq above the first message empties
  *        the stream at its server's next start.
- * See:   include/farshore/core/drop.h; tests/unit/core/parse/test_drop.c
+ * See:   include/farshore/core/formats/drop.h; tests/unit/core/parse/test_drop.c
  */
-#include "farshore/core/drop.h"
+#include "farshore/core/formats/drop.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/home_marker.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/move.h"
-#include "farshore/core/move_copy.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/tail_mirror.h"
-#include "farshore/core/tail_record.h"
+#include "farshore/core/formats/home_marker.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/move.h"
+#include "farshore/core/formats/move_copy.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/formats/tail_record.h"
 
 enum drop_request drop_request_of(const char *subject, char stream[STREAM_NAME_BYTES])
 {

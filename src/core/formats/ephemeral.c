@@ -1,13 +1,13 @@
 /*
  * ephemeral.c - recognize the ephemeral consumers that a failover recreates.
  *
- * See:   include/farshore/core/ephemeral.h; tests/unit/core/consumer/test_consumer_fit.c
+ * See:   include/farshore/core/formats/ephemeral.h; tests/unit/core/consumer/test_consumer_fit.c
  */
-#include "farshore/core/ephemeral.h"
+#include "farshore/core/formats/ephemeral.h"
 
 #include "farshore/base/duration.h"
-#include "farshore/core/stream_limits.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/util/wide.h"
 
 /* With the default pings, a client notices a silent server after up to 6 minutes. */
 #define GRACE_LEAST_NS (10 * NS_PER_MINUTE)

@@ -1,9 +1,9 @@
 /*
  * home_marker.c - the names of home markers.
  *
- * See:   include/farshore/core/home_marker.h; tests/unit/core/empty/test_plan_empty.c
+ * See:   include/farshore/core/formats/home_marker.h; tests/unit/core/empty/test_plan_empty.c
  */
-#include "farshore/core/home_marker.h"
+#include "farshore/core/formats/home_marker.h"
 
 #include <string.h>
 

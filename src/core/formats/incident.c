@@ -1,12 +1,12 @@
 /*
  * incident.c - the events at which a review stops, and their descriptions.
  */
-#include "farshore/core/incident.h"
+#include "farshore/core/formats/incident.h"
 
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/names.h"
+#include "farshore/core/formats/names.h"
 
 static void join(struct incident *out, const char *const *parts)
 {

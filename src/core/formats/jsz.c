@@ -5,9 +5,9 @@
  *      In any other order the streams wait as a span until the account's object ends.
  * See: tests/unit/core/parse/test_jsz.c
  */
-#include "farshore/core/jsz.h"
-#include "farshore/core/ephemeral.h"
-#include "farshore/core/stream_limits.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/core/formats/ephemeral.h"
+#include "farshore/core/formats/stream_limits.h"
 
 #include <string.h>
 

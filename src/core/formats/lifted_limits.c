@@ -1,15 +1,15 @@
 /*
  * lifted_limits.c - lift a stream config's limits, and restore them from the note in its description.
  *
- * See:   include/farshore/core/lifted_limits.h; tests/unit/core/parse/test_lifted_limits.c
+ * See:   include/farshore/core/formats/lifted_limits.h; tests/unit/core/parse/test_lifted_limits.c
  */
-#include "farshore/core/lifted_limits.h"
+#include "farshore/core/formats/lifted_limits.h"
 
 #include <string.h>
 
 #include "farshore/base/number.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/wide.h"
 
 #define NOTE "\"farshore lifted the limits:"
 #define DESCRIPTION_BYTES 4096 /* the servers' limit */

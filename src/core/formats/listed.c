@@ -1,13 +1,13 @@
 /*
  * listed.c - the configs of streams in a server's own list of them.
  *
- * See: include/farshore/core/listed.h; tests/unit/core/advice/test_return_shown.c
+ * See: include/farshore/core/formats/listed.h; tests/unit/core/advice/test_return_shown.c
  */
-#include "farshore/core/listed.h"
+#include "farshore/core/formats/listed.h"
 
 #include "farshore/base/text.h"
-#include "farshore/core/jsz.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/core/health/view_subjects.h"
 
 struct listing {
     void (*take)(void *context, const struct listed_config *row);

@@ -1,15 +1,15 @@
 /*
  * lock_value.c - read who holds the lock.
  *
- * See: include/farshore/core/lock_value.h; tests/fuzz/fuzz_feeds_run.c
+ * See: include/farshore/core/formats/lock_value.h; tests/fuzz/fuzz_feeds_run.c
  */
-#include "farshore/core/lock_value.h"
+#include "farshore/core/formats/lock_value.h"
 
 #include <string.h>
 
 #include "core/util/line.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 void lock_value_read(const char *text, size_t length, struct lock_value *out)
 {

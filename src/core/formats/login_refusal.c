@@ -5,7 +5,7 @@
  *        only after its timeout. nats.c passes a server's text on in either case of letters.
  * See:   nats-server errors.go, auth_callout.go; tests/unit/core/health/test_login_fault.c
  */
-#include "farshore/core/login_refusal.h"
+#include "farshore/core/formats/login_refusal.h"
 
 #include <stdbool.h>
 #include <stddef.h>

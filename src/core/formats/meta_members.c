@@ -1,15 +1,15 @@
 /*
  * meta_members.c - peer ids, the record of a removed server, and the lists of sole durables.
  *
- * See: include/farshore/core/meta_members.h; tests/unit/core/plan/test_plan_shrink.c
+ * See: include/farshore/core/formats/meta_members.h; tests/unit/core/plan/test_plan_shrink.c
  */
-#include "farshore/core/meta_members.h"
+#include "farshore/core/formats/meta_members.h"
 
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/replaced.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/replaced.h"
+#include "farshore/core/util/wide.h"
 
 #define EVERY_STREAM "*"
 #define ITEM_BYTES (1 + REPLACED_ENTRY_BYTES + 1) /* a blank, the hash, and a NUL */

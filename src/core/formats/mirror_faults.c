@@ -4,18 +4,18 @@
  * Facts: no update changes `storage` or `persist_mode`, leaves work queue retention, or turns off
  *        `deny_purge`. A sealed mirror accepts no write at all, so fate.c leaves its stream out.
  *        The promotion itself turns on what setting_rules.c marks as SETTING_RESTORED.
- * See:   include/farshore/core/mirror_faults.h; tests/unit/core/parse/test_mirror_faults.c
+ * See:   include/farshore/core/formats/mirror_faults.h; tests/unit/core/parse/test_mirror_faults.c
  */
-#include "farshore/core/mirror_faults.h"
+#include "farshore/core/formats/mirror_faults.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/stream_limits.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/util/edit.h"
 
 #define VALUE_BYTES 64
 #define REMOVES_MOST 2

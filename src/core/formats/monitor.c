@@ -3,7 +3,7 @@
  *
  * See: docs/reference/checks.md "Checks"; tests/unit/core/parse/test_monitor.c
  */
-#include "farshore/core/monitor.h"
+#include "farshore/core/formats/monitor.h"
 
 #include <string.h>
 

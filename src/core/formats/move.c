@@ -1,18 +1,18 @@
 /*
  * move.c - read a move's record, and the temporary subjects of its two streams.
  *
- * See: include/farshore/core/move.h; tests/unit/core/plan/test_plan_reclaim.c
+ * See: include/farshore/core/formats/move.h; tests/unit/core/plan/test_plan_reclaim.c
  */
-#include "farshore/core/move.h"
+#include "farshore/core/formats/move.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/plan/plan_step.h"
 
 static const char *const kind_names[] = {[MOVE_RECLAIM] = "reclaim",
                                          [MOVE_RELOCATE] = "relocate",

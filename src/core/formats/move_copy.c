@@ -1,9 +1,9 @@
 /*
- * move_copy.c - see include/farshore/core/move_copy.h.
+ * move_copy.c - see include/farshore/core/formats/move_copy.h.
  *
  * See: tests/unit/core/plan/test_plan_relocate.c
  */
-#include "farshore/core/move_copy.h"
+#include "farshore/core/formats/move_copy.h"
 
 #include <string.h>
 

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "farshore/core/mqtt.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/formats/mqtt.h"
+#include "farshore/core/util/stream_ref.h"
 
 static bool visit_config(const char *stream, struct json_span config, mqtt_consumer_fn *visit,
                          void *context)

@@ -4,13 +4,13 @@
  * Why:   JSON, text and the screen must spell a state alike; docs/develop/architecture.md lists the names.
  * Rules: a table has the order of its enumeration; a test checks both ends.
  */
-#include "farshore/core/names.h"
+#include "farshore/core/formats/names.h"
 
 #include <string.h>
 
-#include "farshore/core/view_mirror.h"
-#include "farshore/core/view_moved.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/health/view_moved.h"
+#include "farshore/core/views/view_mirror.h"
+#include "farshore/core/views/view_topology.h"
 
 #define TABLE(table, list)                                                                         \
     const struct name_table table = {.words = (list), .count = sizeof(list) / sizeof((list)[0])}

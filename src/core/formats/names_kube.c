@@ -1,7 +1,7 @@
 /*
  * names_kube.c - the names of the Kubernetes enumerations, as recordings and JSON have them.
  */
-#include "farshore/core/view_kube.h"
+#include "farshore/core/views/view_kube.h"
 
 #define TABLE(table, list)                                                                         \
     const struct name_table table = {.words = (list), .count = sizeof(list) / sizeof((list)[0])}

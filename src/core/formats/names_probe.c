@@ -1,9 +1,9 @@
 /*
  * names_probe.c - the names of the states of probes, witnesses and the recorder.
  */
-#include "farshore/core/names_probe.h"
+#include "farshore/core/formats/names_probe.h"
 
-#include "farshore/core/names_recorder.h"
+#include "farshore/core/formats/names_recorder.h"
 
 #define TABLE(table, list)                                                                         \
     const struct name_table table = {.words = (list), .count = sizeof(list) / sizeof((list)[0])}

@@ -4,20 +4,20 @@
  * Facts: an update ends a mirror's direct gets only while no stream has its origin's name, and only
  *        on servers from 2.12.15 on: 2.10 and 2.11 keep the subscription. Before 2.15, a restart or a
  *        move can give a stream a new creation time, so there the messages have to differ too.
- * See:   include/farshore/core/orphan.h; tests/unit/core/health/test_orphans.c
+ * See:   include/farshore/core/formats/orphan.h; tests/unit/core/health/test_orphans.c
  */
-#include "farshore/core/orphan.h"
+#include "farshore/core/formats/orphan.h"
 
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/auto_mark.h"
-#include "farshore/core/copy_compare.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/tail_mirror.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/auto_mark.h"
+#include "farshore/core/formats/copy_compare.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/wide.h"
 
 int64_t orphan_read_time(struct json_span config)
 {

@@ -7,7 +7,7 @@
  *        does not end in such a clause is read as open. Recordings store these words, so they must stay readable.
  * See:   tests/unit/actions/executor/test_run_outcome.c; tests/unit/report/incident/test_net_loss.c
  */
-#include "farshore/core/outcome_counts.h"
+#include "farshore/core/formats/outcome_counts.h"
 
 #include <stddef.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 #define MAY_BE_STRANDED "more may be stranded"
 #define MAY_BE_LOST "an unknown number lost"

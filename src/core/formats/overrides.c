@@ -3,19 +3,19 @@
  *
  * Facts: an update that changes only a source's start leaves its consumer and its position alone. The servers
  *        use the start only if they have no position, or find that the source was recreated.
- * See:   include/farshore/core/overrides.h; tests/unit/core/plan/test_overrides.c
+ * See:   include/farshore/core/formats/overrides.h; tests/unit/core/plan/test_overrides.c
  */
-#include "farshore/core/overrides.h"
+#include "farshore/core/formats/overrides.h"
 
 #include <string.h>
 
 #include "farshore/base/hash.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/plan/plan_step.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/stream_ref.h"
 
 #define START "opt_start_seq"
 #define START_TIME "opt_start_time"

@@ -1,7 +1,7 @@
 /*
- * own_names.c - see include/farshore/core/own_names.h.
+ * own_names.c - see include/farshore/core/formats/own_names.h.
  */
-#include "farshore/core/own_names.h"
+#include "farshore/core/formats/own_names.h"
 
 #include <string.h>
 

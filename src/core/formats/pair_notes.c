@@ -1,18 +1,18 @@
 /*
  * pair_notes.c - read the notes and reservations of farshore's stream in a JetStream domain.
  *
- * See:   include/farshore/core/pair_notes.h; tests/unit/core/parse/test_promoted.c
+ * See:   include/farshore/core/formats/pair_notes.h; tests/unit/core/parse/test_promoted.c
  */
-#include "farshore/core/pair_notes.h"
+#include "farshore/core/formats/pair_notes.h"
 
 #include <string.h>
 
 #include "core/util/wildcard.h"
 #include "farshore/base/text.h"
-#include "farshore/core/permission.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/stream_ref.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/plan/plan_step.h"
+#include "farshore/core/util/stream_ref.h"
 
 #define KEY_BYTES (STREAM_NAME_BYTES + 16)
 #define RESERVED_TOKEN "farshore-reserved"

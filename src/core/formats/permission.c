@@ -5,7 +5,7 @@
  *        with wildcards needs one allow entry that covers it, and no deny entry that touches it.
  * See:   tests/unit/core/access/test_permission.c
  */
-#include "farshore/core/permission.h"
+#include "farshore/core/formats/permission.h"
 
 #include <string.h>
 

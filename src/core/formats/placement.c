@@ -1,11 +1,11 @@
 /*
  * placement.c - decide whether a region can host a stream under its owner's placement.
  *
- * See: include/farshore/core/placement.h; tests/unit/core/parse/test_placement.c
+ * See: include/farshore/core/formats/placement.h; tests/unit/core/parse/test_placement.c
  */
-#include "farshore/core/placement.h"
+#include "farshore/core/formats/placement.h"
 #include "farshore/base/text.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/stream_info.h"
 
 #define NAME_BYTES 256
 #define NO_PLACEMENT_TAG "!jetstream" /* a server with this tag gets no new streams */

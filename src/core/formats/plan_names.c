@@ -1,9 +1,9 @@
 /*
  * plan_names.c - the names in plans, guards and locks, and the run traits of each verb.
  */
-#include "farshore/core/plan_names.h"
+#include "farshore/core/formats/plan_names.h"
 
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 
 #define TABLE(table, list)                                                                         \
     const struct name_table table = {.words = (list), .count = sizeof(list) / sizeof((list)[0])}

@@ -3,13 +3,13 @@
  *
  * See: tests/unit/report/plan/test_plan_summary.c
  */
-#include "farshore/core/plan_phase.h"
+#include "farshore/core/formats/plan_phase.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
-#include "farshore/core/step_stream.h"
+#include "farshore/core/formats/step_stream.h"
 
 static const struct step_prefix {
     const char *text;

@@ -1,19 +1,19 @@
 /*
  * promoted.c - the record of a promotion across JetStream domains, and the config that it gives a stream.
  *
- * See:   include/farshore/core/promoted.h; tests/unit/core/parse/test_promoted.c
+ * See:   include/farshore/core/formats/promoted.h; tests/unit/core/parse/test_promoted.c
  */
-#include "farshore/core/promoted.h"
+#include "farshore/core/formats/promoted.h"
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/drop.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/setting_rules.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/drop.h"
+#include "farshore/core/formats/setting_rules.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/plan/plan_step.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/small_json.h"
 
 #define RECORD_BYTES 2048
 #define SEQ_MOST (UINT64_C(1) << 62)   /* so that no sum of two sequences overflows */

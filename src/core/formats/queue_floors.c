@@ -1,10 +1,10 @@
 /*
- * queue_floors.c - see include/farshore/core/queue_floors.h.
+ * queue_floors.c - see include/farshore/core/formats/queue_floors.h.
  */
-#include "farshore/core/queue_floors.h"
+#include "farshore/core/formats/queue_floors.h"
 
-#include "farshore/core/queue_mirror.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/queue_mirror.h"
+#include "farshore/core/util/wide.h"
 
 /* A consumer's replacement may be listed too, and has passed the taken jobs. So the lowest floor counts. */
 bool queue_floors_find(struct json_span floors, const char *subject, uint64_t *seq)

@@ -6,15 +6,15 @@
  *        An unclustered 2.14.10 or 2.15.3 loads a stream's consumers by name when it restarts, and
  *        applies the acknowledgements of JS_MIRROR_* at once, before it has loaded the later ones. The
  *        names are not judged, because an application can add or replace a consumer at any time.
- * See:   include/farshore/core/queue_mirror.h; tests/bench/queue_mirrors.py
+ * See:   include/farshore/core/formats/queue_mirror.h; tests/bench/queue_mirrors.py
  */
-#include "farshore/core/queue_mirror.h"
+#include "farshore/core/formats/queue_mirror.h"
 
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
-#include "farshore/core/permission.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/stream_ref.h"
 
 /* Does the consumer with this config receive every job on that subject, and outlive its client? */
 static bool is_worker_for(struct json_span config, const char *subject)

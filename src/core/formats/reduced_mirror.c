@@ -1,14 +1,14 @@
 /*
  * reduced_mirror.c - lower a mirror's max_bytes, and restore it from the note in its metadata.
  *
- * See:   include/farshore/core/reduced_mirror.h; tests/unit/core/plan/test_plan_space.c
+ * See:   include/farshore/core/formats/reduced_mirror.h; tests/unit/core/plan/test_plan_space.c
  */
-#include "farshore/core/reduced_mirror.h"
+#include "farshore/core/formats/reduced_mirror.h"
 
 #include "farshore/base/number.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/wide.h"
 
 #define NOTE_KEY "farshore.max_bytes" /* JSON in a string: {"full":N,"reduced":N} */
 #define NOTE_BYTES 128

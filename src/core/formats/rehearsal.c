@@ -2,19 +2,19 @@
  * rehearsal.c - the names of a rehearsal's streams, the requests that its permit allows, and its result.
  *
  * Rules: the requests are an allowlist, so a new kind of request is refused until it is added here.
- * See:   include/farshore/core/rehearsal.h; tests/unit/core/rehearsal/test_rehearsal.c
+ * See:   include/farshore/core/formats/rehearsal.h; tests/unit/core/rehearsal/test_rehearsal.c
  */
-#include "farshore/core/rehearsal.h"
+#include "farshore/core/formats/rehearsal.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/canary.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/move.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/formats/canary.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/move.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/util/json_out.h"
 
 #define RUN_DIGITS 8
 

@@ -1,9 +1,9 @@
 /*
  * replaced.c - the entries of the record of replaced origins.
  *
- * See: include/farshore/core/replaced.h; tests/unit/gate/test_gate.c
+ * See: include/farshore/core/formats/replaced.h; tests/unit/gate/test_gate.c
  */
-#include "farshore/core/replaced.h"
+#include "farshore/core/formats/replaced.h"
 
 #include <string.h>
 

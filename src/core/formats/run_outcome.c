@@ -1,10 +1,10 @@
 /*
  * run_outcome.c - split a completed run's final text, and print the ranges of messages in it.
  */
-#include "farshore/core/run_outcome.h"
+#include "farshore/core/formats/run_outcome.h"
 
 #include "core/util/line.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 const char *run_outcome_split(const char *text, char outcome[RUN_OUTCOME_BYTES])
 {

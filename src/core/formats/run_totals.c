@@ -3,12 +3,12 @@
  *
  * See: tests/unit/core/query/test_run_parallel.c; tests/fuzz/fuzz_feeds_run.c
  */
-#include "farshore/core/run_totals.h"
+#include "farshore/core/formats/run_totals.h"
 
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/wide.h"
 
 void run_phases_add(struct run_phases *phases, struct counted_step step)
 {

@@ -1,10 +1,10 @@
 /*
- * scaling.c - see include/farshore/core/scaling.h.
+ * scaling.c - see include/farshore/core/formats/scaling.h.
  *
  * Source: nats-server server/jetstream_cluster.go, jsClusteredStreamUpdateRequest
  * See:    tests/integration/keep_names/versions.py
  */
-#include "farshore/core/scaling.h"
+#include "farshore/core/formats/scaling.h"
 
 #include "core/util/versions.h"
 

@@ -1,11 +1,11 @@
 /*
  * server_space.c - read a server's storage from its JSZ reply.
  *
- * See:   include/farshore/core/server_space.h; tests/unit/core/parse/test_placement.c
+ * See:   include/farshore/core/formats/server_space.h; tests/unit/core/parse/test_placement.c
  */
-#include "farshore/core/server_space.h"
+#include "farshore/core/formats/server_space.h"
 
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 struct server_space server_space_read(struct json_span data, bool is_in_memory)
 {

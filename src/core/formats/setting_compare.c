@@ -4,17 +4,17 @@
  * Facts: servers leave out most fields that are 0, false or empty. They list imports and exports in any
  *        order, and add the imports of the system account's services and the mappings of their JetStream
  *        domain by themselves.
- * See:   include/farshore/core/setting_compare.h; tests/unit/core/parse/test_setting_rules.c
+ * See:   include/farshore/core/formats/setting_compare.h; tests/unit/core/parse/test_setting_rules.c
  */
-#include "farshore/core/setting_compare.h"
+#include "farshore/core/formats/setting_compare.h"
 
 #include <string.h>
 
 #include "core/util/printed.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_out.h"
 
 #define ENTRY_BYTES 768
 #define SHOWN_BYTES 96

@@ -5,14 +5,14 @@
  *        switchover. The API gate refuses anything else.
  * See:   tests/unit/core/access/test_step_subjects.c; tests/integration/setup/permissions.py
  */
-#include "farshore/core/step_subjects.h"
+#include "farshore/core/formats/step_subjects.h"
 
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/view_subjects.h"
-#include "farshore/core/watcher_fetch.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/watcher_fetch.h"
+#include "farshore/core/health/view_subjects.h"
 
 #define REQUIRED true
 #define SOMETIMES false

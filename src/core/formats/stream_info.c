@@ -3,15 +3,15 @@
  *
  * How:   one table for each object. A nested object is decoded while its span is measured, so that the
  *        text is read once; only the short lists of subjects are read again.
- * See:   include/farshore/core/stream_info.h; tests/unit/core/parse/test_stream_info.c
+ * See:   include/farshore/core/formats/stream_info.h; tests/unit/core/parse/test_stream_info.c
  */
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/stream_info.h"
 
 #include <string.h>
 
 #include "farshore/base/number.h"
-#include "farshore/core/listed.h"
-#include "farshore/core/move.h"
+#include "farshore/core/formats/listed.h"
+#include "farshore/core/formats/move.h"
 
 /* Decode the reader's next value into a zeroed target, and return its span. */
 static struct json_span read_nested(struct json_reader *in, const struct json_field *fields,

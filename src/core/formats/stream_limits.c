@@ -1,19 +1,19 @@
 /*
  * stream_limits.c - classify streams and consumers, and compare the limits of two streams.
  *
- * See:   include/farshore/core/stream_limits.h; tests/unit/core/plan/test_plan_reclaim.c
+ * See:   include/farshore/core/formats/stream_limits.h; tests/unit/core/plan/test_plan_reclaim.c
  */
-#include "farshore/core/stream_limits.h"
+#include "farshore/core/formats/stream_limits.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/ephemeral.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/mqtt.h"
-#include "farshore/core/setting_rules.h"
+#include "farshore/core/formats/ephemeral.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/mqtt.h"
+#include "farshore/core/formats/setting_rules.h"
 
 #define VALUE_BYTES 64
 #define EPHEMERAL_MOST_NS (5 * NS_PER_MINUTE)
@@ -30,7 +30,7 @@ bool stream_is_bucket(const char *stream)
 
 bool consumer_is_of_mirror(struct json_span config)
 {
-    /* A bridge's consumer has `sourcing` too (core/closed_mirror.h). */
+    /* A bridge's consumer has `sourcing` too (core/formats/closed_mirror.h). */
     bool takes_acks =
         json_is_text(config, "ack_policy", "explicit") || json_is_text(config, "ack_policy", "all");
     return json_is_text(config, "ack_policy", "flow_control") ||

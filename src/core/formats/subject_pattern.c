@@ -8,8 +8,8 @@
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/step_subjects.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/step_subjects.h"
 
 static const char *value_of(const char *placeholder, const struct subject_names *names)
 {

@@ -7,9 +7,9 @@
  *        that only a source has a consumer for. On 2.12.15 a source of an interest stream removes
  *        messages that a durable consumer still needs, and a source stops at a message with
  *        Nats-Schedule.
- * See:   include/farshore/core/tail_mirror.h; tests/unit/core/parse/test_tail_mirror.c
+ * See:   include/farshore/core/formats/tail_mirror.h; tests/unit/core/parse/test_tail_mirror.c
  */
-#include "farshore/core/tail_mirror.h"
+#include "farshore/core/formats/tail_mirror.h"
 
 #include <string.h>
 
@@ -17,10 +17,10 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/counters.h"
-#include "farshore/core/queue_mirror.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/counters.h"
+#include "farshore/core/formats/queue_mirror.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/small_json.h"
 
 #define PREFIX_LENGTH (sizeof(TAIL_MIRROR_PREFIX) - 1)
 #define SHORTEST_WINDOW_NS (100 * NS_PER_MS) /* it must keep every id that its origin stored */

@@ -1,16 +1,16 @@
 /*
  * tail_record.c - read and write the record of a deleted origin's unreplicated messages.
  *
- * See:   include/farshore/core/tail_record.h; tests/unit/core/parse/test_tail_record.c
+ * See:   include/farshore/core/formats/tail_record.h; tests/unit/core/parse/test_tail_record.c
  */
-#include "farshore/core/tail_record.h"
+#include "farshore/core/formats/tail_record.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
+#include "farshore/core/util/edit.h"
 
 #define RECORD_BYTES 2048
 #define SEQ_MOST (UINT64_C(1) << 62) /* so that no sum of two members overflows */

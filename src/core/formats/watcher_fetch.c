@@ -1,17 +1,17 @@
 /*
  * watcher_fetch.c - write and parse the requests for a watcher's set-aside folders.
  *
- * See:   include/farshore/core/watcher_fetch.h; tests/unit/gate/test_gate_folders.c
+ * See:   include/farshore/core/formats/watcher_fetch.h; tests/unit/gate/test_gate_folders.c
  */
-#include "farshore/core/watcher_fetch.h"
+#include "farshore/core/formats/watcher_fetch.h"
 
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/home_marker.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/home_marker.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
 
 static const char digits[] = "0123456789abcdef";
 

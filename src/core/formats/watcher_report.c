@@ -1,13 +1,13 @@
 /*
  * watcher_report.c - write and read a watcher's report about itself.
  *
- * See:   include/farshore/core/watcher_report.h
+ * See:   include/farshore/core/formats/watcher_report.h
  */
-#include "farshore/core/watcher_report.h"
+#include "farshore/core/formats/watcher_report.h"
 
 #include <string.h>
 
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 bool watcher_is_gate_fault(const char *problem)
 {

@@ -8,14 +8,14 @@
  */
 #include <string.h>
 
-#include "check_logins.h"
+#include "core/guards/logins/check_logins.h"
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/state_trouble.h"
-#include "farshore/core/view_kept.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/state_trouble.h"
+#include "farshore/core/views/view_kept.h"
 #include "readiness_impl.h"
 
 #define BEHIND_NS (60 * NS_PER_S)

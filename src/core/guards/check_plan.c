@@ -3,12 +3,12 @@
  *
  * How:   `plan` has an item for each finding. A finding whose guard names another check also gives
  *        that check its result, and people see it only there.
- * See:   include/farshore/core/forecast.h; tests/unit/core/forecast/test_forecast.c
+ * See:   include/farshore/core/guards/forecast.h; tests/unit/core/forecast/test_forecast.c
  */
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_account_api.h"
+#include "farshore/core/views/view_account_api.h"
 #include "guard_impl.h"
 
 #define ITEMS_SHOWN 8

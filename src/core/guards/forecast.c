@@ -3,9 +3,9 @@
  *
  * Rules: nothing is judged here. A finding keeps the guard's result, unless its guard says that it
  *        means something else by day (struct guard_day).
- * See:   include/farshore/core/forecast.h; tests/unit/core/forecast/test_forecast.c
+ * See:   include/farshore/core/guards/forecast.h; tests/unit/core/forecast/test_forecast.c
  */
-#include "farshore/core/forecast.h"
+#include "farshore/core/guards/forecast.h"
 
 #include <string.h>
 
@@ -13,12 +13,12 @@
 #include "core/model/wiring.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
-#include "farshore/core/estimate.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/stream_limits.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_account_api.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/plan/estimate.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_account_api.h"
+#include "farshore/core/views/view_topology.h"
 #include "readiness_impl.h"
 
 const char *forecast_primary(const struct model *model)

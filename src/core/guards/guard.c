@@ -8,16 +8,16 @@
  *        waived.
  * See:   guard_impl.h; docs/reference/guards.md; tests/unit/core/guard/test_guard.c
  */
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 
 #include <string.h>
 
-#include "core/health/hold_served.h"
+#include "core/health/regions/hold_served.h"
 #include "core/plan/plan_select.h"
 #include "core/plan/plan_waivers.h"
 #include "core/util/store.h"
 #include "farshore/base/array.h"
-#include "farshore/core/short_phrase.h"
+#include "farshore/core/guards/short_phrase.h"
 #include "guard_impl.h"
 
 #define GUARD(name) &guard_##name,

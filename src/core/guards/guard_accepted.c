@@ -4,13 +4,13 @@
  * How: keys are kept sorted, because each finding is looked up before each step of a run.
  * See: tests/unit/core/guard/test_guard_accepted.c
  */
-#include "farshore/core/guard_accepted.h"
+#include "farshore/core/guards/guard_accepted.h"
 
 #include <string.h>
 
 #include "core/util/store.h"
 #include "farshore/base/array.h"
-#include "farshore/core/view_account.h"
+#include "farshore/core/views/view_account.h"
 #include "guard_impl.h"
 
 /* Begins the key of a reason that is accepted only while it is a WARN. */

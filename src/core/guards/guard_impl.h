@@ -19,7 +19,7 @@
 #include "core/plan/plan_impl.h"
 #include "core/plan/plan_index.h"
 #include "core/util/line.h"
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "readiness_impl.h"
 
 enum guard_waiver {

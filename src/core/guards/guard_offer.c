@@ -8,7 +8,7 @@
  */
 #include <string.h>
 
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/util/stream_ref.h"
 #include "guard_impl.h"
 
 #define ROUNDS_MOST 5

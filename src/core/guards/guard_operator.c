@@ -3,17 +3,17 @@
  * journal.
  *
  * Rules: these guards do no I/O. Their inputs were queried earlier, and are in the facts.
- * See:   guard_impl.h; include/farshore/core/plan_facts.h
+ * See:   guard_impl.h; include/farshore/core/plan/plan_facts.h
  */
 #include <string.h>
 
 #include "core/plan/plan_select.h"
 #include "farshore/base/text.h"
-#include "farshore/core/lock_value.h"
-#include "farshore/core/login_refusal.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/short_phrase.h"
-#include "farshore/core/view_account.h"
+#include "farshore/core/formats/lock_value.h"
+#include "farshore/core/formats/login_refusal.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/guards/short_phrase.h"
+#include "farshore/core/views/view_account.h"
 #include "guard_impl.h"
 
 #define COOLDOWN_NS (3600 * NS_PER_S) /* reversing a run sooner than this needs a waiver */

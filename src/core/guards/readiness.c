@@ -5,20 +5,20 @@
  * Rules: pure. Missing data gives UNKNOWN, never GO; a result only gets worse.
  * See:   docs/tasks/check.md "Check readiness"; tests/unit/core/readiness/test_readiness.c
  */
-#include "farshore/core/readiness.h"
+#include "farshore/core/guards/readiness.h"
 
 #include <string.h>
 
-#include "check_topology.h"
+#include "core/guards/regions/check_topology.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/tail_mirror.h"
-#include "farshore/core/view_account_api.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/views/view_account_api.h"
+#include "farshore/core/views/view_topology.h"
 #include "readiness_impl.h"
 
 /* Every check, in the order of the report. */

@@ -6,7 +6,7 @@
  *        sorted by a hash of account and first token, so that few are compared.
  * See:   readiness.c; tests/unit/core/readiness/test_readiness_facts.c
  */
-#include "farshore/core/readiness_facts.h"
+#include "farshore/core/guards/readiness_facts.h"
 
 #include <string.h>
 
@@ -15,9 +15,9 @@
 #include "farshore/base/array.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/pair_notes.h"
-#include "farshore/core/readiness_settings.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/guards/readiness_settings.h"
 
 void ready_facts_begin(struct ready_facts *facts, const struct fs_alloc *alloc)
 {

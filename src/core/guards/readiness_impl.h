@@ -11,12 +11,12 @@
 #include "core/util/versions.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/fate.h"
-#include "farshore/core/readiness.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/view_subjects.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/guards/readiness.h"
+#include "farshore/core/health/fate.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_topology.h"
 
 /* Mirrors of the standby in one state; names of the first ones. */
 #define READY_GROUP_NAMES 3

@@ -7,7 +7,7 @@
  * Rules: the digest guards against a mistake, not against an attacker, who could ask for the phrase.
  * See:   tests/unit/core/guard/test_short_phrase.c
  */
-#include "farshore/core/short_phrase.h"
+#include "farshore/core/guards/short_phrase.h"
 
 #include <string.h>
 

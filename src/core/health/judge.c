@@ -12,8 +12,8 @@
 
 #include <string.h>
 
+#include "core/health/regions/death.h"
 #include "core/model/wiring.h"
-#include "death.h"
 
 int64_t judge_streams_interval(const struct model *model, uint32_t region)
 {

@@ -4,18 +4,18 @@
  * Why:   clients publish to the same subject before and after a fence or a promotion.
  * How:   the subject comes from the first config that has one; parking subjects are skipped. After
  *        that only the leader can change it, because a returning server may have an old config.
- * See:   include/farshore/core/view_subjects.h; tests/unit/core/health/test_probe_subject.c
+ * See:   include/farshore/core/health/view_subjects.h; tests/unit/core/health/test_probe_subject.c
  */
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/health/view_subjects.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/mqtt.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/tail_mirror.h"
+#include "farshore/core/formats/mqtt.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/plan/plan_step.h"
 #include "judge.h"
 #include "stream_life.h"
 

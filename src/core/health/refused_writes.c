@@ -10,14 +10,14 @@
  */
 #include "refused_writes.h"
 
+#include "core/health/regions/witness_impl.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/views/view_account.h"
 #include "judge.h"
 #include "stream_alarms.h"
 #include "stream_life.h"
 #include "stream_quorum.h"
-#include "witness_impl.h"
 
 static const char *find_disabled(const struct model *model, uint32_t region)
 {

@@ -15,14 +15,14 @@
 
 #include <string.h>
 
+#include "core/health/promotion/subject_drift.h"
+#include "core/health/regions/death.h"
+#include "core/health/regions/witness_impl.h"
 #include "core/util/line.h"
-#include "death.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/step_stream.h"
-#include "farshore/core/view_account.h"
-#include "subject_drift.h"
-#include "witness_impl.h"
+#include "farshore/core/formats/step_stream.h"
+#include "farshore/core/views/view_account.h"
 
 #define SEEN_NS (12 * NS_PER_S)   /* by then every poll has shown a step's changes */
 #define SETTLE_NS (6 * NS_PER_S)  /* for a late report, or a frozen server's silence */

@@ -2,7 +2,7 @@
  * run_effects.h - is a change that the servers report the intended effect of a run?
  *
  * This is the only rule for that. Its result is stored in the log's lines and the regions' rows, from where the log
- * page, the bell, notifications, the replay and exports read it (core/view.h).
+ * page, the bell, notifications, the replay and exports read it (core/views/view.h).
  */
 #ifndef FARSHORE_CORE_RUN_EFFECTS_H
 #define FARSHORE_CORE_RUN_EFFECTS_H

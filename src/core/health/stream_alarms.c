@@ -4,30 +4,30 @@
  * Why:   neither a region's verdict nor a mirror's state shows these.
  * How:   a sweep sets a flag in each row, and the views only read the flags. core/harm sets those
  *        of a return.
- * See:   include/farshore/core/view_alarms.h; tests/unit/core/health/test_stream_alarms.c
+ * See:   include/farshore/core/health/view_alarms.h; tests/unit/core/health/test_stream_alarms.c
  */
 #include "stream_alarms.h"
 
 #include <string.h>
 
+#include "core/health/mirrors/orphans.h"
+#include "core/health/mirrors/taken_jobs.h"
+#include "core/health/recovery/harm.h"
+#include "core/health/recovery/moved.h"
 #include "core/model/wiring.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
-#include "farshore/core/stream_limits.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_alarms.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/wide.h"
-#include "harm.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/health/view_alarms.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 #include "judge.h"
-#include "moved.h"
-#include "orphans.h"
 #include "refused_writes.h"
 #include "run_effects.h"
 #include "stream_life.h"
 #include "stream_quorum.h"
 #include "stream_states.h"
-#include "taken_jobs.h"
 
 #define RUN_DELAY_NS (5 * NS_PER_S)        /* time for another process's run to become known */
 #define MOVE_SHOWN_NS (60 * NS_PER_MINUTE) /* longer only while the stream is unprotected */

@@ -1,11 +1,11 @@
 /*
- * stream_alarms.h - how the sources feed the alarms of farshore/core/view_alarms.h.
+ * stream_alarms.h - how the sources feed the alarms of farshore/core/health/view_alarms.h.
  */
 #ifndef FARSHORE_CORE_STREAM_ALARMS_H
 #define FARSHORE_CORE_STREAM_ALARMS_H
 
 #include "core/model/model_impl.h"
-#include "farshore/core/view_alarms.h"
+#include "farshore/core/health/view_alarms.h"
 
 /* The stream's leader is in another region now. Call it before the row takes the sample. */
 void alarms_note_move(struct model *model, uint32_t stream, uint32_t region);

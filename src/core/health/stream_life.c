@@ -1,15 +1,15 @@
 /*
  * stream_life.c - collect the evidence of a stream's state from the model's rows.
  *
- * See:   include/farshore/core/lifecycle.h; tests/unit/core/health/test_stream_alarms.c
+ * See:   include/farshore/core/model/lifecycle.h; tests/unit/core/health/test_stream_alarms.c
  */
 #include "stream_life.h"
 
+#include "core/health/recovery/moved.h"
 #include "core/model/wiring.h"
 #include "core/util/versions.h"
-#include "farshore/core/move_copy.h"
+#include "farshore/core/formats/move_copy.h"
 #include "judge.h"
-#include "moved.h"
 #include "stream_quorum.h"
 
 enum stream_role stream_last_role(const struct model *model, const struct stream_row *row)

@@ -5,7 +5,7 @@
 #define FARSHORE_CORE_STREAM_LIFE_H
 
 #include "core/model/model_impl.h"
-#include "farshore/core/lifecycle.h"
+#include "farshore/core/model/lifecycle.h"
 
 /* The role that a stream had when it was last reported. */
 enum stream_role stream_last_role(const struct model *model, const struct stream_row *row);
@@ -35,7 +35,7 @@ bool stream_is_replaced(const struct model *model, const struct stream_row *orig
 /* Is the origin in the state LIFE_MISPLACED? */
 bool stream_needs_cancel(const struct model *model, const struct stream_row *row);
 
-/* True for a temporary mirror of a planned move (core/move_copy.h). */
+/* True for a temporary mirror of a planned move (core/formats/move_copy.h). */
 bool stream_is_move_copy(const struct stream_row *row);
 
 /* True if its servers no longer list it, and no run has promoted a stream in its place. */

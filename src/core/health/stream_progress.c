@@ -10,9 +10,9 @@
 
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/step_stream.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/step_stream.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 #include "stream_states.h"
 
 const char *stream_progress_action(enum phase phase)

@@ -10,10 +10,10 @@
 
 #include <string.h>
 
+#include "core/health/recovery/moved.h"
 #include "core/model/wiring.h"
 #include "farshore/base/text.h"
 #include "judge.h"
-#include "moved.h"
 
 struct members {
     uint32_t count, silent; /* silent: by the leader's report */

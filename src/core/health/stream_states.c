@@ -8,11 +8,11 @@
  */
 #include "stream_states.h"
 
-#include "farshore/core/view_coverage.h"
-#include "fate_impl.h"
+#include "core/health/loss/fate_impl.h"
+#include "core/health/loss/loss.h"
+#include "core/health/recovery/moved.h"
+#include "farshore/core/health/view_coverage.h"
 #include "judge.h"
-#include "loss.h"
-#include "moved.h"
 #include "stream_life.h"
 
 #define LAGGED_HOLD_NS (10 * NS_PER_S) /* a mirror that recovers for less has not recovered */

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "farshore/core/events_account_api.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/events/events_account_api.h"
+#include "farshore/core/util/json_decode.h"
 #include "model_impl.h"
 
 bool model_has_system_account(const struct model *model)

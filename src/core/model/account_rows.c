@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "farshore/core/view_account.h"
+#include "farshore/core/views/view_account.h"
 #include "model_impl.h"
 
 /* The index of the key, or of the row before which it belongs. */

@@ -1,7 +1,7 @@
 /*
  * application_rows.c - the rows of consumers and clients in use: without holes, and found by name.
  *
- * See: core/health/applications.c fills them
+ * See: core/health/consumers/applications.c fills them
  */
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"

@@ -8,7 +8,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "model_impl.h"
 
 #define NEWS_NS (7 * 24 * 60 * NS_PER_MINUTE)

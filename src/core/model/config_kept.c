@@ -5,14 +5,14 @@
  *        fence, or whose mirror was promoted.
  * How:   a row keeps its config, its config before a fence, and its successor's name.
  * Rules: with thousands of mirrors, their configs are not cached: they can be queried live.
- * See:   include/farshore/core/view_kept.h; tests/unit/core/model/test_config_kept.c
+ * See:   include/farshore/core/views/view_kept.h; tests/unit/core/model/test_config_kept.c
  */
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/listed.h"
-#include "farshore/core/tail_mirror.h"
+#include "farshore/core/formats/listed.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/util/json_decode.h"
 #include "model_impl.h"
 
 #define MIRRORS_MOST 4000

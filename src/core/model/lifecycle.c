@@ -1,15 +1,15 @@
 /*
  * lifecycle.c - the rules that give a stream's state, and the table of its transitions.
  *
- * See:   include/farshore/core/lifecycle.h; tests/unit/core/model/test_lifecycle.c
+ * See:   include/farshore/core/model/lifecycle.h; tests/unit/core/model/test_lifecycle.c
  */
-#include "farshore/core/lifecycle.h"
+#include "farshore/core/model/lifecycle.h"
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/listed.h"
-#include "farshore/core/move.h"
-#include "farshore/core/strategy.h"
+#include "farshore/core/formats/listed.h"
+#include "farshore/core/formats/move.h"
+#include "farshore/core/model/strategy.h"
 
 /* clang-format off */
 static const struct life_state_info states[LIFE_STATES] = {

@@ -1,13 +1,13 @@
 /*
  * model.c - the model's clock, counters, regions and links, which all of core reads.
  */
-#include "farshore/core/model.h"
+#include "farshore/core/model/model.h"
 
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_run.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_run.h"
 #include "model_impl.h"
 
 void model_note_gap(struct model *model, int64_t begin_ns, int64_t end_ns)

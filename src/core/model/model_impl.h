@@ -7,7 +7,7 @@
 #ifndef FARSHORE_CORE_MODEL_IMPL_H
 #define FARSHORE_CORE_MODEL_IMPL_H
 
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "rows_account_api.h"
 #include "rows_applications.h"
 #include "rows_dns.h"

@@ -7,14 +7,14 @@
 
 #include "core/util/history.h"
 #include "core/util/index.h"
-#include "farshore/core/attention.h"
-#include "farshore/core/model.h"
-#include "farshore/core/names.h"
-#include "farshore/core/names_recorder.h"
-#include "farshore/core/observer_warning.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_moved.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/formats/names.h"
+#include "farshore/core/formats/names_recorder.h"
+#include "farshore/core/formats/observer_warning.h"
+#include "farshore/core/health/view_moved.h"
+#include "farshore/core/health/witness.h"
+#include "farshore/core/model/model.h"
+#include "farshore/core/util/attention.h"
+#include "farshore/core/views/view.h"
 
 #define STEPS VIEW_HISTORY /* of the small bars and of the minute's series */
 #define STEP_NS (5 * INT64_C(1000000000))

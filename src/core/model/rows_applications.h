@@ -7,7 +7,7 @@
 #ifndef FARSHORE_CORE_ROWS_APPLICATIONS_H
 #define FARSHORE_CORE_ROWS_APPLICATIONS_H
 
-#include "farshore/core/view_applications.h"
+#include "farshore/core/views/view_applications.h"
 #include "rows.h"
 
 #define APPLICATIONS_MOST 120000 /* every consumer in two regions, and the clients */

@@ -7,7 +7,7 @@
 #ifndef FARSHORE_CORE_ROWS_DNS_H
 #define FARSHORE_CORE_ROWS_DNS_H
 
-#include "farshore/core/view_dns.h"
+#include "farshore/core/views/view_dns.h"
 #include "rows.h"
 
 /*

@@ -6,10 +6,10 @@
 #ifndef FARSHORE_CORE_ROWS_RUN_H
 #define FARSHORE_CORE_ROWS_RUN_H
 
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/run_totals.h"
-#include "farshore/core/view_incident.h"
-#include "farshore/core/view_run.h"
+#include "farshore/core/advice/view_incident.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/formats/run_totals.h"
+#include "farshore/core/views/view_run.h"
 #include "rows.h"
 
 #define ACT_STEP_STATES (ACT_STEP_REFUSED + 1)

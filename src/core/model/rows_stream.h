@@ -4,10 +4,10 @@
 #ifndef FARSHORE_CORE_ROWS_STREAM_H
 #define FARSHORE_CORE_ROWS_STREAM_H
 
-#include "farshore/core/monitor.h"
-#include "farshore/core/view_alarms.h"
-#include "farshore/core/view_harm.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/formats/monitor.h"
+#include "farshore/core/health/view_alarms.h"
+#include "farshore/core/health/view_harm.h"
+#include "farshore/core/health/view_subjects.h"
 #include "rows.h"
 #include "stream_traits.h"
 
@@ -71,7 +71,7 @@ static inline int64_t harm_writes(const struct return_harm *harm)
     return count < INT64_MAX ? (int64_t)count : INT64_MAX;
 }
 
-/* Of a stream that is no mirror, across configured domains; see core/health/domain_pairs.c. 0 is none. */
+/* Of a stream that is no mirror, across configured domains; see core/health/domains/domain_pairs.c. 0 is none. */
 struct domain_pair {
     char *origin; /* from its record of a promotion, as are the next two */
     uint64_t boundary_seq;
@@ -97,12 +97,12 @@ struct shared_loss {
     bool is_rpo_at_least;
 };
 
-/* Of a mirrored work queue; see core/health/taken_jobs.h. */
+/* Of a mirrored work queue; see core/health/mirrors/taken_jobs.h. */
 struct taken_jobs {
     char *uncovered;    /* a subject that no consumer covers now; NULL none */
     int64_t at_ns;      /* UTC: when the mirror could last take a job; 0 never */
     uint64_t after_seq; /* workers had finished the jobs up to this one; 0 unknown */
-    char *floors;       /* raw: see core/queue_floors.h; NULL unknown */
+    char *floors;       /* raw: see core/formats/queue_floors.h; NULL unknown */
     bool is_suspect;    /* the last sweep found an uncovered subject */
 };
 
@@ -228,7 +228,7 @@ struct mirror_row {
     bool is_gone;
     struct attention attention;
     uint8_t logged_state; /* 1 + the last state in the log, while a change is withheld; else 0 */
-    bool is_hidden;       /* it is not in model->shown; see core/health/orphans.c */
+    bool is_hidden;       /* it is not in model->shown; see core/health/mirrors/orphans.c */
     /* Where model->mirrored counts it; derived by roles.c. */
     bool is_counted;
     uint8_t counted_from, counted_to;

@@ -6,7 +6,7 @@
 #ifndef FARSHORE_CORE_ROWS_STREAM_STATE_H
 #define FARSHORE_CORE_ROWS_STREAM_STATE_H
 
-#include "farshore/core/view_stream_state.h"
+#include "farshore/core/views/view_stream_state.h"
 #include "model_impl.h"
 
 /* It has the number of its stream's row, and is all 0 for a mirror. */

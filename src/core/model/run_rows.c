@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "farshore/base/hash.h"
-#include "farshore/core/step_stream.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/step_stream.h"
+#include "farshore/core/util/wide.h"
 #include "model_impl.h"
 
 #define PACE_LEAST_NS                                                                              \

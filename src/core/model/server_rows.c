@@ -8,8 +8,8 @@
 #include "core/util/line.h"
 #include "core/util/versions.h"
 #include "farshore/base/hash.h"
-#include "farshore/core/meta_members.h"
-#include "farshore/core/replaced.h"
+#include "farshore/core/formats/meta_members.h"
+#include "farshore/core/formats/replaced.h"
 #include "model_impl.h"
 
 struct server_key {

@@ -1,9 +1,9 @@
 /*
  * strategy.c - the three ways to fail over.
  *
- * See:   include/farshore/core/strategy.h; docs/tasks/topologies.md
+ * See:   include/farshore/core/model/strategy.h; docs/tasks/topologies.md
  */
-#include "farshore/core/strategy.h"
+#include "farshore/core/model/strategy.h"
 
 #include "farshore/base/text.h"
 

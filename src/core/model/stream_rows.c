@@ -7,8 +7,8 @@
 
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/mqtt.h"
-#include "farshore/core/own_names.h"
+#include "farshore/core/formats/mqtt.h"
+#include "farshore/core/formats/own_names.h"
 #include "wiring.h"
 
 struct stream_key {

@@ -7,11 +7,11 @@
 
 #include <string.h>
 
-#include "farshore/core/auto_mark.h"
-#include "farshore/core/copy_compare.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/orphan.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/auto_mark.h"
+#include "farshore/core/formats/copy_compare.h"
+#include "farshore/core/formats/orphan.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
 
 #define PATTERN_BYTES 1024
 

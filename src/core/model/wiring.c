@@ -8,7 +8,7 @@
 #include "wiring.h"
 
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 
 static bool lacks_gateway(const struct region_row *row)
 {

@@ -9,7 +9,7 @@
 #ifndef FARSHORE_CORE_WIRING_H
 #define FARSHORE_CORE_WIRING_H
 
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view_topology.h"
 #include "model_impl.h"
 
 /* Number the domains again, in regions, servers and streams. Call it when a region's wiring changed. */

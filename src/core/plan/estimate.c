@@ -6,17 +6,17 @@
  *        for all steps before it, and all later ones wait for it. Large copies queue for the
  *        bandwidth, and the servers do the remaining work one piece after another.
  * Rules: what cannot be predicted makes a time partial. It never counts as zero.
- * See:   include/farshore/core/estimate.h; actions/executor/run_graph.h;
+ * See:   include/farshore/core/plan/estimate.h; actions/executor/run_graph.h;
  *        tests/unit/core/estimate/test_estimate.c
  */
-#include "farshore/core/estimate.h"
+#include "farshore/core/plan/estimate.h"
 
 #include "core/util/store.h"
 #include "estimate_rates.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/plan_kube.h"
-#include "farshore/core/stream_limits.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/plan/plan_kube.h"
+#include "farshore/core/util/wide.h"
 #include "plan_sizes.h"
 
 #define LONG_COPY_NS (5 * NS_PER_S)

@@ -9,8 +9,8 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/util/wide.h"
 
 #define MB INT64_C(1000000)
 

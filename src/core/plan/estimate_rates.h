@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CORE_ESTIMATE_RATES_H
 #define FARSHORE_CORE_ESTIMATE_RATES_H
 
-#include "farshore/core/estimate.h"
+#include "farshore/core/plan/estimate.h"
 
 /* What one step takes. */
 struct step_cost {

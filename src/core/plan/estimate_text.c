@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "farshore/core/estimate.h"
-#include "farshore/core/stream_limits.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/plan/estimate.h"
 
 #define NAMED_MOST 3 /* more consumers are summed up by their reasons */
 #define REASONS_MOST 16

@@ -6,25 +6,25 @@
  *        steps.
  * Rules: the same model gives the same plan. Ages and loss estimates affect no step, so the plan
  *        does not change while an operator reads it.
- * See:   include/farshore/core/plan.h; tests/unit/core/plan/test_plan.c
+ * See:   include/farshore/core/plan/plan.h; tests/unit/core/plan/test_plan.c
  */
-#include "farshore/core/plan.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/plan/plan.h"
+#include "farshore/core/views/view_topology.h"
 
 #include <string.h>
 
-#include "core/health/loss.h"
-#include "core/health/sourcing.h"
+#include "core/health/loss/loss.h"
+#include "core/health/sourcing/sourcing.h"
+#include "core/plan/logins/plan_accounts.h"
+#include "core/plan/promotion/plan_unseen.h"
+#include "core/plan/regions/plan_versions.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
-#include "farshore/core/move_copy.h"
-#include "farshore/core/view_return.h"
-#include "plan_accounts.h"
+#include "farshore/core/formats/move_copy.h"
+#include "farshore/core/views/view_return.h"
 #include "plan_impl.h"
 #include "plan_index.h"
 #include "plan_select.h"
-#include "plan_unseen.h"
-#include "plan_versions.h"
 
 const char *plan_keep(struct plan *plan, const char *text)
 {

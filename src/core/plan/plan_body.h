@@ -6,9 +6,9 @@
 #ifndef FARSHORE_CORE_PLAN_BODY_H
 #define FARSHORE_CORE_PLAN_BODY_H
 
-#include "farshore/core/edit.h"
-#include "farshore/core/plan.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/plan/plan.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/small_json.h"
 
 /* Quote the text as a JSON string. */
 const char *plan_quote(struct plan *plan, const char *text);

@@ -4,18 +4,18 @@
  * Facts: from 2.11 on, STREAM.INFO adds the server's version and API level to `metadata`. JSZ, the
  *        model's source of configs, does not. Apart from those two members the configs are
  *        identical.
- * See:   include/farshore/core/plan_step.h; tests/unit/core/plan/test_plan_config.c
+ * See:   include/farshore/core/plan/plan_step.h; tests/unit/core/plan/test_plan_config.c
  */
 #include <string.h>
 
-#include "ack_limit.h"
+#include "core/plan/mirrors/ack_limit.h"
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
-#include "farshore/core/counters.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
-#include "farshore/core/relocate.h"
-#include "farshore/core/tail_record.h"
+#include "farshore/core/formats/counters.h"
+#include "farshore/core/formats/tail_record.h"
+#include "farshore/core/plan/relocate.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json.h"
 #include "plan_impl.h"
 
 #define MEMBERS_MOST 20 /* the most config members that one step changes */

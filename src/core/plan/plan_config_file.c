@@ -4,19 +4,19 @@
  * Rules: the config is sent to the servers in a fence, so its tokens are copied byte for byte. But a
  *        plan prints each request on one line, so white space between tokens is dropped, and invisible
  *        characters become \u escapes, which the server decodes to the same text.
- * See:   include/farshore/core/plan_origin.h; tests/unit/core/plan/test_plan_config_file.c
+ * See:   include/farshore/core/plan/plan_origin.h; tests/unit/core/plan/test_plan_config_file.c
  */
 #include <string.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_limit.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/listed.h"
-#include "farshore/core/plan_origin.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/formats/listed.h"
+#include "farshore/core/plan/plan_origin.h"
+#include "farshore/core/plan/plan_step.h"
+#include "farshore/core/util/json_limit.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/stream_ref.h"
 
 #define EXPECTED "expected the output of `nats stream info STREAM --json`, or a stream config"
 

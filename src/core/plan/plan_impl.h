@@ -7,17 +7,17 @@
 #ifndef FARSHORE_CORE_PLAN_IMPL_H
 #define FARSHORE_CORE_PLAN_IMPL_H
 
-#include "consumer_set.h"
+#include "core/health/dns/writers.h"
 #include "core/health/judge.h"
-#include "core/health/moved.h"
-#include "core/health/writers.h"
+#include "core/health/recovery/moved.h"
 #include "core/model/model_impl.h"
+#include "core/plan/consumers/consumer_set.h"
 #include "core/util/printed.h"
 #include "farshore/base/text.h"
-#include "farshore/core/plan.h"
-#include "farshore/core/plan_kube_facts.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/view_kept.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/plan/plan.h"
+#include "farshore/core/plan/plan_kube_facts.h"
+#include "farshore/core/views/view_kept.h"
 #include "plan_body.h"
 #include "plan_members.h"
 #include "step_builder.h"
@@ -273,7 +273,7 @@ const char *plan_parking_subjects(struct plan *plan, const char *stream);
  * successor, or NULL. `readers` is a JSON array, or NULL. */
 void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
                       const struct plan_value *had, const char *readers);
-/* The mirror's config as a failover corrects it (core/mirror_faults.h); raws->copy if nothing changes. */
+/* The mirror's config as a failover corrects it (core/formats/mirror_faults.h); raws->copy if nothing changes. */
 const char *plan_corrected_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
                                   const struct plan_raws *raws);
 /* Build the config of a promoted mirror, and the config that makes a stream a mirror of `of`. */

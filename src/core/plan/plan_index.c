@@ -14,8 +14,8 @@
 #include "farshore/base/array.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/move_copy.h"
-#include "farshore/core/mqtt.h"
+#include "farshore/core/formats/move_copy.h"
+#include "farshore/core/formats/mqtt.h"
 
 struct plan_index {
     struct index names; /* each stream under its origin's name, and under its mirror's */

@@ -5,9 +5,9 @@
  */
 #include <string.h>
 
-#include "farshore/core/stream_ref.h"
-#include "plan_accounts.h"
-#include "plan_unseen.h"
+#include "core/plan/logins/plan_accounts.h"
+#include "core/plan/promotion/plan_unseen.h"
+#include "farshore/core/util/stream_ref.h"
 
 /* ---- names ---- */
 

@@ -4,11 +4,11 @@
 #ifndef FARSHORE_CORE_PLAN_MEMBERS_H
 #define FARSHORE_CORE_PLAN_MEMBERS_H
 
-#include "farshore/core/edit.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/plan.h"
-#include "farshore/core/setting_rules.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/setting_rules.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/plan/plan.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json_decode.h"
 
 /*
  * The number of config members that are SETTING_RESTORED. Servers reject most of them on a

@@ -5,14 +5,14 @@
  *        otherwise. Both are ranges, because only the dead region knows its last writes.
  * See:   tests/unit/core/plan/test_plan_reclaim.c
  */
-#include "farshore/core/plan_outcome.h"
+#include "farshore/core/plan/plan_outcome.h"
 
 #include "core/util/line.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/plan.h"
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/verb.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/plan/plan.h"
+#include "farshore/core/plan/verb.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
 
 #define ADD(...) LINE_ADD(out, RUN_OUTCOME_BYTES, __VA_ARGS__)
 

@@ -1,18 +1,18 @@
 /*
  * plan_pending.c - the facts that a plan is still waiting for.
  *
- * See:   include/farshore/core/plan_pending.h; tests/unit/core/plan/test_plan_unseen.c
+ * See:   include/farshore/core/plan/plan_pending.h; tests/unit/core/plan/test_plan_unseen.c
  */
-#include "farshore/core/plan_pending.h"
+#include "farshore/core/plan/plan_pending.h"
 
-#include "core/health/hold_served.h"
+#include "core/health/dns/standby_service.h"
 #include "core/health/judge.h"
-#include "core/health/standby_service.h"
-#include "core/health/witness_impl.h"
+#include "core/health/regions/hold_served.h"
+#include "core/health/regions/witness_impl.h"
 #include "core/model/wiring.h"
+#include "core/plan/promotion/plan_unseen.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_account_api.h"
-#include "plan_unseen.h"
+#include "farshore/core/views/view_account_api.h"
 
 #define SKEW_NS (60 * NS_PER_S)    /* between the journal's clock and the servers' */
 #define VERDICT_NS (15 * NS_PER_S) /* beyond the hold, for a verdict after a stall */

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CORE_PLAN_PHRASE_H
 #define FARSHORE_CORE_PLAN_PHRASE_H
 
-#include "farshore/core/plan.h"
+#include "farshore/core/plan/plan.h"
 
 /* Tokens to leave out, because a later word of the phrase names the same risk. */
 struct plan_phrase_omits {

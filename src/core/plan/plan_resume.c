@@ -11,7 +11,7 @@
 
 #include "core/util/store.h"
 #include "farshore/base/text.h"
-#include "farshore/core/step_stream.h"
+#include "farshore/core/formats/step_stream.h"
 #include "plan_impl.h"
 #include "plan_index.h"
 

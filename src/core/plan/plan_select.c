@@ -3,7 +3,7 @@
  * order those by failover.priority.
  *
  * Rules: a bare name that fits streams of several accounts selects none of them.
- * See:   include/farshore/core/stream_ref.h; tests/unit/core/plan/test_plan_select.c
+ * See:   include/farshore/core/util/stream_ref.h; tests/unit/core/plan/test_plan_select.c
  */
 #include "plan_select.h"
 
@@ -11,8 +11,8 @@
 
 #include "core/util/line.h"
 #include "farshore/base/text.h"
-#include "farshore/core/stream_ref.h"
-#include "farshore/core/view_account.h"
+#include "farshore/core/util/stream_ref.h"
+#include "farshore/core/views/view_account.h"
 #include "plan_index.h"
 
 bool plan_is_excepted(const struct plan_ctx *ctx, const char *account, const char *stream)

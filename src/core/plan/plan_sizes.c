@@ -7,13 +7,13 @@
 
 #include <string.h>
 
+#include "core/plan/names/plan_bridge.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/pull_bridge.h"
-#include "farshore/core/step_stream.h"
-#include "farshore/core/view.h"
-#include "farshore/core/wide.h"
-#include "plan_bridge.h"
+#include "farshore/core/formats/step_stream.h"
+#include "farshore/core/plan/pull_bridge.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view.h"
 
 uint32_t plan_stream_of_step(const struct plan *plan, const struct plan_step *step,
                              uint32_t *cursor)

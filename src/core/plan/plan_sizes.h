@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CORE_PLAN_SIZES_H
 #define FARSHORE_CORE_PLAN_SIZES_H
 
-#include "farshore/core/plan.h"
+#include "farshore/core/plan/plan.h"
 
 /* The index of the stream that the step is about, or the number of streams. Steps follow the order of
  * the streams, so the search starts at *cursor, which is 0 at first. */

@@ -4,16 +4,16 @@
  *
  * Rules: the canonical text quotes every part, so that different plans never give the same text. It
  *        excludes named values.
- * See:   include/farshore/core/plan.h, plan_step.h; tests/unit/core/plan/test_plan_text.c
+ * See:   include/farshore/core/plan/plan.h, plan_step.h; tests/unit/core/plan/test_plan_text.c
  */
 #include <string.h>
 
-#include "farshore/core/guard.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/plan.h"
-#include "farshore/core/plan_kube_facts.h"
-#include "farshore/core/short_phrase.h"
-#include "plan_clear.h"
+#include "core/plan/recovery/plan_clear.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/guards/short_phrase.h"
+#include "farshore/core/plan/plan.h"
+#include "farshore/core/plan/plan_kube_facts.h"
+#include "farshore/core/util/json_decode.h"
 #include "plan_phrase.h"
 #include "plan_waivers.h"
 

@@ -9,7 +9,7 @@
 
 #include "core/util/store.h"
 #include "farshore/base/number.h"
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "plan_select.h"
 
 /* The number in a guard id: 23 for "G23:JOBS". UINT64_MAX for a malformed id, which thus sorts

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CORE_PLAN_WAIVERS_H
 #define FARSHORE_CORE_PLAN_WAIVERS_H
 
-#include "farshore/core/plan.h"
+#include "farshore/core/plan/plan.h"
 
 struct waiver_ids {
     const struct fs_alloc *alloc;

@@ -7,7 +7,7 @@
 #include "step_builder.h"
 
 #include "core/util/store.h"
-#include "farshore/core/stream_limits.h"
+#include "farshore/core/formats/stream_limits.h"
 #include "plan_impl.h"
 
 struct plan_step *plan_copy_step(struct plan_ctx *ctx, const struct plan_step *step)

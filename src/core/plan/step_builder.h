@@ -13,8 +13,8 @@
 #ifndef FARSHORE_CORE_STEP_BUILDER_H
 #define FARSHORE_CORE_STEP_BUILDER_H
 
-#include "farshore/core/js_api.h"
-#include "farshore/core/plan.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/plan/plan.h"
 
 struct plan_ctx;
 

@@ -3,7 +3,7 @@
  *
  * See: tests/unit/core/plan/test_step_kind.c
  */
-#include "farshore/core/step_kind.h"
+#include "farshore/core/plan/step_kind.h"
 
 #include "farshore/base/assert.h"
 

@@ -3,7 +3,7 @@
  *
  * See: tests/unit/core/plan/test_verb.c
  */
-#include "farshore/core/verb.h"
+#include "farshore/core/plan/verb.h"
 
 #include "farshore/base/assert.h"
 

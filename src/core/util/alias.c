@@ -4,7 +4,7 @@
  * Rules: nothing but printable ASCII without blanks: sets of values are joined by blanks, and shown as they are.
  * See:   docs/tasks/dns.md "Route 53"; tests/unit/core/util/test_alias.c
  */
-#include "farshore/core/alias.h"
+#include "farshore/core/util/alias.h"
 
 #include <string.h>
 

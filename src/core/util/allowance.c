@@ -4,9 +4,9 @@
  * Rules: a stream counts in full if its region's figure is unknown, or if the sum is of another region.
  * See:   tests/unit/core/health/test_loss.c
  */
-#include "farshore/core/allowance.h"
+#include "farshore/core/util/allowance.h"
 
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 int64_t allowance_add(struct allowance *sum, struct allowance one, int64_t high)
 {

@@ -1,7 +1,7 @@
 /*
  * attention.c - see attention.h, and tests/unit/core/health/test_run_effects.c.
  */
-#include "farshore/core/attention.h"
+#include "farshore/core/util/attention.h"
 
 #include "farshore/base/duration.h"
 

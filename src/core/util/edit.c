@@ -7,15 +7,15 @@
  *        `from` is the first byte that was not copied yet.
  * Rules: servers take member names without regard to case, so two that differ in case alone are
  *        the same member twice, which is refused.
- * See:   include/farshore/core/edit.h; tests/unit/core/json/test_edit.c; tests/fuzz/fuzz_core_edit.c
+ * See:   include/farshore/core/util/edit.h; tests/unit/core/json/test_edit.c; tests/fuzz/fuzz_core_edit.c
  */
-#include "farshore/core/edit.h"
+#include "farshore/core/util/edit.h"
 
 #include <string.h>
 
 #include "farshore/base/assert.h"
 #include "farshore/base/hash.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 #define NAME_BYTES 128   /* longer names are compared by length and prefix */
 #define EDITS_MOST 32    /* bits of `done` */

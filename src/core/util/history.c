@@ -11,7 +11,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 #define FIRST_SAMPLES 4
 #define PEAK_SPAN_NS (NS_PER_S / 2)

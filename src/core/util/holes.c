@@ -12,7 +12,7 @@
  */
 #include "holes.h"
 
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 int64_t holes_inner(const struct holes_side *side)
 {

@@ -8,7 +8,7 @@
  * Rules: the first error sticks. A caller that moves to a key must consume its value.
  * See:   tests/unit/core/json/test_json.c; tests/fuzz/fuzz_core_json.c
  */
-#include "farshore/core/json.h"
+#include "farshore/core/util/json.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
  *        Recursion is as deep as the tables, not as the input.
  * See:   tests/unit/core/json/test_json_decode.c; tests/fuzz/fuzz_core_json_decode.c
  */
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 #include <string.h>
 

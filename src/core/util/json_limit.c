@@ -4,7 +4,7 @@
  * How:   the text is read a second time, so only call this after it was refused.
  * See:   tests/unit/core/plan/test_plan_config_file.c
  */
-#include "farshore/core/json_limit.h"
+#include "farshore/core/util/json_limit.h"
 
 _Static_assert(JSON_DEPTH == 64, "JSON_TOO_DEEP names the limit");
 

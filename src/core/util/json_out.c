@@ -3,7 +3,7 @@
  *
  * See: tests/unit/core/json/test_json_out.c
  */
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"

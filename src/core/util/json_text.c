@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/json.h"
+#include "farshore/core/util/json.h"
 
 static bool is_digit(char c)
 {

@@ -5,7 +5,7 @@
  *        characters are kept in the order of their importance until the width is used up.
  * See:   tests/unit/core/util/test_name_fit.c
  */
-#include "farshore/core/name_fit.h"
+#include "farshore/core/util/name_fit.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -6,7 +6,7 @@
  *        Snappy.
  * See:   snapshot_content.c; store_bytes.c; tests/fuzz/fuzz_actions_snapshot_content.c
  */
-#include "farshore/core/s2_block.h"
+#include "farshore/core/util/s2_block.h"
 
 #include <string.h>
 

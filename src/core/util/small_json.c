@@ -3,7 +3,7 @@
  *
  * See: tests/unit/core/json/test_small_json.c
  */
-#include "farshore/core/small_json.h"
+#include "farshore/core/util/small_json.h"
 
 #include "farshore/base/assert.h"
 

@@ -3,13 +3,13 @@
  *
  * See:   tests/unit/actions/reconcile/test_copy_message.c
  */
-#include "farshore/core/stream_message.h"
+#include "farshore/core/util/stream_message.h"
 
 #include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 bool stream_message_next(const struct stream_message *message, size_t *at, const char **name,
                          const char **value)

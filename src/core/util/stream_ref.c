@@ -1,9 +1,9 @@
 /*
  * stream_ref.c - match and split the stream names that an operator types.
  *
- * See:   include/farshore/core/stream_ref.h; tests/unit/core/util/test_stream_ref.c
+ * See:   include/farshore/core/util/stream_ref.h; tests/unit/core/util/test_stream_ref.c
  */
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/util/stream_ref.h"
 
 #include <string.h>
 

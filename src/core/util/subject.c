@@ -2,11 +2,11 @@
  * subject.c - parking subjects, and the subject that a write probe derives from a stream's subjects.
  *
  * Rules: a text that was cut or cleaned is not the subject any more, so it is never probed.
- * See:   include/farshore/core/view_subjects.h
+ * See:   include/farshore/core/health/view_subjects.h
  */
 #include <string.h>
 
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/health/view_subjects.h"
 #include "line.h"
 
 bool subject_is_reserving(const char *subject, size_t length)

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "farshore/core/names.h"
+#include "farshore/core/formats/names.h"
 
 struct model;
 

@@ -3,10 +3,10 @@
  *
  * See: tests/unit/core/plan/test_plan_reclaim.c
  */
-#include "farshore/core/accept.h"
+#include "farshore/core/views/accept.h"
 
 #include "farshore/base/array.h"
-#include "farshore/core/priority.h"
+#include "farshore/core/views/priority.h"
 
 static const char *const risk_words[] = {
     [RISK_REDELIVERY] = "redelivery",

@@ -3,21 +3,21 @@
  *
  * Rules: whatever is missing, old or different is a reason to keep observing. Only OK and DOWN can be
  *        confirmed, because every other verdict describes something that is changing.
- * See:   include/farshore/core/agreement.h; tests/unit/core/query/test_agreement.c
+ * See:   include/farshore/core/views/agreement.h; tests/unit/core/query/test_agreement.c
  */
-#include "farshore/core/agreement.h"
+#include "farshore/core/views/agreement.h"
 
-#include "core/health/domain_pairs.h"
+#include "core/health/domains/domain_pairs.h"
 #include "core/health/judge.h"
-#include "core/health/sourcing_rows.h"
-#include "core/health/witness_impl.h"
+#include "core/health/regions/witness_impl.h"
+#include "core/health/sourcing/sourcing_rows.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/fate.h"
-#include "farshore/core/tail_mirror.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/view_run.h"
-#include "farshore/core/view_topology.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/health/fate.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_run.h"
+#include "farshore/core/views/view_topology.h"
 
 #define DOWN_FRESH_NS (3 * NS_PER_S) /* during an outage the observer saves every second */
 #define OK_FRESH_NS (12 * NS_PER_S)  /* otherwise every 10 s, and at once after a change */

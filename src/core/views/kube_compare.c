@@ -5,7 +5,7 @@
  */
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "kube_impl.h"
 
 #define CURSOR_BASE ((size_t)KUBE_OBJECTS_MOST + 1)

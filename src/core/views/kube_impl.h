@@ -5,7 +5,7 @@
 #define FARSHORE_CORE_KUBE_IMPL_H
 
 #include "core/model/model_impl.h"
-#include "farshore/core/view_kube.h"
+#include "farshore/core/views/view_kube.h"
 
 /* The region whose summary is being built. */
 struct kube_summary_ctx {

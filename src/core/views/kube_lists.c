@@ -1,8 +1,8 @@
 /*
  * kube_lists.c - a cluster's role, its lists with their age and trust, and its objects.
  */
-#include "farshore/core/view_moved.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/health/view_moved.h"
+#include "farshore/core/util/wide.h"
 #include "kube_impl.h"
 
 const struct evt_kube_config *view_kube_config(const struct model *model)

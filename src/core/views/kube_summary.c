@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "kube_impl.h"
 
 static struct kube_api_view read_api(const struct kube_summary_ctx *ctx)

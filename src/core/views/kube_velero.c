@@ -3,7 +3,7 @@
  */
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "kube_impl.h"
 
 #define BACKUP_SYNC_NS (3 * NS_PER_MINUTE) /* Velero syncs a location once a minute by default */

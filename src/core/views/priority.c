@@ -3,14 +3,14 @@
  *
  * See: tests/unit/core/plan/test_plan_priority.c
  */
-#include "farshore/core/priority.h"
+#include "farshore/core/views/priority.h"
 
 #include <string.h>
 
 #include "core/health/judge.h"
 #include "core/util/line.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/views/view_account.h"
 
 static bool matches_in(const char *entry, const char *account, const char *stream)
 {

@@ -15,9 +15,9 @@
 #include "core/util/line.h"
 #include "core/util/versions.h"
 #include "farshore/base/number.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/view_account_api.h"
-#include "farshore/core/view_rescue.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/views/view_account_api.h"
+#include "farshore/core/views/view_rescue.h"
 
 static const char *rescue_text(enum tri has_rescue)
 {

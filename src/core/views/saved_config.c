@@ -9,8 +9,8 @@
 
 #include "core/health/judge.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/view_topology.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_topology.h"
 
 #define SAVE_NS (10 * NS_PER_S)  /* an observer that dies with the region saved this recently */
 #define POLLS_NS (30 * NS_PER_S) /* three polls of the configs */

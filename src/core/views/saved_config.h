@@ -10,7 +10,7 @@
 
 #include <stdint.h>
 
-#include "farshore/core/model.h"
+#include "farshore/core/model/model.h"
 
 /*
  * For how long the region outlived the config that the model has of this row, if that makes the config

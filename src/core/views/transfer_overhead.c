@@ -16,11 +16,11 @@
 
 #include <string.h>
 
-#include "core/health/sourcing_rows.h"
+#include "core/health/sourcing/sourcing_rows.h"
 #include "core/util/versions.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 
 #define LENGTH(text) ((int64_t)sizeof(text) - 1)
 #define FRAME_BYTES LENGTH("RMSG   \r\n\r\n") /* without the account, subjects and size */

@@ -6,7 +6,7 @@
 
 #include "core/model/model_impl.h"
 #include "core/model/rows_transfer.h"
-#include "farshore/core/view_transfer.h"
+#include "farshore/core/views/view_transfer.h"
 
 /* An estimate for the view's messages and payload, which were sent in the view's window. */
 int64_t transfer_overhead(const struct model *model, const struct transfer_row *row,

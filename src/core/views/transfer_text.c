@@ -5,8 +5,8 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/view_transfer.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_transfer.h"
 
 #define MICRO_DECIMALS 6
 #define CURRENCY_BYTES 13

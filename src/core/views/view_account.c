@@ -1,9 +1,9 @@
 /*
  * view_account.c - names of streams and subjects as tables show them where there are several accounts.
  *
- * See:   include/farshore/core/view_account.h; source_accounts.c keeps the accounts
+ * See:   include/farshore/core/views/view_account.h; source_accounts.c keeps the accounts
  */
-#include "farshore/core/view_account.h"
+#include "farshore/core/views/view_account.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /*
  * view_account_api.c - views of a deployment that is watched without the system account.
  */
-#include "farshore/core/view_account_api.h"
+#include "farshore/core/views/view_account_api.h"
 
 #include "core/health/judge.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 bool view_has_system_account(const struct model *model)
 {

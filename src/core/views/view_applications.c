@@ -1,19 +1,19 @@
 /*
  * view_applications.c - the applications that are back after a move, as counts, rows and one sentence.
  *
- * See: include/farshore/core/view_applications.h
+ * See: include/farshore/core/views/view_applications.h
  */
-#include "farshore/core/view_applications.h"
+#include "farshore/core/views/view_applications.h"
 
 #include <string.h>
 
-#include "core/health/applications.h"
+#include "core/health/consumers/applications.h"
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/name_fit.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/name_fit.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 
 #define WORKING_RECENT_NS (60 * NS_PER_MINUTE)
 #define MOVE_RECENT_NS (24 * WORKING_RECENT_NS)

@@ -5,13 +5,13 @@
  *        therefore counts only if it is also large for the consumer's own rate.
  * See:   tests/unit/core/views/test_consumer_pace.c
  */
-#include "farshore/core/view_consumer_pace.h"
+#include "farshore/core/views/view_consumer_pace.h"
 
 #include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/view_stream_state.h"
-#include "farshore/core/view_streams.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_stream_state.h"
+#include "farshore/core/views/view_streams.h"
 
 #define FALLING_BEHIND_S 5
 #define LAGGING_S 60

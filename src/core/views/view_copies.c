@@ -1,14 +1,14 @@
 /*
- * view_copies.c - see include/farshore/core/view_copies.h.
+ * view_copies.c - see include/farshore/core/views/view_copies.h.
  */
-#include "farshore/core/view_copies.h"
+#include "farshore/core/views/view_copies.h"
 
-#include "core/health/origin_break.h"
+#include "core/health/mirrors/origin_break.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/hash.h"
-#include "farshore/core/stream_limits.h"
-#include "farshore/core/tail_mirror.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/util/wide.h"
 
 void view_copies(const struct model *model, struct copies_view *out)
 {

@@ -1,18 +1,18 @@
 /*
  * view_dns.c - DNS records and their answers, for screens and status.
  *
- * See:   include/farshore/core/view_dns.h; judge_dns.c
+ * See:   include/farshore/core/views/view_dns.h; judge_dns.c
  */
-#include "farshore/core/view_dns.h"
+#include "farshore/core/views/view_dns.h"
 
 #include <string.h>
 
+#include "core/health/dns/standby_service.h"
 #include "core/health/judge.h"
-#include "core/health/standby_service.h"
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 #define TABLE(table, list)                                                                         \
     const struct name_table table = {.words = (list), .count = sizeof(list) / sizeof((list)[0])}

@@ -3,14 +3,14 @@
  *
  * Why:   a server answers for every record of its zone: added up by record, two servers would look like four.
  * Rules: a server that does not answer for a record neither has nor lacks it.
- * See:   include/farshore/core/view_dns.h; tests/unit/core/health/test_dns.c
+ * See:   include/farshore/core/views/view_dns.h; tests/unit/core/health/test_dns.c
  */
 #include <string.h>
 
 #include "core/health/judge.h"
 #include "farshore/base/text.h"
-#include "farshore/core/alias.h"
-#include "farshore/core/view_dns.h"
+#include "farshore/core/util/alias.h"
+#include "farshore/core/views/view_dns.h"
 
 /* NULL: the record is not among the wanted ones. */
 static const struct dns_wanted *find_wanted(const struct dns_wanted *wanted, size_t count,

@@ -1,15 +1,15 @@
 /*
  * view_edges.c - the edges of the last minutes, and their copies of origins.
  *
- * See: include/farshore/core/view_edges.h; tests/unit/core/harm/test_edges.c
+ * See: include/farshore/core/views/view_edges.h; tests/unit/core/harm/test_edges.c
  */
-#include "farshore/core/view_edges.h"
+#include "farshore/core/views/view_edges.h"
 
-#include "core/health/edges.h"
+#include "core/health/regions/edges.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 
 #define SAME_POLL_NS (5 * NS_PER_S) /* from a server's copies to the consumers of the last one */
 

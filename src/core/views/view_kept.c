@@ -1,17 +1,17 @@
 /*
  * view_kept.c - cached configs and consumers for planning a failover, and the recorder's state.
  *
- * See:   include/farshore/core/view_kept.h; the observer: view_observer.c
+ * See:   include/farshore/core/views/view_kept.h; the observer: view_observer.c
  */
-#include "farshore/core/view_kept.h"
+#include "farshore/core/views/view_kept.h"
 
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view_topology.h"
 
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/util/wide.h"
 
 static bool view_config_of(const struct model *model, uint32_t row, struct kept_config *out)
 {

@@ -3,18 +3,18 @@
  *
  * See:   loss.c for what a promotion would lose
  */
-#include "farshore/core/view_mirror.h"
+#include "farshore/core/views/view_mirror.h"
 
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/health/loss.h"
-#include "core/health/origin_break.h"
+#include "core/health/loss/loss.h"
+#include "core/health/mirrors/origin_break.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/view_stream_state.h"
-#include "farshore/core/view_streams.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_stream_state.h"
+#include "farshore/core/views/view_streams.h"
 
 #define RATE_WINDOW_NS (5 * NS_PER_S)
 

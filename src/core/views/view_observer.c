@@ -5,7 +5,7 @@
  *        noticed beforehand.
  * How:   from its heartbeat, if readable. Otherwise, and always on a wallboard, from the last write
  *        to the bucket's stream, which read-only credentials can see.
- * See:   include/farshore/core/view_kept.h; docs/tasks/observer.md "The observer"
+ * See:   include/farshore/core/views/view_kept.h; docs/tasks/observer.md "The observer"
  */
 #include <string.h>
 
@@ -13,11 +13,11 @@
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/state_trouble.h"
-#include "farshore/core/view_kept.h"
-#include "farshore/core/view_run.h"
-#include "farshore/core/view_topology.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/state_trouble.h"
+#include "farshore/core/views/view_kept.h"
+#include "farshore/core/views/view_run.h"
+#include "farshore/core/views/view_topology.h"
 
 static const char *const state_words[] = {
     [OBSERVER_UNKNOWN] = "UNKNOWN",

@@ -5,7 +5,7 @@
  *        are the text of evt_stream.raft, and a meta group's are the peers of its leader's claim.
  * See:   tests/unit/ui/panels/test_list_pages.c
  */
-#include "farshore/core/view_raft.h"
+#include "farshore/core/views/view_raft.h"
 
 #include <string.h>
 
@@ -14,8 +14,8 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_topology.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_topology.h"
 
 /* What farshore's own polls say. The servers of a region that it cannot see may be alive. */
 static enum raft_member_state polled_state(const struct model *model, uint32_t server)

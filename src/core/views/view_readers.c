@@ -4,14 +4,14 @@
  * Rules: an edge whose copies were not listed is taken to copy every origin of its account. That is so
  *        on old servers, with many edges, and for an edge that came after the last list. It is
  *        not taken to copy a mirror.
- * See:   include/farshore/core/view_readers.h; tests/unit/core/harm/test_edges.c
+ * See:   include/farshore/core/views/view_readers.h; tests/unit/core/harm/test_edges.c
  */
-#include "farshore/core/view_readers.h"
+#include "farshore/core/views/view_readers.h"
 
 #include "core/model/model_impl.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_edges.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_edges.h"
 
 static uint32_t highest(const struct application_row *row)
 {

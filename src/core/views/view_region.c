@@ -6,10 +6,10 @@
  */
 #include <string.h>
 
-#include "core/health/witness_impl.h"
+#include "core/health/regions/witness_impl.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "shown_links.h"
 
 #define SLOW_SAMPLE_NS (35 * NS_PER_S) /* 3.5 intervals of STATSZ and VARZ */

@@ -5,13 +5,13 @@
  *        step's time reaches every machine through the run's reports.
  * See:   source_meta.c; tests/unit/core/advice/test_rescue.c
  */
-#include "farshore/core/view_rescue.h"
+#include "farshore/core/views/view_rescue.h"
 
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_run.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_run.h"
 
 static const struct run_step_row *find_rescue_step(const struct run_row *run)
 {

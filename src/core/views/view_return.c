@@ -4,19 +4,19 @@
  * How:   moved.c counts each server's streams, and this file decides whether that is safe.
  * Rules: a server counts as fenced only after it has listed its streams, and none has its old
  *        subjects.
- * See:   include/farshore/core/view_return.h; tests/unit/core/advice/test_return.c
+ * See:   include/farshore/core/views/view_return.h; tests/unit/core/advice/test_return.c
  */
-#include "farshore/core/view_return.h"
+#include "farshore/core/views/view_return.h"
 
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/health/moved.h"
+#include "core/health/recovery/moved.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/view_run.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/views/view_run.h"
+#include "farshore/core/views/view_topology.h"
 
 #define STUCK_NS (20 * NS_PER_S) /* time for a server in the meta group to apply the fence */
 

@@ -1,9 +1,9 @@
 /*
  * view_run.c - the current runs, their progress, and a one-line summary.
  *
- * See:   include/farshore/core/view_run.h; source_runs.c
+ * See:   include/farshore/core/views/view_run.h; source_runs.c
  */
-#include "farshore/core/view_run.h"
+#include "farshore/core/views/view_run.h"
 
 #include <string.h>
 
@@ -13,9 +13,9 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/lock_value.h"
-#include "farshore/core/plan_names.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/lock_value.h"
+#include "farshore/core/formats/plan_names.h"
+#include "farshore/core/util/wide.h"
 
 static const char *const act_words[] = {
     [ACT_RUNNING] = "RUNNING", [ACT_DONE] = "DONE",         [ACT_STOPPED] = "STOPPED",

@@ -1,10 +1,10 @@
 /*
  * view_sourcing.c - the sources of streams: lag, contact, and what has not arrived.
  */
-#include "farshore/core/view_sourcing.h"
+#include "farshore/core/views/view_sourcing.h"
 
-#include "core/health/sourcing.h"
-#include "farshore/core/view_account.h"
+#include "core/health/sourcing/sourcing.h"
+#include "farshore/core/views/view_account.h"
 
 size_t view_sources(const struct model *model)
 {

@@ -3,13 +3,13 @@
  *
  * See: tests/unit/core/query/test_stream_states.c
  */
-#include "farshore/core/view_stream_state.h"
+#include "farshore/core/views/view_stream_state.h"
 
-#include "core/health/sourcing.h"
-#include "core/health/sourcing_rows.h"
+#include "core/health/mirrors/trends.h"
+#include "core/health/sourcing/sourcing.h"
+#include "core/health/sourcing/sourcing_rows.h"
 #include "core/health/stream_life.h"
 #include "core/health/stream_states.h"
-#include "core/health/trends.h"
 
 static bool is_reclaimed_copy(const struct model *model, size_t index)
 {

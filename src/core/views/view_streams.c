@@ -3,14 +3,14 @@
  *
  * See: tests/unit/ui/screen/test_streams.c
  */
-#include "farshore/core/view_streams.h"
+#include "farshore/core/views/view_streams.h"
 
-#include "core/health/fate_impl.h"
 #include "core/health/judge.h"
+#include "core/health/loss/fate_impl.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/view_raft.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_raft.h"
 
 #define CONSUMERS_EVERY_NS (10 * NS_PER_S) /* they come with the configs */
 

@@ -5,7 +5,7 @@
  *        answered may be anywhere and may be alive, unless the meta leader reports that server silent.
  * See:   tests/unit/core/query/test_topology.c
  */
-#include "farshore/core/view_stretch.h"
+#include "farshore/core/views/view_stretch.h"
 
 #include <string.h>
 

@@ -3,10 +3,10 @@
  *
  * See: tests/unit/core/query/test_topology.c
  */
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view_topology.h"
 
 #include "core/health/judge.h"
-#include "core/health/sourcing.h"
+#include "core/health/sourcing/sourcing.h"
 #include "core/model/wiring.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"

@@ -5,9 +5,9 @@
  * long window. That only works if they are of one age: what a replaced connection sent is lost. Then
  * the totals are a lower bound, until this process has watched long enough to do without them.
  */
-#include "farshore/core/view_transfer.h"
+#include "farshore/core/views/view_transfer.h"
 
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "transfer_overhead.h"
 
 #define DAY_NS (24 * 60 * NS_PER_MINUTE)

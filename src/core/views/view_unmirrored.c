@@ -1,22 +1,22 @@
 /*
  * view_unmirrored.c - the origins, in either region, for which `farshore setup` may have work.
  *
- * See: include/farshore/core/view_unmirrored.h; tests/unit/console/test_observer_mirror.c
+ * See: include/farshore/core/views/view_unmirrored.h; tests/unit/console/test_observer_mirror.c
  */
-#include "farshore/core/view_unmirrored.h"
+#include "farshore/core/views/view_unmirrored.h"
 
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/health/origin_break.h"
+#include "core/health/mirrors/origin_break.h"
 #include "core/model/wiring.h"
 #include "core/util/line.h"
 #include "farshore/base/hash.h"
-#include "farshore/core/strategy.h"
-#include "farshore/core/tail_mirror.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/view_return.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/model/strategy.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_return.h"
 
 static bool is_named(const struct model *model, const char *const *patterns, size_t count,
                      const struct stream_row *row)

@@ -1,15 +1,15 @@
 /*
  * view_watchers.c - the state of each server's watcher.
  *
- * See: include/farshore/core/view_watchers.h; tests/unit/core/query/test_watchers.c
+ * See: include/farshore/core/views/view_watchers.h; tests/unit/core/query/test_watchers.c
  */
-#include "farshore/core/view_watchers.h"
+#include "farshore/core/views/view_watchers.h"
 
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/watcher_report.h"
+#include "farshore/core/formats/watcher_report.h"
 
 #define CURRENT_NS (45 * NS_PER_S) /* longer than the polls that make a watcher silent */
 

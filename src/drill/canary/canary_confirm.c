@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "canary_impl.h"
-#include "config/state_folder.h"
 #include "farshore/base/array.h"
 #include "farshore/base/file.h"
 #include "farshore/base/wait.h"
+#include "farshore/config/state_folder.h"
 
 #define PHRASE_BYTES 1024
 

@@ -4,13 +4,13 @@
 #ifndef FARSHORE_DRILL_CANARY_IMPL_H
 #define FARSHORE_DRILL_CANARY_IMPL_H
 
-#include "config/config_types.h"
-#include "config/options.h"
-#include "connect/operator.h"
-#include "drill/engine/drill.h"
 #include "farshore/actions/canary.h"
 #include "farshore/actions/lock.h"
-#include "setup/setup_facts.h"
+#include "farshore/config/config_types.h"
+#include "farshore/config/options.h"
+#include "farshore/connect/operator.h"
+#include "farshore/drill/drill.h"
+#include "farshore/setup/setup_facts.h"
 
 /* The steps of the rehearsal's own journal. Each move has a journal of its own. */
 #define CANARY_STEP_LEFTOVERS "remove-leftovers"

@@ -3,17 +3,17 @@
  *
  * How:   a new session observes, then live_run plans, evaluates the guards and executes. It borrows the
  *        rehearsal's limited permit and its lock.
- * See:   failover/run/live_run.h; docs/tasks/drills.md "canary"
+ * See:   failover/live_run.h; docs/tasks/drills.md "canary"
  */
 #include <ev.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "canary_impl.h"
-#include "failover/run/live_run.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "session/session_first_look.h"
+#include "farshore/failover/live_run.h"
+#include "farshore/session/session_first_look.h"
 
 #define SIGNAL_POLL_S 0.05
 

@@ -9,17 +9,17 @@
 #include <unistd.h>
 
 #include "canary_impl.h"
-#include "config/config.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/permission.h"
-#include "session/session_state.h"
-#include "session/user_name.h"
-#include "setup/setup_fit.h"
-#include "setup/setup_query.h"
+#include "farshore/config/config.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/session/session_state.h"
+#include "farshore/session/user_name.h"
+#include "farshore/setup/setup_fit.h"
+#include "farshore/setup/setup_query.h"
 
 #define SMALLEST_BYTES (INT64_C(1) << 20)
 

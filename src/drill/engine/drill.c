@@ -3,7 +3,7 @@
  *
  * See: docs/tasks/drills.md; tests/unit/drill/test_engine.c
  */
-#include "drill.h"
+#include "farshore/drill/drill.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "drill.h"
+#include "farshore/drill/drill.h"
 
 /* Both come from one writer, so equal values have equal bytes. */
 static bool is_same_member(struct json_span a, struct json_span b, const char *key)

@@ -5,7 +5,7 @@
  * Rules: every wait has a limit and ends on a signal; each child dies with this process.
  * See:   farshore/base/spawn.h
  */
-#include "drill_child.h"
+#include "farshore/drill/drill_child.h"
 
 #include <errno.h>
 #include <fcntl.h>

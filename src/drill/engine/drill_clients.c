@@ -10,10 +10,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "drill.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/drill/drill.h"
 
 #define CLIENTS_NS (90 * NS_PER_S)
 #define BETWEEN_NS (200 * NS_PER_MS)

@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "drill.h"
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
+#include "farshore/drill/drill.h"
 
 #define UP_NS (600 * NS_PER_S) /* with Kubernetes it takes minutes; `lab up` has its own limits */
 #define HEALTHY_NS (120 * NS_PER_S)

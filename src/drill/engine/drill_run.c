@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "drill.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/drill/drill.h"
 
 #define PLAN_NS (60 * NS_PER_S)
 #define RUN_NS (600 * NS_PER_S)

@@ -5,7 +5,7 @@
  *        if --dir names it, or if the drill did not pass.
  * See:   docs/tasks/drills.md "The report"; tests/e2e/test_drill.py
  */
-#include "drill_session.h"
+#include "farshore/drill/drill_session.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,11 +16,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "config/config.h"
 #include "farshore/base/file.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
+#include "farshore/config/config.h"
 #include "farshore/lab/lab.h"
 
 /* ---- folders ---- */

@@ -3,7 +3,7 @@
  */
 #include <stdio.h>
 
-#include "drill.h"
+#include "farshore/drill/drill.h"
 
 #define OBSERVED_NS (12 * NS_PER_S) /* an observer saves its full state every 10 s */
 

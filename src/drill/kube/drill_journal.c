@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "farshore/base/file.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 #define JOURNAL_BYTES ((size_t)64 << 20)
 #define STEP_BYTES 512

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_DRILL_DRILL_KUBE_H
 #define FARSHORE_DRILL_DRILL_KUBE_H
 
-#include "drill/engine/drill.h"
+#include "farshore/drill/drill.h"
 
 /* Wait until the region's API server has reported, after this call, that all its pods are Ready. */
 enum fs_status drill_kube_await_pods(struct drill *drill, const char *region, struct err *err);

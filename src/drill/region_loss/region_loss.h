@@ -7,7 +7,7 @@
 #ifndef FARSHORE_DRILL_REGION_LOSS_H
 #define FARSHORE_DRILL_REGION_LOSS_H
 
-#include "drill/engine/drill.h"
+#include "farshore/drill/drill.h"
 
 enum fs_status region_loss_kill(struct drill *drill, struct drill_phase *phase, struct err *err);
 enum fs_status region_loss_verdict(struct drill *drill, struct drill_phase *phase, struct err *err);

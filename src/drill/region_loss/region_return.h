@@ -7,7 +7,7 @@
 #ifndef FARSHORE_DRILL_REGION_RETURN_H
 #define FARSHORE_DRILL_REGION_RETURN_H
 
-#include "drill/engine/drill.h"
+#include "farshore/drill/drill.h"
 
 /* Give the R1 consumers a backlog. */
 enum fs_status region_return_prepare(struct drill *drill, struct err *err);

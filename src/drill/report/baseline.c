@@ -4,7 +4,7 @@
  * Release 0.1.0 wrote no "measurements": its times are in "phases[].figures".
  * See: docs/reference/formats.md "Drill report"; tests/fuzz/fuzz_drill_baseline.c
  */
-#include "baseline.h"
+#include "farshore/drill/baseline.h"
 
 #include <string.h>
 

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/report/markdown.h"
 #include "grid.h"
-#include "report/format/markdown.h"
 
 #define NOISE_DIVISOR 10       /* a tenth of the earlier value */
 #define TIME_NOISE_NS NS_PER_S /* farshore polls once a second */

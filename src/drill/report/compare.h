@@ -4,7 +4,7 @@
 #ifndef FARSHORE_DRILL_COMPARE_H
 #define FARSHORE_DRILL_COMPARE_H
 
-#include "baseline.h"
+#include "farshore/drill/baseline.h"
 
 /* A section of the report. */
 void compare_markdown(const struct drill_report *report, const struct baseline *baseline,

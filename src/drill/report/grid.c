@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "report/format/markdown.h"
+#include "farshore/report/markdown.h"
 
 void grid_begin(struct grid *grid, const char *alignment)
 {

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_DRILL_GRID_H
 #define FARSHORE_DRILL_GRID_H
 
-#include "report.h"
+#include "farshore/drill/report.h"
 
 struct grid {
     const char *alignment;

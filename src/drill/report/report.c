@@ -3,7 +3,7 @@
  *
  * See: docs/tasks/drills.md "The report"; tests/unit/drill/test_drill.c
  */
-#include "report.h"
+#include "farshore/drill/report.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "report.h"
+#include "farshore/drill/report.h"
 
 static int64_t objective_of(const struct drill_measurement *measurement)
 {

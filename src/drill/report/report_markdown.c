@@ -9,9 +9,9 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/drill/report.h"
+#include "farshore/report/markdown.h"
 #include "grid.h"
-#include "report.h"
-#include "report/format/markdown.h"
 
 /* "13.9s"; "?" when it is unknown. */
 static const char *time_text(char out[DURATION_TEXT_BYTES], int64_t ns)

@@ -3,13 +3,13 @@
  *
  * See: docs/tasks/drills.md "The report"; docs/reference/formats.md "Drill report"
  */
-#include "suite.h"
+#include "farshore/drill/suite.h"
 
 #include <string.h>
 
 #include "compare.h"
+#include "farshore/report/markdown.h"
 #include "grid.h"
-#include "report/format/markdown.h"
 
 static bool is_skipped(const struct drill_entry *entry)
 {

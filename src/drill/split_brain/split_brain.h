@@ -4,7 +4,7 @@
 #ifndef FARSHORE_DRILL_SPLIT_BRAIN_H
 #define FARSHORE_DRILL_SPLIT_BRAIN_H
 
-#include "drill/engine/drill.h"
+#include "farshore/drill/drill.h"
 
 /* Add a plan's STOPs to the report. It fails unless the verdict's guard is one of them. */
 enum fs_status split_brain_check_plan(struct drill_report *report, const char *attempt,

@@ -3,7 +3,7 @@
  *
  * How:   a batch is two runs: one creates the stand-ins, and one is the failover. Only the second is timed.
  *        A thread watches for a signal and for a real run, and stops the batch.
- * See:   core/rehearsal_plan.h; docs/tasks/drills.md "streams"
+ * See:   core/plan/rehearsal_plan.h; docs/tasks/drills.md "streams"
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,11 +7,11 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "connect/operator.h"
-#include "drill/engine/drill.h"
-#include "failover/prepare/plan_query.h"
-#include "failover/prepare/plan_request.h"
 #include "farshore/actions/rehearsal.h"
+#include "farshore/connect/operator.h"
+#include "farshore/drill/drill.h"
+#include "farshore/failover/plan_query.h"
+#include "farshore/failover/plan_request.h"
 
 /* The steps of the rehearsal's own journal. Each batch has two journals of its own. */
 #define STREAMS_STEP_REMOVE "remove"

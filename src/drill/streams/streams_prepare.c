@@ -11,18 +11,18 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/config.h"
-#include "config/state_folder.h"
-#include "failover/prepare/plan_wait.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/view.h"
-#include "session/session_first_look.h"
-#include "session/session_state.h"
-#include "session/user_name.h"
+#include "farshore/config/config.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/core/views/view.h"
+#include "farshore/failover/plan_wait.h"
+#include "farshore/session/session_first_look.h"
+#include "farshore/session/session_state.h"
+#include "farshore/session/user_name.h"
 #include "streams_impl.h"
 
 #define PREVIEWED 20 /* skipped streams that the preview names */

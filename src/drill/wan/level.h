@@ -4,7 +4,7 @@
 #ifndef FARSHORE_DRILL_LEVEL_H
 #define FARSHORE_DRILL_LEVEL_H
 
-#include "drill/engine/drill.h"
+#include "farshore/drill/drill.h"
 #include "window.h"
 
 /* The workload of all accounts together. */

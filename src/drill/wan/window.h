@@ -6,8 +6,8 @@
 #ifndef FARSHORE_DRILL_WINDOW_H
 #define FARSHORE_DRILL_WINDOW_H
 
-#include "drill/report/report.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/drill/report.h"
 
 #define WINDOW_SAMPLES 256
 

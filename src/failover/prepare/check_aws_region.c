@@ -13,7 +13,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/model.h"
+#include "farshore/core/model/model.h"
 #include "farshore/providers/route53_region.h"
 
 /* If text starts with one of the words and a hyphen, returns their combined length; else 0. */

@@ -4,8 +4,8 @@
 #ifndef FARSHORE_FAILOVER_CHECK_AWS_REGION_H
 #define FARSHORE_FAILOVER_CHECK_AWS_REGION_H
 
-#include "config/config.h"
-#include "farshore/core/readiness_control_plane.h"
+#include "farshore/config/config.h"
+#include "farshore/core/guards/readiness_control_plane.h"
 
 /* out borrows from the configuration. */
 void check_find_control_plane(const struct config *config, struct ready_control_plane *out);

@@ -6,20 +6,20 @@
  *        tests write permission for the changes of that plan.
  * Rules: nothing is changed. If the records already point to the standby, a flip to the primary is
  *        tested.
- * See:   core/guards/check_dns.c evaluates the rows; tests/integration/dns/check_flip.py
+ * See:   core/guards/dns/check_dns.c evaluates the rows; tests/integration/dns/check_flip.py
  */
 #include "check_flip.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "connect/dns_records.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/alias.h"
-#include "farshore/core/routing_control.h"
+#include "farshore/connect/dns_records.h"
+#include "farshore/core/formats/routing_control.h"
+#include "farshore/core/util/alias.h"
 #include "farshore/providers/provider.h"
 
 #define READ_NS                                                                                    \

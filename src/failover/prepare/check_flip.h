@@ -8,9 +8,9 @@
 
 #include <stdatomic.h>
 
-#include "config/config_types.h"
-#include "farshore/core/readiness_facts.h"
-#include "plan_gather.h"
+#include "farshore/config/config_types.h"
+#include "farshore/core/guards/readiness_facts.h"
+#include "farshore/failover/plan_gather.h"
 
 struct check_flip;
 

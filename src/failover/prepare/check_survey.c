@@ -6,7 +6,7 @@
  *        directory is created here; the check only tests whether it could be.
  * See:   docs/tasks/check.md "Check readiness"
  */
-#include "check_survey.h"
+#include "farshore/failover/check_survey.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -15,16 +15,16 @@
 
 #include "check_aws_region.h"
 #include "check_flip.h"
-#include "config/config.h"
-#include "config/disk_check.h"
-#include "config/state_folder.h"
-#include "connect/custom_steps.h"
-#include "connect/login.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/forecast.h"
+#include "farshore/config/config.h"
+#include "farshore/config/disk_check.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/connect/custom_steps.h"
+#include "farshore/connect/login.h"
+#include "farshore/core/guards/forecast.h"
+#include "farshore/failover/plan_request.h"
 #include "farshore/feeds/survey.h"
-#include "plan_request.h"
 
 #define PATH_BYTES 4096
 

@@ -11,10 +11,10 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/failover/plan_query.h"
 #include "plan_each.h"
-#include "plan_query.h"
 
 #define WAIT_NS (2 * NS_PER_S)
 

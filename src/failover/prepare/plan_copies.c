@@ -1,15 +1,15 @@
 /*
  * plan_copies.c - compare each mirror of a repair's plan with its origin, and review the overrides.
  *
- * See: plan_query.h; core/plan_repair.h
+ * See: plan_query.h; core/plan/plan_repair.h
  */
 #include <stdlib.h>
 
 #include "farshore/actions/copy_scan.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/overrides.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/overrides.h"
+#include "farshore/failover/plan_query.h"
 #include "plan_each.h"
-#include "plan_query.h"
 
 /* An origin's tail mirror is repaired together with the first of its mirrors. */
 static bool is_first_mirror(const struct plan *plan, const struct plan_stream *stream)

@@ -9,7 +9,7 @@
 #include <stdatomic.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/core/plan.h"
+#include "farshore/core/plan/plan.h"
 
 struct plan_each {
     struct api *api;

@@ -5,7 +5,7 @@
  *        the mirrors is decided when the plan is made (core/plan_unseen.c).
  * See:   plan_files.h; docs/tasks/unprepared.md "Without an observer"
  */
-#include "plan_files.h"
+#include "farshore/failover/plan_files.h"
 
 #include <stdlib.h>
 #include <string.h>

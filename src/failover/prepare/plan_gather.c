@@ -3,11 +3,11 @@
  *
  * How:   a draft of the plan says what to query.
  */
-#include "plan_gather.h"
+#include "farshore/failover/plan_gather.h"
 
 #include "farshore/actions/lockout.h"
 #include "farshore/base/clock.h"
-#include "plan_kube_query.h"
+#include "farshore/failover/plan_kube_query.h"
 
 static void fetch_for_draft(const struct plan *draft, const struct plan_sources *sources,
                             struct plan_gathered *out)

@@ -5,18 +5,18 @@
  *        response by the deadline stays unknown.
  * See:   plan_kube_query.h; tests/integration/kubernetes/plans.py
  */
-#include "plan_kube_query.h"
+#include "farshore/failover/plan_kube_query.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "connect/kube_connect.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/small_json.h"
+#include "farshore/connect/kube_connect.h"
+#include "farshore/core/util/small_json.h"
 
 #define MOVE_NS (2 * NS_PER_S)
 #define ALONE_NS (4 * NS_PER_S)

@@ -3,8 +3,8 @@
  *
  * See: plan_query.h; guard G60
  */
-#include "farshore/core/leaf_link.h"
-#include "plan_query.h"
+#include "farshore/core/guards/leaf_link.h"
+#include "farshore/failover/plan_query.h"
 
 void plan_fetch_link(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {

@@ -2,15 +2,15 @@
  * plan_membership.c - query the meta leader for its peers and for the names of all streams.
  *
  * Why:   no running server reports what a dead region has, but the leader answers from its assignments.
- * See:   plan_query.h; core/plan_retire.h
+ * See:   plan_query.h; core/plan/plan_retire.h
  */
 #include <stdlib.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/small_json.h"
-#include "plan_query.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/failover/plan_query.h"
 
 #define WAIT_NS (2 * NS_PER_S)
 

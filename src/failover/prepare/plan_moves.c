@@ -1,12 +1,12 @@
 /*
  * plan_moves.c - read the moves that earlier runs left unfinished, and query their streams.
  *
- * See: plan_query.h; core/plan/plan_unfinished.c plans from them
+ * See: plan_query.h; core/plan/moves/plan_unfinished.c plans from them
  */
 #include <stdlib.h>
 
 #include "farshore/actions/move_store.h"
-#include "plan_query.h"
+#include "farshore/failover/plan_query.h"
 
 static bool copy_side(struct plan_live_facts *received, const struct move_side *side,
                       struct move_side *out)

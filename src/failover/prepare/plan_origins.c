@@ -4,24 +4,24 @@
  * Facts: STREAM.NAMES and CONSUMER.NAMES answer from the assignments at once. STREAM.LIST and
  *        CONSUMER.LIST do so only for a stream whose peers are all flagged offline; for any other dead
  *        stream they wait 4 s and leave it out. So they are sent only once a peer is flagged.
- * See:   plan_query.h; core/plan_origin.h; docs/tasks/unprepared.md "Without an observer"
+ * See:   plan_query.h; core/plan/plan_origin.h; docs/tasks/unprepared.md "Without an observer"
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/ephemeral.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/lifted_limits.h"
-#include "farshore/core/rehearsal.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/stream_limits.h"
-#include "farshore/core/stream_ref.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/formats/ephemeral.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/lifted_limits.h"
+#include "farshore/core/formats/rehearsal.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/stream_ref.h"
+#include "farshore/failover/plan_query.h"
 #include "plan_each.h"
-#include "plan_query.h"
 
 #define NAMES_WAIT_NS (2 * NS_PER_S)
 #define LIST_WAIT_NS (6 * NS_PER_S)

@@ -5,16 +5,16 @@
  *        answers it from its assignments, even for a stream whose region is dead.
  * See:   guard G6, G5 and G8 in docs/reference/guards.md
  */
-#include "plan_query.h"
+#include "farshore/failover/plan_query.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/util/small_json.h"
 #include "plan_each.h"
 
 #define WAIT_NS (2 * NS_PER_S)

@@ -5,17 +5,17 @@
  *        so stream names are checked against the model later.
  * See:   command_plan.c
  */
-#include "plan_request.h"
+#include "farshore/failover/plan_request.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "config/config_kube.h"
-#include "config/state_folder.h"
 #include "farshore/base/option.h"
-#include "farshore/core/self_fence.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_kube.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/core/formats/self_fence.h"
+#include "farshore/core/util/stream_ref.h"
 
 #define OBSERVE_NS (3 * NS_PER_S)
 #define OBSERVE_DEATH_NS (11 * NS_PER_S) /* a sign of life must have had time to grow old (G3) */

@@ -1,7 +1,7 @@
 /*
  * plan_room.c - query the free capacity of the servers and of the streams' accounts.
  *
- * See:   plan_query.h; guard G34; src/core/plan/plan_move_copy.c
+ * See:   plan_query.h; guard G34; src/core/plan/moves/plan_move_copy.c
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,10 +9,10 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_lines.h"
-#include "farshore/core/json_out.h"
-#include "plan_query.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_lines.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/failover/plan_query.h"
 
 #define GATHER_NS (150 * NS_PER_MS) /* doubled until enough servers have answered */
 #define GATHER_MOST_NS (3 * NS_PER_S)

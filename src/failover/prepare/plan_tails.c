@@ -4,7 +4,7 @@
  * Rules: messages are user data, so only its owner can read the file. No file is overwritten.
  * See:   include/farshore/actions/tail.h; docs/tasks/reconcile.md "Reconcile"
  */
-#include "plan_tails.h"
+#include "farshore/failover/plan_tails.h"
 
 #include <errno.h>
 #include <inttypes.h>

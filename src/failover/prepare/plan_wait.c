@@ -6,26 +6,26 @@
  *        part of the observer's state is missing, so plan_wait_result() checks that.
  * See:   plan_wait.h; docs/tasks/unprepared.md "Without an observer"
  */
-#include "plan_wait.h"
+#include "farshore/failover/plan_wait.h"
 
 #include <stdio.h>
 
 #include <ev.h>
 
-#include "config/disk_check.h"
-#include "config/state_folder.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/plan_kube_facts.h"
-#include "farshore/core/plan_pending.h"
-#include "farshore/core/plan_permissions.h"
+#include "farshore/config/disk_check.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/core/plan/plan_kube_facts.h"
+#include "farshore/core/plan/plan_pending.h"
+#include "farshore/core/plan/plan_permissions.h"
 #include "farshore/feeds/state_store.h"
-#include "report/format/command_out.h"
-#include "session/run_history.h"
-#include "session/session_state.h"
+#include "farshore/report/command_out.h"
+#include "farshore/session/run_history.h"
+#include "farshore/session/session_state.h"
 
 #define FLAGGED_NS (245 * NS_PER_S) /* longest time until a crashed peer is flagged offline */
 #define SETTLE_NS (15 * NS_PER_S)   /* wait for a verdict, or for one poll of stream configs */

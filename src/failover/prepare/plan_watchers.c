@@ -11,11 +11,11 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/plan_permissions.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/watcher_fetch.h"
-#include "farshore/core/wide.h"
-#include "plan_query.h"
+#include "farshore/core/formats/watcher_fetch.h"
+#include "farshore/core/plan/plan_permissions.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/failover/plan_query.h"
 
 #define STATUS_WAIT_NS (2 * NS_PER_S)
 #define PAGE_WAIT_NS (30 * NS_PER_S)

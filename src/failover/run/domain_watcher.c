@@ -6,19 +6,19 @@
  *        a write error.
  * See:   tests/integration/domains/watcher.py
  */
-#include "domain_watcher.h"
+#include "farshore/failover/domain_watcher.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "connect/config_files.h"
-#include "connect/operator.h"
 #include "farshore/actions/domain_keeper.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
+#include "farshore/connect/config_files.h"
+#include "farshore/connect/operator.h"
 
 #define OPERATOR "watcher"
 #define REASON "the server's watcher fences the origins that a failover has replaced"

@@ -5,7 +5,7 @@
  * Rules: the run's thread blocks all signals, so the child's signal mask and handlers are reset.
  * See:   command_keep.c
  */
-#include "keep.h"
+#include "farshore/failover/keep.h"
 
 #include <errno.h>
 #include <stdint.h>
@@ -14,12 +14,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "config/disk_check.h"
 #include "farshore/base/number.h"
 #include "farshore/base/spawn.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
-#include "farshore/core/step_kind.h"
+#include "farshore/config/disk_check.h"
+#include "farshore/core/plan/step_kind.h"
 
 /* Wait for the child to exit, and return the watchdog's pid that it printed; 0 on failure. */
 static int64_t read_watchdog_pid(pid_t child, int in_fd)

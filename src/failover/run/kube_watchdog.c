@@ -8,21 +8,21 @@
  *        scales up to the confirmed plan, and restores what the run saved.
  * See:   tests/integration/kubernetes/argocd.py, nack.py and scalers.py
  */
-#include "kube_watchdog.h"
+#include "farshore/failover/kube_watchdog.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config_kube.h"
-#include "connect/kube_connect.h"
 #include "farshore/actions/kube_goal.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/plan_names.h"
-#include "farshore/core/step_kind.h"
-#include "farshore/core/view_kube.h"
+#include "farshore/config/config_kube.h"
+#include "farshore/connect/kube_connect.h"
+#include "farshore/core/formats/plan_names.h"
+#include "farshore/core/plan/step_kind.h"
+#include "farshore/core/views/view_kube.h"
 #include "farshore/feeds/kube_object.h"
 
 #define STABLE_NS (30 * NS_PER_S) /* for the returned controllers to start, and to try an undo */

@@ -5,16 +5,16 @@
  *        for the run's thread, it must keep serving the queue, or both would deadlock.
  * See:   live_run.h; live_run_thread.c has what the thread does
  */
-#include "live_run.h"
+#include "farshore/failover/live_run.h"
 
 #include <stdlib.h>
 
-#include "config/config.h"
-#include "failover/prepare/plan_wait.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/model_copy.h"
+#include "farshore/config/config.h"
+#include "farshore/core/events/model_copy.h"
+#include "farshore/failover/plan_wait.h"
 #include "live_run_impl.h"
 
 #define TURN_NS (5 * NS_PER_MS) /* further calls wait for the loop's next iteration */

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "connect/custom_steps.h"
-#include "farshore/core/view_run.h"
+#include "farshore/connect/custom_steps.h"
+#include "farshore/core/views/view_run.h"
 #include "live_run_impl.h"
 
 static bool is_call(const struct plan_step *step)

@@ -4,8 +4,8 @@
 #ifndef FARSHORE_FAILOVER_LIVE_RUN_DNS_H
 #define FARSHORE_FAILOVER_LIVE_RUN_DNS_H
 
-#include "connect/dns_records.h"
-#include "farshore/core/view_dns.h"
+#include "farshore/connect/dns_records.h"
+#include "farshore/core/views/view_dns.h"
 
 /*
  * Decide how the record with wanted's name and type is confirmed, and set wanted->is_weighted.

@@ -4,7 +4,7 @@
  * Why:   the progress display, the STOPPED form, the recording and replay then all show the same.
  * Rules: a step's event is posted before its request is sent, and again after its outcome. A run
  *        resumes from its journal, never from these events.
- * See:   include/farshore/core/events_run.h
+ * See:   include/farshore/core/events/events_run.h
  */
 #include "farshore/base/clock.h"
 #include "farshore/feeds/run_watch.h"

@@ -5,20 +5,20 @@
  * Why:   a guard that passed when the plan was built may fail by the time its step runs.
  * How:   the run's thread does the blocking reads (disk, lock, subject owners), and builds and evaluates the
  *        whole plan on a copy of the model. The event loop evaluates a step's guards with the live model.
- * See:   live_run.h; core/guard.h
+ * See:   live_run.h; core/guards/guard.h
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "failover/prepare/plan_kube_query.h"
-#include "failover/prepare/plan_wait.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/plan_pending.h"
-#include "farshore/core/view.h"
+#include "farshore/config/config.h"
+#include "farshore/core/plan/plan_pending.h"
+#include "farshore/core/views/view.h"
+#include "farshore/failover/plan_kube_query.h"
+#include "farshore/failover/plan_wait.h"
 #include "live_run_impl.h"
 
 #define ARMED_NS (1800 * INT64_C(1000000000))

@@ -12,16 +12,16 @@
 
 #include <ev.h>
 
-#include "connect/dns_records.h"
-#include "connect/operator.h"
-#include "failover/prepare/plan_query.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/plan_hash.h"
 #include "farshore/actions/run_copy.h"
 #include "farshore/actions/run_custom.h"
-#include "farshore/core/guard_accepted.h"
-#include "live_run.h"
-#include "session/session_state.h"
+#include "farshore/connect/dns_records.h"
+#include "farshore/connect/operator.h"
+#include "farshore/core/guards/guard_accepted.h"
+#include "farshore/failover/live_run.h"
+#include "farshore/failover/plan_query.h"
+#include "farshore/session/session_state.h"
 
 struct live_question;
 

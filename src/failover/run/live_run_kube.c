@@ -8,13 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config_kube.h"
-#include "connect/kube_connect.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "keep.h"
-#include "kube_watchdog.h"
+#include "farshore/config/config_kube.h"
+#include "farshore/connect/kube_connect.h"
+#include "farshore/failover/keep.h"
+#include "farshore/failover/kube_watchdog.h"
 #include "live_run_impl.h"
 
 #define SAME_CLUSTER_NS (2 * NS_PER_S) /* short, because this check delays the stream steps */

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view.h"
+#include "farshore/core/views/view.h"
 #include "live_run_impl.h"
 
 #define CHECK_S 0.25

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/state_folder.h"
 #include "farshore/actions/run_continue.h"
 #include "farshore/base/wait.h"
+#include "farshore/config/state_folder.h"
 #include "live_run_impl.h"
 
 #define PATH_BYTES (PLACE_BYTES + 512)

@@ -14,13 +14,13 @@
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/stream_info.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_account_api.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_account_api.h"
+#include "farshore/report/guard_words.h"
 #include "live_run_impl.h"
-#include "report/plan/guard_words.h"
 
 void live_run_count_servers(struct live_run *live, void *context)
 {

@@ -10,19 +10,19 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/config.h"
-#include "config/state_folder.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/plan_outcome.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_kept.h"
-#include "farshore/core/view_topology.h"
-#include "keep.h"
+#include "farshore/config/config.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/core/plan/plan_outcome.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_kept.h"
+#include "farshore/core/views/view_topology.h"
+#include "farshore/failover/keep.h"
+#include "farshore/session/user_name.h"
 #include "live_run_impl.h"
-#include "session/user_name.h"
 
 #define PARALLEL_RESTORES 8
 #define GUARD_EXTRA_NS (15 * NS_PER_S) /* added to the hold-down time, which a stall restarts */

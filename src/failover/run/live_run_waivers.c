@@ -3,14 +3,14 @@
  *
  * Rules: a waiver covers the reasons that the form showed, or that the command printed, at the confirmation.
  *        A resumed run reads them from its journal. --waive on a resume adds the reasons of that moment.
- * See:   core/guard_accepted.h; tests/integration/deployments/waivers.py
+ * See:   core/guards/guard_accepted.h; tests/integration/deployments/waivers.py
  */
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/short_phrase.h"
+#include "farshore/core/guards/short_phrase.h"
+#include "farshore/report/guard_words.h"
 #include "live_run_impl.h"
-#include "report/plan/guard_words.h"
 
 static void take_confirmed(struct live_run *live)
 {

@@ -3,7 +3,7 @@
  *
  * See: repair_job.h; tests/integration/keep_names/repair.py
  */
-#include "repair_job.h"
+#include "farshore/failover/repair_job.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -14,8 +14,8 @@
 #include "farshore/base/subprocess.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
-#include "farshore/core/plan_repair.h"
-#include "farshore/core/short_phrase.h"
+#include "farshore/core/guards/short_phrase.h"
+#include "farshore/core/plan/plan_repair.h"
 
 #define TIMEOUT_NS (30 * NS_PER_MINUTE)
 #define OUTPUT_BYTES ((size_t)16 << 20)

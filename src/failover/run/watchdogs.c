@@ -10,7 +10,7 @@
  * Rules: a process is opened for signals before it is checked again.
  * See:   tests/e2e/test_habits.py; tests/integration/failover/watchdog_stop.py
  */
-#include "watchdogs.h"
+#include "farshore/failover/watchdogs.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -22,10 +22,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/state_folder.h"
 #include "farshore/base/file.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
+#include "farshore/config/state_folder.h"
 
 #define TERM_WAIT_MS 15000
 #define KILL_WAIT_MS 15000

@@ -10,8 +10,8 @@
 #include "account_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/account.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/account.h"
+#include "farshore/core/formats/js_api.h"
 
 #define ENDPOINT_NS (250 * NS_PER_MS) /* between two EVT_SERVERs of one route, at least */
 #define IDENTITY_NS (2 * NS_PER_S)    /* for the first response to USER.INFO */

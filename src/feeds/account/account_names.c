@@ -10,8 +10,8 @@
 #include "account_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/small_json.h"
 
 #define LOGINS_NS (5 * NS_PER_S) /* how long to wait for a missing login at start */
 

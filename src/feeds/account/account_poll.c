@@ -10,9 +10,9 @@
 
 #include "account_impl.h"
 #include "farshore/base/clock.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/listed.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/listed.h"
+#include "farshore/core/util/small_json.h"
 
 #define CONFIGS_NS (10 * NS_PER_S)
 #define POLL_TIMEOUT_NS (5 * NS_PER_S) /* after a long poll's last request */

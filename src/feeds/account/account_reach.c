@@ -5,7 +5,7 @@
  * is cut off from the others. One stream is enough; after a miss the next one is tried.
  */
 #include "account_impl.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 
 static void report_reach(const struct account_feed *feed, int region, int via, bool has_response)
 {

@@ -9,10 +9,10 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/account.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/account.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
 #include "farshore/net/nats_queue.h"
 #include "feeds/decode/decode_account.h"
 

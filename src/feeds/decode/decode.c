@@ -14,8 +14,8 @@
 
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_limit.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_limit.h"
+#include "farshore/core/util/json_out.h"
 
 #define NOTE_BYTES 400
 
@@ -274,7 +274,7 @@ void decode_reply(const char *text, size_t length, const struct decode_context *
 
 /*
  * True if an operator published this for a dead server, so that a fence is accepted
- * (core/plan/plan_fence.c). It is no sign of life. A real server always includes its JetStream
+ * (core/plan/promotion/plan_fence.c). It is no sign of life. A real server always includes its JetStream
  * statistics.
  */
 static bool is_announced(struct json_span push)

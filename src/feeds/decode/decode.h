@@ -14,8 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "farshore/core/event.h"
-#include "farshore/core/jsz.h"
+#include "farshore/core/events/event.h"
+#include "farshore/core/formats/jsz.h"
 
 #define DECODE_NAME_BYTES JSZ_NAME_BYTES /* longer names end with an ellipsis */
 #define DECODE_SUBJECTS_BYTES 4096       /* subjects of one stream together */

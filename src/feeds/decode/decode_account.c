@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/account.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/formats/account.h"
+#include "farshore/core/util/stream_ref.h"
 
 #define OFFSET_MOST 1000000 /* a list that claims more is cut, so that paging ends */
 

@@ -46,7 +46,7 @@ struct polled_stream {
 /* STREAM.INFO. False when it describes no stream. */
 bool decode_stream_info(struct json_span reply, struct polled_stream *out);
 
-/* The endpoint that events are attributed to (core/events_account_api.h), and their sink. */
+/* The endpoint that events are attributed to (core/events/events_account_api.h), and their sink. */
 struct account_reporter {
     const char *endpoint, *region;
     const struct jsz_account *account;

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/stream_limits.h"
+#include "farshore/core/formats/stream_limits.h"
 
 #define SETTLED_NS (5 * NS_PER_S)
 #define NAMES_BYTES 256

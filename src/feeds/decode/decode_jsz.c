@@ -1,7 +1,7 @@
 /*
  * decode_jsz.c - a JSZ reply into events: the meta group, streams, mirrors, configs and consumers.
  *
- * How:   a visitor of core/jsz.h. Streams are reported in the order of their names, which makes a
+ * How:   a visitor of core/formats/jsz.h. Streams are reported in the order of their names, which makes a
  *        recording a fifth smaller; but not where only leaders were requested: those lists are
  *        long, and each stream comes once.
  * Rules: only a server that names itself leader is believed about the meta group's peers: followers
@@ -17,14 +17,14 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/ephemeral.h"
-#include "farshore/core/home_marker.h"
-#include "farshore/core/lifted_limits.h"
-#include "farshore/core/listed.h"
-#include "farshore/core/meta_members.h"
-#include "farshore/core/mqtt.h"
-#include "farshore/core/promoted.h"
-#include "farshore/core/replaced.h"
+#include "farshore/core/formats/ephemeral.h"
+#include "farshore/core/formats/home_marker.h"
+#include "farshore/core/formats/lifted_limits.h"
+#include "farshore/core/formats/listed.h"
+#include "farshore/core/formats/meta_members.h"
+#include "farshore/core/formats/mqtt.h"
+#include "farshore/core/formats/promoted.h"
+#include "farshore/core/formats/replaced.h"
 
 #define SETTLED_NS (15 * NS_PER_S)
 #define BUSY_NS (5 * NS_PER_S) /* a client that works on a message has no request waiting */

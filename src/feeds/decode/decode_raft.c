@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "decode.h"
-#include "farshore/core/view_raft.h"
+#include "farshore/core/views/view_raft.h"
 
 #define STATE_BYTES 24
 #define STUCK_NS (5 * RAFT_SILENT_NS) /* a working follower calls an election within 9 s */

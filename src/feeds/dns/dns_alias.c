@@ -6,7 +6,7 @@
  * How:   every alias is resolved too, and its recent addresses are cached. An answer with an
  *        address of exactly one alias is reported as that alias, so that servers, resolvers and the
  *        provider's API can be compared. Other answers are left unchanged.
- * See:   core/alias.h; docs/tasks/dns.md "States"
+ * See:   core/util/alias.h; docs/tasks/dns.md "States"
  */
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 #include "dns_word.h"
 #include "farshore/base/alloc.h"
 #include "farshore/base/clock.h"
-#include "farshore/core/alias.h"
+#include "farshore/core/util/alias.h"
 
 #define RESOLVE_NS (30 * NS_PER_S) /* a load balancer's TTL is a minute */
 #define CACHE_NS (600 * NS_PER_S)  /* how long an address stays cached */

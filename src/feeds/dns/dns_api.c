@@ -10,7 +10,7 @@
 #include <ev.h>
 
 #include "farshore/base/log.h"
-#include "farshore/core/events_dns.h"
+#include "farshore/core/events/events_dns.h"
 #include "farshore/net/worker.h"
 
 struct dns_api {

@@ -5,7 +5,7 @@
  *        name, which external-dns never creates, shows whether a wildcard answers for the others.
  * Rules: a resolver is queried first, because finding the authoritative servers takes several round trips. It may not
  *        see the zone, so only an authoritative server can report that there is no owner. A lookup that fails reports nothing.
- * See:   dns_txt.c; core/guards/guard_dns.c; tests/unit/feeds/dns/test_dns_feed.c
+ * See:   dns_txt.c; core/guards/dns/guard_dns.c; tests/unit/feeds/dns/test_dns_feed.c
  */
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #define FARSHORE_SRC_FEEDS_DNS_WORD_H
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/names_dns.h"
+#include "farshore/core/formats/names_dns.h"
 #include "farshore/net/resolver.h"
 
 struct dns_word {
@@ -17,7 +17,7 @@ struct dns_word {
 };
 
 /* name and type are those of the query. With is_of_zone, only an authoritative answer counts.
- * `values` is replaced by the set, in the format of core/events_dns.h. */
+ * `values` is replaced by the set, in the format of core/events/events_dns.h. */
 void dns_word(const struct resolver_answer *answer, const char *name, uint16_t type,
               bool is_of_zone, struct dns_word *out, struct strbuf *values);
 

@@ -14,13 +14,13 @@
 #include "farshore/base/array.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
-#include "farshore/core/jsz.h"
-#include "farshore/core/monitor.h"
-#include "farshore/core/overrides.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/permission.h"
-#include "farshore/core/rehearsal.h"
-#include "farshore/core/tail_mirror.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/core/formats/monitor.h"
+#include "farshore/core/formats/overrides.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/core/formats/rehearsal.h"
+#include "farshore/core/formats/tail_mirror.h"
 
 const char *survey_copy_json(struct ready_facts *facts, struct json_span json)
 {

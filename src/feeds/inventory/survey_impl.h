@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/account.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/formats/account.h"
+#include "farshore/core/util/json_out.h"
 #include "farshore/feeds/survey.h"
 #include "farshore/net/nats_queue.h"
 #include "survey_decode.h"

@@ -4,7 +4,7 @@
  * How:   for each account and direction, a connection of the operator's login holds the test's
  *        subscriptions for as long as the other region takes to show them in LEAFZ.
  * Rules: the result is the only thing that a survey writes. An unknown one never replaces a stored one.
- * See:   include/farshore/core/leaf_link.h; tests/integration/domains/readiness.py
+ * See:   include/farshore/core/guards/leaf_link.h; tests/integration/domains/readiness.py
  */
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -13,9 +13,9 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/leaf_link.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/guards/leaf_link.h"
+#include "farshore/core/util/json_out.h"
 #include "survey_impl.h"
 
 #define CONNECT_NS (2 * NATS_CONNECT_MS * NS_PER_MS)

@@ -4,11 +4,11 @@
  * How:   a login requests USER.INFO itself. When that is denied, or the server is before 2.10, a view
  *        connection looks the login's connection up with CONNZ.
  * Rules: each request is sent twice at most.
- * See:   include/farshore/core/account.h; tests/integration/setup/check_accounts.py
+ * See:   include/farshore/core/formats/account.h; tests/integration/setup/check_accounts.py
  */
 #include "survey_impl.h"
 
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 
 static bool has_answered(const struct survey_link *link)
 {

@@ -5,7 +5,7 @@
  * How:   requests go out in rounds, to all regions at once. The first round names the accounts, and each
  *        further one queries a batch of them.
  * Rules: the view login asks. Where it may not, operator.sys does, so that older permissions suffice.
- * See:   include/farshore/core/readiness_settings.h; tests/integration/deployments/settings.py
+ * See:   include/farshore/core/guards/readiness_settings.h; tests/integration/deployments/settings.py
  */
 #include "survey_settings.h"
 
@@ -14,9 +14,9 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/permission.h"
-#include "farshore/core/readiness_settings.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/core/guards/readiness_settings.h"
 #include "survey_impl.h"
 
 #define PING SYS_PING "."

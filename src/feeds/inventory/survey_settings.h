@@ -4,8 +4,8 @@
 #ifndef FARSHORE_SRC_FEEDS_SURVEY_SETTINGS_H
 #define FARSHORE_SRC_FEEDS_SURVEY_SETTINGS_H
 
-#include "farshore/core/json_decode.h"
-#include "farshore/core/readiness_facts.h"
+#include "farshore/core/guards/readiness_facts.h"
+#include "farshore/core/util/json_decode.h"
 
 #define SURVEY_ACCOUNTS_MOST 1024
 

@@ -3,11 +3,11 @@
  *
  * How:   CONNZ lists that account's connections with their names, so a watcher of any release is found.
  *        A watcher serves its requests through its own region.
- * See:   src/core/guards/check_privileges.c; tests/integration/setup/printed_logins.py
+ * See:   src/core/guards/logins/check_privileges.c; tests/integration/setup/printed_logins.py
  */
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/permission.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/permission.h"
 #include "survey_impl.h"
 
 #define WATCHER_CONNECTION "farshore watcher"

@@ -4,14 +4,14 @@
  * Facts: CONNZ has a user's JWT unless it is a bearer token, and never the permissions of a user in a
  *        configuration file. A scoped signing key's template, the account's defaults and an auth callout
  *        replace what the user's JWT says (nats-server auth.go, accounts.go buildInternalNkeyUser).
- * See:   src/core/guards/check_leaf.c; tests/unit/feeds/inventory/test_survey_users.c
+ * See:   src/core/guards/domains/check_leaf.c; tests/unit/feeds/inventory/test_survey_users.c
  */
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/leaf_link.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/guards/leaf_link.h"
+#include "farshore/core/util/json_out.h"
 #include "farshore/net/nats_secret.h"
 #include "survey_impl.h"
 

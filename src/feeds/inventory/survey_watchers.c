@@ -3,13 +3,13 @@
  *
  * How:   each region's request goes over the connection that reached its servers. Only a server that has
  *        a gate is waited for, so a deployment without watchers takes no longer.
- * See:   include/farshore/core/watcher_report.h; core/guards/check_watchers.c
+ * See:   include/farshore/core/formats/watcher_report.h; core/guards/recovery/check_watchers.c
  */
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/permission.h"
-#include "farshore/core/watcher_report.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/core/formats/watcher_report.h"
+#include "farshore/core/util/wide.h"
 #include "survey_impl.h"
 
 void survey_ask_watchers(struct survey *survey)

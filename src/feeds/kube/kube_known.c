@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/hash.h"
-#include "farshore/core/events_kube.h"
+#include "farshore/core/events/events_kube.h"
 
 #define FIRST_BUCKETS 16
 

@@ -13,8 +13,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/event_table.h"
-#include "farshore/core/plan_kube.h"
+#include "farshore/core/events/event_table.h"
+#include "farshore/core/plan/plan_kube.h"
 
 #define TEXT_BYTES 256 /* of one value */
 #define WORD_BYTES 512 /* of one element of a list; an image with its digest fits */

@@ -3,12 +3,12 @@
  *
  * It is a single value, so that a conditional put replaces all of it or nothing.
  *
- * See:   include/farshore/core/outage_record.h; state_value.h for the format
+ * See:   include/farshore/core/events/outage_record.h; state_value.h for the format
  */
 #include <stdlib.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/outage_record.h"
+#include "farshore/core/events/outage_record.h"
 #include "run_watch_impl.h"
 #include "state_value.h"
 

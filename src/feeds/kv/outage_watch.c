@@ -5,14 +5,14 @@
  *        writer wins. A console leaves the observer time to be first, and a process that did not
  *        watch the region die leaves time to all that did.
  * Rules: only consoles and observers write; `status`, `plan` and the wallboard change nothing.
- * See:   include/farshore/core/outage_record.h; tests/integration/monitoring/one_figure.py
+ * See:   include/farshore/core/events/outage_record.h; tests/integration/monitoring/one_figure.py
  */
 #include "farshore/feeds/outage_watch.h"
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_kept.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_kept.h"
 #include "farshore/feeds/run_watch.h"
 
 #define POLL_NS (9 * NS_PER_S / 10) /* every fourth tick */

@@ -7,7 +7,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/handover.h"
+#include "farshore/core/events/handover.h"
 #include "farshore/feeds/run_watch.h"
 #include "state_value.h"
 

@@ -10,8 +10,8 @@
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/event.h"
-#include "farshore/core/model.h"
+#include "farshore/core/events/event.h"
+#include "farshore/core/model/model.h"
 
 enum run_question {
     ASK_MOVES, /* first, so that an ended run is never seen with outdated moves */

@@ -15,8 +15,8 @@
 #include <ev.h>
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/own_names.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/formats/own_names.h"
 #include "farshore/feeds/state_store.h"
 #include "own_route.h"
 #include "state_value.h"

@@ -12,8 +12,8 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/state_trouble.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/state_trouble.h"
 #include "state_impl.h"
 
 #define OPEN_MOST 2 /* values of 256 KiB, each within 3 s: 1.4 Mbit/s are enough */

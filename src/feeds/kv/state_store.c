@@ -15,7 +15,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/event_codec.h"
+#include "farshore/core/events/event_codec.h"
 #include "state_impl.h"
 
 #define TICK_S 0.25

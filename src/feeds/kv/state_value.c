@@ -12,9 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "farshore/core/event_codec.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/util/json_out.h"
 
 #define HEAD_BYTES 512 /* longest head */
 

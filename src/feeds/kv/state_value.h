@@ -2,7 +2,7 @@
  * state_value.h - encode and decode the values of the bucket FARSHORE_STATE. Private to feeds.
  *
  * A value is JSON lines: a header with the writer and the time, then events as in
- * core/event_codec.h. A long value is split into parts at line ends. These are pure functions, for
+ * core/events/event_codec.h. A long value is split into parts at line ends. These are pure functions, for
  * tests and fuzzers.
  *
  * See:   docs/reference/formats.md "State bucket"
@@ -16,7 +16,7 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 
 #define STATE_FORMAT 1
 #define STATE_PARTS_MOST 256 /* of one key */

@@ -19,10 +19,10 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wall_clock.h"
-#include "farshore/core/state_trouble.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_dns.h"
-#include "farshore/core/view_watchers.h"
+#include "farshore/core/views/state_trouble.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_dns.h"
+#include "farshore/core/views/view_watchers.h"
 #include "state_impl.h"
 
 #define UNHEALTHY_NS NS_PER_S              /* between heartbeats while a region is unhealthy */

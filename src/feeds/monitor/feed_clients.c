@@ -6,16 +6,16 @@
  * Cost:  a server visits all its connections for each page. So the pause after a round grows with its
  *        pages: on average, a server gets one request in 10 s, and one in 2 s shortly after a run.
  * Rules: no reply counts as a sign of life. A region that does not reply has no list, not an empty one.
- * See:   include/farshore/core/client_census.h; tests/unit/feeds/monitor/test_feed_clients.c
+ * See:   include/farshore/core/formats/client_census.h; tests/unit/feeds/monitor/test_feed_clients.c
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/client_census.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/client_census.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/wide.h"
 #include "feed_impl.h"
 #include "feeds/decode/jsz_size.h"
 

@@ -6,7 +6,7 @@
  *        the table for drawing.
  * Rules: no reply becomes an event or counts as a sign of life, so a verdict does not depend on the open
  *        page. A connection whose request was denied is not used again until the page is reopened.
- * See:   include/farshore/core/connections.h; tests/unit/feeds/monitor/test_feed_connections.c
+ * See:   include/farshore/core/formats/connections.h; tests/unit/feeds/monitor/test_feed_connections.c
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,9 +14,9 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/connections.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/formats/connections.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_out.h"
 #include "feed_impl.h"
 
 #define CONNZ_LIMIT 10                   /* connections of one server, in each order */

@@ -6,16 +6,16 @@
  *        are listed every other second, and 5,000 about every 22 s.
  * Rules: a region that does not reply has no list. Without gateways, the other region's servers are leaf
  *        nodes too, and are known by their names.
- * See:   include/farshore/core/client_census.h; tests/unit/feeds/monitor/test_feed_edges.c
+ * See:   include/farshore/core/formats/client_census.h; tests/unit/feeds/monitor/test_feed_edges.c
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/client_census.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/client_census.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/wide.h"
 #include "feed_impl.h"
 
 #define TIMEOUT_NS (3 * NS_PER_S)

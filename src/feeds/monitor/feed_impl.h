@@ -14,8 +14,8 @@
 
 #include <ev.h>
 
-#include "farshore/core/json_out.h"
-#include "farshore/core/jsz.h"
+#include "farshore/core/formats/jsz.h"
+#include "farshore/core/util/json_out.h"
 #include "farshore/feeds/nats_feed.h"
 
 #define FEED_RTTS 8 /* fastest replies to the last small requests */

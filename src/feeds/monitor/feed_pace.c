@@ -12,7 +12,7 @@
  */
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "feed_impl.h"
 
 #define STREAMS_LARGE 1000 /* above this many on a server, streams are polled separately */

@@ -12,7 +12,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wall_clock.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 #include "feed_impl.h"
 #include "feeds/decode/decode.h"
 

@@ -14,8 +14,8 @@
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_out.h"
 #include "feed_impl.h"
 
 #define WINDOW_LEAST_NS (250 * NS_PER_MS)

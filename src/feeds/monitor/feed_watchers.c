@@ -11,8 +11,8 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/watcher_report.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/watcher_report.h"
+#include "farshore/core/util/wide.h"
 #include "feed_impl.h"
 
 #define WINDOW_NS (1500 * NS_PER_MS)

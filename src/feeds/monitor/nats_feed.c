@@ -15,9 +15,9 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/login_refusal.h"
-#include "farshore/core/promoted.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/login_refusal.h"
+#include "farshore/core/formats/promoted.h"
 #include "feed_impl.h"
 
 #define LEAST_INTERVAL_NS (100 * NS_PER_MS)

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "farshore/core/names_probe.h"
+#include "farshore/core/formats/names_probe.h"
 #include "farshore/net/http.h"
 
 #define PROBE_DETAIL_BYTES 128

@@ -7,14 +7,14 @@
  *        region's only login probes every subject with caution (write_is_proven); one of several
  *        logins is looked up with CONNZ through a view connection, and probes nothing until then.
  * Rules: a denied request is not repeated, and the denial is not reported: it is a valid setup.
- * See:   include/farshore/core/account.h; tests/unit/feeds/probe/test_write_account.c
+ * See:   include/farshore/core/formats/account.h; tests/unit/feeds/probe/test_write_account.c
  */
 #include <string.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 #include "write_impl.h"
 
 #define SILENCE_NS (2 * NS_PER_S)  /* of USER.INFO, before the connection does without it */

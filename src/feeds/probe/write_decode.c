@@ -14,9 +14,9 @@
 
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/counters.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/listed.h"
+#include "farshore/core/formats/counters.h"
+#include "farshore/core/formats/listed.h"
+#include "farshore/core/util/json_decode.h"
 #include "farshore/net/nats_conn.h"
 
 #define WRONG_LAST_SEQUENCE 10071

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "farshore/core/names_probe.h"
+#include "farshore/core/formats/names_probe.h"
 #include "feeds/decode/decode.h"
 
 #define WRITE_TEXT_BYTES 160

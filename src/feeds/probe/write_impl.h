@@ -13,9 +13,9 @@
 #include <ev.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/account.h"
-#include "farshore/core/account_routes.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/formats/account.h"
+#include "farshore/core/formats/account_routes.h"
+#include "farshore/core/health/view_subjects.h"
 #include "farshore/feeds/write_probe.h"
 #include "write_decode.h"
 

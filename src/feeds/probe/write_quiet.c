@@ -17,8 +17,8 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/small_json.h"
 #include "write_impl.h"
 
 #define FIRST_WINDOW_NS (300 * NS_PER_MS) /* `status` waits for it; a later reply still counts */

@@ -14,8 +14,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view.h"
-#include "farshore/core/write_probe_header.h"
+#include "farshore/core/formats/write_probe_header.h"
+#include "farshore/core/views/view.h"
 #include "write_impl.h"
 
 #define WINDOW_LEAST_NS (750 * NS_PER_MS)

@@ -2,7 +2,7 @@
  * write_shared.c - keep write probes away from subjects that other accounts can receive.
  *
  * How:   a view connection requests each account's details from every server. A subject is probed only
- *        once they show that it stays in its account, and unchanged (core/account_routes.h).
+ *        once they show that it stays in its account, and unchanged (core/formats/account_routes.h).
  * Rules: the servers' configurations may differ, so one server's route counts for a minute.
  * See:   docs/reference/configuration.md "Write probes"; tests/unit/feeds/probe/test_write_shared.c
  */
@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/clock.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 #include "write_impl.h"
 
 #define WINDOW_NS (2 * NS_PER_S)

@@ -14,7 +14,7 @@
 #include "credentials.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "jwt.h"
 
 #define PRELOAD_SERVICE "lab.preload."

@@ -15,7 +15,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 #define SEED_PREFIX (18 << 3)
 #define SIGNATURE_BYTES 64

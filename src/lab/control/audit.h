@@ -10,7 +10,7 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "lab/env/accounts.h"
 #include "lab/workload/worker_ledger.h"
 

@@ -7,7 +7,7 @@
 #include <nats/nats.h>
 
 #include "audit.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 /*
  * Compare the work queue and the buckets with the worker's files in lab_dir.

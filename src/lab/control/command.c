@@ -19,7 +19,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/option.h"
 #include "farshore/base/suggest.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 #include "farshore/lab/lab.h"
 #include "lab/env/disk.h"
 #include "lab/env/layout.h"

@@ -19,7 +19,7 @@
 #include "client.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/system.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 #define REQUEST_MS 1000
 #define BODY_BYTES_MAX (64 * 1024 * 1024)

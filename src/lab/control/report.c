@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "lab/env/dns.h"
 #include "lab/kube/site.h"
 #include "supervisor.h"

@@ -20,7 +20,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 #include "farshore/lab/lab.h"
 #include "lab/env/layout.h"
 #include "monitor.h"

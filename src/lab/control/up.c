@@ -27,7 +27,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 #include "farshore/lab/lab.h"
 #include "farshore/lab/lab_programs.h"
 #include "lab/auth/certificates.h"

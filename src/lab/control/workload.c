@@ -19,7 +19,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 #include "lab/workload/worker_ledger.h"
 #include "supervisor.h"
 

@@ -9,9 +9,9 @@
 #include "accounts.h"
 
 #include "farshore/base/array.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/pull_log.h"
-#include "farshore/core/watcher_report.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/watcher_report.h"
+#include "farshore/core/plan/pull_log.h"
 
 #define FURTHER_ACCOUNT(n)                                                                         \
     {                                                                                              \

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "farshore/core/account_shares.h"
+#include "farshore/core/formats/account_shares.h"
 
 #define LAB_ACCOUNTS_MAX 8
 /* In place of an application account's number. */
@@ -91,7 +91,7 @@ size_t accounts_users(int account_count, bool has_link_users, struct lab_user ou
 /* Also of the accounts with negative numbers. */
 const char *accounts_name(int account);
 
-/* The number of an account of core/account_shares.h. */
+/* The number of an account of core/formats/account_shares.h. */
 int accounts_number(enum share_account account);
 
 #endif

@@ -6,7 +6,7 @@
 #define FARSHORE_LAB_DNS_H
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "layout.h"
 #include "process.h"
 

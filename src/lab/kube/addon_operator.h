@@ -8,7 +8,7 @@
 #define FARSHORE_LAB_KUBE_ADDON_OPERATOR_H
 
 #include "addon.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 struct lab_operator {
     char folder[LAB_KUBE_PATH_BYTES];

@@ -12,7 +12,7 @@
 
 #include "addon_operator.h"
 #include "farshore/base/file.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/util/small_json.h"
 
 #define NAME "external-secrets"
 #define STAND_IN_MARKER "secrets-stand-in"

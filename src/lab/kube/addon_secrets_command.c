@@ -11,8 +11,8 @@
 #include "addon_secrets.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/small_json.h"
 
 #define NAMESPACE_API LAB_SECRETS_API "/namespaces/" LAB_KUBE_NAMESPACE
 #define STORE_PATH NAMESPACE_API "/secretstores/" LAB_SECRETS_STORE

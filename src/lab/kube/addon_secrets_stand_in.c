@@ -17,7 +17,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/util/small_json.h"
 
 #define POLL_US 500000
 #define PATH_BYTES 768

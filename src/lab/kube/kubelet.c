@@ -15,8 +15,8 @@
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
 
 #define NODES 3
 #define ROUND_NS (400 * NS_PER_MS)

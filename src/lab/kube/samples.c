@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 struct sample {
     const char *name;

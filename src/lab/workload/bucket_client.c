@@ -18,8 +18,8 @@
 #include "bucket_ledger.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/small_json.h"
 #include "lab/env/accounts.h"
 #include "worker_publish.h"
 

@@ -15,7 +15,7 @@
 
 #include <nats/nats.h>
 
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 enum bucket_read {
     BUCKET_READ,        /* *version is set; 0 if there is no such key or object */

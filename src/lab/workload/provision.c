@@ -19,7 +19,7 @@
 
 #include <nats/nats.h>
 
-#include "farshore/core/tail_mirror.h"
+#include "farshore/core/formats/tail_mirror.h"
 #include "provision_api.h"
 #include "worker_link.h"
 

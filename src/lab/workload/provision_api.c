@@ -23,10 +23,10 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/small_json.h"
-#include "farshore/core/tail_mirror.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
 #include "lab/env/accounts.h"
 
 #define CALLS_IN_FLIGHT_MAX 8

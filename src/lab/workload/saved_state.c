@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "farshore/base/clock.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_decode.h"
 #include "lab/env/accounts.h"
 #include "worker_link.h"
 

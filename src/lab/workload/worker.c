@@ -23,7 +23,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "worker_bucket.h"
 #include "worker_consume.h"
 #include "worker_leads.h"

@@ -23,9 +23,9 @@
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/small_json.h"
 #include "worker_seen.h"
 
 #define REQUEST_MS 2000

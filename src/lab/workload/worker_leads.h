@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "lab/env/layout.h"
 
 struct worker_leads;

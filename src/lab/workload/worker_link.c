@@ -18,7 +18,7 @@
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 #include "lab/env/resolve.h"
 
 #include <stdio.h>
@@ -26,8 +26,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "farshore/core/js_api.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/small_json.h"
 
 #define URLS_MAX 64
 #define CONNECT_TIMEOUT_MS 2000

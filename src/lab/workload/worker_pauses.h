@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 #define WORKER_PAUSES_MAX 6       /* the oldest is dropped first */
 #define WORKER_PAUSE_LEAST_MS 500 /* a shorter delay is not a pause */

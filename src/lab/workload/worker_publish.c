@@ -24,8 +24,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/small_json.h"
 
 #define SLOTS_MIN 64
 #define SLOTS_MAX 8192

@@ -21,7 +21,7 @@
 #include "farshore/base/subprocess.h"
 #include "farshore/base/text.h"
 #include "farshore/base/text_file.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "farshore/net/nats_secret.h"
 #include "kube_yaml.h"
 

@@ -14,7 +14,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wall_clock.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 #define MAX_RETRY_AFTER_S 3600
 

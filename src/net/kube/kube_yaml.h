@@ -5,7 +5,7 @@
 #define FARSHORE_NET_KUBE_YAML_H
 
 #include "farshore/base/err.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 #define KUBE_YAML_MAX_BYTES ((size_t)16 << 20) /* also with its aliases expanded */
 

@@ -14,7 +14,7 @@
 #include <cjson/cJSON.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/json_limit.h"
+#include "farshore/core/util/json_limit.h"
 #include "farshore/net/nats_secret.h"
 #include "nats_context_value.h"
 #include "nats_creds.h"

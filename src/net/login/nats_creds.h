@@ -8,7 +8,7 @@
 
 #include <nats/nats.h>
 
-#include "farshore/core/validity.h"
+#include "farshore/core/formats/validity.h"
 #include "farshore/net/nats_login.h"
 
 /* Does the text contain something with the shape of a JWT? */

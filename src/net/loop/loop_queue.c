@@ -21,7 +21,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_table.h"
 
 #define DEFAULT_BYTES ((size_t)8 << 20)
 #define DEFAULT_BATCHES 1024

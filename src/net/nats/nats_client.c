@@ -26,9 +26,9 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wall_clock.h"
-#include "farshore/core/account.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/jsz.h"
+#include "farshore/core/formats/account.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/jsz.h"
 #include "nats_client_impl.h"
 #include "nats_share.h"
 

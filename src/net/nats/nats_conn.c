@@ -31,7 +31,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
-#include "farshore/core/login_refusal.h"
+#include "farshore/core/formats/login_refusal.h"
 #include "farshore/net/nats_lib.h"
 #include "nats_publish.h"
 #include "nats_sender.h"

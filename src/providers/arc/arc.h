@@ -6,7 +6,7 @@
 #ifndef FARSHORE_PROVIDERS_ARC_H
 #define FARSHORE_PROVIDERS_ARC_H
 
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "farshore/providers/arc_setup.h"
 #include "providers/provider_impl.h"
 #include "providers/set_draft.h"

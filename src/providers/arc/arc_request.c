@@ -14,7 +14,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_limit.h"
+#include "farshore/core/util/json_limit.h"
 #include "providers/provider_http.h"
 #include "providers/route53/aws.h"
 

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "farshore/core/routing_control.h"
+#include "farshore/core/formats/routing_control.h"
 
 /* The value of a record while no control is On. Without a value it would count as a record that does not exist. */
 #define ALL_OFF "all-controls-off"

@@ -15,7 +15,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_limit.h"
+#include "farshore/core/util/json_limit.h"
 #include "providers/provider_http.h"
 
 /* Our own texts for the errors that an operator can act on. */

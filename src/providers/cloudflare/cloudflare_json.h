@@ -12,7 +12,7 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "farshore/providers/record_set.h"
 
 #define CLOUDFLARE_ID_BYTES 48

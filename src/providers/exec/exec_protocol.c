@@ -13,7 +13,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_limit.h"
+#include "farshore/core/util/json_limit.h"
 #include "providers/provider_impl.h"
 #include "providers/set_draft.h"
 

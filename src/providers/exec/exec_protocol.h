@@ -6,7 +6,7 @@
 #ifndef FARSHORE_PROVIDERS_EXEC_EXEC_PROTOCOL_H
 #define FARSHORE_PROVIDERS_EXEC_EXEC_PROTOCOL_H
 
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "farshore/providers/provider.h"
 
 enum exec_result {

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "providers/provider_http.h"
 #include "providers/provider_impl.h"
 

@@ -13,7 +13,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/redact.h"
 #include "farshore/base/system.h"
-#include "farshore/core/json.h"
+#include "farshore/core/util/json.h"
 
 #define SECRET_MOST_BYTES 256
 

@@ -44,7 +44,7 @@ uint64_t route53_most_weight(const struct strbuf *sets);
  * is 0, all weighted sets answer. */
 bool route53_is_answering(const struct xml_part *set, uint64_t most);
 
-/* Append a set's value by index; false past the last. An alias is spelled as in core/alias.h. */
+/* Append a set's value by index; false past the last. An alias is spelled as in core/util/alias.h. */
 bool route53_put_value(const struct xml_part *set, size_t index, struct strbuf *out);
 
 /* Is a set of this name and type? Names of Route 53 have escapes: "\052.example.org." is "*.example.org." */

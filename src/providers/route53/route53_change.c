@@ -14,8 +14,8 @@
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/alias.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/alias.h"
+#include "farshore/core/util/json_decode.h"
 #include "route53_pair.h"
 
 #define NOTE_BYTES 257 /* Comment: 256 */

@@ -13,7 +13,7 @@
 
 #include <string.h>
 
-#include "farshore/core/alias.h"
+#include "farshore/core/util/alias.h"
 
 #define ALIAS_TTL_S 60 /* for addresses that replace an alias, which has no TTL */
 

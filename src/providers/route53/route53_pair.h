@@ -33,7 +33,7 @@ bool route53_is_alias_in(const char *value, const char *zone);
 void route53_put_primary(struct strbuf *out, const struct route53_pair *pair,
                          const struct record_change *change);
 
-/* Append the contents of a ResourceRecords element, and of an AliasTarget (core/alias.h).
+/* Append the contents of a ResourceRecords element, and of an AliasTarget (core/util/alias.h).
  * An alias to CloudFront never evaluates its target, which Route 53 forbids. */
 void route53_put_records(struct strbuf *out, const struct record_set *set);
 void route53_put_alias(struct strbuf *out, const char *value, bool evaluates_target);

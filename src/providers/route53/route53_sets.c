@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "farshore/base/number.h"
-#include "farshore/core/alias.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/alias.h"
+#include "farshore/core/util/json_out.h"
 #include "route53_pair.h"
 
 struct xml_part route53_part_of(const struct strbuf *sets)

@@ -15,7 +15,7 @@
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 /* Which of the provider's switches does a record of this role have? NULL: none. */
 static const char *find_switch(const struct provider *provider, const struct strbuf *sets,

@@ -14,7 +14,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/alias.h"
+#include "farshore/core/util/alias.h"
 #include "route53_pair.h"
 
 #define REQUEST_NS (2 * NS_PER_S)

@@ -5,7 +5,7 @@
  */
 #include "entry.h"
 
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 uint32_t entry_u32(const unsigned char bytes[4])
 {

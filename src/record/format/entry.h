@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 #define ENTRY_MAGIC UINT32_C(0x184d2a5e) /* of a skippable frame, RFC 8878 section 3.1.2 */
 #define ENTRY_END UINT32_C(0x58495246)   /* "FRIX" in the file */

@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "farshore/core/json_decode.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
 #include "player_impl.h"
 
 #define NEAR_STEP 128 /* a model is saved this many events before the position */

@@ -10,7 +10,7 @@
  * See:   player.c; docs/reference/formats.md "Recording"
  */
 #include "farshore/base/assert.h"
-#include "farshore/core/snapshot.h"
+#include "farshore/core/events/snapshot.h"
 #include "player_impl.h"
 
 struct fill_ctx {

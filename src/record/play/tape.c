@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/event_codec.h"
-#include "farshore/core/event_delta.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/event_delta.h"
+#include "farshore/core/events/event_table.h"
 
 #define FIELDS_MOST 32
 /* Of one event: those that its line spells, and those that it leaves out. */

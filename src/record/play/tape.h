@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 
 #define TAPE_EVENTS 16384
 #define TAPE_TEXT_BYTES ((size_t)2 << 20)

@@ -13,7 +13,7 @@
 #include <zstd.h>
 
 #include "farshore/base/file.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 #include "record/format/span.h"
 
 #define WINDOW_LOG_MOST 23

@@ -6,7 +6,7 @@
 #ifndef FARSHORE_RECORD_FRAME_READER_H
 #define FARSHORE_RECORD_FRAME_READER_H
 
-#include "farshore/core/event_delta.h"
+#include "farshore/core/events/event_delta.h"
 #include "farshore/record/recording.h"
 #include "record/format/arena.h"
 #include "record/format/problems.h"

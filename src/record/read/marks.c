@@ -23,8 +23,8 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
 #include "farshore/base/text_file.h"
-#include "farshore/core/incident.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/formats/incident.h"
+#include "farshore/core/util/json_out.h"
 #include "record/format/entry.h"
 
 #define FILE_BYTES (2 << 20) /* read of a marks file at most */

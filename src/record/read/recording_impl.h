@@ -4,7 +4,7 @@
 #ifndef FARSHORE_RECORD_RECORDING_IMPL_H
 #define FARSHORE_RECORD_RECORDING_IMPL_H
 
-#include "farshore/core/incident.h"
+#include "farshore/core/formats/incident.h"
 #include "farshore/record/recording.h"
 #include "frame_reader.h"
 #include "record/format/entry.h"

@@ -12,7 +12,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "recording_impl.h"
 
 #define CLOCK_SET_NS NS_PER_S           /* more drift means that the wall clock was set */

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 #include "recording_impl.h"
 
 #define INCIDENTS_MOST 64

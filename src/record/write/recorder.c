@@ -19,8 +19,8 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/event_delta.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/events/event_delta.h"
+#include "farshore/core/util/json_out.h"
 #include "state_lines.h"
 #include "writer.h"
 

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 static size_t count_lines(const struct strbuf *text)
 {

@@ -18,7 +18,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
 #include "farshore/base/wall_clock.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "state_lines.h"
 
 #define RETAIN_FRAMES 60        /* frames between retention runs */

@@ -5,7 +5,7 @@
  *        new streams that each get a mirror in time never count. An improvement counts at once.
  * See:   tests/unit/webhooks/test_tracker.c
  */
-#include "check_history.h"
+#include "farshore/report/check_history.h"
 
 #include <stdio.h>
 

@@ -4,8 +4,8 @@
  * Rules: times are integers of milliseconds, counts exact, unknown is null and never 0.
  * See:   docs/reference/formats.md "Check"; tests/golden/check
  */
-#include "check.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/report/check.h"
 
 static void put_effects(const struct ready_item *item, struct json_out *out)
 {

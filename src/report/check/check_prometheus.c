@@ -4,8 +4,8 @@
  * Rules: an unknown age has no sample. Results are numbers, explained in HELP.
  * See:   docs/reference/formats.md "Check"
  */
-#include "check.h"
-#include "report/format/prometheus_out.h"
+#include "farshore/report/check.h"
+#include "farshore/report/prometheus_out.h"
 
 #define MEANING "0 GO, 1 WARN, 2 STOP, 3 UNKNOWN"
 

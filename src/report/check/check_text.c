@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "check.h"
 #include "farshore/base/duration.h"
+#include "farshore/report/check.h"
 #include "report/format/table.h"
 
 #define AGE_BYTES DURATION_TEXT_BYTES

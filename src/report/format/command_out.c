@@ -1,7 +1,7 @@
 /*
  * command_out.c - see command_out.h.
  */
-#include "command_out.h"
+#include "farshore/report/command_out.h"
 
 #include <string.h>
 

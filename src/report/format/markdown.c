@@ -5,7 +5,7 @@
  * See:   GitHub Flavored Markdown 0.29, sections 2.4, 4.10, 6.3 and 6.9;
  *        tests/unit/report/format/test_markdown.c
  */
-#include "markdown.h"
+#include "farshore/report/markdown.h"
 
 #include <stdbool.h>
 #include <string.h>

@@ -7,7 +7,7 @@
  *        shell too.
  * Rules: writes end at a line boundary, so two writers on one pipe do not interleave lines.
  */
-#include "plain_out.h"
+#include "farshore/report/plain_out.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /*
  * prometheus_out.c - samples in Prometheus' text exposition format.
  */
-#include "prometheus_out.h"
+#include "farshore/report/prometheus_out.h"
 
 #include <string.h>
 

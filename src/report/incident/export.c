@@ -5,15 +5,15 @@
  *        are counted here for all formats.
  * See:   export.h; docs/reference/formats.md "Exports"
  */
-#include "export.h"
+#include "farshore/report/export.h"
 
 #include <errno.h>
 #include <stdlib.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/witness.h"
-#include "replay/replay_strip.h"
+#include "farshore/core/health/witness.h"
+#include "farshore/replay/replay_strip.h"
 #include "review_gap.h"
 
 #define OUT_BYTES 65536

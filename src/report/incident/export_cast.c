@@ -13,15 +13,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "export.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/incident.h"
+#include "farshore/core/formats/incident.h"
+#include "farshore/replay/assets.h"
+#include "farshore/replay/recorded_screen.h"
+#include "farshore/report/export.h"
 #include "farshore/ui/film.h"
 #include "farshore/ui/saved.h"
 #include "farshore/ui/ui.h"
-#include "replay/assets.h"
-#include "replay/recorded_screen.h"
 
 #define DEFAULT_COLS 120 /* for a headless recording */
 #define DEFAULT_ROWS 36

@@ -13,16 +13,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "export.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/kube_overview.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_account_api.h"
-#include "farshore/core/view_dns.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/advice/kube_overview.h"
+#include "farshore/core/health/witness.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_account_api.h"
+#include "farshore/core/views/view_dns.h"
+#include "farshore/report/export.h"
 #include "review_net_loss.h"
 
 struct csv {

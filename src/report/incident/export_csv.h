@@ -5,7 +5,7 @@
 #define FARSHORE_REPORT_EXPORT_CSV_H
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/model.h"
+#include "farshore/core/model/model.h"
 
 /* The names of the columns. */
 void csv_head(struct strbuf *out);

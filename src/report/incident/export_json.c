@@ -6,13 +6,13 @@
  */
 #include <string.h>
 
-#include "export.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/short_phrase.h"
-#include "report/plan/guard_words.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/guards/short_phrase.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/report/export.h"
+#include "farshore/report/guard_words.h"
 #include "review_impl.h"
 #include "review_net_loss.h"
 #include "review_recovery.h"

@@ -6,10 +6,10 @@
 #ifndef FARSHORE_REPORT_EXPORT_MARKDOWN_H
 #define FARSHORE_REPORT_EXPORT_MARKDOWN_H
 
-#include "export.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/run_outcome.h"
-#include "report/format/markdown.h"
+#include "farshore/core/formats/run_outcome.h"
+#include "farshore/report/export.h"
+#include "farshore/report/markdown.h"
 #include "review_impl.h"
 #include "review_times.h"
 

@@ -11,7 +11,7 @@
 
 #include "export_markdown.h"
 #include "farshore/base/array.h"
-#include "farshore/core/log_parts.h"
+#include "farshore/core/model/log_parts.h"
 
 #define TIMELINE_ROWS 100
 #define SAME_END_NS (30 * NS_PER_S) /* between the end of a run and its line */

@@ -8,9 +8,9 @@
 
 #include "export_markdown.h"
 #include "farshore/base/text.h"
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 #include "review_net_loss.h"
 #include "review_recovery.h"
 

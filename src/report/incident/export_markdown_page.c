@@ -8,8 +8,8 @@
 #include "export_markdown.h"
 
 #include "farshore/base/number.h"
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/verb.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/plan/verb.h"
 
 /* ---- the summary ---- */
 

@@ -7,7 +7,7 @@
  * See:   include/farshore/ui/chart_text.h; tests/unit/report/incident/test_review_chart.c
  */
 #include "export_markdown.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/ui/chart_text.h"
 
 #define MARGIN_LEAST_NS (10 * NS_PER_S)

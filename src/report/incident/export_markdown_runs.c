@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "export_markdown.h"
-#include "farshore/core/run_totals.h"
-#include "farshore/core/wide.h"
-#include "report/plan/guard_words.h"
+#include "farshore/core/formats/run_totals.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/report/guard_words.h"
 
 #define FAILED_SHOWN 10
 #define ACCEPTED_SHOWN 10

@@ -7,7 +7,7 @@
  * Rules: this runs for every event of up to a day, so avoid walking the model's tables per event.
  * See:   review.h; tests/unit/report/incident/test_review.c
  */
-#include "review.h"
+#include "farshore/report/review.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,9 +15,9 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/chart.h"
-#include "farshore/core/incident.h"
-#include "farshore/core/view_run.h"
+#include "farshore/core/advice/chart.h"
+#include "farshore/core/formats/incident.h"
+#include "farshore/core/views/view_run.h"
 #include "farshore/ui/keymap.h"
 #include "review_impl.h"
 

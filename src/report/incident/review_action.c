@@ -4,20 +4,20 @@
  * How:   a run is reported with all of its steps when it begins, and then with each change. A
  *        step's last report counts. A run belongs to the incident in which it began, or else to the
  *        nearest one; a run that follows up a failover belongs to that failover's, however late.
- * See:   include/farshore/core/events_run.h
+ * See:   include/farshore/core/events/events_run.h
  */
-#include "review_action.h"
+#include "farshore/report/review_action.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/incident.h"
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/verb.h"
-#include "farshore/core/view_applications.h"
-#include "farshore/core/view_run.h"
+#include "farshore/core/formats/incident.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/plan/verb.h"
+#include "farshore/core/views/view_applications.h"
+#include "farshore/core/views/view_run.h"
 #include "review_impl.h"
 
 #define MISSING_NAMED 2            /* applications */

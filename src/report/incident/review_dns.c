@@ -4,7 +4,7 @@
  * The flip time is that of the first authoritative response that points any name to another region.
  */
 #include "farshore/base/text.h"
-#include "farshore/core/view_dns.h"
+#include "farshore/core/views/view_dns.h"
 #include "review_impl.h"
 
 /* The index of the record's target region plus 1; 0 if unknown or not a single region. */

@@ -11,9 +11,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/incident.h"
-#include "farshore/core/json_decode.h"
-#include "replay/replay_strip.h"
+#include "farshore/core/formats/incident.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/replay/replay_strip.h"
 #include "review_impl.h"
 
 #define INDEX_WORDS "known only from the file's index"

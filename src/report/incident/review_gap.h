@@ -7,7 +7,7 @@
 #define FARSHORE_REPORT_REVIEW_GAP_H
 
 #include "farshore/record/player.h"
-#include "review.h"
+#include "farshore/report/review.h"
 
 /* Record that the events between `from` and `to` (exclusive) are missing or unreadable. `model` is
  * the state after the gap, or before it if the gap ends the recording. */

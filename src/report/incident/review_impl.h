@@ -5,7 +5,7 @@
 #define FARSHORE_REPORT_REVIEW_IMPL_H
 
 #include "farshore/base/duration.h"
-#include "review.h"
+#include "farshore/report/review.h"
 
 #define WATCH_SERVICES 1280 /* as many subjects and probes as the model holds */
 #define WATCH_FAULTS 8

@@ -5,12 +5,12 @@
  *
  * See: tests/unit/report/incident/test_export_kube.c
  */
-#include "review_kube.h"
+#include "farshore/report/review_kube.h"
 
 #include <stdlib.h>
 
 #include "export_markdown.h"
-#include "farshore/core/kube_overview.h"
+#include "farshore/core/advice/kube_overview.h"
 #include "report/status/section.h"
 
 struct review_kube {

@@ -10,9 +10,9 @@
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_moved.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/health/view_moved.h"
+#include "farshore/core/views/view_account.h"
 #include "review_impl.h"
 
 #define LOSSES 2000

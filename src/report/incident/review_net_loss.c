@@ -6,14 +6,14 @@
  * How:   the estimate counts until a reconcile has read the streams, and its counts then replace it. What
  *        the failover reported as lost stays, because a reconcile cannot count what no copy has.
  * Rules: each figure is a range that contains the truth, and a caveat says why it is not one number.
- * See:   core/outcome_counts.h; docs/tasks/review.md "The net loss"; tests/unit/report/incident/test_net_loss.c
+ * See:   core/formats/outcome_counts.h; docs/tasks/review.md "The net loss"; tests/unit/report/incident/test_net_loss.c
  */
 #include "review_net_loss.h"
 
 #include "farshore/base/array.h"
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/verb.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/plan/verb.h"
+#include "farshore/core/util/wide.h"
 #include "review_impl.h"
 #include "review_recovery.h"
 

@@ -4,8 +4,8 @@
 #ifndef FARSHORE_REPORT_REVIEW_NET_LOSS_H
 #define FARSHORE_REPORT_REVIEW_NET_LOSS_H
 
-#include "farshore/core/run_outcome.h"
-#include "review.h"
+#include "farshore/core/formats/run_outcome.h"
+#include "farshore/report/review.h"
 
 /* NET_STRANDED is the sum of the others, unless LOSS_UNSPLIT says that those are unknown. */
 enum net_part {

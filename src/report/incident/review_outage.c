@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/health/view_subjects.h"
 #include "review_impl.h"
 
 #define OUT_NS (3 * NS_PER_S)

@@ -4,16 +4,16 @@
  * How:   a run's counts are those of its outcome. The streams' counts are read from the results of the copy
  *        steps, which every released version records in the same words. They also replace the outcome of
  *        a run that stopped, or that an older version ran. A result in other words makes its count unknown.
- * See:   actions/steps/step_copy.c and step_erase.c; tests/unit/report/incident/test_net_loss.c
+ * See:   actions/steps/recovery/step_copy.c and step_erase.c; tests/unit/report/incident/test_net_loss.c
  */
 #include "review_recovery.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/step_stream.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/formats/step_stream.h"
+#include "farshore/core/util/wide.h"
 #include "review_impl.h"
 
 #define STREAMS_MOST 10000

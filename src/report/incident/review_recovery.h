@@ -4,8 +4,8 @@
 #ifndef FARSHORE_REPORT_REVIEW_RECOVERY_H
 #define FARSHORE_REPORT_REVIEW_RECOVERY_H
 
-#include "farshore/core/outcome_counts.h"
-#include "review.h"
+#include "farshore/core/formats/outcome_counts.h"
+#include "farshore/report/review.h"
 
 /* What a run can leave of a stream for a later one. */
 enum remainder {

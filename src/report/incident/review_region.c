@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "farshore/core/witness.h"
+#include "farshore/core/health/witness.h"
 #include "review_impl.h"
 
 #define FAULT_EARLY_NS (2 * NS_PER_S) /* a fault may precede the last sign of life a little */

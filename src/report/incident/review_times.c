@@ -12,9 +12,9 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/chart.h"
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/advice/chart.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/util/wide.h"
 #include "review_impl.h"
 
 /* The rows of review_times(). */

@@ -4,8 +4,8 @@
 #ifndef FARSHORE_REPORT_REVIEW_TIMES_H
 #define FARSHORE_REPORT_REVIEW_TIMES_H
 
-#include "farshore/core/view_incident.h"
-#include "review.h"
+#include "farshore/core/advice/view_incident.h"
+#include "farshore/report/review.h"
 
 enum objective_result {
     OBJECTIVE_NONE, /* no objective, or not measured */

@@ -3,10 +3,10 @@
  *
  * See: approval_lines.h
  */
-#include "approval_lines.h"
+#include "farshore/report/approval_lines.h"
 
 #include "farshore/base/duration.h"
-#include "farshore/core/plan_phase.h"
+#include "farshore/core/formats/plan_phase.h"
 
 struct lines_ctx {
     const struct approval_line_sink *sink;

@@ -9,7 +9,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "guard_groups.h"
+#include "farshore/report/guard_groups.h"
 
 struct brief {
     const char *guard, *kind; /* kind NULL: the findings that have none */

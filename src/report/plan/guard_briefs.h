@@ -5,7 +5,7 @@
 #ifndef FARSHORE_REPORT_GUARD_BRIEFS_H
 #define FARSHORE_REPORT_GUARD_BRIEFS_H
 
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 
 #define BRIEF_AMOUNT "{n}" /* in a brief: the sum of the findings' amounts, as "up to 3 messages" */
 

@@ -3,7 +3,7 @@
  *
  * How:   the findings of one guard are adjacent, so no search goes beyond them.
  */
-#include "guard_groups.h"
+#include "farshore/report/guard_groups.h"
 
 #include <string.h>
 

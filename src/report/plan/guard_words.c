@@ -4,12 +4,12 @@
  * How:   a phrase is explained from its text alone, because a resumed run has no plan or findings.
  * See:   plan_phrase() in core/plan/plan_text.c; tests/unit/report/plan/test_guard_words.c
  */
-#include "guard_words.h"
+#include "farshore/report/guard_words.h"
 
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/short_phrase.h"
+#include "farshore/core/guards/short_phrase.h"
 
 #define ERASE " erase-up-to "
 #define UNKNOWN_LOSS "the loss of an UNKNOWN number of messages"

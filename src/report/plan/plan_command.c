@@ -8,9 +8,9 @@
 
 #include <string.h>
 
-#include "config/options.h"
-#include "farshore/core/plan_kube_facts.h"
-#include "farshore/core/short_phrase.h"
+#include "farshore/config/options.h"
+#include "farshore/core/guards/short_phrase.h"
+#include "farshore/core/plan/plan_kube_facts.h"
 
 static void put_option(const char *name, const char *value, struct strbuf *out)
 {

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_REPORT_PLAN_COMMAND_H
 #define FARSHORE_REPORT_PLAN_COMMAND_H
 
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 
 /* Append the command without a newline. Its phrase accepts each WARN that can be waived, and it has
  * --waive for each such STOP. */

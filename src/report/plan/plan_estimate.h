@@ -5,8 +5,8 @@
 #define FARSHORE_REPORT_PLAN_ESTIMATE_H
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/estimate.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/plan/estimate.h"
+#include "farshore/core/util/json_out.h"
 
 /* For a run with the default limits. */
 void plan_estimate(const struct plan *plan, struct estimate *out);

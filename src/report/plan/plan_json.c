@@ -5,10 +5,10 @@
  * See:   docs/reference/formats.md "Plan"; tests/golden/plan
  */
 #include "farshore/actions/plan_hash.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/short_phrase.h"
+#include "farshore/core/guards/short_phrase.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/report/plan_out.h"
 #include "plan_estimate.h"
-#include "plan_out.h"
 #include "report/status/status_inventory.h"
 
 #define WAIVERS_MOST 128

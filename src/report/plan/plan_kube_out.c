@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/plan_kube_facts.h"
-#include "plan_out.h"
+#include "farshore/core/plan/plan_kube_facts.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/report/plan_out.h"
 #include "report/format/table.h"
 
 #define ACTION_BYTES 16

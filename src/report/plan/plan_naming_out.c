@@ -1,14 +1,14 @@
 /*
  * plan_naming_out.c - what a failover means for the applications that name a stream: text and JSON.
  *
- * See: include/farshore/core/plan_naming.h; docs/reference/formats.md "Plan"
+ * See: include/farshore/core/plan/plan_naming.h; docs/reference/formats.md "Plan"
  */
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/estimate.h"
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/wide.h"
-#include "plan_out.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/plan/estimate.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/report/plan_out.h"
 
 static void put_count(struct strbuf *out, int64_t count)
 {

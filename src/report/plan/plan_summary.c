@@ -5,16 +5,16 @@
  *        what cannot be undone, and how long it takes.
  * See:   tests/unit/report/plan/test_plan_summary.c; docs/tasks/plan-and-run.md "Plans"
  */
-#include "plan_summary.h"
-#include "plan_out.h"
+#include "farshore/report/plan_summary.h"
+#include "farshore/report/plan_out.h"
 
 #include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/plan_kube_facts.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/plan/plan_kube_facts.h"
+#include "farshore/core/util/wide.h"
 #include "plan_estimate.h"
 #include "summary_impl.h"
 

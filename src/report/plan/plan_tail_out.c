@@ -7,8 +7,8 @@
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/tail_mirror.h"
-#include "plan_out.h"
+#include "farshore/core/formats/tail_mirror.h"
+#include "farshore/report/plan_out.h"
 #include "report/format/table.h"
 
 #define ROWS_MOST 20 /* subjects listed per stream in text */

@@ -6,15 +6,15 @@
  */
 #include <string.h>
 
-#include "config/options.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "guard_groups.h"
-#include "guard_words.h"
+#include "farshore/config/options.h"
+#include "farshore/report/guard_groups.h"
+#include "farshore/report/guard_words.h"
+#include "farshore/report/plan_out.h"
+#include "farshore/report/plan_summary.h"
 #include "plan_command.h"
 #include "plan_estimate.h"
-#include "plan_out.h"
-#include "plan_summary.h"
 #include "report/format/table.h"
 
 static void cell_of_loss(struct table *table, const struct loss_view *loss)

@@ -4,15 +4,15 @@
  * Rules: lines have the format of `farshore run`, so one parser reads both. Unknown is null, not 0.
  * See:   docs/tasks/return.md "Without gates"
  */
-#include "return_out.h"
+#include "farshore/report/return_out.h"
 
 #include <stdio.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/return_text.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_return.h"
+#include "farshore/core/advice/return_text.h"
+#include "farshore/core/util/json_out.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_return.h"
 #include "report/format/json_model.h"
 
 #define EXIT_UNKNOWN 3

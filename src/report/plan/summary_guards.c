@@ -9,9 +9,9 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/report/guard_groups.h"
 #include "guard_briefs.h"
-#include "guard_groups.h"
 #include "summary_impl.h"
 
 #define NAMES_ALWAYS 3 /* up to so many streams of a finding are named */

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_REPORT_SUMMARY_IMPL_H
 #define FARSHORE_REPORT_SUMMARY_IMPL_H
 
-#include "plan_summary.h"
+#include "farshore/report/plan_summary.h"
 
 struct summary {
     const struct plan *plan;

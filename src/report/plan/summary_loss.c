@@ -5,10 +5,10 @@
  * See:   tests/unit/report/plan/test_plan_summary.c
  */
 #include "farshore/base/duration.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/report/plan_out.h"
 #include "guard_briefs.h"
-#include "plan_out.h"
 #include "summary_impl.h"
 
 /* The origins that the plan deletes. */

@@ -3,14 +3,14 @@
  *
  * See:   plain.c, replay_plain.c
  */
-#include "plain_lines.h"
+#include "farshore/report/plain_lines.h"
 
 #include <stdio.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_account_api.h"
-#include "farshore/core/view_dns.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_account_api.h"
+#include "farshore/core/views/view_dns.h"
 
 void plain_line_print(struct strbuf *out, int64_t at_ns, enum severity severity, const char *text)
 {

@@ -4,16 +4,16 @@
  * Changes are detected by the transition count, the own-link verdict, and the step's kind, region
  * and severity. The step's text is not compared, because it contains a countdown.
  */
-#include "plain_verdict.h"
+#include "farshore/report/plain_verdict.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_streams.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_streams.h"
 
 /* The pause between two choices of NEXT, for each hundred streams. It is 1 s at most. */
 #define STEP_PAUSE_NS (50 * NS_PER_MS)

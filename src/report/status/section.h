@@ -13,10 +13,10 @@
 #ifndef FARSHORE_REPORT_STATUS_SECTION_H
 #define FARSHORE_REPORT_STATUS_SECTION_H
 
+#include "farshore/report/prometheus_out.h"
+#include "farshore/report/status.h"
 #include "report/format/json_model.h"
-#include "report/format/prometheus_out.h"
 #include "report/format/table.h"
-#include "status.h"
 
 enum rank {
     RANK_OK,

@@ -6,7 +6,7 @@
  *        an observed event (a silent region, a stalled mirror) outranks unknown.
  * See:   section.h; docs/reference/formats.md "Status"
  */
-#include "status.h"
+#include "farshore/report/status.h"
 
 #include <stdio.h>
 
@@ -14,7 +14,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_account_api.h"
+#include "farshore/core/views/view_account_api.h"
 #include "section.h"
 
 enum output {

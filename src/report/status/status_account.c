@@ -2,7 +2,7 @@
  * status_account.c - replaces servers, links and the meta group in `status` without a system
  * account.
  */
-#include "farshore/core/view_account_api.h"
+#include "farshore/core/views/view_account_api.h"
 #include "section.h"
 
 static void json_account(const struct status_input *in, struct json_out *out)

@@ -6,10 +6,10 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_alarms.h"
-#include "farshore/core/view_harm.h"
-#include "farshore/core/view_orphans.h"
+#include "farshore/core/health/view_alarms.h"
+#include "farshore/core/health/view_harm.h"
+#include "farshore/core/health/view_orphans.h"
+#include "farshore/core/views/view_account.h"
 #include "section.h"
 
 static void json_returns(const struct status_input *in, struct json_out *out)

@@ -3,7 +3,7 @@
  *
  * It never changes the exit code: an application may be missing for reasons of its own.
  */
-#include "farshore/core/view_applications.h"
+#include "farshore/core/views/view_applications.h"
 #include "section.h"
 
 #define JSON_ROWS_MOST 1000

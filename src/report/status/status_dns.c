@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_dns.h"
+#include "farshore/core/views/view_dns.h"
 #include "section.h"
 
 /* "192.0.2.10 192.0.2.11" as an array. */

@@ -4,9 +4,9 @@
 #include "status_inventory.h"
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_stream_state.h"
-#include "farshore/core/view_streams.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_stream_state.h"
+#include "farshore/core/views/view_streams.h"
 #include "section.h"
 
 void fate_json(const struct stream_fate *fate, struct json_out *out)

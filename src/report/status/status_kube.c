@@ -5,7 +5,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/view_kube.h"
+#include "farshore/core/views/view_kube.h"
 #include "section.h"
 
 static const enum status_exit exit_codes[] = {

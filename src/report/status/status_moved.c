@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_moved.h"
+#include "farshore/core/health/view_moved.h"
+#include "farshore/core/views/view_account.h"
 #include "section.h"
 
 static void put_moved_streams(struct json_out *out, const struct model *model, const char *region)

@@ -3,8 +3,8 @@
  */
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/advice.h"
-#include "report/format/command_out.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/report/command_out.h"
 #include "section.h"
 
 /* Returns false if the step has no command. */

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/state_trouble.h"
-#include "farshore/core/view_kept.h"
+#include "farshore/core/views/state_trouble.h"
+#include "farshore/core/views/view_kept.h"
 #include "section.h"
 
 static void json_observer(const struct status_input *in, struct json_out *out)

@@ -6,10 +6,10 @@
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/outage_record.h"
-#include "farshore/core/view_account_api.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/events/outage_record.h"
+#include "farshore/core/health/witness.h"
+#include "farshore/core/views/view_account_api.h"
 #include "section.h"
 
 /* ---- witnesses ---- */

@@ -1,7 +1,7 @@
 /*
  * status_run.c - the lock and the newest runs in `status`.
  */
-#include "farshore/core/view_run.h"
+#include "farshore/core/views/view_run.h"
 #include "section.h"
 
 static void put_step(struct json_out *out, const struct model *model, enum run_place place,

@@ -5,10 +5,10 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/view_account_api.h"
-#include "farshore/core/view_rescue.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/views/view_account_api.h"
+#include "farshore/core/views/view_rescue.h"
+#include "farshore/core/views/view_topology.h"
 #include "section.h"
 
 /* ---- servers ---- */

@@ -6,9 +6,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_sourcing.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_sourcing.h"
+#include "farshore/core/views/view_topology.h"
 #include "section.h"
 
 static void json_source(const struct model *model, const struct source_view *row,

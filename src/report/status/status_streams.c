@@ -6,11 +6,11 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/name_fit.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/view_kept.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/util/name_fit.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_kept.h"
 #include "section.h"
 
 #define NAME_CHARS 70 /* in a problem's one line */

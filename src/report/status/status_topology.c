@@ -3,9 +3,9 @@
  */
 #include <stdio.h>
 
-#include "farshore/core/view_account.h"
-#include "farshore/core/view_stretch.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_stretch.h"
+#include "farshore/core/views/view_topology.h"
 #include "section.h"
 
 static const char *region_name(const struct model *model, size_t index)

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/view_transfer.h"
+#include "farshore/core/views/view_transfer.h"
 #include "section.h"
 
 #define NANOS_PER_MICRO 1000

@@ -5,7 +5,7 @@
  */
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_watchers.h"
+#include "farshore/core/views/view_watchers.h"
 #include "section.h"
 
 static void json_watchers(const struct status_input *in, struct json_out *out)

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/view_account.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/health/witness.h"
+#include "farshore/core/views/view_account.h"
 #include "section.h"
 
 static void json_writes(const struct status_input *in, struct json_out *out)

@@ -12,17 +12,17 @@
  *        the gap for a suspension.
  * See:   docs/develop/architecture.md "Events"
  */
-#include "bus.h"
+#include "farshore/session/bus.h"
 
 #include <time.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/canary.h"
-#include "farshore/core/event_table.h"
-#include "farshore/core/move.h"
-#include "farshore/core/own_names.h"
-#include "farshore/core/rehearsal.h"
+#include "farshore/core/events/event_table.h"
+#include "farshore/core/formats/canary.h"
+#include "farshore/core/formats/move.h"
+#include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/rehearsal.h"
 
 #define STAMP_NS NS_PER_MS
 #define WALL_SET_NS (2 * NS_PER_MS) /* a larger shift means that the wall clock was set */

@@ -6,11 +6,11 @@
  * How:   the model numbers its transitions and stores the latest ones.
  * Rules: to prevent recursion, a transition that an EVT_VERDICT itself causes waits for the next
  *        event. Transitions that the model has already discarded are counted in an EVT_DROP.
- * See:   core/witness.h; tests/unit/session/bus/test_verdict_events.c
+ * See:   core/health/witness.h; tests/unit/session/bus/test_verdict_events.c
  */
 #include "verdict_events.h"
 
-#include "farshore/core/witness.h"
+#include "farshore/core/health/witness.h"
 
 void verdict_events_init(struct verdict_events *writer, struct bus *bus)
 {

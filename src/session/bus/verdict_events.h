@@ -10,7 +10,7 @@
 
 #include <stdint.h>
 
-#include "bus.h"
+#include "farshore/session/bus.h"
 
 struct verdict_events {
     struct bus *bus;

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_UI_PRIVATE_INCIDENT_LINE_H
 #define FARSHORE_UI_PRIVATE_INCIDENT_LINE_H
 
-#include "farshore/core/view_incident.h"
+#include "farshore/core/advice/view_incident.h"
 #include "ui/widgets/draw.h"
 
 /* Draw the clock and the stages in the rest of the line. */

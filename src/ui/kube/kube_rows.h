@@ -6,7 +6,7 @@
 #ifndef FARSHORE_UI_PRIVATE_KUBE_ROWS_H
 #define FARSHORE_UI_PRIVATE_KUBE_ROWS_H
 
-#include "farshore/core/kube_overview.h"
+#include "farshore/core/advice/kube_overview.h"
 
 #include "ui/widgets/detail.h"
 #include "ui/widgets/screen.h"

@@ -4,7 +4,7 @@
 #include "links_transfer.h"
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_transfer.h"
+#include "farshore/core/views/view_transfer.h"
 
 #include "ui/widgets/place_names.h"
 

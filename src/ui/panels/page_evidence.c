@@ -12,7 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view_topology.h"
 #include "ui/advice/advice_words.h"
 #include "ui/widgets/evidence.h"
 #include "ui/widgets/screen.h"

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/return_text.h"
+#include "farshore/core/advice/return_text.h"
 #include "ui/advice/advice_words.h"
 #include "ui/widgets/screen.h"
 

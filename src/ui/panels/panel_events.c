@@ -9,7 +9,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/log_parts.h"
+#include "farshore/core/model/log_parts.h"
 
 #include "ui/advice/sentence_fit.h"
 #include "ui/view/filter.h"

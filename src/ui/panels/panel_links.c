@@ -10,8 +10,8 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_account_api.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view_account_api.h"
+#include "farshore/core/views/view_topology.h"
 
 #include "links_transfer.h"
 #include "ui/widgets/detail.h"

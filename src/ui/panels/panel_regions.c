@@ -12,7 +12,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_account_api.h"
+#include "farshore/core/views/view_account_api.h"
 
 #include "region_box.h"
 #include "region_servers.h"

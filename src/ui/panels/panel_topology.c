@@ -5,7 +5,7 @@
  */
 #include <stdio.h>
 
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view_topology.h"
 
 #include "ui/widgets/screen.h"
 #include "ui/widgets/topology.h"

@@ -11,9 +11,9 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_account_api.h"
-#include "farshore/core/view_topology.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/health/witness.h"
+#include "farshore/core/views/view_account_api.h"
+#include "farshore/core/views/view_topology.h"
 
 #include "region_servers.h"
 #include "ui/widgets/kube_line.h"

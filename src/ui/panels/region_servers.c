@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_account_api.h"
+#include "farshore/core/views/view_account_api.h"
 
 #include "ui/widgets/place_names.h"
 

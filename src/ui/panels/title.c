@@ -10,8 +10,8 @@
 
 #include "farshore/base/duration.h"
 
-#include "farshore/core/view_stretch.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view_stretch.h"
+#include "farshore/core/views/view_topology.h"
 #include "ui/widgets/dns.h"
 #include "ui/widgets/screen.h"
 #include "ui/widgets/top.h"

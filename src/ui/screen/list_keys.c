@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_streams.h"
+#include "farshore/core/views/view_streams.h"
 
 #include "ui/view/nats_command.h"
 #include "ui/widgets/list_page.h"

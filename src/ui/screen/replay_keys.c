@@ -12,7 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/moment.h"
 #include "farshore/base/number.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 #include "page_replay.h"
 #include "ui/widgets/timeline.h"

@@ -15,7 +15,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 #include "ui/widgets/list_page.h"
 #include "ui_impl.h"

@@ -9,7 +9,7 @@
  */
 #include <stdio.h>
 
-#include "farshore/core/kube_overview.h"
+#include "farshore/core/advice/kube_overview.h"
 
 #include "page_replay.h"
 #include "ui/widgets/detail.h"

@@ -2,14 +2,14 @@
  * ui_bell.c - ring the terminal's bell when a verdict changes, a critical alarm begins, or a run needs someone.
  *
  * Why:   a console is often hidden by other windows; terminals and tmux flag the one that rang.
- * Rules: a healthy start is silent, and so are blips (core/attention.h). A change during BELL_PAUSE_NS rings when the pause ends.
+ * Rules: a healthy start is silent, and so are blips (core/util/attention.h). A change during BELL_PAUSE_NS rings when the pause ends.
  * See:   tests/unit/ui/screen/test_bell.c
  */
 #include "farshore/base/duration.h"
-#include "farshore/core/view_alarms.h"
-#include "farshore/core/view_dns.h"
-#include "farshore/core/view_moved.h"
-#include "farshore/core/view_run.h"
+#include "farshore/core/health/view_alarms.h"
+#include "farshore/core/health/view_moved.h"
+#include "farshore/core/views/view_dns.h"
+#include "farshore/core/views/view_run.h"
 
 #include "ui_impl.h"
 

@@ -12,10 +12,10 @@
 
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/util/stream_ref.h"
 
-#include "farshore/core/view_alarms.h"
-#include "farshore/core/view_outage.h"
+#include "farshore/core/advice/view_outage.h"
+#include "farshore/core/health/view_alarms.h"
 #include "ui/widgets/top.h"
 #include "ui_impl.h"
 

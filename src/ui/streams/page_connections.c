@@ -3,7 +3,7 @@
  *
  * Rules: the table comes from the app, not the model, so a replay has none. A row that the last
  *        poll did not list is stale: it has closed, or others have become busier.
- * See:   include/farshore/core/connections.h; tests/unit/ui/panels/test_list_pages.c
+ * See:   include/farshore/core/formats/connections.h; tests/unit/ui/panels/test_list_pages.c
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,10 +12,10 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/connections.h"
-#include "farshore/core/view_account.h"
+#include "farshore/core/formats/connections.h"
+#include "farshore/core/views/view_account.h"
 
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 #include "listing.h"
 #include "ui/view/nats_command.h"
 #include "ui/widgets/detail.h"

@@ -9,9 +9,9 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/view_consumer_pace.h"
-#include "farshore/core/view_stream_state.h"
-#include "farshore/core/view_streams.h"
+#include "farshore/core/views/view_consumer_pace.h"
+#include "farshore/core/views/view_stream_state.h"
+#include "farshore/core/views/view_streams.h"
 
 #include "listing.h"
 #include "stream_detail.h"

@@ -1,7 +1,7 @@
 /*
  * page_raft.c - the Raft groups of JetStream, the unhealthy ones first.
  *
- * See:   include/farshore/core/view_raft.h; tests/unit/ui/panels/test_list_pages.c
+ * See:   include/farshore/core/views/view_raft.h; tests/unit/ui/panels/test_list_pages.c
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,10 +9,10 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_raft.h"
-#include "farshore/core/view_stream_state.h"
-#include "farshore/core/view_streams.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view_raft.h"
+#include "farshore/core/views/view_stream_state.h"
+#include "farshore/core/views/view_streams.h"
+#include "farshore/core/views/view_topology.h"
 
 #include "listing.h"
 #include "ui/view/nats_command.h"

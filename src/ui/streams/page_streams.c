@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/view_raft.h"
-#include "farshore/core/view_stream_state.h"
-#include "farshore/core/view_streams.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/views/view_raft.h"
+#include "farshore/core/views/view_stream_state.h"
+#include "farshore/core/views/view_streams.h"
 
 #include "listing.h"
 #include "stream_detail.h"

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_consumer_pace.h"
-#include "farshore/core/view_streams.h"
+#include "farshore/core/views/view_consumer_pace.h"
+#include "farshore/core/views/view_streams.h"
 
 #include "stream_detail.h"
 #include "stream_table.h"

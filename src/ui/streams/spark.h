@@ -4,7 +4,7 @@
 #ifndef FARSHORE_UI_PRIVATE_SPARK_H
 #define FARSHORE_UI_PRIVATE_SPARK_H
 
-#include "farshore/core/view_stream_state.h"
+#include "farshore/core/views/view_stream_state.h"
 
 #include "ui/view/state.h"
 #include "ui/widgets/draw.h"

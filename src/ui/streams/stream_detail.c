@@ -9,8 +9,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_alarms.h"
-#include "farshore/core/view_streams.h"
+#include "farshore/core/health/view_alarms.h"
+#include "farshore/core/views/view_streams.h"
 
 #include "spark.h"
 #include "ui/widgets/row_view.h"

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/view_streams.h"
+#include "farshore/core/views/view_streams.h"
 
 #include "columns.h"
 #include "spark.h"

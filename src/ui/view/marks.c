@@ -10,7 +10,7 @@
 
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/util/stream_ref.h"
 
 #include "state.h"
 

@@ -5,8 +5,8 @@
  */
 #include "nats_command.h"
 
-#include "farshore/core/stream_ref.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/util/stream_ref.h"
+#include "farshore/core/views/view_topology.h"
 
 void command_option(struct strbuf *out, const char *name, const char *value)
 {

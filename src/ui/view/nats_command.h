@@ -7,7 +7,7 @@
 #define FARSHORE_UI_PRIVATE_NATS_COMMAND_H
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/model.h"
+#include "farshore/core/model/model.h"
 
 /*
  * Append "nats [--js-domain=DOMAIN] SUBCOMMAND OPERAND...". domain may be NULL; operands ends with

@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "farshore/core/names.h"
+#include "farshore/core/formats/names.h"
 #include "farshore/ui/keymap.h"
 #include "farshore/ui/panel_list.h"
 

@@ -7,8 +7,8 @@
 #ifndef FARSHORE_UI_PRIVATE_WALL_H
 #define FARSHORE_UI_PRIVATE_WALL_H
 
-#include "farshore/core/view_kept.h"
-#include "farshore/core/view_stretch.h"
+#include "farshore/core/views/view_kept.h"
+#include "farshore/core/views/view_stretch.h"
 
 #include "ui/widgets/screen.h"
 #include "ui/widgets/top.h"

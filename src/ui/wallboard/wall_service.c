@@ -12,8 +12,8 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_applications.h"
-#include "farshore/core/view_probes.h"
+#include "farshore/core/health/view_probes.h"
+#include "farshore/core/views/view_applications.h"
 
 #include "ui/widgets/dns.h"
 #include "wall.h"

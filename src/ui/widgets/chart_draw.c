@@ -16,7 +16,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 #define LABEL_COLS 10 /* at least: a time of day and a blank */
 #define TOTAL_COLS 14 /* " 23h59m not OK" */

@@ -1,10 +1,10 @@
 /*
- * chart_draw.h - draws a chart (farshore/core/chart.h) into an area.
+ * chart_draw.h - draws a chart (farshore/core/advice/chart.h) into an area.
  */
 #ifndef FARSHORE_UI_PRIVATE_CHART_DRAW_H
 #define FARSHORE_UI_PRIVATE_CHART_DRAW_H
 
-#include "farshore/core/chart.h"
+#include "farshore/core/advice/chart.h"
 #include "farshore/ui/chart_text.h"
 
 #include "draw.h"

@@ -1,7 +1,7 @@
 /*
  * dns.c - texts about DNS records, shared by the panel, the page and the wallboard.
  *
- * See:   core/view_dns.h
+ * See:   core/views/view_dns.h
  */
 #include "dns.h"
 
@@ -11,7 +11,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view.h"
+#include "farshore/core/views/view.h"
 
 #include "screen.h"
 

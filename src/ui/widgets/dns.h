@@ -4,7 +4,7 @@
 #ifndef FARSHORE_UI_PRIVATE_DNS_H
 #define FARSHORE_UI_PRIVATE_DNS_H
 
-#include "farshore/core/view_dns.h"
+#include "farshore/core/views/view_dns.h"
 
 #define DNS_ROWS 256 /* shown at most; the rest is counted */
 #define DNS_TEXT_BYTES 160

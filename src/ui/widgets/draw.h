@@ -11,8 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "farshore/core/name_fit.h"
-#include "farshore/core/view.h"
+#include "farshore/core/util/name_fit.h"
+#include "farshore/core/views/view.h"
 
 #include "ui/term/grid.h"
 

@@ -7,9 +7,9 @@
 #ifndef FARSHORE_UI_PRIVATE_EVIDENCE_H
 #define FARSHORE_UI_PRIVATE_EVIDENCE_H
 
-#include "farshore/core/advice.h"
-#include "farshore/core/view.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/health/witness.h"
+#include "farshore/core/views/view.h"
 
 #include "draw.h"
 

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_UI_PRIVATE_KUBE_LINE_H
 #define FARSHORE_UI_PRIVATE_KUBE_LINE_H
 
-#include "farshore/core/kube_overview.h"
+#include "farshore/core/advice/kube_overview.h"
 
 #include "draw.h"
 

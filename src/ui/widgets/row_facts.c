@@ -9,9 +9,9 @@
 #include "row_facts.h"
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_sourcing.h"
-#include "farshore/core/view_streams.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view_sourcing.h"
+#include "farshore/core/views/view_streams.h"
+#include "farshore/core/views/view_topology.h"
 
 enum {
     MERIT_LOCAL_SOURCE = 1,

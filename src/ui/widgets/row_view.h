@@ -6,8 +6,8 @@
 #ifndef FARSHORE_UI_PRIVATE_ROW_VIEW_H
 #define FARSHORE_UI_PRIVATE_ROW_VIEW_H
 
-#include "farshore/core/fate.h"
-#include "farshore/core/view_sourcing.h"
+#include "farshore/core/health/fate.h"
+#include "farshore/core/views/view_sourcing.h"
 
 #include "draw.h"
 #include "rows.h"

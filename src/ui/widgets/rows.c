@@ -13,9 +13,9 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_streams.h"
+#include "farshore/core/views/view_streams.h"
 
-#include "farshore/core/view_run.h"
+#include "farshore/core/views/view_run.h"
 #include "row_facts.h"
 #include "ui/view/filter.h"
 

@@ -9,9 +9,9 @@
 #include <stdint.h>
 
 #include "farshore/base/alloc.h"
-#include "farshore/core/fate.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_stream_state.h"
+#include "farshore/core/health/fate.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_stream_state.h"
 
 #include "ui/view/state.h"
 

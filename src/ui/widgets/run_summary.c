@@ -2,7 +2,7 @@
  * run_summary.c - the current and the last run, as text for the wallboard.
  *
  * Rules: "none" is shown only if the lock was read.
- * See:   core/view_run.h; tests/unit/ui/wallboard/test_wall_golden.c
+ * See:   core/views/view_run.h; tests/unit/ui/wallboard/test_wall_golden.c
  */
 #include <stdio.h>
 #include <string.h>

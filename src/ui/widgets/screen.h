@@ -4,7 +4,7 @@
 #ifndef FARSHORE_UI_PRIVATE_SCREEN_H
 #define FARSHORE_UI_PRIVATE_SCREEN_H
 
-#include "farshore/core/view.h"
+#include "farshore/core/views/view.h"
 #include "farshore/ui/replay_view.h"
 #include "farshore/ui/ui.h"
 

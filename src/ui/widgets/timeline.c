@@ -10,7 +10,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/wide.h"
+#include "farshore/core/util/wide.h"
 
 #include "chart_draw.h"
 

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_UI_PRIVATE_TIMELINE_H
 #define FARSHORE_UI_PRIVATE_TIMELINE_H
 
-#include "farshore/core/chart.h"
+#include "farshore/core/advice/chart.h"
 
 #include "screen.h"
 

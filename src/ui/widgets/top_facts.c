@@ -9,8 +9,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_kept.h"
-#include "farshore/core/view_moved.h"
+#include "farshore/core/health/view_moved.h"
+#include "farshore/core/views/view_kept.h"
 
 #include "screen.h"
 

@@ -7,8 +7,8 @@
 
 #include <stdio.h>
 
-#include "farshore/core/view_stretch.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/views/view_stretch.h"
+#include "farshore/core/views/view_topology.h"
 
 #include "screen.h"
 

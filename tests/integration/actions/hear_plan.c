@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "failover/prepare/plan_query.h"
 #include "farshore/base/assert.h"
+#include "farshore/failover/plan_query.h"
 #include "farshore/net/nats_lib.h"
 
 int main(int count, char **words)

@@ -15,7 +15,7 @@
 #include "farshore/actions/run.h"
 #include "farshore/actions/tail.h"
 #include "farshore/base/assert.h"
-#include "farshore/core/tail_mirror.h"
+#include "farshore/core/formats/tail_mirror.h"
 #include "farshore/net/nats_lib.h"
 
 struct test {

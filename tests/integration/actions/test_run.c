@@ -17,8 +17,8 @@
 #include "farshore/actions/lock.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/assert.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json_decode.h"
 #include "farshore/net/nats_lib.h"
 
 struct test {

@@ -11,11 +11,11 @@
 
 #include <ev.h>
 
-#include "config/config.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_dns.h"
+#include "farshore/config/config.h"
+#include "farshore/core/views/view_dns.h"
 #include "session/session_dns.h"
 
 struct watch {

@@ -9,10 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "connect/dns_records.h"
-#include "connect/wall_config.h"
 #include "farshore/base/assert.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/dns_records.h"
+#include "farshore/connect/wall_config.h"
 
 int main(int argc, char **argv)
 {

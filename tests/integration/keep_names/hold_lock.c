@@ -6,12 +6,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "config/config.h"
-#include "connect/operator.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/operator.h"
 
 static void hold(const struct lock_options *options)
 {

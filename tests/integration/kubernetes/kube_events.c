@@ -9,10 +9,10 @@
 
 #include <ev.h>
 
-#include "config/config.h"
-#include "farshore/core/event_codec.h"
-#include "farshore/core/event_table.h"
-#include "session/session.h"
+#include "farshore/config/config.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/event_table.h"
+#include "farshore/session/session.h"
 
 static void print_event(void *context, const struct event *event)
 {

@@ -13,7 +13,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 #include "farshore/net/kube_async.h"
 
 static void print_line(struct json_out *json)

@@ -9,9 +9,9 @@
 
 #include <ev.h>
 
-#include "config/config.h"
 #include "farshore/base/clock.h"
-#include "farshore/core/event_codec.h"
+#include "farshore/config/config.h"
+#include "farshore/core/events/event_codec.h"
 #include "session/session_probes.h"
 
 static void put(void *context, const struct event *event)

@@ -1,7 +1,7 @@
 /*
  * write_watch.c - a session whose write probes, notes and drops are printed, a line an event.
  *
- * write_watch CONFIG: until SIGTERM. The lines are those of core/event_codec.h.
+ * write_watch CONFIG: until SIGTERM. The lines are those of core/events/event_codec.h.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -9,9 +9,9 @@
 
 #include <ev.h>
 
-#include "config/config.h"
-#include "farshore/core/event_codec.h"
-#include "session/session.h"
+#include "farshore/config/config.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/session/session.h"
 
 static void put(void *context, const struct event *event)
 {

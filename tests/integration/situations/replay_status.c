@@ -10,12 +10,12 @@
 #include <stdio.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/forecast.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/plan.h"
+#include "farshore/core/guards/forecast.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/plan/plan.h"
 #include "farshore/record/player.h"
-#include "report/check/check.h"
-#include "report/status/status.h"
+#include "farshore/report/check.h"
+#include "farshore/report/status.h"
 
 #define LAG_WARN_NS (180 * NS_PER_S) /* as in a lab's configuration */
 

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_TESTS_CORE_ANSWERS_WORLD_H
 #define FARSHORE_TESTS_CORE_ANSWERS_WORLD_H
 
-#include "farshore/core/view_dns.h"
+#include "farshore/core/views/view_dns.h"
 #include "world.h"
 
 #define NAME "api.example.org."

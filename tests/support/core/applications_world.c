@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/handover.h"
+#include "farshore/core/events/handover.h"
 
 struct named_clients clients[8];
 bool is_list_partial;

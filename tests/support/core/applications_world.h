@@ -4,7 +4,7 @@
 #ifndef FARSHORE_TESTS_CORE_APPLICATIONS_WORLD_H
 #define FARSHORE_TESTS_CORE_APPLICATIONS_WORLD_H
 
-#include "farshore/core/view_applications.h"
+#include "farshore/core/views/view_applications.h"
 #include "names_world.h"
 
 /* The connections of one name in rg1 and rg2. A NULL name ends the list. */

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_TESTS_CORE_CLUSTERS_WORLD_H
 #define FARSHORE_TESTS_CORE_CLUSTERS_WORLD_H
 
-#include "farshore/core/view_kube.h"
+#include "farshore/core/views/view_kube.h"
 #include "world.h"
 
 #define SHOP(region, kind, name)                                                                   \

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/forecast.h"
+#include "farshore/core/guards/forecast.h"
 
 static struct ready_stream *add_stream(struct ready_facts *facts, const struct large_stream *stream,
                                        bool is_mirror)

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_TESTS_CORE_LARGE_SURVEY_H
 #define FARSHORE_TESTS_CORE_LARGE_SURVEY_H
 
-#include "farshore/core/readiness.h"
+#include "farshore/core/guards/readiness.h"
 #include "large_world.h"
 
 /* As `check` evaluates them. The caller ends the report, then the facts. */

@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/plan_outcome.h"
-#include "farshore/core/verb.h"
+#include "farshore/core/plan/plan_outcome.h"
+#include "farshore/core/plan/verb.h"
 
 #define START_NS INT64_C(1795489200000000000) /* 2026-11-24T03:00:00Z */
 #define CREATED_NS (START_NS - 86400 * NS_PER_S)

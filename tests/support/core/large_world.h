@@ -12,8 +12,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "farshore/core/model.h"
-#include "farshore/core/plan.h"
+#include "farshore/core/model/model.h"
+#include "farshore/core/plan/plan.h"
 
 #define LARGE_STREAMS 200
 #define LARGE_CONSUMERS 72

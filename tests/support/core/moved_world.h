@@ -4,8 +4,8 @@
 #ifndef FARSHORE_TESTS_CORE_MOVED_WORLD_H
 #define FARSHORE_TESTS_CORE_MOVED_WORLD_H
 
-#include "farshore/core/advice.h"
-#include "farshore/core/view_moved.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/health/view_moved.h"
 #include "mirror_world.h"
 
 #define OWN "agentese.>"

@@ -6,9 +6,9 @@
 #ifndef FARSHORE_TESTS_CORE_NAMES_WORLD_H
 #define FARSHORE_TESTS_CORE_NAMES_WORLD_H
 
-#include "farshore/core/advice.h"
-#include "farshore/core/view_alarms.h"
-#include "farshore/core/view_moved.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/health/view_alarms.h"
+#include "farshore/core/health/view_moved.h"
 #include "world.h"
 
 #define RG1 0x07u /* sets of servers */

@@ -7,7 +7,7 @@
 #ifndef FARSHORE_TESTS_CORE_PLAN_WORLD_H
 #define FARSHORE_TESTS_CORE_PLAN_WORLD_H
 
-#include "farshore/core/plan.h"
+#include "farshore/core/plan/plan.h"
 #include "world.h"
 
 extern struct world world;

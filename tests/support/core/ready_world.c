@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "core/health/fate_impl.h"
-#include "farshore/core/forecast.h"
-#include "farshore/core/json_out.h"
+#include "core/health/loss/fate_impl.h"
+#include "farshore/core/guards/forecast.h"
+#include "farshore/core/util/json_out.h"
 #include "ready_world.h"
 
 struct world world;

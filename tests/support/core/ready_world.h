@@ -7,7 +7,7 @@
 #ifndef FARSHORE_TESTS_CORE_READY_WORLD_H
 #define FARSHORE_TESTS_CORE_READY_WORLD_H
 
-#include "farshore/core/plan_facts.h"
+#include "farshore/core/plan/plan_facts.h"
 #include "world.h"
 
 extern struct world world;

@@ -7,7 +7,7 @@
 #ifndef FARSHORE_TESTS_CORE_SIZED_WORLD_H
 #define FARSHORE_TESTS_CORE_SIZED_WORLD_H
 
-#include "farshore/core/plan.h"
+#include "farshore/core/plan/plan.h"
 #include "world.h"
 
 struct sized_stream {

@@ -7,8 +7,8 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
-#include "farshore/core/event_codec.h"
-#include "farshore/core/handover.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/handover.h"
 #include "support/cmocka_all.h"
 
 #define CONFIG_BYTES 512

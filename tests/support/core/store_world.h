@@ -10,9 +10,9 @@
 
 #include <stdio.h>
 
-#include "farshore/core/fate.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/readiness.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/guards/readiness.h"
+#include "farshore/core/health/fate.h"
 #include "world.h"
 
 #define STORE_MESSAGES 128

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "farshore/core/server_space.h"
+#include "farshore/core/formats/server_space.h"
 
 /* An object may also have "cluster" and "tags". The result is valid until the next call. */
 static inline struct server_stores stores_of(const char *json)

@@ -6,7 +6,7 @@
 #ifndef FARSHORE_TESTS_CORE_UNSEEN_WORLD_H
 #define FARSHORE_TESTS_CORE_UNSEEN_WORLD_H
 
-#include "farshore/core/plan.h"
+#include "farshore/core/plan/plan.h"
 #include "plan_world.h"
 
 #define UNSEEN_ORDERS                                                                              \

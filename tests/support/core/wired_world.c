@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/small_json.h"
+#include "farshore/core/util/small_json.h"
 
 #define POST(wired, ...) world_post(&(wired)->world, &(struct event){__VA_ARGS__})
 

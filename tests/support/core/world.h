@@ -12,9 +12,9 @@
 #include <stdint.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/event.h"
-#include "farshore/core/model.h"
-#include "farshore/core/view.h"
+#include "farshore/core/events/event.h"
+#include "farshore/core/model/model.h"
+#include "farshore/core/views/view.h"
 
 #define WORLD_SERVERS 7
 #define WORLD_MS NS_PER_MS

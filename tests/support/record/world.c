@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/event_codec.h"
-#include "farshore/core/event_table.h"
-#include "farshore/core/snapshot.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/event_table.h"
+#include "farshore/core/events/snapshot.h"
 #include "support/cmocka_all.h"
 
 #define PATIENCE 20000 /* looks of a millisecond */

@@ -5,7 +5,7 @@
 #define FARSHORE_TESTS_RECORD_WORLD_H
 
 #include "bench/reference.h"
-#include "farshore/core/model.h"
+#include "farshore/core/model/model.h"
 #include "farshore/record/recorder.h"
 #include "farshore/record/recording.h"
 

@@ -4,8 +4,8 @@
 #ifndef FARSHORE_TESTS_APP_STORY_H
 #define FARSHORE_TESTS_APP_STORY_H
 
-#include "report/incident/export.h"
-#include "report/incident/review.h"
+#include "farshore/report/export.h"
+#include "farshore/report/review.h"
 #include "world.h"
 
 struct logged {

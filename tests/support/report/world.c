@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/health/witness.h"
 
 #define START_AT_NS INT64_C(1795403564000000000) /* 2026-11-23T03:12:44Z */
 

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "farshore/core/model.h"
+#include "farshore/core/model/model.h"
 
 struct world {
     struct model *model;

@@ -4,7 +4,7 @@
 #include "charted.h"
 
 #include "farshore/base/duration.h"
-#include "farshore/core/event.h"
+#include "farshore/core/events/event.h"
 
 void charted_run(struct world *world, struct chart *chart, int seconds)
 {

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_TESTS_CHARTED_H
 #define FARSHORE_TESTS_CHARTED_H
 
-#include "farshore/core/chart.h"
+#include "farshore/core/advice/chart.h"
 #include "world.h"
 
 #define CHARTED_FIRST_NS INT64_C(1000000000) /* the world's first event */

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "farshore/core/model.h"
+#include "farshore/core/model/model.h"
 
 #define WORLD_REGIONS 3
 #define WORLD_SERVERS 3

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "config/config.h"
+#include "farshore/config/config.h"
 
 #define REGIONS                                                                                    \
     "regions:\n"                                                                                   \

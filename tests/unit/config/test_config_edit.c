@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "config/config_edit.h"
+#include "farshore/config/config_edit.h"
 
 /* Sets `view`, twice. With `after` NULL, the edit must be refused. */
 static void expect_edit(const char *parent, const char *before, const char *after)

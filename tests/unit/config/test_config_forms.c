@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "config/secret.h"
+#include "farshore/config/config.h"
+#include "farshore/config/secret.h"
 
 #define COUNT(table) (sizeof(table) / sizeof((table)[0]))
 #define NATS(keys) "version: 1\nregions: [{name: a, role: primary, nats: {" keys "}}]\n"

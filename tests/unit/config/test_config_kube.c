@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "config/config_kube.h"
 #include "farshore/base/duration.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_kube.h"
 
 #define REGIONS                                                                                    \
     "version: 1\nregions:\n"                                                                       \

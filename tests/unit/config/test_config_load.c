@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/config.h"
+#include "farshore/config/config.h"
 
 #define PLAIN "version: 1\nregions:\n  - {name: rg1, role: primary, nats: {urls: [nats://h]}}\n"
 #define WITH_SECRET                                                                                \

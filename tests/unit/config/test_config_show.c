@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config.h"
+#include "farshore/config/config.h"
 
 static struct config_problems problems;
 

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "config/secret.h"
+#include "farshore/config/secret.h"
 
 static char folder[] = "/tmp/farshore-test-XXXXXX";
 static char file_path[256];

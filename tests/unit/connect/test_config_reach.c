@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config/config.h"
+#include "farshore/config/config.h"
 #include "support/net/sample_login.h"
 
 static struct config_problems problems;

@@ -13,10 +13,10 @@
 #include <unistd.h>
 
 #include "actions/client/api_impl.h"
-#include "config/config.h"
-#include "connect/custom_steps.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/custom_steps.h"
 
 #define MOST 4
 #define COUNTS "echo x >> ran"

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config.h"
 #include "connect/dns_records_impl.h"
+#include "farshore/config/config.h"
 
 #define ARN(id) "arn:aws:route53-recovery-control::111122223333:controlpanel/p/routingcontrol/" id
 #define ENDPOINTS "endpoints: [{url: \"http://127.0.0.1:1/v1\", aws_region: us-west-2}]"

@@ -13,8 +13,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "config/config.h"
-#include "connect/dns_records.h"
+#include "farshore/config/config.h"
+#include "farshore/connect/dns_records.h"
 #include "providers/provider_impl.h"
 #include "providers/set_draft.h"
 

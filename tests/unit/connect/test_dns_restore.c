@@ -8,12 +8,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/steps/flip_changes.h"
+#include "actions/steps/dns/flip_changes.h"
 #include "connect/dns_records_impl.h"
 #include "farshore/actions/flip_history.h"
 #include "farshore/actions/shared_value.h"
 #include "farshore/base/text.h"
-#include "farshore/core/permission.h"
+#include "farshore/core/formats/permission.h"
 #include "providers/provider_impl.h"
 
 #define NAME "api.example.org."

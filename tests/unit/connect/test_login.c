@@ -1,11 +1,11 @@
 /*
  * test_login.c - how a region's context, its TLS settings and a login combine.
  */
-#include "connect/login.h"
+#include "farshore/connect/login.h"
 
 #include <string.h>
 
-#include "config/config.h"
+#include "farshore/config/config.h"
 #include "support/cmocka_all.h"
 #include "support/net/sample_login.h"
 

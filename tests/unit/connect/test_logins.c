@@ -12,7 +12,7 @@
 
 #include <ev.h>
 
-#include "connect/logins.h"
+#include "farshore/connect/logins.h"
 #include "farshore/net/loop_queue.h"
 
 static char password_path[] = "/tmp/farshore-test-XXXXXX";

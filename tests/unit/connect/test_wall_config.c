@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config/config_schema.h"
-#include "connect/wall_config.h"
+#include "farshore/config/config_schema.h"
+#include "farshore/connect/wall_config.h"
 #include "support/net/sample_login.h"
 
 static struct config_problems problems;

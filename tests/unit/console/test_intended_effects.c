@@ -12,12 +12,12 @@
 #include <unistd.h>
 
 #include "farshore/base/alloc.h"
-#include "farshore/core/incident.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/formats/incident.h"
+#include "farshore/core/health/witness.h"
 #include "farshore/record/player.h"
 #include "farshore/record/recorder.h"
-#include "replay/replay.h"
-#include "report/incident/review.h"
+#include "farshore/replay/replay.h"
+#include "farshore/report/review.h"
 #include "support/core/names_world.h"
 
 #define TUTORIAL FS_FIXTURES "/recordings/tutorial-observer.frec"

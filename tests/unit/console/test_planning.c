@@ -8,7 +8,7 @@
 
 #include "console/forms/forms_impl.h"
 #include "farshore/base/clock.h"
-#include "farshore/core/model_copy.h"
+#include "farshore/core/events/model_copy.h"
 #include "support/core/sized_world.h"
 
 static struct sized_world sized;

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "discovery/discovery.h"
 #include "discovery/discovery_decode.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config.h"
+#include "farshore/discovery/discovery.h"
 
 #define ORIGIN(name) "{\"name\":\"" name "\"}"
 #define MIRROR(of) "{\"name\":\"" of "_DR\",\"config\":{\"mirror\":{\"name\":\"" of "\"}}}"

@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
 #include "discovery/discovery_decode.h"
 #include "discovery/discovery_domains.h"
-#include "discovery/discovery_edges.h"
 #include "farshore/base/text.h"
+#include "farshore/config/config.h"
+#include "farshore/discovery/discovery_edges.h"
 
 #define LEAF "`leaf`:{`port`:7422}"
 #define ORIGIN "{`name`:`A`}"

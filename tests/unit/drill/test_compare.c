@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "drill/report/compare.h"
-#include "drill/report/suite.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
+#include "farshore/drill/suite.h"
 #include "support/ui/golden.h"
 
 static struct baselines baselines;

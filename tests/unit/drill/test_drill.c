@@ -10,9 +10,9 @@
 
 #include <cjson/cJSON.h>
 
-#include "drill/drill_list.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/drill/drill_list.h"
 #include "support/ui/golden.h"
 
 #define MS NS_PER_MS

@@ -3,8 +3,8 @@
  */
 #include "support/cmocka_all.h"
 
-#include "drill/engine/drill.h"
 #include "farshore/base/duration.h"
+#include "farshore/drill/drill.h"
 
 #define KILLED_MS 100000
 

@@ -6,7 +6,7 @@
 #include <signal.h>
 #include <string.h>
 
-#include "drill/drill_list.h"
+#include "farshore/drill/drill_list.h"
 
 static struct drill_report report;
 

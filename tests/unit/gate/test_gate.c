@@ -12,10 +12,10 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/replaced.h"
+#include "farshore/core/formats/replaced.h"
+#include "farshore/gate/gate_process.h"
 #include "gate/gate_aside.h"
 #include "gate/gate_compare.h"
-#include "gate/gate_process.h"
 #include "gate/gate_votes.h"
 
 #define OLD "2026-01-01T00:00:00Z"

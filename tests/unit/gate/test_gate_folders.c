@@ -12,7 +12,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/file.h"
-#include "farshore/core/watcher_fetch.h"
+#include "farshore/core/formats/watcher_fetch.h"
 #include "farshore/net/digest.h"
 #include "farshore/net/sealing.h"
 #include "gate/gate_folders.h"

@@ -14,8 +14,8 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
-#include "gate/gate_print.h"
-#include "gate/gate_removed.h"
+#include "farshore/gate/gate_print.h"
+#include "farshore/gate/gate_removed.h"
 #include "gate/gate_server_name.h"
 
 #define OLD "2026-01-01T00:00:00Z"

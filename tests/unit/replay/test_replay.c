@@ -1,13 +1,13 @@
 /*
  * test_replay.c - walking through a recording by requests, as keys make them.
  */
-#include "replay/replay.h"
+#include "farshore/replay/replay.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/view.h"
+#include "farshore/core/views/view.h"
 
 #include "support/cmocka_all.h"
 #include "support/record/world.h"

@@ -4,7 +4,7 @@
 #include "replay/replay_chart.h"
 
 #include "farshore/base/duration.h"
-#include "farshore/core/chart.h"
+#include "farshore/core/advice/chart.h"
 #include "support/cmocka_all.h"
 #include "support/record/world.h"
 

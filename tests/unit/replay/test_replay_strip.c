@@ -1,14 +1,14 @@
 /*
  * test_replay_strip.c - a chart's outline from the index of a recording that a recorder wrote.
  */
+#include "farshore/replay/replay_strip.h"
 #include "replay/replay_outages.h"
-#include "replay/replay_strip.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/chart.h"
+#include "farshore/core/advice/chart.h"
 #include "farshore/record/recorder.h"
 
 #include "support/cmocka_all.h"

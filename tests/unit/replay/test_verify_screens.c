@@ -6,11 +6,11 @@
 
 #include <string.h>
 
-#include "config/version.h"
+#include "farshore/config/version.h"
 #include "farshore/record/player.h"
+#include "farshore/replay/verify_screens.h"
 #include "farshore/ui/saved.h"
 #include "farshore/ui/ui.h"
-#include "replay/verify_screens.h"
 #include "support/record/world.h"
 
 #define SECONDS 40

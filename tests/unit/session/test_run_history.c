@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
-#include "session/run_history.h"
+#include "farshore/session/run_history.h"
 
 #define HERE "2026-11-01T12:00:00.000Z" /* when the lock's bucket was made */
 

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
-#include "session/bus/bus.h"
-#include "session/run_history.h"
+#include "farshore/session/bus.h"
+#include "farshore/session/run_history.h"
 #include "support/core/unseen_world.h"
 
 #define HERE "2026-11-01T12:00:00.000Z" /* when the lock bucket was created */

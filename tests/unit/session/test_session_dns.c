@@ -10,8 +10,8 @@
 
 #include <ev.h>
 
-#include "config/config.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/config/config.h"
 
 #include "support/cmocka_all.h"
 

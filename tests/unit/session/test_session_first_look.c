@@ -1,15 +1,15 @@
 /*
  * test_session_first_look.c - when a run may begin. The linker slows down outfile_open().
  */
-#include "session/session_first_look.h"
+#include "farshore/session/session_first_look.h"
 
 #include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "config/config.h"
 #include "farshore/base/duration.h"
+#include "farshore/config/config.h"
 #include "record/write/outfile.h"
 
 #include "support/cmocka_all.h"

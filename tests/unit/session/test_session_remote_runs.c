@@ -4,7 +4,7 @@
 #include "support/cmocka_all.h"
 
 #include "farshore/base/duration.h"
-#include "farshore/core/view_run.h"
+#include "farshore/core/views/view_run.h"
 #include "session/session_remote_runs.h"
 
 #define ID "20261123T031244Z-failover-9f3a"

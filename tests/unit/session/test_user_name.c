@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "session/user_name.h"
+#include "farshore/session/user_name.h"
 
 enum database {
     HAS_USER,

@@ -6,12 +6,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/auto_mark.h"
-#include "setup/setup_advice.h"
-#include "setup/setup_fit.h"
-#include "setup/setup_nack.h"
-#include "setup/setup_tail.h"
-#include "setup/setup_warnings.h"
+#include "farshore/core/formats/auto_mark.h"
+#include "farshore/setup/setup_advice.h"
+#include "farshore/setup/setup_fit.h"
+#include "farshore/setup/setup_nack.h"
+#include "farshore/setup/setup_tail.h"
+#include "farshore/setup/setup_warnings.h"
 
 #define SYSTEM_KEY "ABJ7EGGVAPTNLWDVZPTJO2BR25CWDQ5EPUSAZRQZJXCJCO7GRLTYEWXJ"
 

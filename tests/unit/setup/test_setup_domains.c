@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/domain_access.h"
+#include "farshore/core/formats/domain_access.h"
 #include "farshore/feeds/survey.h"
-#include "setup/setup_advice.h"
-#include "setup/setup_fit.h"
+#include "farshore/setup/setup_advice.h"
+#include "farshore/setup/setup_fit.h"
 
 #define MIRROR_IN(domain) "`mirror`:{`name`:`A`,`external`:{`api`:`$JS." domain ".API`}}"
 

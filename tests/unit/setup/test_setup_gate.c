@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "setup/setup_gate.h"
+#include "farshore/setup/setup_gate.h"
 #include "support/ui/golden.h"
 
 static void the_helm_values_match_the_golden(void **state)

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/plan_kube.h"
+#include "farshore/core/plan/plan_kube.h"
 #include "farshore/feeds/kube_object.h"
-#include "setup/setup_rbac.h"
+#include "farshore/setup/setup_rbac.h"
 
 #define VIEW "farshore-view"
 #define OPERATOR "farshore-operator"

@@ -7,7 +7,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "webhooks/outbox.h"
+#include "farshore/webhooks/outbox.h"
 
 static const struct post_result failed = {.outcome = POST_FAILED};
 

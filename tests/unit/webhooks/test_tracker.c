@@ -8,9 +8,9 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
-#include "report/check/check_history.h"
+#include "farshore/report/check_history.h"
+#include "farshore/webhooks/tracker.h"
 #include "webhooks/payload.h"
-#include "webhooks/tracker.h"
 
 #define HOLD_S 60
 #define START_NS (1000000000 * NS_PER_S) /* 2001-09-09T01:46:40Z */

@@ -10,8 +10,8 @@
 #include "farshore/actions/api.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/account.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/account.h"
+#include "farshore/core/formats/js_api.h"
 #include "support/cmocka_all.h"
 
 #define CONNECTIONS 3 /* two of applications, then one of the system account */

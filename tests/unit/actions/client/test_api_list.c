@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 #define PAGE 256
 #define MOST 3000

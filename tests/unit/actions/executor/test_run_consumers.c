@@ -14,7 +14,7 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 #define COUNT ((size_t)200)
 #define NOBODY SIZE_MAX

@@ -13,8 +13,8 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/json_decode.h"
-#include "farshore/core/step_kind.h"
+#include "farshore/core/plan/step_kind.h"
+#include "farshore/core/util/json_decode.h"
 #include "farshore/net/kube.h"
 
 #define STEPS 128

@@ -6,7 +6,7 @@
 #include "actions/executor/executor.h"
 #include "actions/reconcile/copy_tally.h"
 #include "farshore/base/array.h"
-#include "farshore/core/run_outcome.h"
+#include "farshore/core/formats/run_outcome.h"
 
 #define COPY(of_id, of_stream)                                                                     \
     .kind = DO_COPY, .id = (of_id), .account = "APP", .stream = (of_stream)

@@ -13,8 +13,8 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/move_copy.h"
-#include "farshore/core/relocate.h"
+#include "farshore/core/formats/move_copy.h"
+#include "farshore/core/plan/relocate.h"
 
 #define COPY "FARSHORE_COPY_rg1_ORDERS"
 

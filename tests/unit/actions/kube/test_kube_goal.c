@@ -11,7 +11,7 @@
 #include "farshore/actions/kube_goal.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 static struct kube_history history;
 static struct kube_goal goal;

@@ -6,7 +6,7 @@
 #include "support/cmocka_all.h"
 
 #include "actions/reconcile/short_range.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 
 static unsigned requests;
 static uint64_t silent_seq; /* its request gets no reply */

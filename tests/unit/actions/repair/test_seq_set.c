@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "actions/steps/repair_impl.h"
+#include "actions/steps/mirrors/repair_impl.h"
 
 #define INFO(messages, first, last, deleted)                                                       \
     json_span_text("{\"state\":{\"messages\":" #messages ",\"first_seq\":" #first                  \

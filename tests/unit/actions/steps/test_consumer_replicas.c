@@ -8,8 +8,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "actions/steps/promotion/step_snapshot.h"
 #include "actions/steps/step.h"
-#include "actions/steps/step_snapshot.h"
 
 #define COUNT 100
 #define MANY "{\"config\":{\"num_replicas\":3},\"state\":{\"consumer_count\":100}}"

@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "actions/steps/flip_changes.h"
+#include "actions/steps/dns/flip_changes.h"
 
 static void records_come_back_as_they_were_planned(void **state)
 {

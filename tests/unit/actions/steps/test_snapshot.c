@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "actions/steps/step_snapshot.h"
+#include "actions/steps/promotion/step_snapshot.h"
 #include "support/actions/marked_stream.h"
 
 #define FENCED "\"subjects\":[\"_FENCED.A.>\"]"

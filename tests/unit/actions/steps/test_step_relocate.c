@@ -12,7 +12,7 @@
 #include "actions/steps/step.h"
 #include "actions/streams/move_space.h"
 #include "farshore/base/clock.h"
-#include "farshore/core/relocate.h"
+#include "farshore/core/plan/relocate.h"
 
 #define INFO(placed, cluster)                                                                      \
     "{\"config\":{\"num_replicas\":1,\"placement\":{\"cluster\":\"" placed "\"}},"                 \

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "actions/streams/snapshot_content.h"
-#include "farshore/core/s2_block.h"
+#include "farshore/core/util/s2_block.h"
 
 static char archive[8 * 512];
 static size_t length;

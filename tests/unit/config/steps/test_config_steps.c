@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "config/config_steps.h"
+#include "farshore/config/config.h"
+#include "farshore/config/config_steps.h"
 
 static struct config_problems problems;
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/short_phrase.h"
+#include "farshore/core/guards/short_phrase.h"
 #include "farshore/ui/saved.h"
 #include "farshore/ui/ui.h"
 

@@ -8,7 +8,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/short_phrase.h"
+#include "farshore/core/guards/short_phrase.h"
 #include "farshore/ui/ui.h"
 
 #include "console/forms/plan_form.h"

@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
 #include "console/forms/forms_impl.h"
 #include "console/forms/plan_job.h"
-#include "farshore/core/connections.h"
+#include "farshore/config/config.h"
+#include "farshore/core/formats/connections.h"
 #include "farshore/ui/connections.h"
 #include "support/core/large_survey.h"
 #include "support/ui/colour.h"

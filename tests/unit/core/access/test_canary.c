@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "farshore/core/canary.h"
+#include "farshore/core/formats/canary.h"
 
 #define API "$JS.API."
 #define CONFIG(more) "{\"name\":\"FARSHORE_CANARY\"" more "}"

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "farshore/core/guard.h"
-#include "farshore/core/plan_permissions.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/plan/plan_permissions.h"
 #include "support/core/plan_world.h"
 
 #define DENY(subject) "{\"deny\":[\"" subject "\"]}"

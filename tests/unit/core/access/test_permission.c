@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "farshore/core/permission.h"
+#include "farshore/core/formats/permission.h"
 
 static void lists_are_applied_as_the_server_does(void **state)
 {

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/step_subjects.h"
+#include "farshore/core/formats/step_subjects.h"
 #include "support/core/plan_world.h"
 
 static void every_placeholder_has_a_value(void **state)

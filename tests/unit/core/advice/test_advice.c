@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/advice.h"
+#include "farshore/core/advice/advice.h"
 #include "support/core/world.h"
 
 static struct world world;

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/return_text.h"
+#include "farshore/core/advice/return_text.h"
 #include "support/core/names_world.h"
 
 static void add_bucket(void)

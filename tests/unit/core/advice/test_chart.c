@@ -1,14 +1,14 @@
 /*
  * test_chart.c - what a chart collects from a model: lanes, curves and chapters.
  */
-#include "farshore/core/chart.h"
+#include "farshore/core/advice/chart.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/event.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/events/event.h"
 #include "support/cmocka_all.h"
 #include "support/ui/charted.h"
 

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/view_incident.h"
+#include "farshore/core/advice/view_incident.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/health/view_coverage.h"
 #include "support/core/names_world.h"
 
 static const char *const no_steps[] = {NULL};

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/alloc.h"
-#include "farshore/core/preview.h"
+#include "farshore/core/advice/preview.h"
 #include "support/core/names_world.h"
 
 #define CONTAINS(text, part) assert_non_null(strstr((text), (part)))

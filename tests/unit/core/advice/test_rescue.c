@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "farshore/base/alloc.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/view_rescue.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/views/view_rescue.h"
 #include "support/core/names_world.h"
 
 #define CONTAINS(text, part) assert_non_null(strstr((text), (part)))

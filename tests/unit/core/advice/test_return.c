@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "farshore/core/return_text.h"
-#include "farshore/core/view_return.h"
+#include "farshore/core/advice/return_text.h"
+#include "farshore/core/views/view_return.h"
 #include "support/core/moved_world.h"
 
 static int setup(void **state)

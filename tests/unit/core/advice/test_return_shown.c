@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/return_shown.h"
+#include "farshore/core/advice/return_shown.h"
 
 #define FENCED(name)                                                                               \
     "{\"name\":\"" name "\",\"config\":{\"name\":\"" name "\",\"subjects\":[\"_FENCED." name       \

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/view_outage.h"
+#include "farshore/core/advice/view_outage.h"
 #include "support/core/names_world.h"
 
 #define AT_HOME(members)                                                                           \

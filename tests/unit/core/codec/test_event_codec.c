@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/event_codec.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/event_table.h"
 
 static struct event_texts texts;
 

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/event_delta.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_delta.h"
+#include "farshore/core/events/event_table.h"
 #include "support/cmocka_all.h"
 
 static struct event_texts texts;

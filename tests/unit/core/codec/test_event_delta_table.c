@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_table.h"
 
 /*
  * Format 1 for ever: what is a key, a teller, shared, or moves, and in which order. A line that

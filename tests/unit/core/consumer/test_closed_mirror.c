@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "farshore/core/closed_mirror.h"
+#include "farshore/core/formats/closed_mirror.h"
 
 static void expect_round_trip(const char *config, int64_t limit)
 {

@@ -5,10 +5,10 @@
 
 #include <string.h>
 
-#include "core/plan/consumer_fit.h"
+#include "core/plan/consumers/consumer_fit.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/ephemeral.h"
-#include "farshore/core/stream_limits.h"
+#include "farshore/core/formats/ephemeral.h"
+#include "farshore/core/formats/stream_limits.h"
 
 #define HAS(issue) (1U << CONSUMER_##issue)
 #define PLAIN "{\"durable_name\":\"a\",\"ack_policy\":\"explicit\"}"

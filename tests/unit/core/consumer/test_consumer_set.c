@@ -8,8 +8,8 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/view_kept.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/views/view_kept.h"
 #include "support/core/plan_world.h"
 
 #define MIRROR_WITH(members)                                                                       \

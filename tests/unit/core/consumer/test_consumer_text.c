@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "core/plan/consumer_text.h"
+#include "core/plan/consumers/consumer_text.h"
 #include "support/core/ready_world.h"
 
 static int begin(void **state)

@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#include "farshore/core/get_bridge.h"
+#include "farshore/core/plan/get_bridge.h"
 
 static bool is_open_after(struct get_bridge *bridge, int replicas, int lag, int silent_ms)
 {

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/plan_world.h"
 
 #define FILTERED "{\"durable_name\":\"sender\",\"filter_subject\":\"agentese.mail\"}"

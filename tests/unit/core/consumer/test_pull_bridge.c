@@ -6,8 +6,8 @@
 
 #include <stdio.h>
 
-#include "farshore/core/js_api.h"
-#include "farshore/core/pull_bridge.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/plan/pull_bridge.h"
 
 #define BEATING "{\"batch\":500,\"expires\":30000000000,\"idle_heartbeat\":15000000000}"
 #define PLAIN "{\"batch\":10,\"expires\":5000000000,\"no_wait\":true}"

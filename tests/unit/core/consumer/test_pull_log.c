@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/js_api.h"
-#include "farshore/core/pull_log.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/plan/pull_log.h"
 
 #define SUBJECT JS_CONSUMER_NEXT "ORDERS.worker"
 #define REQUEST "{\"expires\":30000000000,\"batch\":500,\"idle_heartbeat\":15000000000}"

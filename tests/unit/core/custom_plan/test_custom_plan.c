@@ -7,8 +7,8 @@
 
 #include "farshore/actions/plan_hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/plan_phase.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/dns_world.h"
 
 #define ROW(step_kind, step_phase, step_name)                                                      \

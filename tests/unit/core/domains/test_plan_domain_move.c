@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/wired_world.h"
 
 #define FENCED "_FENCED.ORDERS.>"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/wired_world.h"
 
 #define FENCED "_FENCED.ORDERS.>"

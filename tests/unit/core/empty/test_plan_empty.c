@@ -7,10 +7,10 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/home_marker.h"
-#include "farshore/core/stream_limits.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/formats/home_marker.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/plan_world.h"
 
 #define CONFIG(more) "{\"name\":\"X\",\"subjects\":[\"s.X\"],\"num_replicas\":3," more "}"

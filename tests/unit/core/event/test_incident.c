@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/incident.h"
+#include "farshore/core/formats/incident.h"
 
 static void expect(const struct event *event, const char *kind, const char *text)
 {

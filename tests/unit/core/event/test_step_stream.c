@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/step_stream.h"
+#include "farshore/core/formats/step_stream.h"
 
 static void expect(const char *id, const char *label, const char *name)
 {

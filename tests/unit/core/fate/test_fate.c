@@ -5,7 +5,7 @@
 
 #include "core/model/stream_traits.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/health/view_subjects.h"
 #include "support/cmocka_all.h"
 #include "support/core/store_world.h"
 

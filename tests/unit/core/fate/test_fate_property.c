@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_streams.h"
+#include "farshore/core/views/view_streams.h"
 #include "support/cmocka_all.h"
 #include "support/core/random_deployment.h"
 #include "support/random.h"

@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#include "core/health/loss.h"
+#include "core/health/loss/loss.h"
 #include "core/model/model_impl.h"
 #include "support/core/world.h"
 

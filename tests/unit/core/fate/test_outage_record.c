@@ -11,11 +11,11 @@
 #include <cmocka.h>
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/event_codec.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/outage_record.h"
-#include "farshore/core/view_kept.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/events/outage_record.h"
+#include "farshore/core/views/view_kept.h"
 #include "support/core/mirror_world.h"
 
 #define RATE 1000 /* a message each millisecond */

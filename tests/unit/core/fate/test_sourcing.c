@@ -7,12 +7,12 @@
 
 #include <string.h>
 
-#include "core/health/sourcing.h"
-#include "farshore/core/fate.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/view_sourcing.h"
-#include "farshore/core/view_topology.h"
+#include "core/health/sourcing/sourcing.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/health/fate.h"
+#include "farshore/core/views/view_sourcing.h"
+#include "farshore/core/views/view_topology.h"
 #include "support/core/world.h"
 
 #define EAST_CONFIG "{\"subjects\":[\"v.east.>\"],\"sources\":[{\"name\":\"WEST\"}]}"

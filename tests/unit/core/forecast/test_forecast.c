@@ -8,7 +8,7 @@
 #include "core/guards/guard_impl.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/forecast.h"
+#include "farshore/core/guards/forecast.h"
 #include "support/core/ready_world.h"
 #include "support/core/stores.h"
 

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/plan_world.h"
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, plan_world_end)

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/guard_docs.h"
 #include "support/core/plan_world.h"
 

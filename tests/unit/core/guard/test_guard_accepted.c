@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/guard_accepted.h"
+#include "farshore/core/guards/guard_accepted.h"
 #include "support/core/dns_world.h"
 
 static struct guard_report report;

@@ -7,7 +7,7 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/dns_world.h"
 #include "support/dns_names.h"
 

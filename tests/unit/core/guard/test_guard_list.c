@@ -8,7 +8,7 @@
 
 #include "core/guards/guard_impl.h"
 #include "farshore/base/number.h"
-#include "farshore/core/short_phrase.h"
+#include "farshore/core/guards/short_phrase.h"
 
 static void every_guard_has_a_remedy_that_is_printed_whole(void **state)
 {

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "farshore/core/guard.h"
-#include "farshore/core/plan_permissions.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/plan/plan_permissions.h"
 #include "support/core/dns_world.h"
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "farshore/core/guard.h"
-#include "farshore/core/scaling.h"
+#include "farshore/core/formats/scaling.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/plan_world.h"
 
 #define CONTAINS(text, part) assert_non_null(strstr((text), (part)))

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/guard_accepted.h"
-#include "farshore/core/short_phrase.h"
+#include "farshore/core/guards/guard_accepted.h"
+#include "farshore/core/guards/short_phrase.h"
 #include "support/core/plan_world.h"
 
 #define STREAMS 2000

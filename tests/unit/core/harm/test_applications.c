@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/view_incident.h"
+#include "farshore/core/advice/view_incident.h"
 #include "support/core/applications_world.h"
 
 #define API 0

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/view_readers.h"
+#include "farshore/core/views/view_readers.h"
 #include "support/core/applications_world.h"
 
 #define OWN 1 /* ORDERS_MIRROR reads ORDERS too */

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/view_harm.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/health/view_harm.h"
 #include "support/core/names_world.h"
 
 #define TAIL_END 150 /* the origin's real end: farshore saw it at 107 */

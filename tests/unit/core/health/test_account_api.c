@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "farshore/base/alloc.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/views/view_topology.h"
 
 #include "support/core/world.h"
 

@@ -11,7 +11,7 @@
 
 #include "core/health/judge.h"
 #include "core/model/model_impl.h"
-#include "farshore/core/advice.h"
+#include "farshore/core/advice/advice.h"
 #include "support/core/answers_world.h"
 
 static void agrees(uint32_t auth_agree, uint32_t auth_of, uint32_t cache_agree, uint32_t cache_of)

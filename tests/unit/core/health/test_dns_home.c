@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/view_dns.h"
+#include "farshore/core/views/view_dns.h"
 #include "support/core/moved_world.h"
 
 #define IN_RG1 "192.0.2.10"

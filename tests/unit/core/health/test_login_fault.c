@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/advice.h"
-#include "farshore/core/login_refusal.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/formats/login_refusal.h"
+#include "farshore/core/health/witness.h"
 #include "support/core/world.h"
 
 #define FAULT "its login is not of the system account"

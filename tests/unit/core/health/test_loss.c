@@ -12,10 +12,10 @@
 
 #include <cmocka.h>
 
-#include "core/health/shortfall.h"
+#include "core/health/mirrors/shortfall.h"
 #include "core/model/model_impl.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/outage_record.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/events/outage_record.h"
 #include "support/core/mirror_world.h"
 
 #define MIRROR "AGENTESE_MIRROR"

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/view_run.h"
+#include "farshore/core/views/view_run.h"
 #include "support/core/moved_world.h"
 
 static void the_first_sign_of_life_is_the_alarm(void **state)

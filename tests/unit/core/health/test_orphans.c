@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/fate.h"
-#include "farshore/core/orphan.h"
-#include "farshore/core/plan.h"
-#include "farshore/core/queue_floors.h"
-#include "farshore/core/view_orphans.h"
+#include "farshore/core/formats/orphan.h"
+#include "farshore/core/formats/queue_floors.h"
+#include "farshore/core/health/fate.h"
+#include "farshore/core/health/view_orphans.h"
+#include "farshore/core/plan/plan.h"
 #include "support/core/names_world.h"
 
 #define DAY_NS (24 * 60 * NS_PER_MINUTE)

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "farshore/core/move.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/formats/move.h"
+#include "farshore/core/health/view_subjects.h"
 #include "support/core/world.h"
 
 static struct world world;

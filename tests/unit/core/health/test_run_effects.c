@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "farshore/base/alloc.h"
-#include "farshore/core/snapshot.h"
-#include "farshore/core/view_incident.h"
+#include "farshore/core/advice/view_incident.h"
+#include "farshore/core/events/snapshot.h"
 #include "support/core/names_world.h"
 
 static const char *const no_steps[] = {NULL};

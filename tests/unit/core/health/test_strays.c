@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/handover.h"
+#include "farshore/core/events/handover.h"
 #include "support/core/moved_world.h"
 
 static void origin_says(uint64_t seq, int64_t written_ns)

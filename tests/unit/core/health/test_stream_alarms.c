@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "farshore/core/handover.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/health/view_coverage.h"
 #include "support/core/names_world.h"
 
 static const char *const moves_orders[] = {"move.APP/ORDERS", NULL};

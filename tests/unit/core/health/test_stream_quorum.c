@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/plan.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/plan/plan.h"
 #include "support/core/names_world.h"
 
 #define IN_BOTH                                                                                    \

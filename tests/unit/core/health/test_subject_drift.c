@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "core/health/subject_drift.h"
+#include "core/health/promotion/subject_drift.h"
 #include "support/core/world.h"
 
 #define OLD "agentese.>"

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/health/witness.h"
 #include "support/random.h"
 
 #define FRESH_NS (5 * NS_PER_S / 2)

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "farshore/core/advice.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/views/view_topology.h"
 #include "support/core/wired_world.h"
 
 static struct wired_world wired;

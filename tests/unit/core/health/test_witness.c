@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/witness.h"
+#include "farshore/core/health/witness.h"
 #include "support/core/world.h"
 
 static struct world world;

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/advice.h"
-#include "farshore/core/witness.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/health/witness.h"
 
 #include "core/model/model_impl.h"
 #include "support/core/world.h"

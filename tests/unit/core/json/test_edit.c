@@ -10,8 +10,8 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/edit.h"
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json_decode.h"
 #include "support/random.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))

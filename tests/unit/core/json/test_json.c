@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 static const char sample[] =
     " {\"a\": [1, -2.5e3, true, false, null, \"x\\u00e9\\ud83d\\ude00\\n\"], \"b\": {\"c\": {}},"

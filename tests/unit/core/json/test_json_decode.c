@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/json_decode.h"
+#include "farshore/core/util/json_decode.h"
 
 struct peer {
     int64_t lag;

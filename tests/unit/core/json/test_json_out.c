@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/json_out.h"
+#include "farshore/core/util/json_out.h"
 
 static void expect(struct strbuf *buf, const char *text)
 {

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/small_json.h"
+#include "farshore/core/util/small_json.h"
 
 static void texts_are_escaped_and_integers_are_exact(void **state)
 {

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/event_codec.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/snapshot.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/events/snapshot.h"
 #include "support/core/clusters_world.h"
 
 static struct world world;

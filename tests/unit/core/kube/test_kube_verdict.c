@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/witness.h"
+#include "farshore/core/health/witness.h"
 #include "support/core/clusters_world.h"
 #include "support/core/moved_world.h"
 

@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/plan_kube_facts.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/plan/plan_kube_facts.h"
 #include "support/core/dns_world.h"
 
 #define HOUR_NS (3600 * NS_PER_S)

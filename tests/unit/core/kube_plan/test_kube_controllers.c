@@ -4,9 +4,9 @@
  */
 #include "shop.h"
 
-#include "farshore/core/advice.h"
-#include "farshore/core/readiness.h"
-#include "farshore/core/view_kube.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/guards/readiness.h"
+#include "farshore/core/views/view_kube.h"
 
 #define GITOPS(region, kind, namespace, name, ...)                                                 \
     POST(EVT_KUBE_APP, kube_app, .ref = {region, kind, namespace, name}, __VA_ARGS__)

@@ -3,7 +3,7 @@
  */
 #include "shop.h"
 
-#include "report/plan/plan_out.h"
+#include "farshore/report/plan_out.h"
 
 static struct strbuf text;
 

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/plan_kube_facts.h"
+#include "farshore/core/plan/plan_kube_facts.h"
 
 #define BODY(namespace, name, more)                                                                \
     "{\"api\":\"a.io/v1\",\"resource\":\"applications\",\"namespace\":\"" namespace "\",\"name\":" \

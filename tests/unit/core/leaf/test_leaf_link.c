@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "core/guards/guard_impl.h"
-#include "farshore/core/leaf_link.h"
+#include "farshore/core/guards/leaf_link.h"
 #include "support/core/ready_world.h"
 
 #define CONTROL "\"$JS.M.farshore-probe.aaaaaaaaaaaaaaaa\""

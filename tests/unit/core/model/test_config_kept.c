@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/event_codec.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/view_coverage.h"
-#include "farshore/core/view_kept.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/views/view_kept.h"
 #include "support/core/mirror_world.h"
 
 #define OWN "{\"name\":\"AGENTESE\",\"subjects\":[\"agentese.>\"],\"max_age\":31536000000000000}"

@@ -12,9 +12,9 @@
 #include "farshore/base/alloc.h"
 #include "farshore/base/array.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/listed.h"
-#include "farshore/core/strategy.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/formats/listed.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/model/strategy.h"
 
 static const struct strategy *const strategies[] = {&strategy_names_kept, &strategy_names_not_kept,
                                                     &strategy_domains};

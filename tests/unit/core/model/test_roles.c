@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/snapshot.h"
-#include "farshore/core/view.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/views/view.h"
 #include "support/core/world.h"
 
 static struct world world;

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "farshore/core/snapshot.h"
+#include "farshore/core/events/snapshot.h"
 #include "support/core/world.h"
 
 #define STREAMS 200U

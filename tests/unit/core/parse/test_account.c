@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "farshore/core/account.h"
+#include "farshore/core/formats/account.h"
 #include "support/cmocka_all.h"
 
 static bool user_info(const char *body, struct account_id *out)

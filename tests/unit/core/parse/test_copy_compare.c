@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/copy_compare.h"
+#include "farshore/core/formats/copy_compare.h"
 
 #define CONFIG(members) json_span_text("{\"retention\":\"limits\"" members "}")
 #define INFO(config, created, last, peers, state)                                                  \

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/drop.h"
+#include "farshore/core/formats/drop.h"
 
 #define INFO(name, config, messages, last)                                                         \
     "{\"config\":{\"name\":\"" name "\"," config "},\"state\":{\"messages\":" #messages            \

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/js_api.h"
-#include "farshore/core/json_lines.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/json_lines.h"
 
 static void names_follow_the_prefix_with_dots_between_them(void **state)
 {

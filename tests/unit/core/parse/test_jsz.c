@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/jsz.h"
+#include "farshore/core/formats/jsz.h"
 
 static void note(void *context, const char *what, const char *name)
 {

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/lifted_limits.h"
+#include "farshore/core/formats/lifted_limits.h"
 
 #define LIMITED                                                                                    \
     "{\"description\":\"a; \\\"b\\\"\",\"retention\":\"interest\",\"max_msgs\":20,"                \

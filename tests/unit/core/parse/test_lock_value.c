@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/lock_value.h"
+#include "farshore/core/formats/lock_value.h"
 
 static const char *const regions[] = {"east", "west"};
 

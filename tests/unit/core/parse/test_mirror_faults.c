@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/mirror_faults.h"
+#include "farshore/core/formats/mirror_faults.h"
 
 #define QUEUE "'retention':'workqueue'"
 #define NEW "'discard':'new'"

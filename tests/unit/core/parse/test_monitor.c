@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/monitor.h"
+#include "farshore/core/formats/monitor.h"
 
 struct row {
     const char *raw;

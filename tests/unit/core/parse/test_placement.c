@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/placement.h"
+#include "farshore/core/formats/placement.h"
 #include "support/core/stores.h"
 
 #define PLACED(members) "{\"name\":\"A\",\"placement\":{" members "}}"

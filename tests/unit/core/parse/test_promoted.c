@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/promoted.h"
+#include "farshore/core/formats/promoted.h"
 
 static void the_record_is_read_back(void **state)
 {

@@ -12,7 +12,7 @@
 #include "core/plan/plan_members.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/setting_compare.h"
+#include "farshore/core/formats/setting_compare.h"
 
 #define TABLES "## The fields\n"
 #define PAGE_BYTES (1 << 16)

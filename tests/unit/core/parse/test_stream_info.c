@@ -8,8 +8,8 @@
 #include <cmocka.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/plan_step.h"
-#include "farshore/core/stream_info.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/plan/plan_step.h"
 
 static const char mirror_info[] =
     "{\"config\": {\"name\":\"A_DR\",\"retention\":\"limits\",\"max_msgs\":-1,\"max_bytes\":4096,"

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/tail_mirror.h"
+#include "farshore/core/formats/tail_mirror.h"
 
 static void name_leads_back_to_the_origin(void **state)
 {

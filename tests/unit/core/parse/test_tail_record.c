@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/tail_record.h"
+#include "farshore/core/formats/tail_record.h"
 
 static void it_is_read_back_and_leaves_the_config_alone(void **state)
 {

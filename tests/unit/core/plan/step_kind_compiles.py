@@ -22,7 +22,7 @@ INCOMPLETE = [
 
 
 def compile_kind(compiler, include, arguments):
-    source = f'#include "farshore/core/step_kind.h"\nDEFINE_STEP_KIND(example, {arguments});\n'
+    source = f'#include "farshore/core/plan/step_kind.h"\nDEFINE_STEP_KIND(example, {arguments});\n'
     done = subprocess.run(
         [compiler, "-std=gnu11", "-fsyntax-only", "-I", include, "-x", "c", "-"],
         input=source,

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "farshore/core/edit.h"
-#include "farshore/core/overrides.h"
+#include "farshore/core/formats/overrides.h"
+#include "farshore/core/util/edit.h"
 
 #define SOURCE(more) "[{\"name\":\"A\"" more "}]"
 #define START(seq) ",\"opt_start_seq\":" #seq

@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "support/cmocka_all.h"
 #include "support/core/plan_world.h"
 

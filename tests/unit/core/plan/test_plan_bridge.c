@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/plan_permissions.h"
+#include "farshore/core/plan/plan_permissions.h"
 #include "support/core/plan_world.h"
 
 #define ORIGIN(more) "{\"name\":\"X\",\"subjects\":[\"s.X\"],\"allow_direct\":true" more "}"

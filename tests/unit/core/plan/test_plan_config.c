@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/view_kept.h"
+#include "farshore/core/views/view_kept.h"
 #include "support/core/plan_world.h"
 
 static struct strbuf out;

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/plan_origin.h"
+#include "farshore/core/plan/plan_origin.h"
 
 #define REST "\"retention\":\"limits\",\"storage\":\"file\",\"num_replicas\":3"
 

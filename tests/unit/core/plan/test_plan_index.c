@@ -8,7 +8,7 @@
 
 #include "core/plan/plan_index.h"
 #include "core/plan/plan_select.h"
-#include "farshore/core/move_copy.h"
+#include "farshore/core/formats/move_copy.h"
 #include "support/core/sized_world.h"
 
 static struct sized_world sized;

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/plan_world.h"
 
 static struct plan *make(enum plan_verb verb, const char *to, const char *stream)

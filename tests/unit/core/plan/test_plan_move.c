@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/view_kept.h"
+#include "farshore/core/views/view_kept.h"
 #include "support/core/plan_world.h"
 
 #define HEIR                                                                                       \

@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-#include "farshore/core/advice.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/plan_pending.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/plan/plan_pending.h"
 #include "support/core/plan_world.h"
 
 #define RAISED "{\"name\":\"AGENTESE\",\"subjects\":[\"agentese.>\",\"new.>\"],\"max_msgs\":5000}"

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "farshore/core/advice.h"
-#include "farshore/core/guard.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/plan_world.h"
 
 #define PROMOTED "{\"name\":\"AGENTESE_MIRROR\",\"subjects\":[\"agentese.>\"]}"

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "farshore/core/estimate.h"
-#include "farshore/core/guard_accepted.h"
-#include "farshore/core/outcome_counts.h"
-#include "farshore/core/plan_outcome.h"
+#include "farshore/core/formats/outcome_counts.h"
+#include "farshore/core/guards/guard_accepted.h"
+#include "farshore/core/plan/estimate.h"
+#include "farshore/core/plan/plan_outcome.h"
 #include "support/core/plan_world.h"
 #include "support/core/stores.h"
 

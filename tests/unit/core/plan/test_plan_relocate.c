@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/plan_outcome.h"
-#include "farshore/core/plan_pending.h"
-#include "farshore/core/plan_permissions.h"
-#include "farshore/core/relocate.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/plan/plan_outcome.h"
+#include "farshore/core/plan/plan_pending.h"
+#include "farshore/core/plan/plan_permissions.h"
+#include "farshore/core/plan/relocate.h"
 #include "support/core/plan_world.h"
 
 #define RG1 0 /* a server of each region */

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/plan_world.h"
 
 #define STEP_RESTORE                                                                               \

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/guard.h"
+#include "farshore/core/guards/guard.h"
 #include "support/core/plan_world.h"
 
 #define TEST(name) cmocka_unit_test_teardown(name, plan_world_end)

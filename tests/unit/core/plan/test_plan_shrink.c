@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/guard.h"
-#include "farshore/core/meta_members.h"
-#include "farshore/core/plan_outcome.h"
+#include "farshore/core/formats/meta_members.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/plan/plan_outcome.h"
 #include "support/core/plan_world.h"
 
 #define RECORD(server) "{\"server\":\"" server "\",\"region\":\"rg1\",\"members\":3}"

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "farshore/core/guard.h"
-#include "farshore/core/plan_source_values.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/plan/plan_source_values.h"
 #include "support/core/plan_world.h"
 
 #define RG1 0 /* a server of each region */

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/guard.h"
-#include "farshore/core/reduced_mirror.h"
-#include "farshore/core/short_phrase.h"
+#include "farshore/core/formats/reduced_mirror.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/guards/short_phrase.h"
 #include "support/core/plan_world.h"
 #include "support/core/stores.h"
 

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "farshore/core/guard.h"
-#include "farshore/core/plan_pending.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/plan/plan_pending.h"
 #include "support/core/unseen_world.h"
 
 #define DOWN_S 20

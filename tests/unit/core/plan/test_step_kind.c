@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "farshore/core/step_kind.h"
+#include "farshore/core/plan/step_kind.h"
 #include "support/core/dns_world.h"
 
 static void stored_names_are_unchanged(void **state)

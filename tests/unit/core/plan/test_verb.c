@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/verb.h"
+#include "farshore/core/plan/verb.h"
 
 static void stored_names_are_unchanged(void **state)
 {

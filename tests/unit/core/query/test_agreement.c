@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "farshore/core/agreement.h"
-#include "farshore/core/event_codec.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/views/agreement.h"
 #include "support/core/plan_world.h"
 
 #define MIRROR_OF(origin) "{\"name\":\"" origin "_MIRROR\",\"mirror\":{\"name\":\"" origin "\"}}"

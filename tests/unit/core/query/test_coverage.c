@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/health/view_coverage.h"
 #include "support/core/mirror_world.h"
 
 static void list_of(unsigned server)

@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-#include "farshore/core/plan_phase.h"
-#include "farshore/core/snapshot.h"
-#include "farshore/core/view_gap.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/health/view_gap.h"
 #include "support/core/world.h"
 
 #define ID "20261223T031244Z-switchover-9f3a"

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/handover.h"
-#include "farshore/core/view_run.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/views/view_run.h"
 #include "support/core/world.h"
 
 #define ID "20261123T031244Z-failover-9f3a"

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/handover.h"
-#include "farshore/core/run_totals.h"
-#include "farshore/core/snapshot.h"
-#include "farshore/core/view_gap.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/formats/run_totals.h"
+#include "farshore/core/health/view_gap.h"
 #include "support/core/world.h"
 
 #define ID "20261223T031244Z-failover-9f3a"

@@ -7,9 +7,9 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
-#include "farshore/core/snapshot.h"
-#include "farshore/core/view_stream_state.h"
-#include "farshore/core/view_streams.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/views/view_stream_state.h"
+#include "farshore/core/views/view_streams.h"
 #include "support/core/names_world.h"
 
 #define LAST (TREND_STEPS - 1)

@@ -5,11 +5,11 @@
 
 #include <string.h>
 
-#include "farshore/core/advice.h"
-#include "farshore/core/plan.h"
-#include "farshore/core/readiness.h"
-#include "farshore/core/view_stretch.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/guards/readiness.h"
+#include "farshore/core/plan/plan.h"
+#include "farshore/core/views/view_stretch.h"
+#include "farshore/core/views/view_topology.h"
 #include "support/core/wired_world.h"
 #include "support/core/world.h"
 

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "farshore/core/snapshot.h"
-#include "farshore/core/view_transfer.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/views/view_transfer.h"
 #include "support/core/world.h"
 
 #define HOUR_S 3600

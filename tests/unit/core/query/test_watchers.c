@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/view_watchers.h"
+#include "farshore/core/views/view_watchers.h"
 #include "support/core/ready_world.h"
 
 static int begin(void **state)

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/advice.h"
-#include "farshore/core/view_coverage.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/health/view_coverage.h"
 #include "support/core/ready_world.h"
 
 static void versions_decide_the_recipe(void **state)

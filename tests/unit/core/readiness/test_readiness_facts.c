@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "core/util/wildcard.h"
-#include "farshore/core/readiness_facts.h"
+#include "farshore/core/guards/readiness_facts.h"
 
 static struct ready_facts facts;
 

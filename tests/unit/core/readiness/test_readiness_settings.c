@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "core/guards/readiness_impl.h"
-#include "farshore/core/readiness_settings.h"
+#include "farshore/core/guards/readiness_settings.h"
 #include "support/core/ready_world.h"
 
 #define PLAIN "{}"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/rehearsal_plan.h"
+#include "farshore/core/plan/rehearsal_plan.h"
 #include "support/core/plan_world.h"
 #include "support/core/stores.h"
 

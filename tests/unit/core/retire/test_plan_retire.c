@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-#include "farshore/core/guard.h"
-#include "farshore/core/view_alarms.h"
+#include "farshore/core/guards/guard.h"
+#include "farshore/core/health/view_alarms.h"
 #include "support/core/plan_world.h"
 
 #define RG1 0 /* a server of each region */

@@ -5,12 +5,12 @@
 
 #include <string.h>
 
-#include "core/health/writers.h"
+#include "core/health/dns/writers.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/event_codec.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/view_kept.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/views/view_kept.h"
 #include "support/core/mirror_world.h"
 
 #define RAW "{\"name\":\"AGENTESE\",\"subjects\":[\"agentese.>\"],\"retention\":\"limits\"}"

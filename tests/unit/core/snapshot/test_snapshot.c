@@ -11,8 +11,8 @@
 #include <cmocka.h>
 
 #include "core/model/model_impl.h"
-#include "farshore/core/event_table.h"
-#include "farshore/core/snapshot.h"
+#include "farshore/core/events/event_table.h"
+#include "farshore/core/events/snapshot.h"
 #include "support/core/world.h"
 
 #include "support/random.h"

@@ -10,8 +10,8 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/event_codec.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/event_table.h"
 #include "support/core/world.h"
 
 static struct world world;

@@ -2,7 +2,7 @@
  * test_model_accounts.c - accounts are identified by key and shown by a unique name.
  */
 #include "core/model/model_impl.h"
-#include "farshore/core/view_account.h"
+#include "farshore/core/views/view_account.h"
 #include "support/cmocka_all.h"
 #include "support/core/world.h"
 

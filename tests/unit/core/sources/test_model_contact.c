@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/witness.h"
+#include "farshore/core/health/witness.h"
 #include "support/core/mirror_world.h"
 
 static void contact_beyond_a_second_and_a_half_is_stalled(void **state)

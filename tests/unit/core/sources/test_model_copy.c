@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "farshore/core/model_copy.h"
+#include "farshore/core/events/model_copy.h"
 #include "support/core/sized_world.h"
 #include "support/kube_pair.h"
 

@@ -4,7 +4,7 @@
 #include "support/cmocka_all.h"
 
 #include "core/model/model_impl.h"
-#include "farshore/core/model_copy.h"
+#include "farshore/core/events/model_copy.h"
 
 static struct model *model;
 

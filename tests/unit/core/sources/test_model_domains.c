@@ -8,11 +8,11 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/fate.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/return_text.h"
-#include "farshore/core/view_kept.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/advice/return_text.h"
+#include "farshore/core/events/handover.h"
+#include "farshore/core/health/fate.h"
+#include "farshore/core/views/view_kept.h"
 #include "support/core/wired_world.h"
 
 #define FENCED "_FENCED.ORDERS.>"

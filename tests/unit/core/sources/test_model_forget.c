@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "core/advice/next_step.h"
-#include "farshore/core/advice.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/advice/advice.h"
+#include "farshore/core/health/view_subjects.h"
 #include "support/core/world.h"
 
 static struct world world;

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "farshore/core/snapshot.h"
-#include "farshore/core/view_topology.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/views/view_topology.h"
 #include "support/core/wired_world.h"
 
 static int begin(void **state)

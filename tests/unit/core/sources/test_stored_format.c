@@ -17,7 +17,7 @@
 
 #include "core/events/source.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_table.h"
 
 static char listed[256 * 1024] = "\n"; /* every line follows a line feed */
 

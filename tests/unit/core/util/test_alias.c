@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/alloc.h"
-#include "farshore/core/alias.h"
+#include "farshore/core/util/alias.h"
 
 static void an_alias_has_one_spelling(void **state)
 {

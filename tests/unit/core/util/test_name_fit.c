@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/name_fit.h"
+#include "farshore/core/util/name_fit.h"
 #include "support/cmocka_all.h"
 
 struct row {

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/util/stream_ref.h"
 
 static void an_account_is_named_by_its_name_or_its_key(void **state)
 {

@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-#include "farshore/core/view_consumer_pace.h"
-#include "farshore/core/view_streams.h"
+#include "farshore/core/views/view_consumer_pace.h"
+#include "farshore/core/views/view_streams.h"
 #include "support/core/large_world.h"
 
 #define FILTERED "{\"durable_name\":\"probe\",\"filter_subject\":\"a.b\"}"

@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "failover/run/live_run.h"
+#include "farshore/failover/live_run.h"
 
 static void only_a_refusal_that_created_no_stream_sent_nothing(void **state)
 {

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/event_codec.h"
+#include "farshore/core/events/event_codec.h"
 
 #include "support/cmocka_all.h"
 

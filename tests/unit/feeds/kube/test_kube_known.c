@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#include "farshore/core/events_kube.h"
+#include "farshore/core/events/events_kube.h"
 
 #include "support/cmocka_all.h"
 

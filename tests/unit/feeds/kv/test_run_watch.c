@@ -13,7 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_run.h"
+#include "farshore/core/views/view_run.h"
 #include "farshore/feeds/run_watch.h"
 #include "farshore/net/nats_conn.h"
 #include "feeds/kv/run_watch_impl.h"

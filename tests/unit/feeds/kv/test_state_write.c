@@ -10,7 +10,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/state_trouble.h"
+#include "farshore/core/views/state_trouble.h"
 #include "feeds/kv/state_impl.h"
 #include "support/net/fake_conn.h"
 #include "support/server_time.h"

@@ -8,8 +8,8 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/client_census.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/client_census.h"
+#include "farshore/core/formats/js_api.h"
 #include "feeds/monitor/feed_impl.h"
 #include "support/net/fake_conn.h"
 

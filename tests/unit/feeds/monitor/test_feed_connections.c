@@ -8,7 +8,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/connections.h"
+#include "farshore/core/formats/connections.h"
 #include "feeds/monitor/feed_impl.h"
 #include "support/net/fake_conn.h"
 

@@ -11,7 +11,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 #include "feeds/probe/write_impl.h"
 #include "support/net/fake_conn.h"
 

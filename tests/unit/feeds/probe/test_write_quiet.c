@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/clock.h"
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 #include "feeds/probe/write_impl.h"
 #include "support/net/fake_conn.h"
 

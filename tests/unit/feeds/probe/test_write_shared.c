@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/js_api.h"
+#include "farshore/core/formats/js_api.h"
 #include "feeds/probe/write_impl.h"
 #include "support/net/fake_conn.h"
 

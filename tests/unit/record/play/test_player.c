@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/snapshot.h"
+#include "farshore/core/events/snapshot.h"
 #include "farshore/record/player.h"
 #include "support/cmocka_all.h"
 #include "support/record/world.h"

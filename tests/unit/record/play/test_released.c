@@ -3,7 +3,7 @@
  *
  * Version 0.1.0 recorded a lab with write probes, for long enough to write a second snapshot.
  */
-#include "farshore/core/view.h"
+#include "farshore/core/views/view.h"
 #include "farshore/record/player.h"
 #include "support/cmocka_all.h"
 

@@ -8,8 +8,8 @@
 
 #include "bench/reference.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/event_codec.h"
-#include "farshore/core/event_table.h"
+#include "farshore/core/events/event_codec.h"
+#include "farshore/core/events/event_table.h"
 #include "farshore/record/recorder.h"
 
 #define SECONDS 90

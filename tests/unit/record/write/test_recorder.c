@@ -16,8 +16,8 @@
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/model_copy.h"
-#include "farshore/core/snapshot.h"
+#include "farshore/core/events/model_copy.h"
+#include "farshore/core/events/snapshot.h"
 #include "farshore/record/verify.h"
 #include "support/cmocka_all.h"
 #include "support/record/world.h"

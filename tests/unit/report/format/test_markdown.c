@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "report/format/markdown.h"
+#include "farshore/report/markdown.h"
 
 static void check(void (*put)(struct strbuf *, const char *), const char *text, const char *wanted)
 {

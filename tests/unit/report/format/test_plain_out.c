@@ -12,7 +12,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "report/format/plain_out.h"
+#include "farshore/report/plain_out.h"
 
 #define LINES 3000
 #define LINE "a line that somebody reads later\n"

@@ -11,7 +11,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "report/incident/export.h"
+#include "farshore/report/export.h"
 #include "support/report/story.h"
 
 static struct logged story;

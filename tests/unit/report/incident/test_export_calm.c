@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/incident.h"
-#include "farshore/core/snapshot.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/formats/incident.h"
 #include "farshore/record/recorder.h"
 #include "support/report/story.h"
 

@@ -5,9 +5,9 @@
 
 #include <string.h>
 
+#include "farshore/report/plain_lines.h"
 #include "replay/replay_difference.h"
 #include "report/incident/export_csv.h"
-#include "report/status/plain_lines.h"
 #include "support/kube_pair.h"
 #include "support/report/story.h"
 #include "support/ui/golden.h"

@@ -8,7 +8,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/outcome_counts.h"
+#include "farshore/core/formats/outcome_counts.h"
 #include "report/incident/export_markdown.h"
 #include "report/incident/review_net_loss.h"
 #include "support/report/story.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/advice.h"
+#include "farshore/core/advice/advice.h"
 #include "support/report/story.h"
 
 static struct logged story;

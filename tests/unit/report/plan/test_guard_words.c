@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "report/plan/guard_words.h"
+#include "farshore/report/guard_words.h"
 
 static void expect_moved(const char *text, const char *wanted)
 {

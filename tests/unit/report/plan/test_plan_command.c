@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "cli/commands.h"
-#include "failover/prepare/plan_request.h"
+#include "farshore/failover/plan_request.h"
 #include "report/plan/plan_command.h"
 
 #define NAME "-R&D'\";$(echo)`echo`<%s{x}:é!#"

@@ -11,7 +11,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "report/plan/plan_out.h"
+#include "farshore/report/plan_out.h"
 #include "support/core/dns_world.h"
 
 static void compare(const struct strbuf *out, const char *name, const char *ending)

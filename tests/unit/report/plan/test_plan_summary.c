@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/plan_phase.h"
-#include "report/plan/plan_summary.h"
+#include "farshore/core/formats/plan_phase.h"
+#include "farshore/report/plan_summary.h"
 #include "support/core/plan_world.h"
 
 struct wanted {

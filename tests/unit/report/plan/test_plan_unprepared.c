@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "failover/prepare/plan_files.h"
-#include "report/plan/plan_out.h"
+#include "farshore/failover/plan_files.h"
+#include "farshore/report/plan_out.h"
 #include "support/core/unseen_world.h"
 
 #define GOLDEN FS_GOLDEN_DIR "/unprepared.txt"

@@ -12,8 +12,8 @@
 #include <cjson/cJSON.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/forecast.h"
-#include "report/check/check.h"
+#include "farshore/core/guards/forecast.h"
+#include "farshore/report/check.h"
 #include "support/report/world.h"
 
 static struct strbuf out;

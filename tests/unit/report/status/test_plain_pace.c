@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "report/status/plain_verdict.h"
+#include "farshore/report/plain_verdict.h"
 #include "support/core/sized_world.h"
 
 static struct sized_world sized;

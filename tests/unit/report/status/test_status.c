@@ -12,8 +12,8 @@
 #include <cjson/cJSON.h>
 
 #include "farshore/base/duration.h"
-#include "report/status/plain_lines.h"
-#include "report/status/status.h"
+#include "farshore/report/plain_lines.h"
+#include "farshore/report/status.h"
 #include "support/dns_names.h"
 #include "support/report/world.h"
 

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "report/status/status.h"
+#include "farshore/report/status.h"
 #include "support/core/applications_world.h"
 
 #define LAG_WARN_NS (60 * NS_PER_S)

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "farshore/core/state_trouble.h"
-#include "report/status/status.h"
+#include "farshore/core/views/state_trouble.h"
+#include "farshore/report/status.h"
 #include "support/core/names_world.h"
 
 #define LAG_WARN_NS (60 * NS_PER_S)

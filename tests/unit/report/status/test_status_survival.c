@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "report/status/status.h"
+#include "farshore/report/status.h"
 #include "support/core/world.h"
 
 static void a_missing_arbiter_hides_no_other_warning(void **state)

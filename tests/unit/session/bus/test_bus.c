@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/canary.h"
-#include "farshore/core/view.h"
-#include "session/bus/bus.h"
+#include "farshore/core/formats/canary.h"
+#include "farshore/core/views/view.h"
+#include "farshore/session/bus.h"
 
 #define MS NS_PER_MS
 

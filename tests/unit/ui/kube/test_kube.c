@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/kube_overview.h"
+#include "farshore/core/advice/kube_overview.h"
 #include "farshore/ui/saved.h"
 #include "support/kube_pair.h"
 #include "support/ui/frame.h"

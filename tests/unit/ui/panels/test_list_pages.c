@@ -10,8 +10,8 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/connections.h"
-#include "farshore/core/view_raft.h"
+#include "farshore/core/formats/connections.h"
+#include "farshore/core/views/view_raft.h"
 #include "farshore/ui/connections.h"
 #include "farshore/ui/saved.h"
 #include "farshore/ui/ui.h"

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/forecast.h"
+#include "farshore/core/guards/forecast.h"
 #include "farshore/ui/ui.h"
 
 #include "support/dns_names.h"

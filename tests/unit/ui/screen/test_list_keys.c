@@ -8,8 +8,8 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/connections.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/formats/connections.h"
+#include "farshore/core/util/stream_ref.h"
 #include "farshore/ui/connections.h"
 #include "farshore/ui/message.h"
 #include "farshore/ui/saved.h"

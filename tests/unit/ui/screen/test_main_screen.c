@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "farshore/core/events_account_api.h"
+#include "farshore/core/events/events_account_api.h"
 #include "farshore/ui/ui.h"
 
 #include "support/dns_names.h"

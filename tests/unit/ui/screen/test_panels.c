@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/connections.h"
+#include "farshore/core/formats/connections.h"
 #include "farshore/ui/connections.h"
 #include "farshore/ui/saved.h"
 #include "support/ui/world.h"

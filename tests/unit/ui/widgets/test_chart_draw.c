@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/chart.h"
+#include "farshore/core/advice/chart.h"
 #include "support/cmocka_all.h"
 #include "support/ui/charted.h"
 

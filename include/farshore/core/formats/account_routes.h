@@ -1,0 +1,33 @@
+/*
+ * account_routes.h - the subjects on which a publish leaves its account, or changes its subject.
+ *
+ * CONNZ lists only an account's own subscribers. So nothing shows who would receive a write probe on a
+ * subject that the account exports as a stream, imports as a service, or maps to another subject.
+ *
+ * Source  nats-server monitor.go (AccountInfo); docs/reference/configuration.md "Write probes"
+ */
+#ifndef FARSHORE_CORE_ACCOUNT_ROUTES_H
+#define FARSHORE_CORE_ACCOUNT_ROUTES_H
+
+#include <stdbool.h>
+
+#include "farshore/base/strbuf.h"
+#include "farshore/core/util/json_decode.h"
+
+#define ACCOUNT_ROUTES_BYTES 700
+
+struct account_routes {
+    bool is_known;
+    char patterns[ACCOUNT_ROUTES_BYTES]; /* each ends with a blank; "> " if they do not fit */
+};
+
+/* Append the body of a SYS_PING_ACCOUNTZ request. */
+void account_routes_request(const char *account_key, struct strbuf *out);
+
+/* Read one server's reply. A server that has not loaded the account leaves is_known false. */
+void account_routes_read(struct json_span reply, struct account_routes *out);
+
+/* True if a publish on this subject takes one of the routes. It must not begin with "$". */
+bool account_routes_take(const struct account_routes *routes, const char *subject);
+
+#endif

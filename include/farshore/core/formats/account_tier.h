@@ -1,0 +1,36 @@
+/*
+ * account_tier.h - what an account's limits leave for a stream with a given number of replicas.
+ *
+ * An account has either one set of limits, which counts every replica, or a tier for each number of
+ * replicas, whose limit is for one of them.
+ */
+#ifndef FARSHORE_CORE_ACCOUNT_TIER_H
+#define FARSHORE_CORE_ACCOUNT_TIER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "farshore/core/util/json_decode.h"
+
+struct account_tier {
+    bool is_tiered;
+    bool is_missing; /* the account has tiers, and none for that number */
+    bool needs_max_bytes;
+    int64_t free_bytes[2];  /* for all replicas together, on disk and in memory; -1 no limit */
+    int64_t limit_bytes[2]; /* as the account states them; -1 no limit */
+    int64_t max_stream_bytes[2], max_streams; /* 0 no limit */
+    int64_t max_consumers;                    /* of each stream; 0 no limit */
+    int64_t streams;
+    int64_t reserved_bytes; /* on disk, for one replica of each stream; 0 if unknown */
+};
+
+/* info: the account's reply to $JS.API.INFO. */
+struct account_tier account_tier_of(struct json_span info, int64_t replicas);
+
+/* Does the tier exist, and allow this many more streams? */
+bool account_tier_has_place(const struct account_tier *tier, int64_t streams);
+
+/* How many consumers a stream with its own max_consumers may have. 0 means no limit, in both. */
+int64_t account_tier_consumer_limit(const struct account_tier *tier, uint64_t max_consumers);
+
+#endif

@@ -1,0 +1,25 @@
+/*
+ * auto_mark.h - the mark in the metadata of a mirror or tail mirror that the observer created.
+ *
+ * The observer deletes only streams that have it. Servers before 2.10 store no metadata.
+ *
+ * Source  docs/reference/configuration.md "Copies"
+ */
+#ifndef FARSHORE_CORE_AUTO_MARK_H
+#define FARSHORE_CORE_AUTO_MARK_H
+
+#include <stdbool.h>
+
+#include "farshore/base/err.h"
+#include "farshore/base/strbuf.h"
+#include "farshore/core/util/json_decode.h"
+
+#define AUTO_MARK_KEY "farshore.auto"
+
+/* Append a stream's config with the mark. Returns as edit_object(). */
+enum fs_status auto_mark_put(struct json_span config, struct strbuf *out, struct err *err);
+
+/* Is this the config of a marked mirror or tail mirror? A promoted mirror is neither. */
+bool auto_mark_is_set(struct json_span config);
+
+#endif

@@ -1,0 +1,17 @@
+/*
+ * plan_outcome.h - what a plan has achieved once all its steps are done, in one clause.
+ */
+#ifndef FARSHORE_CORE_PLAN_OUTCOME_H
+#define FARSHORE_CORE_PLAN_OUTCOME_H
+
+#include "farshore/core/formats/run_outcome.h"
+
+struct plan;
+
+/*
+ * "5 streams failed over, 140-265 messages stranded in rg1, 0 lost"; "" if the plan has nothing to count.
+ * It does not grow with the number of streams. The run adds the messages that its steps have copied.
+ */
+void plan_outcome_print(const struct plan *plan, char out[RUN_OUTCOME_BYTES]);
+
+#endif

@@ -1,0 +1,31 @@
+/*
+ * setup_create.h - create the missing mirrors, under the lock and with a journal.
+ */
+#ifndef FARSHORE_SETUP_SETUP_CREATE_H
+#define FARSHORE_SETUP_SETUP_CREATE_H
+
+#include "farshore/actions/api.h"
+#include "farshore/actions/lock.h"
+#include "farshore/setup/setup_report.h"
+
+struct setup_creation {
+    struct api *api; /* the root handle */
+    const struct permit *permit;
+    struct setup_state *state;
+    int64_t hold_ns; /* after the lock was held this long, no further mirror is begun; 0 no limit */
+    struct journal_head head; /* run, verb, operator_ and host are required */
+};
+
+struct lock_options setup_lock_options(const struct setup_creation *creation);
+
+/*
+ * Create each wanted mirror that is MISSING, in both regions, then each such tail mirror and
+ * reservation, and set its state. One that fails does not stop the others. It does not wait until a
+ * mirror has caught up. INT, TERM and HUP take effect once the mirrors that were begun are complete.
+ *
+ * Returns  ST_OK: each was attempted, or hold_ns has passed. Else the journal or the lock is unavailable, and the rest stay
+ *          MISSING.
+ */
+enum fs_status setup_create_mirrors(const struct setup_creation *creation, struct err *err);
+
+#endif

@@ -1,0 +1,318 @@
+/*
+ * adopt_presets.c - create a stream together with its consumers, each at its ack floor.
+ *
+ * Why:   an application that declared a consumer first would start it at the first message.
+ * How:   the stream is restored from a snapshot that has those consumers and no messages. If the
+ *        servers refuse that, it is created without them, and ADOPT adds them later.
+ * Facts: a server drops a restore after 5 s without a chunk, as when a run is killed or frozen, but
+ *        the name stays taken. With one replica, no stream remains. With more, the other replicas
+ *        elect a leader and copy the messages, without the consumers and without that server.
+ *        The restoring server of a replicated stream does not take the creation time that the meta
+ *        group has assigned (core/health/sourcing/split_identity.h). So the stream begins with one replica
+ *        where it can, and otherwise the snapshot gets the time that the other replicas report.
+ * See:   step_adopt.c; actions/streams/empty_snapshot.h
+ */
+#include "step_adopt.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "actions/steps/names/step_bridge.h"
+#include "actions/steps/promotion/step_snapshot.h"
+#include "actions/streams/empty_snapshot.h"
+#include "farshore/actions/run.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json_lines.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/stream_ref.h"
+
+#define NAME_TAKEN 10130
+#define RESTORES_MOST 2
+#define SILENT_NS (3 * NS_PER_S) /* a replica responds to its leader every second */
+#define GATHER_NS (100 * NS_PER_MS)
+#define TIME_BYTES 64
+
+/* ---- the snapshot ---- */
+
+/* True if the stream is later promoted through a snapshot. That has only the consumers of its
+ * leader's server. */
+static bool is_saved_later(const struct step_ctx *ctx)
+{
+    for (size_t i = 0; ctx->options != NULL && i < ctx->options->step_count; i++) {
+        const struct plan_step *other = &ctx->options->steps[i];
+        if (other->kind == DO_SNAPSHOT && text_equal(other->stream, ctx->step->stream) &&
+            text_equal(other->account, ctx->step->account)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool step_restores_presets(const struct step_ctx *ctx)
+{
+    return step_has_planned(ctx, PLAN_PRESETS) && !is_saved_later(ctx);
+}
+
+static bool serves_during_copy(const struct step_ctx *ctx)
+{
+    return json_is_true(step_planned(ctx, PLAN_SERVES), "");
+}
+
+/* List the edits of a preset consumer's config. ADOPT undoes them, for which it needs the mark. */
+static size_t list_presetting(const struct adoption *adoption, char expires[NUMBER_TEXT_BYTES],
+                              struct edit out[CLOSING_EDITS + 2])
+{
+    struct step_ctx *ctx = adoption->ctx;
+    size_t count = adopt_list_closing(adoption, "\"" PRESET_MARK "\"", expires, out);
+    bool is_in_memory = json_is_true(adoption->config, "mem_storage") ||
+                        stream_config_of(step_body(ctx)).is_in_memory;
+    bool is_open = (serves_during_copy(ctx) && !is_in_memory) || bridge_pauses(ctx, adoption->name);
+    count = is_open ? 1 : count;
+    uint64_t replicas = json_u64(adoption->config, "num_replicas");
+    /* The copy may begin with one replica. With 0, each of its servers has the consumer. */
+    if (replicas > 1 || (replicas == 1 && is_saved_later(ctx))) {
+        out[count++] = (struct edit){"num_replicas", "0"};
+    }
+    if (json_has(adoption->config, "durable_name") &&
+        json_u64(adoption->config, "inactive_threshold") > 0) { /* it may have no clients yet */
+        out[count++] = (struct edit){"inactive_threshold", NULL};
+    }
+    return is_open && count == 1 ? 0 : count;
+}
+
+/* Add a recorded consumer to the snapshot. */
+static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
+                                 struct strbuf *snapshot, struct err *err)
+{
+    char name[STREAM_NAME_BYTES] = "", expires[NUMBER_TEXT_BYTES];
+    struct edit edits[CLOSING_EDITS + 4];
+    struct strbuf created, config;
+    int64_t created_ns = 0;
+    struct adoption adoption = {.ctx = ctx,
+                                .name = name,
+                                .config = json_get(row, "config"),
+                                .start = json_get(row, PLAN_START),
+                                .floor = json_u64(row, "ack_seq"),
+                                .may_reuse = stream_config_of(step_body(ctx)).allow_msg_ttl,
+                                .err = err};
+    (void)json_get_text(row, "name", name, sizeof(name));
+    text_copy(adoption.interim, sizeof(adoption.interim), ctx->step->expect);
+    strbuf_init(&created, alloc_heap());
+    strbuf_init(&config, alloc_heap());
+    size_t count = list_presetting(&adoption, expires, edits);
+    if (bridge_pauses(ctx, name)) {
+        edits[count++] = (struct edit){"pause_until", "\"" BRIDGE_PAUSED_UNTIL "\""};
+    }
+    /* The next failover may derive its start from this time. */
+    char time[DURATION_TEXT_BYTES];
+    (void)json_get_i64(row, "created_ns", &created_ns);
+    (void)time_print_iso(time, created_ns > 0 ? created_ns : NS_PER_S);
+    strbuf_put_json(&created, time);
+    edits[count++] = (struct edit){"Created", created.text};
+    /* The interim stream's consumer of that name may be a reader, so it is ignored until ADOPT. */
+    enum fs_status status = adopt_find_floor(&adoption, true);
+    if (status == ST_OK) {
+        status =
+            edit_object(adoption.config.text, adoption.config.length, edits, count, &config, err);
+    }
+    if (status == ST_OK) {
+        empty_snapshot_add_consumer(snapshot, name, json_span_buf(&config), adoption.floor);
+    }
+    strbuf_destroy(&config);
+    strbuf_destroy(&created);
+    return status;
+}
+
+/* ---- the creation time ---- */
+
+/* From one server's JSZ reply. An older replica is left from another stream of that name. */
+static bool read_created(struct json_span reply, const char *stream, char out[TIME_BYTES])
+{
+    int64_t now_ns = 0, created_ns = 0;
+    (void)json_get_time(reply, "server.time", &now_ns);
+    for (struct json_list accounts = json_list(reply, "data.account_details");
+         json_list_object(&accounts);) {
+        for (struct json_list rows = json_list(accounts.item, "stream_detail");
+             json_list_object(&rows);) {
+            struct json_span created = json_get(rows.item, "created");
+            if (json_is_text(rows.item, "name", stream) && created.length < TIME_BYTES &&
+                json_get_time(created, "", &created_ns) &&
+                created_ns > now_ns - 2 * WAIT_RESTORE_ASSIGNED.limit_ns) {
+                (void)snprintf(out, TIME_BYTES, "%.*s", (int)created.length, created.text);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* The time of a restore that waits for its snapshot, as JSON. NULL if no other replica reports it. */
+static const char *query_created(struct step_ctx *ctx, char out[TIME_BYTES])
+{
+    struct api_reply reply = {0};
+    bool is_found = false;
+    const char *body =
+        JSON_BODY(JSON_TEXT("account", plan_step_key(ctx->step)), JSON_BOOL("streams", true));
+    const struct api_request request = {.region = ctx->step->region,
+                                        .is_system = true,
+                                        .is_gathered = true,
+                                        .is_shared = true,
+                                        .subject = SYS_PING_JSZ,
+                                        .body = body,
+                                        .wait_ns = GATHER_NS};
+    struct wait wait = wait_begin(WAIT_RESTORE_ASSIGNED);
+    while (api_read(ctx->api, &request, &reply, NULL) == ST_OK && !reply.is_unsent) {
+        struct json_lines lines = json_lines(json_span_buf(&reply.body));
+        while (reply.outcome == OUTCOME_OK && !is_found && json_lines_next(&lines)) {
+            is_found = read_created(lines.item, ctx->step->stream, out);
+        }
+        if (is_found || !wait_pause(&wait)) {
+            break;
+        }
+    }
+    api_reply_end(&reply);
+    return is_found ? out : NULL;
+}
+
+/* Complete the snapshot of these consumers, and send it. */
+static enum fs_status send_snapshot(struct step_ctx *ctx, const char *subject,
+                                    const struct strbuf *consumers, struct api_reply *reply,
+                                    struct err *err)
+{
+    char created[TIME_BYTES];
+    struct strbuf snapshot;
+    bool has_followers =
+        stream_config_of(step_body(ctx)).num_replicas > 1 && step_restores_presets(ctx);
+    strbuf_init(&snapshot, alloc_heap());
+    strbuf_put_bytes(&snapshot, consumers->text, consumers->length);
+    empty_snapshot_finish(&snapshot, ctx->step->stream,
+                          has_followers ? query_created(ctx, created) : NULL);
+    enum fs_status status = snapshot.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : empty_snapshot_send(ctx->api, &ctx->right, ctx->step->region,
+                                                      subject, &snapshot, reply, err);
+    strbuf_destroy(&snapshot);
+    return status;
+}
+
+/* ---- the restore ---- */
+
+/* True if a running server takes no part in the stream, as the one that dropped its restore. */
+static bool has_lost_replica(const struct stream_info *info)
+{
+    for (struct stream_peers peer = stream_peers_of(info->cluster.replicas);
+         stream_peers_next(&peer);) {
+        bool is_silent = peer.active_ns == 0 || peer.active_ns > (uint64_t)SILENT_NS;
+        if (is_silent && !peer.is_current && !peer.is_offline) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool step_is_left_by_restore(struct step_ctx *ctx, const struct stream_info *info)
+{
+    char name[STREAM_NAME_BYTES];
+    struct api_reply reply = {0};
+    bool is_left = false;
+    if (!stream_config_mirrors(&info->config, ctx->step->expect) || !has_lost_replica(info)) {
+        return false;
+    }
+    struct json_list rows = json_list(step_planned(ctx, PLAN_PRESETS), "");
+    while (!is_left && json_list_object(&rows) &&
+           json_get_text(rows.item, "name", name, sizeof(name))) {
+        is_left = step_query_consumer(ctx, ctx->step->stream, name, &reply) == STEP_CHECK_NO &&
+                  reply.code == JS_ERR_NO_CONSUMER;
+    }
+    api_reply_end(&reply);
+    return is_left;
+}
+
+/* A restore that did not finish leaves the name taken. Delete that leftover, once a stream that
+ * another client may be creating would have appeared. */
+static enum fs_status free_name(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct stream_info info;
+    wait_sleep(restore_dropped_ns(0));
+    enum step_check checked = step_query_info(ctx, ctx->step->stream, reply, &info);
+    if (checked == STEP_CHECK_NO_RESPONSE) { /* its other replicas may be electing a leader */
+        return err_set(err, ST_TIMEOUT, "%.200s does not respond after a failed restore: %.200s",
+                       ctx->step->stream, ctx->text);
+    }
+    bool is_leftover = checked == STEP_CHECK_YES ? step_is_left_by_restore(ctx, &info)
+                                                 : reply->code == API_NO_STREAM;
+    return is_leftover ? adopt_send_to_stream(ctx, JS_STREAM_DELETE, NULL, reply, err) : ST_OK;
+}
+
+/* One attempt. *is_taken is set if it, or an earlier one, may have left the name taken. */
+static enum fs_status send_restore(struct step_ctx *ctx, const char *body,
+                                   const struct strbuf *snapshot, struct api_reply *reply,
+                                   bool *is_taken, struct err *err)
+{
+    char subject[NATS_SUBJECT_BYTES];
+    enum fs_status status = adopt_send_to_stream(ctx, JS_STREAM_RESTORE, body, reply, err);
+    if (status != ST_OK || reply->outcome != OUTCOME_OK) {
+        *is_taken = status == ST_OK && reply->code == NAME_TAKEN;
+        return status;
+    }
+    ctx->was_sent = true;
+    status = json_get_text(json_span_buf(&reply->body), "deliver_subject", subject, sizeof(subject))
+                 ? send_snapshot(ctx, subject, snapshot, reply, err)
+                 : ST_REFUSED;
+    *is_taken = status == ST_REFUSED || (status == ST_OK && reply->outcome != OUTCOME_OK);
+    return status;
+}
+
+/* Returns ST_END if the servers do not restore the snapshot. */
+static enum fs_status restore(struct step_ctx *ctx, const struct strbuf *snapshot,
+                              struct api_reply *reply, struct err *err)
+{
+    struct strbuf body;
+    bool is_taken = true;
+    strbuf_init(&body, alloc_heap());
+    JSON_PUT(&body, JSON_RAW("config", ctx->body), JSON_RAW("state", "{}"));
+    enum fs_status status = body.has_failed || snapshot->has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : ST_OK;
+    for (int i = 0; status == ST_OK && is_taken && i < RESTORES_MOST; i++) {
+        status = send_restore(ctx, body.text, snapshot, reply, &is_taken, err);
+        if (is_taken) {
+            err_reset(err);
+            status = free_name(ctx, reply, err);
+        }
+    }
+    strbuf_destroy(&body);
+    if (status != ST_OK) {
+        return status;
+    }
+    if (is_taken || reply->outcome == OUTCOME_REFUSED) {
+        return ST_END;
+    }
+    if (reply->outcome == OUTCOME_OK && !serves_during_copy(ctx)) {
+        restore_await_replicas(ctx); /* only servers from 2.12 on serve from the copy */
+    }
+    return ST_OK;
+}
+
+enum fs_status step_send_with_presets(struct step_ctx *ctx, struct api_reply *reply,
+                                      struct err *err)
+{
+    const char *presets = plan_step_value(ctx->step, PLAN_PRESETS);
+    struct strbuf snapshot;
+    enum fs_status status = presets != NULL ? ST_OK : ST_END;
+    strbuf_init(&snapshot, alloc_heap());
+    for (struct json_list rows = json_list(json_span_text(presets), "");
+         status == ST_OK && json_list_object(&rows);) {
+        status = add_preset(ctx, rows.item, &snapshot, err);
+    }
+    if (status == ST_OK) {
+        status = restore(ctx, &snapshot, reply, err);
+    } else if (status == ST_REFUSED) { /* a consumer must not keep the stream from being created */
+        err_reset(err);
+        status = ST_END;
+    }
+    strbuf_destroy(&snapshot);
+    return status == ST_END ? step_send(ctx, reply, err) : status;
+}

@@ -1,0 +1,110 @@
+/*
+ * marker_pause.c - see marker_pause.h.
+ *
+ * Facts: a paused consumer keeps its position and its heartbeats, so its client notices nothing. The
+ *        consumers of mirrors and sources are not listed, and cannot be paused. A cluster replies to a
+ *        pause before the consumer has it.
+ * See:   step_fill.c; step_align.c; tests/integration/keep_names/sequence_gap.py
+ */
+#include "marker_pause.h"
+
+#include "actions/steps/step_each.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/core/util/small_json.h"
+
+struct change {
+    const struct marker_pause *pause;
+    bool is_end;
+};
+
+static bool covers(struct json_span filter, const char *subject)
+{
+    char text[STEP_SUBJECT_BYTES];
+    return !json_get_text(filter, "", text, sizeof(text)) || text[0] == '\0' ||
+           permission_covers(text, subject);
+}
+
+static bool would_deliver(const struct marker_pause *pause, struct json_span info)
+{
+    if (json_is_true(info, "paused") ||
+        (pause->skips_durables && json_has(info, "config.durable_name"))) {
+        return false;
+    }
+    bool has_filters = false;
+    for (struct json_list list = json_list(info, "config.filter_subjects"); json_list_string(&list);
+         has_filters = true) {
+        if (covers(list.item, pause->subject)) {
+            return true;
+        }
+    }
+    return !has_filters && covers(json_get(info, "config.filter_subject"), pause->subject);
+}
+
+static enum fs_status change_one(struct step_ctx *ctx, struct json_span info, void *context,
+                                 struct err *err)
+{
+    const struct change *change = context;
+    const struct marker_pause *pause = change->pause;
+    char name[STREAM_NAME_BYTES], until[DURATION_TEXT_BYTES];
+    struct api_reply reply = {0};
+    int64_t until_ns = 0;
+    (void)json_get_time(info, "config.pause_until", &until_ns);
+    bool is_due =
+        change->is_end ? until_ns == pause->until_ms * NS_PER_MS : would_deliver(pause, info);
+    if (!is_due || !json_get_text(info, "name", name, sizeof(name))) {
+        return ST_OK;
+    }
+    (void)time_print_iso(until, pause->until_ms * NS_PER_MS);
+    const struct api_request request = {
+        .region = pause->region,
+        .subject = JS_SUBJECT(JS_CONSUMER_PAUSE, pause->stream, name),
+        .body = change->is_end ? "{}" : JSON_BODY(JSON_TEXT("pause_until", until))};
+    enum fs_status status = api_change(ctx->api, &ctx->right, &request, &reply, err);
+    if (status == ST_OK && reply.outcome != OUTCOME_OK && reply.code != JS_ERR_NO_CONSUMER) {
+        status = err_set(err, marker_failure_of(&reply),
+                         "cannot %s the consumer %.100s of %.100s: %.200s",
+                         change->is_end ? "resume" : "pause", name, pause->stream, reply.text);
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+/* *is_quiet: the list had no consumer that would deliver a marker. */
+static enum fs_status change_all(struct step_ctx *ctx, struct change change, bool *is_quiet,
+                                 struct err *err)
+{
+    struct strbuf list;
+    bool has_silent = false; /* a consumer without a leader delivers nothing */
+    strbuf_init(&list, alloc_heap());
+    enum fs_status status = api_list_consumers(ctx->api, change.pause->region, change.pause->stream,
+                                               &list, &has_silent, err);
+    *is_quiet = true;
+    for (struct json_list each = json_list(json_span_buf(&list), ""); json_list_object(&each);) {
+        *is_quiet = *is_quiet && !would_deliver(change.pause, each.item);
+    }
+    const struct step_rows rows = {json_span_buf(&list), change_one, &change, change.is_end};
+    status = status == ST_OK ? step_each_row(ctx, &rows, err) : status;
+    strbuf_destroy(&list);
+    return status;
+}
+
+enum fs_status marker_pause_begin(struct step_ctx *ctx, const struct marker_pause *pause,
+                                  struct err *err)
+{
+    struct wait wait = wait_begin(WAIT_CONSUMERS_PAUSED);
+    bool is_quiet = false;
+    enum fs_status status = ST_OK;
+    do {
+        status = change_all(ctx, (struct change){pause, false}, &is_quiet, err);
+    } while (status == ST_OK && !is_quiet && wait_retry(&wait));
+    return status != ST_OK || is_quiet
+               ? status
+               : err_set(err, ST_TIMEOUT, "the consumers of %.255s did not pause", pause->stream);
+}
+
+enum fs_status marker_pause_end(struct step_ctx *ctx, const struct marker_pause *pause,
+                                struct err *err)
+{
+    bool is_quiet = false;
+    return change_all(ctx, (struct change){pause, true}, &is_quiet, err);
+}

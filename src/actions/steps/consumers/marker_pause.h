@@ -1,0 +1,31 @@
+/*
+ * marker_pause.h - pause the consumers that would deliver a marker, while a stream holds one.
+ */
+#ifndef FARSHORE_ACTIONS_MARKER_PAUSE_H
+#define FARSHORE_ACTIONS_MARKER_PAUSE_H
+
+#include "actions/steps/step.h"
+
+struct marker_pause {
+    const char *region, *stream;
+    const char *subject; /* under which the stream stores the markers */
+    int64_t until_ms;    /* UTC; it identifies this pause */
+    bool skips_durables;
+};
+
+/* For a request that has failed: ST_TIMEOUT if another attempt may work, else ST_REFUSED. */
+static inline enum fs_status marker_failure_of(const struct api_reply *reply)
+{
+    bool may_pass = reply->outcome != OUTCOME_REFUSED || reply->code == API_LEADERLESS ||
+                    (reply->is_unsent && !reply->is_denied);
+    return may_pass ? ST_TIMEOUT : ST_REFUSED;
+}
+
+/* Returns  ST_OK; ST_REFUSED if a consumer cannot be paused, as before 2.11; ST_TIMEOUT. */
+enum fs_status marker_pause_begin(struct step_ctx *ctx, const struct marker_pause *pause,
+                                  struct err *err);
+/* Resume the consumers that are paused until that time, by whichever process. Returns the same. */
+enum fs_status marker_pause_end(struct step_ctx *ctx, const struct marker_pause *pause,
+                                struct err *err);
+
+#endif

@@ -1,0 +1,71 @@
+/*
+ * step_drop_origin.c - DROP_ORIGIN: delete an old origin whose promoted stream its owner has deleted.
+ *
+ * Rules: the other domain must reply that the promoted stream is gone, or have a younger one of its
+ *        name. A snapshot that the run took must be intact.
+ * See:   core/plan/domains/plan_deleted.c; tests/integration/domains/changing.py
+ */
+#include "actions/steps/promotion/step_snapshot.h"
+#include "farshore/actions/pair_store.h"
+
+/* A later step may have created a mirror under the name. */
+static enum step_check check_dropped(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    struct stream_info info;
+    enum step_check checked = step_query_info(ctx, ctx->step->stream, &reply, &info);
+    if (reply.code == API_NO_STREAM || info.config.is_mirror) {
+        checked = step_report(ctx, STEP_CHECK_YES, "the old origin is deleted");
+    } else if (checked == STEP_CHECK_YES) {
+        checked = step_report(ctx, STEP_CHECK_NO, "the old origin still exists");
+    }
+    api_reply_end(&reply);
+    return checked;
+}
+
+static enum fs_status check_successor_gone(struct step_ctx *ctx, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    struct api_reply reply = {0};
+    int64_t promoted_ns = INT64_MAX;
+    enum step_check checked = step_query_expected(ctx, &reply);
+    (void)json_get_i64(step_planned(ctx, PROMOTED_AT), "", &promoted_ns);
+    bool is_gone = reply.code == API_NO_STREAM || step_info_of(&reply).created_ns > promoted_ns;
+    api_reply_end(&reply);
+    if (is_gone) {
+        return ST_OK;
+    }
+    return checked == STEP_CHECK_YES
+               ? err_set(err, ST_REFUSED,
+                         "%.200s is not deleted, because the promoted stream exists in %.64s. Give "
+                         "up this run, and plan again",
+                         step->stream, step->expect_region)
+               : err_set(err, ST_TIMEOUT, "%.200s: %.300s", step->expect, ctx->text);
+}
+
+/* The reservation goes first, so that the owner can create the stream again after any interruption. */
+static enum fs_status execute_drop(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const char *subjects = plan_step_value(ctx->step, PROMOTED_SUBJECTS);
+    struct pair_change change = {.stream = ctx->step->stream,
+                                 .subjects = json_span_text(subjects),
+                                 .reservation = PAIR_RELEASE};
+    struct snapshot_note note;
+    enum fs_status status = check_successor_gone(ctx, err);
+    if (status == ST_OK && step_value(ctx, "snapshot") != NULL) {
+        status = snapshot_find(ctx, &note, err);
+        status = status == ST_OK ? snapshot_verify(&note, err) : status;
+    }
+    if (status == ST_OK && subjects != NULL) {
+        pair_store_change(ctx->api, &ctx->right, ctx->step->region, &change, 1);
+    }
+    status = status == ST_OK ? step_prove(ctx, reply, err) : status;
+    return status == ST_OK && reply->outcome == OUTCOME_OK ? step_send(ctx, reply, err) : status;
+}
+
+const struct step_ops step_ops_drop_origin = {
+    .check = check_dropped,
+    .execute = execute_drop,
+    .timeout_ns = 20 * NS_PER_S,
+    .drops = DROP_ACCEPTED,
+};

@@ -1,0 +1,153 @@
+/*
+ * step_align.c - ALIGN: advance a new mirror past the sequences of messages that were gone before it began.
+ *
+ * Why:   a mirror skips a gap only when a later message arrives. Promoted before that, it would use the
+ *        expired sequences again, and KV watchers and other mirrors would skip those messages.
+ * How:   one message goes to the parking subject of the fenced source. Once the mirror has it, it is
+ *        purged there. In the source it expires, or is purged too if that allows no TTL.
+ * Rules: the stream is usable without this step, so a refusal is reported and does not stop it.
+ * See:   plan_move.c; docs/tasks/fail-over.md "Keeping stream names"
+ */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "actions/steps/consumers/marker_pause.h"
+#include "actions/streams/stored_message.h"
+#include "farshore/base/clock.h"
+#include "farshore/core/formats/counters.h"
+#include "farshore/core/formats/permission.h"
+#include "farshore/core/health/view_subjects.h"
+#include "farshore/core/util/small_json.h"
+
+#define PAUSE_NS (30 * NS_PER_S) /* ends by itself, because a later plan may lack this step */
+
+/* True if the mirror reaches this sequence in time. */
+static bool await_sequence(struct step_ctx *ctx, uint64_t seq)
+{
+    struct stream_state copy = {0};
+    struct wait wait = wait_begin(WAIT_MIRROR_MARKER);
+    while ((step_query_expected_state(ctx, &copy) != STEP_CHECK_YES || copy.last_seq < seq) &&
+           wait_retry(&wait)) {
+    }
+    return copy.last_seq >= seq;
+}
+
+static enum fs_status purge(struct step_ctx *ctx, const char *region, const char *stream,
+                            const char *parking, struct api_reply *reply, struct err *err)
+{
+    const struct api_request request = {.region = region,
+                                        .subject = JS_SUBJECT(JS_STREAM_PURGE, stream),
+                                        .body = JSON_BODY(JSON_TEXT("filter", parking))};
+    return api_change(ctx->api, &ctx->right, &request, reply, err);
+}
+
+/* A transform or a republish would turn the marker into a message that clients see. */
+static bool applies_to(struct json_span rule, const char *parking)
+{
+    char source[STEP_SUBJECT_BYTES];
+    return rule.length > 0 && (!json_get_text(rule, "src", source, sizeof(source)) ||
+                               source[0] == '\0' || permission_covers(source, parking));
+}
+
+/* The source's last sequence, and whether a marker can and must be published, or is there already. */
+struct ending {
+    uint64_t last_seq;
+    bool has_expired, has_marker, can_publish, allows_ttl, has_counters;
+};
+
+static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, struct ending *out,
+                                  struct api_reply *reply, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    struct stored_message last;
+    struct stream_state copy = {0};
+    if (step_query_expected_state(ctx, &copy) != STEP_CHECK_YES ||
+        step_query_stream(ctx, step->stream, reply) != STEP_CHECK_YES) {
+        return err_set(err, ST_TIMEOUT, "%s", ctx->text);
+    }
+    const struct stream_info info = step_info_of(reply);
+    out->last_seq = info.state.last_seq;
+    out->allows_ttl = info.config.allow_msg_ttl;
+    out->has_counters = info.config.allow_msg_counter;
+    out->can_publish = !applies_to(info.config.subject_transform, parking) &&
+                       !applies_to(info.config.republish, parking);
+    enum fs_status status =
+        stored_message_query(ctx->api, step->region, step->stream,
+                             out->last_seq > 0 ? out->last_seq : 1, reply, &last, err);
+    out->has_expired = status == ST_END && copy.last_seq < out->last_seq;
+    out->has_marker =
+        status == ST_OK && json_is_text(json_span_buf(&reply->body), "message.subject", parking);
+    return status == ST_END ? ST_OK : status;
+}
+
+/* The interest in the parking subject may not have reached this server yet. */
+static enum fs_status publish_marker(struct step_ctx *ctx, const char *parking,
+                                     struct ending *ending, struct api_reply *reply,
+                                     struct err *err)
+{
+    static const struct nats_header ttl = {"Nats-TTL", "1m"}, nothing = {COUNTERS_INCREMENT, "+0"};
+    bool has_header = ending->allows_ttl || ending->has_counters;
+    const struct api_request marker = {.region = ctx->step->region,
+                                       .subject = parking,
+                                       .headers = ending->has_counters ? &nothing : &ttl,
+                                       .header_count = has_header ? 1 : 0,
+                                       .wait_ns = NS_PER_S};
+    struct wait wait = wait_begin(WAIT_PARKING_SUBJECT);
+    enum fs_status status = ST_OK;
+    do {
+        status = api_change(ctx->api, &ctx->right, &marker, reply, err);
+    } while (status == ST_OK && reply->status == NATS_STATUS_NO_RESPONDERS && wait_retry(&wait));
+    ending->has_marker = reply->outcome != OUTCOME_REFUSED;
+    ending->last_seq += ending->has_marker ? 1 : 0;
+    return status;
+}
+
+/* Publish the marker unless it is there, and remove it once the mirror has it. */
+static enum fs_status pass_marker(struct step_ctx *ctx, const char *parking, struct ending *ending,
+                                  struct api_reply *reply, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    enum fs_status status =
+        ending->has_marker ? ST_OK : publish_marker(ctx, parking, ending, reply, err);
+    if (status != ST_OK || !ending->has_marker) {
+        return status;
+    }
+    if (!await_sequence(ctx, ending->last_seq)) {
+        return err_set(err, ST_REFUSED, "%.255s has stopped copying", step->expect);
+    }
+    status = purge(ctx, step_expect_region(step), step->expect, parking, reply, err);
+    if (status != ST_OK || reply->outcome == OUTCOME_REFUSED || ending->allows_ttl) {
+        return status;
+    }
+    return purge(ctx, step->region, step->stream, parking, reply, err);
+}
+
+static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    char parking[STEP_SUBJECT_BYTES];
+    struct ending ending = {0};
+    (void)snprintf(parking, sizeof(parking), SUBJECT_PARKING "%s.align", ctx->step->stream);
+    enum fs_status status = read_ending(ctx, parking, &ending, reply, err);
+    if (status == ST_OK && (ending.has_marker || (ending.has_expired && ending.can_publish))) {
+        /* The run opens the durable consumers only later. */
+        const struct marker_pause pause = {step_expect_region(ctx->step), ctx->step->expect,
+                                           parking, (clock_wall_ns() + PAUSE_NS) / NS_PER_MS, true};
+        (void)marker_pause_begin(ctx, &pause, NULL);
+        status = pass_marker(ctx, parking, &ending, reply, err);
+        if (status != ST_OK || (ending.has_marker && reply->outcome == OUTCOME_REFUSED)) {
+            return status;
+        }
+        (void)marker_pause_end(ctx, &pause, NULL);
+    }
+    reply->code = 0;
+    (void)step_done(reply,
+                    ending.has_expired && !ending.has_marker
+                        ? "SEQUENCES UP TO %" PRIu64
+                          " MAY BE USED AGAIN: reopen the stream's watchers"
+                        : "new messages continue after sequence %" PRIu64,
+                    ending.last_seq);
+    return status;
+}
+
+const struct step_ops step_ops_align = {
+    .execute = execute_align, .is_never_retried = true, .drops = DROP_NAMED};

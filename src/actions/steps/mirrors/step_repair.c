@@ -1,0 +1,272 @@
+/*
+ * step_repair.c - REPAIR: erase from a mirror and a tail mirror what their origin has removed, and
+ * give the mirror its origin's limits.
+ *
+ * Rules: the step scans again, and refuses if it finds more than was confirmed. Right before each
+ *        request, the origin's leader must show that it is intact and lacks those messages. The
+ *        tail mirror goes first, because the mirror's excess says what to erase there. The limits go
+ *        last, when they delete only what the origin's own have deleted.
+ * Facts: a delete overwrites the message on disk, and a purge does not. A purge with a `seq` below 2
+ *        empties the stream.
+ * See:   core/plan/mirrors/plan_repair.c; tests/integration/keep_names/repair.py
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "actions/steps/step.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/plan/plan_repair.h"
+#include "farshore/core/util/small_json.h"
+#include "repair_impl.h"
+
+#define DELETES_MOST 256 /* more messages are purged, where a purge can name them */
+
+struct eraser {
+    struct step_ctx *ctx;
+    struct copy_scan *scan;
+    struct copy_stream stream;
+    const struct seq_set *excess;
+    bool may_delete, may_purge;
+    bool is_exact; /* a purge of a subject removes nothing but excess */
+    uint64_t erased;
+    struct api_reply *reply;
+    struct err *err;
+};
+
+/* Write {"seq":SEQ,"KEY":SUBJECT}, without the subject if it is missing. */
+static void put_body(struct strbuf *body, uint64_t seq, const char *key, struct json_span subject)
+{
+    strbuf_init(body, alloc_heap());
+    JSON_PUT(body, JSON_UINT("seq", seq), JSON_IF(subject.length > 0, JSON_SPAN(key, subject)));
+}
+
+/* Get the stream's first message on the subject from that sequence on. ST_END: there is none. */
+static enum fs_status query_next(struct eraser *eraser, struct copy_stream stream, uint64_t from,
+                                 struct json_span subject, struct api_reply *reply)
+{
+    struct strbuf body;
+    put_body(&body, from, "next_by_subj", subject);
+    enum fs_status status = body.has_failed ? err_set(eraser->err, ST_NO_MEMORY, "out of memory")
+                                            : copy_query(&eraser->scan->pair, JS_MSG_GET, stream,
+                                                         body.text, reply, eraser->err);
+    strbuf_destroy(&body);
+    return status;
+}
+
+/* ST_OK if the origin has no message on the subject from first to last; ST_AGAIN if it has one. */
+static enum fs_status prove_absent(struct eraser *eraser, struct json_span subject, uint64_t first,
+                                   uint64_t last)
+{
+    struct api_reply reply = {0};
+    enum fs_status status = query_next(eraser, eraser->scan->pair.origin, first, subject, &reply);
+    uint64_t found = json_u64(json_span_buf(&reply.body), "message.seq");
+    api_reply_end(&reply);
+    if (status == ST_OK && found <= last) {
+        return err_set(eraser->err, ST_AGAIN, "the origin has the message %" PRIu64 " after all",
+                       found);
+    }
+    /* An origin that has lost everything gives the same reply. */
+    return status == ST_OK || status == ST_END ? copy_prove_intact(eraser->scan, eraser->err)
+                                               : status;
+}
+
+static enum fs_status send_change(struct step_ctx *ctx, const char *prefix,
+                                  struct copy_stream stream, const struct strbuf *body,
+                                  struct api_reply *reply, struct err *err)
+{
+    const char *subject = JS_SUBJECT(prefix, stream.name);
+    const struct api_request request = {
+        .region = stream.region, .subject = subject, .body = body->text};
+    if (step_is_stopping(ctx)) {
+        return err_set(err, ST_REFUSED, "the repair was interrupted");
+    }
+    enum fs_status status = body->has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : api_change(ctx->api, &ctx->right, &request, reply, err);
+    ctx->was_sent = ctx->was_sent || (status == ST_OK && reply->outcome != OUTCOME_REFUSED);
+    return status == ST_OK && reply->outcome != OUTCOME_OK
+               ? err_set(err, ST_REFUSED, "%.200s: %.250s", subject, reply->text)
+               : status;
+}
+
+/* Purge the copy's messages up to `last`: those of the subject, or all if it is missing. */
+static enum fs_status purge(struct eraser *eraser, struct json_span subject, uint64_t last)
+{
+    struct strbuf body;
+    put_body(&body, last + 1, "filter", subject);
+    enum fs_status status = send_change(eraser->ctx, JS_STREAM_PURGE, eraser->stream, &body,
+                                        eraser->reply, eraser->err);
+    strbuf_destroy(&body);
+    eraser->erased += status == ST_OK ? json_u64(json_span_buf(&eraser->reply->body), "purged") : 0;
+    return status;
+}
+
+static enum fs_status delete_one(struct eraser *eraser, uint64_t seq, uint64_t origin_seq)
+{
+    struct strbuf body;
+    if (!eraser->may_delete) {
+        return err_set(eraser->err, ST_REFUSED,
+                       "%.255s denies deletes, and no purge names only its message %" PRIu64
+                       ". Delete the mirror, and run `farshore setup --mirrors`",
+                       eraser->stream.name, seq);
+    }
+    enum fs_status status = prove_absent(eraser, json_span_text("\">\""), origin_seq, origin_seq);
+    put_body(&body, seq, NULL, json_span(NULL, 0));
+    if (status == ST_OK) {
+        status = send_change(eraser->ctx, JS_MSG_DELETE, eraser->stream, &body, eraser->reply,
+                             eraser->err);
+    }
+    strbuf_destroy(&body);
+    eraser->erased += status == ST_OK ? 1 : 0;
+    return status;
+}
+
+static enum fs_status erase_one(struct eraser *eraser, uint64_t seq, uint64_t origin_seq)
+{
+    struct api_reply found = {0};
+    uint64_t before = eraser->erased;
+    enum fs_status status = query_next(eraser, eraser->stream, seq, json_span(NULL, 0), &found);
+    struct json_span subject = json_get(json_span_buf(&found.body), "message.subject");
+    if (status == ST_OK && eraser->may_purge && subject.length > strlen("\"\"")) {
+        status = prove_absent(eraser, subject, 1, origin_seq);
+        if (status == ST_AGAIN) { /* the origin has older messages of the subject */
+            err_reset(eraser->err);
+            status = ST_OK;
+        } else if (status == ST_OK) {
+            status = purge(eraser, subject, seq);
+        }
+    }
+    api_reply_end(&found);
+    if (status == ST_OK && eraser->erased == before) {
+        status = delete_one(eraser, seq, origin_seq);
+    }
+    return status == ST_END ? ST_OK : status; /* an earlier purge or a limit has removed it */
+}
+
+/* Purge what precedes the origin's first message. *ranges counts the ranges that this covers. */
+static enum fs_status purge_head(struct eraser *eraser, size_t *ranges)
+{
+    const struct seq_set *excess = eraser->excess;
+    const struct seq_range *last = NULL;
+    for (*ranges = 0; eraser->may_purge && *ranges < excess->count &&
+                      excess->ranges[*ranges].origin_first < eraser->scan->origin.first_seq;) {
+        last = &excess->ranges[(*ranges)++];
+    }
+    if (last == NULL) {
+        return ST_OK;
+    }
+    enum fs_status status = prove_absent(eraser, json_span_text("\">\""), 1,
+                                         last->origin_first + (last->last - last->first));
+    return status == ST_OK ? purge(eraser, json_span(NULL, 0), last->last) : status;
+}
+
+/* The newest messages go first, so that one purge removes all of a subject. */
+static enum fs_status erase_all(struct eraser *eraser)
+{
+    const struct seq_set *excess = eraser->excess;
+    size_t purged = 0;
+    enum fs_status status = purge_head(eraser, &purged);
+    for (size_t i = excess->count; i > purged && status == ST_OK; i--) {
+        const struct seq_range *range = &excess->ranges[i - 1];
+        for (uint64_t seq = range->last; seq >= range->first && status == ST_OK; seq--) {
+            if (eraser->is_exact && eraser->erased >= excess->total) {
+                return ST_OK;
+            }
+            status = erase_one(eraser, seq, range->origin_first + (seq - range->first));
+        }
+    }
+    return status;
+}
+
+/* settings: what the plan confirmed. They are applied only while the origin still has them. */
+static enum fs_status update_mirror(struct step_ctx *ctx, struct copy_scan *scan,
+                                    struct api_reply *reply, struct err *err)
+{
+    struct strbuf settings, config, body;
+    strbuf_init(&settings, alloc_heap());
+    strbuf_init(&config, alloc_heap());
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status = copy_prove_intact(scan, err);
+    struct json_span mirror = copy_config_of(&scan->mirror_info);
+    (void)copy_find_changes(scan, &settings, NULL);
+    if (status == ST_OK && strcmp(settings.text, ctx->step->body) != 0) {
+        status = err_set(err, ST_REFUSED, "the limits have changed since the plan: plan again");
+    }
+    status = status == ST_OK ? plan_read_config(mirror.text, mirror.length, &config, err) : status;
+    if (status == ST_OK &&
+        !copy_apply_settings(json_span_buf(&config), json_span_buf(&settings), &body)) {
+        status = err_set(err, ST_INVALID, "the mirror's config cannot be edited");
+    }
+    if (status == ST_OK) {
+        status = send_change(ctx, JS_STREAM_UPDATE, scan->pair.mirror, &body, reply, err);
+    }
+    strbuf_destroy(&body);
+    strbuf_destroy(&config);
+    strbuf_destroy(&settings);
+    return status;
+}
+
+/* ST_OK if the scan allows what the step was confirmed for. most is NULL if it may not erase. */
+static enum fs_status check_scan(const struct copy_scan *scan, const char *most, struct err *err)
+{
+    uint64_t excess = scan->excess.total, tail_excess = scan->tail_excess.total;
+    uint64_t found = excess > tail_excess ? excess : tail_excess;
+    if (scan->obstacle.status != ST_OK && (most != NULL || !scan->is_trusted)) {
+        return err_set(err, ST_REFUSED, "%.100s is not repaired: %.380s", scan->pair.mirror.name,
+                       scan->obstacle.text);
+    }
+    if (most != NULL ? found > json_u64(json_span_text(most), "") : scan->keeps_more) {
+        return err_set(err, ST_REFUSED,
+                       "%.255s would now lose %" PRIu64 " messages, which is more than was "
+                       "confirmed: plan again, with a higher --max-erase if its origin is busy",
+                       scan->pair.mirror.name, found);
+    }
+    return ST_OK;
+}
+
+static enum fs_status execute_repair(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    const char *most = plan_step_value(step, PLAN_ERASES_MOST);
+    const struct copy_pair pair = {.api = ctx->api,
+                                   .account_key = plan_step_key(step),
+                                   .origin = {step_expect_region(step), step->expect},
+                                   .mirror = {step->region, step->stream},
+                                   .with_tail = step_has_planned(ctx, PLAN_TAIL)};
+    struct copy_scan scan;
+    copy_scan(&pair, &scan);
+    const struct stream_config config = step_info_of(&scan.mirror_info).config;
+    struct eraser mirror = {ctx, &scan, pair.mirror, &scan.excess, .reply = reply, .err = err};
+    struct eraser tail = {ctx,       &scan, copy_tail_of(&scan), &scan.tail_excess, .reply = reply,
+                          .err = err};
+    mirror.may_delete = !config.deny_delete;
+    mirror.may_purge =
+        !config.deny_purge && (!mirror.may_delete || scan.excess.total > DELETES_MOST);
+    mirror.is_exact = !copy_drops_messages(config.raw);
+    tail.may_delete = true;
+    tail.may_purge = scan.tail_excess.total > DELETES_MOST;
+    tail.is_exact = !copy_drops_messages(copy_config_of(&scan.origin_info));
+    enum fs_status status = check_scan(&scan, most, err);
+    status = status == ST_OK && most != NULL ? erase_all(&tail) : status;
+    status = status == ST_OK && most != NULL ? erase_all(&mirror) : status;
+    bool updates = step->body != NULL && scan.settings.length > 0;
+    status = status == ST_OK && updates ? update_mirror(ctx, &scan, reply, err) : status;
+    if (status == ST_OK) {
+        reply->code = 0;
+        char of_tail[64] = "";
+        if (!step_is_across_domains(ctx)) { /* across domains there are no tail mirrors */
+            (void)snprintf(of_tail, sizeof(of_tail), ", and %" PRIu64 " from the tail mirror",
+                           tail.erased);
+        }
+        (void)step_done(reply, "%" PRIu64 " erased from the mirror%s%s", mirror.erased, of_tail,
+                        updates ? "; the mirror has its origin's limits" : "");
+    }
+    copy_scan_end(&scan);
+    return status;
+}
+
+/* A repair holds the lock that a failover needs, so it does not wait for a silent origin. */
+const struct step_ops step_ops_repair = {
+    .execute = execute_repair, .is_never_retried = true, .drops = DROP_ACCEPTED};

@@ -1,0 +1,157 @@
+/*
+ * step_move_copy.c - END_COPY and SUPERSEDE: delete the mirrors that a planned move no longer needs.
+ *
+ * Facts: the deletion of a stream without a leader commits without a response.
+ * Rules: a planned move deletes its copy only after the permanent mirror has all replicas in the
+ *        standby, and every message of the origin. A failover deletes the others after it has
+ *        promoted one. Neither deletes a stream that has stopped being a mirror.
+ * See:   src/core/plan/moves/plan_move_copy.c; tests/integration/keep_names/move_copies.py
+ */
+#include "farshore/base/text.h"
+#include "farshore/base/wait.h"
+#include "farshore/core/formats/move_copy.h"
+#include "farshore/core/formats/stream_info.h"
+#include "step_await_mirrors.h"
+#include "step_relocate.h"
+
+/* True if this is the config of a move copy of the step's origin, or of another mirror of it. */
+static bool is_copy(const struct step_ctx *ctx, struct stream_config config)
+{
+    const struct plan_step *step = ctx->step;
+    return move_copy_read(step->stream, config.raw, NULL)
+               ? config.is_mirror && text_equal(move_copy_origin(step->stream), step->expect)
+               : stream_config_mirrors(&config, step->expect);
+}
+
+/* ST_REFUSED if the stream responds, and is not such a mirror. */
+static enum fs_status refuse_other_stream(struct step_ctx *ctx, struct err *err)
+{
+    struct api_reply info = {0};
+    bool is_other = step_query_stream(ctx, ctx->step->stream, &info) == STEP_CHECK_YES &&
+                    !is_copy(ctx, step_info_of(&info).config);
+    api_reply_end(&info);
+    return is_other ? err_set(err, ST_REFUSED, "%.200s is not a mirror of %.200s any more",
+                              ctx->step->stream, ctx->step->expect)
+                    : ST_OK;
+}
+
+static enum step_check check_deleted(struct step_ctx *ctx)
+{
+    enum step_check listed = step_query_listed(ctx, NULL);
+    if (listed == STEP_CHECK_NO_RESPONSE) {
+        return listed;
+    }
+    return step_report(ctx, step_check_of(listed == STEP_CHECK_NO), "%.255s %s", ctx->step->stream,
+                       listed == STEP_CHECK_NO ? "is deleted" : "still exists");
+}
+
+/* ---- END_COPY ---- */
+
+/* True if the mirror rests in the region with a quorum, and then it is woken if need be.
+ * *copied: its last sequence, if it responds. */
+static bool is_settled(struct step_ctx *ctx, const char *mirror, const char *region,
+                       uint64_t *copied, int64_t *woken_ns)
+{
+    struct api_reply reply = {0};
+    struct position at = {0};
+    bool is_read = step_query_stream(ctx, mirror, &reply) == STEP_CHECK_YES;
+    const struct stream_info info = step_info_of(&reply);
+    if (is_read && stream_config_mirrors(&info.config, ctx->step->expect)) {
+        relocate_read_position(ctx, info.raw, &at);
+        *copied = at.last_seq;
+    }
+    bool is_it =
+        at.leader[0] != '\0' && at.has_quorum && !at.is_moving && text_equal(at.region, region);
+    if (is_it) {
+        (void)step_wake_mirror(ctx, mirror, &info, woken_ns);
+    }
+    api_reply_end(&reply);
+    return is_it;
+}
+
+/* Wait until the mirror has what the origin had just before, or else one poll earlier.
+ * Returns ST_END if both are in place, and only the mirror's link to the origin fails. */
+static enum fs_status await_mirror(struct step_ctx *ctx, struct err *err)
+{
+    char mirror[STREAM_NAME_BYTES] = "", region[STREAM_NAME_BYTES] = "";
+    const char *origin = ctx->step->expect;
+    uint64_t highest = 0;
+    int64_t woken_ns = 0;
+    (void)step_planned_text(ctx, MOVE_COPY_MIRROR, mirror, sizeof(mirror));
+    (void)step_planned_text(ctx, MOVE_COPY_MIRROR_IN, region, sizeof(region));
+    struct wait wait = step_wait(ctx, WAIT_MIRROR_RECONNECT);
+    for (bool is_first = true; !wait_is_over(&wait); is_first = false) {
+        struct stream_state goal = {0};
+        uint64_t copied = 0;
+        bool has_goal = step_query_state(ctx, origin, &goal) == STEP_CHECK_YES;
+        if (!is_first) {
+            (void)wait_pause(&wait);
+        }
+        bool are_in_place = is_settled(ctx, mirror, region, &copied, &woken_ns) && has_goal;
+        if (are_in_place && step_has_copied(ctx, origin, copied, goal.last_seq) == STEP_CHECK_YES) {
+            return ST_OK;
+        }
+        if (copied > highest) {
+            highest = copied;
+            wait_restart(&wait);
+        }
+        if (are_in_place && wait_elapsed_ns(&wait) >= WAIT_MIRRORS_FOLLOW.limit_ns) {
+            return ST_END;
+        }
+    }
+    return err_set(err, ST_REFUSED,
+                   "%.120s has not caught up in %.60s, so the temporary mirror %.140s is kept. "
+                   "Resume the run when `farshore status` shows that it has",
+                   mirror, region, ctx->step->stream);
+}
+
+static enum fs_status end_copy(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    enum fs_status status = await_mirror(ctx, err);
+    if (status == ST_END) {
+        step_note(
+            ctx,
+            "%.255s IS KEPT until the next move, because the permanent mirror has not caught up",
+            ctx->step->stream);
+        reply->is_confirmed = true;
+        return step_keep_stalled(ctx, err);
+    }
+    status = status == ST_OK ? refuse_other_stream(ctx, err) : status;
+    status = status == ST_OK ? step_send(ctx, reply, err) : status;
+    reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK;
+    if (reply->is_confirmed) {
+        step_note(ctx, "%.255s is deleted", ctx->step->stream);
+    }
+    return status;
+}
+
+const struct step_ops step_ops_end_copy = {
+    .check = check_deleted,
+    .execute = end_copy,
+    .timeout_ns = 20 * NS_PER_S,
+    .is_one_request = true,
+    .drops = DROP_COPY,
+};
+
+/* ---- SUPERSEDE ---- */
+
+static enum fs_status supersede(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const struct api_request request = {.region = ctx->step->region,
+                                        .subject = ctx->step->subject,
+                                        .expects_silence = true,
+                                        .is_seen = step_is_seen,
+                                        .context = ctx};
+    ctx->query_wait_ns = QUERY_LEAST_NS;
+    enum fs_status status = refuse_other_stream(ctx, err);
+    ctx->query_wait_ns = 0;
+    return status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
+}
+
+const struct step_ops step_ops_supersede = {
+    .check = check_deleted,
+    .execute = supersede,
+    .timeout_ns = 20 * NS_PER_S,
+    .is_one_request = true,
+    .drops = DROP_ACCEPTED,
+};

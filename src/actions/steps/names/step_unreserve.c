@@ -1,0 +1,227 @@
+/*
+ * step_unreserve.c - UNRESERVE: let a reclaimed stream have its subjects, once it has all messages.
+ *
+ * Why:   an application's create-or-update promotes the copy as soon as the servers allow it, and a
+ *        promoted stream copies nothing more. So the interim stream's fence keeps a reserving subject
+ *        (core/formats/move.h) until the drain has ended.
+ * How:   normally this step only removes that subject. But nothing can reserve subjects without
+ *        wildcards, and runs of older versions reserved none. If the copy was promoted before its
+ *        drain, the messages that only the interim stream has are published to it first.
+ * Rules: while the reserving subject exists, the drain counts as unfinished, on any machine. A queue
+ *        cannot show which messages it has had, so they may be published again, under their ids.
+ * See:   plan_reclaim.c; tests/integration/keep_names/declaring.py
+ */
+#include <inttypes.h>
+
+#include "actions/steps/step_state.h"
+#include "actions/streams/stream_reader.h"
+#include "farshore/actions/run.h"
+#include "farshore/base/text.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/move.h"
+#include "farshore/core/formats/stream_info.h"
+
+/* ---- messages that interest retention has dropped ---- */
+
+static bool is_adoption_on_successor(const struct plan_step *step, const struct plan_step *other)
+{
+    return other->kind == DO_ADOPT && other->consumer != NULL &&
+           text_equal(other->stream, step->expect) && text_equal(other->account, step->account);
+}
+
+/* Lower *floor to the consumer's ack floor if it can never get all of its messages after that. */
+static enum fs_status check_backlog(struct step_ctx *ctx, const struct plan_step *adoption,
+                                    int64_t stream_created_ns, uint64_t *floor, struct err *err)
+{
+    const char *subject = JS_SUBJECT(JS_CONSUMER_INFO, adoption->stream, adoption->consumer);
+    struct api_reply reply = {0};
+    int64_t created_ns = 0;
+    uint64_t acked = json_u64(json_span_text(plan_step_value(adoption, "ack_seq")), ""), owed = 0;
+    enum step_check checked = step_query(ctx, subject, NULL, &reply);
+    struct json_span info = json_span_buf(&reply.body);
+    const struct stream_range backlog = {.region = ctx->step->region,
+                                         .stream = ctx->step->stream,
+                                         .first = acked + 1,
+                                         .filters_of = json_get(info, "config")};
+    enum fs_status status = checked == STEP_CHECK_NO_RESPONSE
+                                ? err_set(err, ST_TIMEOUT, "%.200s: %.250s", subject, ctx->text)
+                                : ST_OK;
+    /* A consumer that came with the stream has the older creation time. */
+    if (checked == STEP_CHECK_YES && json_get_time(info, "created", &created_ns) &&
+        created_ns >= stream_created_ns) {
+        status = stream_reader_count(ctx->api, &backlog, &owed, err);
+    }
+    if (json_u64(info, "num_pending") + json_u64(info, "delivered.consumer_seq") < owed &&
+        acked < *floor) {
+        *floor = acked;
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+enum fs_status step_find_dropped(struct step_ctx *ctx, struct json_span successor, uint64_t *floor,
+                                 struct err *err)
+{
+    const struct stream_info info = stream_info_of(successor);
+    enum fs_status status = ST_OK;
+    *floor = UINT64_MAX;
+    if (info.config.retention != RETENTION_INTEREST || !info.has_created) {
+        return ST_OK;
+    }
+    for (size_t i = 0; status == ST_OK && i < ctx->options->step_count; i++) {
+        if (is_adoption_on_successor(ctx->step, &ctx->options->steps[i])) {
+            status = check_backlog(ctx, &ctx->options->steps[i], info.created_ns, floor, err);
+        }
+    }
+    return status;
+}
+
+/* ---- a copy that was promoted early ---- */
+
+/* The last sequence that a step of this run saw the copy mirror, or that the plan counts on. */
+static uint64_t last_seen_mirrored(const struct step_ctx *ctx)
+{
+    const char *const seen[] = {plan_step_value(ctx->step, PLAN_SUCCESSOR_SEQ),
+                                step_value_of(ctx, ctx->step->expect, STEP_MIRRORED),
+                                step_value(ctx, STEP_MIRRORED)};
+    uint64_t last = 0;
+    for (size_t i = 0; i < sizeof(seen) / sizeof(*seen); i++) {
+        uint64_t seq = json_u64(json_span_text(seen[i]), "");
+        last = seq > last ? seq : last;
+    }
+    return last;
+}
+
+/* The sequence up to which the promoted copy has received the interim stream's messages. */
+static enum fs_status find_mirrored(struct step_ctx *ctx, const struct stream_info *interim,
+                                    const struct stream_info *successor, uint64_t *out,
+                                    struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    if (!move_is_reserving(interim->config.raw) &&
+        successor->config.retention != RETENTION_LIMITS) {
+        *out = interim->state.last_seq;
+        return ST_OK;
+    }
+    enum fs_status status = step_find_boundary(ctx, false, out, err);
+    if (step_has_planned(ctx, PLAN_SUCCESSOR_SEQ)) {
+        *out = last_seen_mirrored(ctx) > *out ? last_seen_mirrored(ctx) : *out;
+    } else if (status == ST_OK && *out == 0 && interim->state.messages > 0) {
+        /* A promotion by restore frees the name for a moment. */
+        return err_set(err, ST_REFUSED,
+                       "another client has created a stream %.150s without the messages of %.150s: "
+                       "save what it holds, delete it, and plan again",
+                       step->expect, step->stream);
+    }
+    return status;
+}
+
+static enum fs_status copy_rest(struct step_ctx *ctx, const struct stream_info *interim,
+                                const struct stream_info *successor, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    struct step_copy *copy = ctx->state;
+    const struct stream_state held = interim->state;
+    uint64_t mirrored = 0, dropped = 0;
+    enum fs_status status = find_mirrored(ctx, interim, successor, &mirrored, err);
+    status = status == ST_OK ? step_find_dropped(ctx, successor->raw, &dropped, err) : status;
+    uint64_t after = dropped < mirrored ? dropped : mirrored;
+    if (status == ST_OK && after < held.last_seq) {
+        step_end_copying(ctx);
+        copy->copying = copying_new(&(struct copying_options){.api = ctx->api,
+                                                              .stream = step->stream,
+                                                              .region = step->region,
+                                                              .successor = step->expect,
+                                                              .successor_region = step->region,
+                                                              .successor_seq = after,
+                                                              .reads_queues = true,
+                                                              .has_dropped = dropped < mirrored,
+                                                              .is_stopping = ctx->is_stopping,
+                                                              .on_status = ctx->on_status,
+                                                              .context = ctx->listener});
+        status = copy->copying != NULL ? step_copy_all(ctx, err)
+                                       : err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    /* REMOVE compares the streams at this sequence, so it must be one that they share. */
+    return status == ST_OK ? step_keep_drained(ctx, &held, after < held.last_seq ? 0 : after, err)
+                           : status;
+}
+
+/* Without this run's own drain, prove that the successor lacks nothing, or make it so. */
+static enum fs_status complete(struct step_ctx *ctx, const struct api_reply *described,
+                               struct err *err)
+{
+    const struct stream_info interim = step_info_of(described);
+    struct api_reply reply = {0};
+    enum step_check checked = step_query_replicas(ctx, interim.raw);
+    checked = checked == STEP_CHECK_YES ? step_query_expected(ctx, &reply) : checked;
+    const struct stream_info successor = step_info_of(&reply);
+    enum fs_status status = step_require(ctx, checked, err);
+    if (status == ST_OK && (successor.config.is_mirror || successor.config.is_half_restored)) {
+        status = err_set(err, ST_REFUSED, "this run has not drained %.255s: plan again",
+                         ctx->step->stream);
+    }
+    status = status == ST_OK ? copy_rest(ctx, &interim, &successor, err) : status;
+    api_reply_end(&reply);
+    return status;
+}
+
+/* ---- the step ---- */
+
+static void describe(struct step_ctx *ctx)
+{
+    const struct step_copy *copy = ctx->state;
+    struct copying_state state = {0};
+    if (copy->copying == NULL) {
+        step_note(ctx, "%.200s has all messages of %.200s", ctx->step->expect, ctx->step->stream);
+        return;
+    }
+    copying_state(copy->copying, &state);
+    step_note(ctx,
+              "another client promoted %.150s early: %" PRIu64
+              " messages of %.150s were added at its end",
+              ctx->step->expect, state.copied, ctx->step->stream);
+}
+
+static enum step_check check_unreserved(struct step_ctx *ctx)
+{
+    if (step_take_handoff(ctx) == 0 && step_check_stream(ctx) != STEP_CHECK_YES) {
+        return STEP_CHECK_NO_RESPONSE;
+    }
+    if (move_is_reserving(step_info_of(&ctx->info).config.raw) ||
+        step_value(ctx, STEP_DRAINED) == NULL) {
+        return step_report(ctx, STEP_CHECK_NO, "%.255s still reserves the subjects",
+                           ctx->step->stream);
+    }
+    describe(ctx);
+    return STEP_CHECK_YES;
+}
+
+static enum fs_status execute_unreserve(struct step_ctx *ctx, struct api_reply *reply,
+                                        struct err *err)
+{
+    struct api_reply info = {0};
+    struct json_span config = {0};
+    enum fs_status status = step_query_config(ctx, &info, &config, err);
+    if (status == ST_OK && step_value(ctx, STEP_DRAINED) == NULL) {
+        status = complete(ctx, &info, err);
+    }
+    if (status == ST_OK) {
+        status = step_send_renewed(ctx, plan_renew_subjects, config, reply, err);
+    }
+    api_reply_end(&info);
+    reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK;
+    if (reply->is_confirmed) {
+        describe(ctx);
+    }
+    return status;
+}
+
+const struct step_ops step_ops_unreserve = {
+    .check = check_unreserved,
+    .execute = execute_unreserve,
+    .cleanup = step_end_copying,
+    .timeout_ns = 20 * NS_PER_S,
+    .is_one_request = true,
+    .state_bytes = sizeof(struct step_copy),
+};

@@ -1,0 +1,54 @@
+/*
+ * step_create.c - CREATE and ACTIVATE: a stream without messages, and then its subjects.
+ *
+ * Rules: an application may create the stream itself once the origin is deleted. That stream is accepted,
+ *        because it may have acknowledged messages already.
+ * See:   core/plan/promotion/plan_empty.c; tests/integration/keep_names/empty.py
+ */
+#include <inttypes.h>
+
+#include "actions/steps/step.h"
+
+static enum step_check check_created(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    struct stream_info info;
+    enum step_check checked = step_query_info(ctx, ctx->step->stream, &reply, &info);
+    if (checked == STEP_CHECK_YES && info.config.is_fenced) {
+        checked = step_report(ctx, STEP_CHECK_NO, "the fenced origin still has the name");
+    } else if (checked == STEP_CHECK_YES) {
+        step_note(ctx, "the stream exists, and continues after sequence %" PRIu64,
+                  info.state.last_seq);
+    }
+    api_reply_end(&reply);
+    return checked;
+}
+
+/* The deleted origin's name and reservation, and those of other streams' trials, last a moment. */
+static bool may_pass(const struct api_reply *reply)
+{
+    return reply->outcome == OUTCOME_REFUSED &&
+           (reply->code == API_NAME_IN_USE || reply->code == API_NO_PEERS ||
+            step_is_over_limit(reply));
+}
+
+static enum fs_status execute_create(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct wait wait = wait_begin(WAIT_CREATE);
+    enum fs_status status = step_send(ctx, reply, err);
+    while (status == ST_OK && may_pass(reply) && wait_retry(&wait)) {
+        if (check_created(ctx) == STEP_CHECK_YES) {
+            reply->outcome = OUTCOME_OK;
+            reply->code = 0;
+            break;
+        }
+        status = step_send(ctx, reply, err);
+    }
+    return status;
+}
+
+const struct step_ops step_ops_create = {
+    .check = check_created, .execute = execute_create, .timeout_ns = 20 * NS_PER_S};
+
+const struct step_ops step_ops_activate = {.check = step_check_promoted,
+                                           .timeout_ns = 20 * NS_PER_S};

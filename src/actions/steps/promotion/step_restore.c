@@ -1,0 +1,386 @@
+/*
+ * step_restore.c - below 2.12, promote a mirror by deleting it and restoring its snapshot.
+ *
+ * Why:   between DELETE and RESTORE, the snapshot on this disk is the region's only copy.
+ * How:   each of the two directly follows an acknowledged no-op write of the meta group. A server
+ *        drops a restore after 5 s without a chunk, but in a cluster the name stays taken
+ *        permanently: by no stream, or by an empty one that its replicas create seconds later (seen
+ *        on 2.9.10 and 2.11.17). 2.15 keeps a stream that has got all chunks but not the end of
+ *        its restore, and never starts it. Each such leftover is deleted.
+ * Rules: a stream is deleted only after its snapshot was read back intact. A restore is completed
+ *        only if the bytes sent match the journal's hash. A leftover is deleted only if no client
+ *        can have written to it, because it has a restored stream's placeholder subject.
+ * See:   step_snapshot.c; docs/tasks/fail-over.md "Snapshots"
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/client/bulk.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/base/wait.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/rehearsal.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/util/edit.h"
+#include "step_snapshot.h"
+
+#define NAME_TAKEN 10130
+#define IN_FLIGHT_MOST 8              /* unacknowledged chunks */
+#define PART_WAIT_NS (4 * NS_PER_S)   /* the server drops the restore after 5 s */
+#define DROPPED_NS (10 * NS_PER_S)    /* by then a server has dropped an abandoned restore */
+#define STORED_BYTES_PER_S 20000000   /* assumed disk speed, if it had all chunks */
+#define BEGIN_WAIT_NS (10 * NS_PER_S) /* the stream's Raft group has to form first */
+#define END_WAIT_NS (60 * NS_PER_S)   /* plus the size divided by BYTES_PER_S */
+#define BYTES_PER_S 5000000
+#define CONFIRMED "restored" /* the step's value once the server has confirmed the end */
+#define LEFTOVER "leftover_config"
+/* Up to this API level (2.12), a server creates the stream only at the end of its restore. */
+#define STAGING_LEVEL 3
+
+/* ---- the quorum proof ---- */
+
+static enum fs_status prove(void *context, struct api_share share, struct api_reply *reply,
+                            struct err *err)
+{
+    struct step_ctx *ctx = context;
+    const struct plan_step *proof = ctx->proof;
+    struct api_right right = ctx->right;
+    struct strbuf config, body;
+    (void)share;
+    enum step_check checked = step_query_stream(ctx, proof->stream, reply);
+    struct json_span found = step_info_of(reply).config.raw;
+    if (checked != STEP_CHECK_YES || found.length == 0) {
+        return err_set(err, checked == STEP_CHECK_NO_RESPONSE ? ST_TIMEOUT : ST_REFUSED,
+                       "cannot read the config of %s: %.300s", proof->stream, ctx->text);
+    }
+    strbuf_init(&config, alloc_heap());
+    strbuf_init(&body, alloc_heap());
+    strbuf_put_bytes(&config, found.text, found.length);
+    const struct plan_value value = {"config", config.text};
+    enum fs_status status = plan_fill(proof->body, &value, 1, NULL, 0, &body, err);
+    const struct api_request request = {
+        .region = proof->region, .subject = proof->subject, .body = body.text};
+    right.step = proof->id;
+    status = status == ST_OK ? api_change(ctx->api, &right, &request, reply, err) : status;
+    if (status == ST_OK && reply->outcome != OUTCOME_OK) {
+        reply->is_unsent = true; /* the request after the proof is not sent */
+        reply->outcome = OUTCOME_REFUSED;
+        (void)err_set(err, ST_REFUSED, "%s", reply->text);
+        (void)snprintf(
+            reply->text, sizeof(reply->text),
+            "the meta group did not acknowledge the quorum check, so nothing was sent: %.300s",
+            err != NULL ? err->text : "");
+    }
+    strbuf_destroy(&config);
+    strbuf_destroy(&body);
+    return status;
+}
+
+/* The lock's bucket is in the account of the first login, whichever account the step is in. A
+ * rehearsal updates its own stream instead, which needs the subjects that CONFIGURE declares.
+ * Steps that need the proof at the same time share one. */
+enum fs_status step_prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const struct plan_step *proof = ctx->proof;
+    struct api *own = ctx->api;
+    if (proof == NULL) {
+        return err_set(err, ST_INVALID, "the plan has no quorum check before %s", ctx->step->id);
+    }
+    const struct api_request key = {.region = proof->region, .subject = proof->subject};
+    ctx->api = rehearsal_hides(proof->stream) ? api_for_step(own, DO_CONFIGURE) : api_home(own);
+    enum fs_status status = api_share(
+        ctx->api, &(struct api_work){.key = &key, .run = prove, .context = ctx}, reply, err);
+    ctx->api = own;
+    return status;
+}
+
+/* ---- DELETE ---- */
+
+static enum step_check check_deleted(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
+    if (checked == STEP_CHECK_YES) {
+        checked = step_report(ctx, STEP_CHECK_NO, "the mirror still exists");
+    } else if (checked == STEP_CHECK_NO && reply.code == API_NO_STREAM) {
+        checked = step_report(ctx, STEP_CHECK_YES, "the mirror is deleted");
+    }
+    api_reply_end(&reply);
+    return checked;
+}
+
+static enum fs_status execute_delete(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct snapshot_note note;
+    const char *state = step_value(ctx, "state");
+    struct api_reply info = {0};
+    struct json_span config = {0};
+    enum fs_status status = snapshot_find(ctx, &note, err);
+    status = status == ST_OK ? snapshot_verify(&note, err) : status;
+    status = status == ST_OK ? snapshot_compare(ctx, state != NULL ? state : "", err) : status;
+    status = status == ST_OK ? step_query_config(ctx, &info, &config, err) : status;
+    status = status == ST_OK ? step_keep_config(ctx, config, err) : status;
+    api_reply_end(&info);
+    status = status == ST_OK ? step_prove(ctx, reply, err) : status;
+    return status == ST_OK && reply->outcome == OUTCOME_OK ? step_send(ctx, reply, err) : status;
+}
+
+/* ---- RESTORE ---- */
+
+/* Render the restore with the config that the mirror had right before it was deleted, or its leftover. */
+static enum fs_status fill_restore(struct step_ctx *ctx, struct strbuf *out, struct err *err)
+{
+    const char *fresh = step_own_value(ctx, LEFTOVER);
+    fresh = fresh != NULL ? fresh : step_value(ctx, STEP_CONFIG);
+    struct strbuf body, config, room;
+    /* Use the plan's config if the mirror is not deleted yet, or for a reclaimed stream. */
+    if (fresh == NULL || step_has_planned(ctx, PLAN_INTERIM)) {
+        return step_fill(ctx, out, err);
+    }
+    strbuf_init(&body, alloc_heap());
+    strbuf_init(&config, alloc_heap());
+    strbuf_init(&room, alloc_heap());
+    enum fs_status status = step_fill(ctx, &body, err);
+    struct json_span planned = json_get(json_span_buf(&body), "config");
+    if (status == ST_OK && planned.length == 0) {
+        status = err_set(err, ST_INVALID, "the restore has no config");
+    }
+    if (status == ST_OK) {
+        struct json_span own = step_correct(ctx, planned, json_span_text(fresh), &room);
+        status = room.has_failed
+                     ? err_set(err, ST_NO_MEMORY, "out of memory")
+                     : plan_renew(own.text, own.length, planned.text, planned.length, &config, err);
+    }
+    if (status == ST_OK) {
+        const struct edit edit = {"config", config.text};
+        status = edit_object(body.text, body.length, &edit, 1, out, err);
+    }
+    strbuf_destroy(&room);
+    strbuf_destroy(&config);
+    strbuf_destroy(&body);
+    return status;
+}
+
+/* Wait for one chunk's ack. A non-empty ack is an error, as text or JSON. */
+static enum fs_status take_answer(struct bulk *bulk, struct err *err)
+{
+    struct nats_event *part = NULL;
+    enum fs_status status = bulk_take(bulk, PART_WAIT_NS, &part, err);
+    if (status == ST_OK && (part->length > 0 || part->status >= 400)) {
+        char text[200];
+        (void)text_clean(text, sizeof(text), part->bytes, part->length);
+        status = err_set(err, ST_REFUSED, "the server rejected the snapshot: %s (status %d)", text,
+                         part->status);
+    }
+    free(part);
+    return status;
+}
+
+static enum fs_status send_parts(struct step_ctx *ctx, struct bulk *bulk,
+                                 const struct snapshot_note *note, const char *subject,
+                                 struct err *err)
+{
+    struct snapshot_file *file = NULL;
+    size_t in_flight = 0;
+    char *room = malloc(SNAPSHOT_READ_BYTES);
+    enum fs_status status = room == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                         : snapshot_file_open(&file, note->path, err);
+    while (status == ST_OK) {
+        size_t count = 0;
+        size_t most = bulk_most(bulk) < SNAPSHOT_READ_BYTES ? bulk_most(bulk) : SNAPSHOT_READ_BYTES;
+        status = snapshot_file_get(file, room, most, &count, err);
+        if (status != ST_OK || count == 0) {
+            break;
+        }
+        status = bulk_send(bulk, &ctx->right, subject, room, count, err);
+        in_flight++;
+        if (status == ST_OK && in_flight == IN_FLIGHT_MOST) {
+            status = take_answer(bulk, err);
+            in_flight--;
+        }
+    }
+    for (; status == ST_OK && in_flight > 0; in_flight--) {
+        status = take_answer(bulk, err);
+    }
+    status = status == ST_OK ? snapshot_file_check(file, note->hash, err) : status;
+    snapshot_file_close(file);
+    free(room);
+    return status;
+}
+
+/* The subject to send the chunks to. False if the reply names none. */
+static bool read_chunk_subject(const struct api_reply *reply, char out[NATS_SUBJECT_BYTES])
+{
+    return json_get_text(json_span_buf(&reply->body), "deliver_subject", out, NATS_SUBJECT_BYTES) &&
+           out[0] != '\0';
+}
+
+static bool is_name_taken(const struct api_reply *reply)
+{
+    return reply->code == NAME_TAKEN || reply->code == API_NAME_IN_USE;
+}
+
+/* One restore attempt. *is_again is set if it failed in a way that a retry may fix. */
+static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *note,
+                              struct api_reply *reply, bool *is_again, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    char chunk_subject[NATS_SUBJECT_BYTES];
+    struct bulk *bulk = NULL;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status = fill_restore(ctx, &body, err);
+    const struct api_request begin = {.region = step->region,
+                                      .subject = step->subject,
+                                      .body = body.text,
+                                      .wait_ns = BEGIN_WAIT_NS};
+    const struct api_request end = {.region = step->region,
+                                    .subject = chunk_subject,
+                                    .wait_ns = END_WAIT_NS + note->bytes / BYTES_PER_S * NS_PER_S};
+    *is_again = false;
+    status = status == ST_OK ? bulk_open_writer(ctx->api, step->region, 1, &bulk, err) : status;
+    status = status == ST_OK ? api_change(ctx->api, &ctx->right, &begin, reply, err) : status;
+    strbuf_destroy(&body);
+    if (status != ST_OK || reply->outcome != OUTCOME_OK) {
+        *is_again = status == ST_OK && is_name_taken(reply);
+        bulk_close(bulk);
+        return status;
+    }
+    ctx->was_sent = true;
+    status =
+        read_chunk_subject(reply, chunk_subject)
+            ? send_parts(ctx, bulk, note, chunk_subject, err)
+            : err_set(err, ST_CORRUPT, "the server returned no subject to send the snapshot to");
+    *is_again = status == ST_IO || status == ST_TIMEOUT || status == ST_REFUSED;
+    if (status == ST_OK) {
+        status = api_change(ctx->api, &ctx->right, &end, reply, err);
+        *is_again =
+            status == ST_OK && reply->status == NATS_STATUS_NO_RESPONDERS; /* it was dropped */
+    }
+    bulk_close(bulk);
+    return status == ST_OK && reply->outcome == OUTCOME_OK ? step_keep(ctx, CONFIRMED, "true", err)
+                                                           : status;
+}
+
+/* STREAM.INFO does not show whether a stream was started, so only a confirmed restore counts where
+ * the server may have created it early. */
+static enum step_check check_restored(struct step_ctx *ctx)
+{
+    enum step_check checked = step_check_stream(ctx);
+    const struct stream_info info = step_info_of(&ctx->info);
+    checked = checked == STEP_CHECK_YES ? step_evaluate_info(ctx, info.raw) : checked;
+    if (checked != STEP_CHECK_YES) {
+        return checked;
+    }
+    bool may_be_early =
+        stream_config_api_level(&info.config) > STAGING_LEVEL && step_is_restored_apart(ctx);
+    if (may_be_early && step_own_value(ctx, CONFIRMED) == NULL) {
+        return step_report(ctx, STEP_CHECK_NO, "the server has not confirmed the restore");
+    }
+    return STEP_CHECK_YES;
+}
+
+/* True if the name is held only by the leftover of an aborted restore. */
+static bool is_leftover(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
+    bool has_no_stream = checked == STEP_CHECK_NO && reply.code == API_NO_STREAM;
+    bool is_unused =
+        checked == STEP_CHECK_YES && step_has_subjects(ctx, json_span_buf(&reply.body));
+    api_reply_end(&reply);
+    return step_is_restored_apart(ctx) && (has_no_stream || is_unused);
+}
+
+/* An operator may have raised the leftover's limits, taking it for the restored stream. */
+static enum fs_status keep_leftover_config(struct step_ctx *ctx, struct err *err)
+{
+    struct api_reply reply = {0};
+    struct strbuf config;
+    strbuf_init(&config, alloc_heap());
+    if (step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_YES) {
+        struct json_span found = step_info_of(&reply).config.raw;
+        strbuf_put_bytes(&config, found.text, found.length);
+    }
+    enum fs_status status = config.length > 0 && !config.has_failed
+                                ? step_keep(ctx, LEFTOVER, config.text, err)
+                                : ST_OK;
+    strbuf_destroy(&config);
+    api_reply_end(&reply);
+    return status;
+}
+
+/* Delete the leftover to free the name. Anything in it is also in the snapshot. */
+static enum fs_status delete_leftover(struct step_ctx *ctx, const struct snapshot_note *note,
+                                      struct api_reply *reply, struct err *err)
+{
+    enum fs_status status = snapshot_verify(note, err);
+    status = status == ST_OK ? keep_leftover_config(ctx, err) : status;
+    status = status == ST_OK ? step_prove(ctx, reply, err) : status;
+    return status == ST_OK && reply->outcome == OUTCOME_OK
+               ? step_change(ctx, JS_SUBJECT(JS_STREAM_DELETE, ctx->step->stream), NULL, reply, err)
+               : status;
+}
+
+int64_t restore_dropped_ns(int64_t bytes)
+{
+    return DROPPED_NS + bytes / STORED_BYTES_PER_S * NS_PER_S;
+}
+
+static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *reply,
+                                      struct err *err)
+{
+    struct snapshot_note note;
+    bool is_again = true;
+    enum fs_status status = snapshot_find(ctx, &note, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    int64_t dropped_ns = restore_dropped_ns(note.bytes);
+    struct wait wait = wait_begin_for(WAIT_RESTORE, WAIT_RESTORE.limit_ns + dropped_ns);
+    int64_t free_ns = clock_mono_ns() + dropped_ns;
+    while (is_again) {
+        is_again = false;
+        status = step_prove(ctx, reply, err);
+        if (status == ST_OK && reply->outcome == OUTCOME_OK) {
+            status = attempt(ctx, &note, reply, &is_again, err);
+        }
+        if (!is_again || wait_is_over(&wait)) {
+            break;
+        }
+        bool is_taken = is_name_taken(reply);
+        free_ns = is_taken ? free_ns : clock_mono_ns() + dropped_ns;
+        (void)wait_pause(&wait);
+        if (check_restored(ctx) == STEP_CHECK_YES) { /* restored by an earlier process */
+            reply->outcome = OUTCOME_OK;
+            return ST_OK;
+        }
+        if (is_taken && clock_mono_ns() >= free_ns && is_leftover(ctx)) {
+            (void)delete_leftover(ctx, &note, reply, NULL);
+        }
+    }
+    if (status == ST_OK && reply->outcome == OUTCOME_OK) {
+        restore_await_replicas(ctx);
+    }
+    return status;
+}
+
+const struct step_ops step_ops_prove = {.execute = step_prove, .render = step_fill_later};
+
+const struct step_ops step_ops_delete = {
+    .check = check_deleted,
+    .execute = execute_delete,
+    .timeout_ns = 20 * NS_PER_S,
+    .drops = DROP_SAVED,
+};
+
+const struct step_ops step_ops_restore = {
+    .check = check_restored,
+    .execute = execute_restore,
+    .render = fill_restore,
+    .timeout_ns = 60 * NS_PER_S,
+    .drops = DROP_SAVED,
+};

@@ -1,0 +1,195 @@
+/*
+ * step_retire.c - DISCARD and REMOVE_PEER: delete a dead region's streams, and remove its servers
+ * from the meta group.
+ *
+ * Facts: the deletion of a dead stream commits without a response. The meta leader refuses a second
+ *        change of its group until the first has committed.
+ * Rules: the plan infers what is dead, so each step has the servers confirm it right before it sends.
+ * See:   core/plan/plan_step.h; src/core/plan/regions/plan_retire.c; tests/integration/keep_names/retire.py
+ */
+#include "actions/steps/step.h"
+#include "farshore/base/wait.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/listed.h"
+#include "farshore/core/util/json_lines.h"
+
+#define ALIVE_NS (3 * NS_PER_S) /* peers contact the leader every second */
+#define LEADER_WAIT_NS (2 * NS_PER_S)
+#define GATHER_NS (400 * NS_PER_MS) /* doubled until every running peer has answered */
+#define GATHER_MOST_NS (15 * NS_PER_S)
+#define CHANGE_IN_PROGRESS 10202 /* err_code */
+#define NO_LEADER_TEXT "no meta leader reports its peers"
+
+struct json_span step_query_meta(struct step_ctx *ctx, struct api_reply *reply)
+{
+    const struct api_request request = {.region = ctx->step->region,
+                                        .is_system = true,
+                                        .subject = SYS_PING_JSZ,
+                                        .body = "{\"leader_only\":true}",
+                                        .wait_ns = LEADER_WAIT_NS};
+    bool is_read = api_read(ctx->api, &request, reply, NULL) == ST_OK;
+    struct json_span meta =
+        is_read ? json_get(json_span_buf(&reply->body), "data.meta_cluster") : json_span(NULL, 0);
+    return json_has(meta, "replicas") || json_u64(meta, "cluster_size") == 1 ? meta
+                                                                             : json_span(NULL, 0);
+}
+
+bool step_is_peer_alive(struct json_span peer)
+{
+    uint64_t active_ns = json_u64(peer, "active");
+    return active_ns > 0 && active_ns < (uint64_t)ALIVE_NS;
+}
+
+/* ---- DISCARD ---- */
+
+static enum step_check check_discarded(struct step_ctx *ctx)
+{
+    enum step_check listed = step_query_listed(ctx, NULL);
+    if (listed == STEP_CHECK_NO_RESPONSE) {
+        return listed;
+    }
+    return listed == STEP_CHECK_NO ? step_report(ctx, STEP_CHECK_YES, "the stream is deleted")
+                                   : step_report(ctx, STEP_CHECK_NO, "the stream still exists");
+}
+
+struct listing {
+    const struct plan_step *step;
+    bool is_listed;
+};
+
+static void take_listed(void *context, const struct listed_config *row)
+{
+    struct listing *listing = context;
+    const struct plan_step *step = listing->step;
+    listing->is_listed =
+        listing->is_listed || listed_is_stream(row, step->account_key, step->account, step->stream);
+}
+
+bool step_is_on_a_server(struct step_ctx *ctx, int64_t wait_ns, int64_t *servers)
+{
+    struct listing listing = {.step = ctx->step};
+    struct api_reply reply = {0};
+    int64_t count = 0;
+    bool is_read = step_query_servers(ctx, NULL, wait_ns, &reply);
+    for (struct json_lines lines = json_lines(json_span_buf(&reply.body));
+         is_read && json_lines_next(&lines);) {
+        struct json_span data = json_get(lines.item, "data");
+        count += json_has(data, "meta_cluster") ? 1 : 0;
+        listed_configs(data.text, data.length, take_listed, &listing);
+    }
+    api_reply_end(&reply);
+    if (servers != NULL) {
+        *servers = count;
+    }
+    return listing.is_listed;
+}
+
+/* ST_OK if every peer that the leader is in contact with has answered, and none has the stream. */
+static enum fs_status prove_dead(struct step_ctx *ctx, struct err *err)
+{
+    struct api_reply reply = {0};
+    struct json_span meta = step_query_meta(ctx, &reply);
+    int64_t alive = 1;
+    for (struct json_list peers = json_list(meta, "replicas"); json_list_object(&peers);) {
+        alive += step_is_peer_alive(peers.item) ? 1 : 0;
+    }
+    bool has_quorum = meta.length > 0 && 2 * (uint64_t)alive > json_u64(meta, "cluster_size");
+    api_reply_end(&reply);
+    if (!has_quorum) {
+        return err_set(err, ST_TIMEOUT, "no meta leader reports a quorum");
+    }
+    for (int64_t wait_ns = GATHER_NS; wait_ns < GATHER_MOST_NS; wait_ns *= 2) {
+        int64_t servers = 0;
+        if (step_is_on_a_server(ctx, wait_ns, &servers)) {
+            return err_set(err, ST_REFUSED,
+                           "a running server has the stream %.255s, so it is not deleted. Run "
+                           "`farshore plan retire` again",
+                           ctx->step->stream);
+        }
+        if (servers >= alive) {
+            return ST_OK;
+        }
+    }
+    return err_set(err, ST_TIMEOUT, "not every running server has listed its streams");
+}
+
+static enum fs_status discard(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const struct api_request request = {.region = ctx->step->region,
+                                        .subject = ctx->step->subject,
+                                        .expects_silence = true,
+                                        .is_seen = step_is_seen,
+                                        .context = ctx};
+    enum fs_status status = prove_dead(ctx, err);
+    return status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
+}
+
+const struct step_ops step_ops_discard = {
+    .check = check_discarded,
+    .execute = discard,
+    .timeout_ns = 20 * NS_PER_S,
+    .is_one_request = true,
+    .drops = DROP_ACCEPTED,
+};
+
+/* ---- REMOVE_PEER ---- */
+
+enum peer_state {
+    PEER_UNKNOWN,
+    PEER_ABSENT,
+    PEER_SILENT,
+    PEER_ALIVE,
+};
+
+static enum peer_state query_peer(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    struct json_span meta = step_query_meta(ctx, &reply);
+    if (meta.length == 0) {
+        api_reply_end(&reply);
+        step_note(ctx, NO_LEADER_TEXT);
+        return PEER_UNKNOWN;
+    }
+    bool is_leader = json_is_text(meta, "peer", ctx->step->expect);
+    enum peer_state state = is_leader ? PEER_ALIVE : PEER_ABSENT;
+    for (struct json_list peers = json_list(meta, "replicas"); json_list_object(&peers);) {
+        if (json_is_text(peers.item, "peer", ctx->step->expect)) {
+            state = step_is_peer_alive(peers.item) ? PEER_ALIVE : PEER_SILENT;
+        }
+    }
+    step_note(ctx, "the meta group has %llu peers, %s this server",
+              (unsigned long long)json_u64(meta, "cluster_size"),
+              state == PEER_ABSENT ? "without" : "including");
+    api_reply_end(&reply);
+    return state;
+}
+
+static enum step_check check_peer_removed(struct step_ctx *ctx)
+{
+    enum peer_state state = query_peer(ctx);
+    return state == PEER_UNKNOWN ? STEP_CHECK_NO_RESPONSE : step_check_of(state == PEER_ABSENT);
+}
+
+static enum fs_status remove_peer(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    for (struct wait wait = wait_begin(WAIT_PEER_CHANGE);;) {
+        enum peer_state state = query_peer(ctx);
+        if (state == PEER_UNKNOWN) {
+            return err_set(err, ST_TIMEOUT, NO_LEADER_TEXT);
+        }
+        if (state == PEER_ALIVE) {
+            return err_set(err, ST_REFUSED, "the peer %.64s is running, so it is not removed",
+                           ctx->step->expect);
+        }
+        enum fs_status status = step_send(ctx, reply, err);
+        if (status != ST_OK || reply->code != CHANGE_IN_PROGRESS || !wait_retry(&wait)) {
+            return status;
+        }
+    }
+}
+
+const struct step_ops step_ops_remove_peer = {
+    .check = check_peer_removed,
+    .execute = remove_peer,
+    .timeout_ns = 20 * NS_PER_S,
+};

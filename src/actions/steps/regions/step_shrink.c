@@ -1,0 +1,301 @@
+/*
+ * step_shrink.c - SHRINK: remove one dead server from the meta group, so that the survivors are a majority.
+ *                 REJOIN: wait until that server is a member again.
+ *
+ * How:   the record of the removal is stored first, so that every process keeps expecting the server.
+ * Facts: at the removal, the meta leader gives the server's replicas to any server of its region that is
+ *        not flagged offline yet. A removed server that runs is admitted again after five minutes.
+ * See:   core/plan/regions/plan_shrink.c; run_shrink.c; tests/integration/keep_names/lasting_quorum.py
+ */
+#include <openssl/evp.h>
+#include <string.h>
+
+#include "actions/client/api_impl.h"
+#include "actions/steps/step.h"
+#include "farshore/core/formats/meta_members.h"
+#include "farshore/core/formats/replaced.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/json_lines.h"
+#include "farshore/core/util/small_json.h"
+
+#define GATHER_NS NS_PER_S
+#define STATUS_PAUSES 10 /* between two lines about the wait */
+
+/* ---- the record ---- */
+
+static enum fs_status check_reply(const struct api_reply *reply, struct err *err)
+{
+    return reply->outcome == OUTCOME_OK
+               ? ST_OK
+               : err_set(err, api_may_pass(reply) ? ST_TIMEOUT : ST_REFUSED,
+                         REPLACED_STREAM ": %.300s", reply->text);
+}
+
+/* Read the config of the stream that has the record into reply. The step itself is of the system account. */
+static enum fs_status query_record(struct step_ctx *ctx, struct api_reply *reply,
+                                   char record[REMOVED_RECORD_BYTES], struct err *err)
+{
+    const struct api_request request = {.region = ctx->step->region,
+                                        .subject = JS_STREAM_INFO REPLACED_STREAM};
+    enum fs_status status = api_read(api_home(ctx->api), &request, reply, err);
+    status = status == ST_OK ? check_reply(reply, err) : status;
+    if (status != ST_OK || !removed_server_find(step_info_of(reply).config.raw, record)) {
+        record[0] = '\0';
+    }
+    return status;
+}
+
+/* Store the record, or delete it if that is "". Returns ST_OK once the servers report the result. */
+static enum fs_status store_record(struct step_ctx *ctx, const char *record, struct err *err)
+{
+    char stored[REMOVED_RECORD_BYTES];
+    struct api_reply info = {0}, reply = {0};
+    struct strbuf value, body;
+    strbuf_init(&value, alloc_heap());
+    strbuf_init(&body, alloc_heap());
+    strbuf_put_json(&value, record);
+    const struct edit edits[] = {{"_nats.ver", NULL},
+                                 {"_nats.level", NULL},
+                                 {REMOVED_KEY, record[0] != '\0' ? value.text : NULL}};
+    enum fs_status status = query_record(ctx, &info, stored, err);
+    if (status == ST_OK && strcmp(stored, record) != 0) {
+        struct json_span config = step_info_of(&info).config.raw;
+        status = edit_metadata(config.text, config.length, edits, 3, &body, err);
+        const struct api_request request = {.region = ctx->step->region,
+                                            .subject = JS_STREAM_UPDATE REPLACED_STREAM,
+                                            .body = body.text};
+        status = status == ST_OK
+                     ? api_change(api_home(ctx->api), &ctx->right, &request, &reply, err)
+                     : status;
+        status = status == ST_OK ? check_reply(&reply, err) : status;
+    }
+    api_reply_end(&reply);
+    api_reply_end(&info);
+    strbuf_destroy(&body);
+    strbuf_destroy(&value);
+    return status;
+}
+
+/* ---- the meta leader's view ---- */
+
+struct members {
+    int64_t size, alive;
+    int64_t unflagged;         /* silent, and not flagged offline */
+    bool is_listed, is_silent; /* the server `expect` */
+};
+
+/* A leader that was started after a server's death knows only its id. */
+static void print_peer_id(const char *name, char out[PEER_ID_LENGTH + 1])
+{
+    unsigned char digest[EVP_MAX_MD_SIZE] = {0};
+    (void)EVP_Digest(name, strlen(name), digest, NULL, EVP_sha256(), NULL);
+    peer_id_of_digest(digest, out);
+}
+
+static struct members read_members(struct json_span meta, const char *server)
+{
+    char id[PEER_ID_LENGTH + 1];
+    struct members members = {.size = (int64_t)json_u64(meta, "cluster_size"),
+                              .alive = 1,
+                              .is_listed = json_is_text(meta, "leader", server)};
+    print_peer_id(server, id);
+    for (struct json_list peers = json_list(meta, "replicas"); json_list_object(&peers);) {
+        bool is_alive = step_is_peer_alive(peers.item);
+        members.alive += is_alive ? 1 : 0;
+        members.unflagged += !is_alive && !json_is_true(peers.item, "offline") ? 1 : 0;
+        if (json_is_text(peers.item, "peer", id)) {
+            members.is_listed = true;
+            members.is_silent = !is_alive;
+        }
+    }
+    return members;
+}
+
+/* False without a leader. */
+static bool query_members(struct step_ctx *ctx, struct api_reply *reply, struct members *out)
+{
+    struct json_span meta = step_query_meta(ctx, reply);
+    *out = read_members(meta, ctx->step->expect);
+    return meta.length > 0;
+}
+
+/* ---- SHRINK ---- */
+
+static enum step_check check_majority(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    struct members members;
+    bool has_leader = query_members(ctx, &reply, &members);
+    api_reply_end(&reply);
+    if (!has_leader) {
+        return step_report(ctx, STEP_CHECK_NO_RESPONSE, "no meta leader reports its peers");
+    }
+    return step_report(ctx, step_check_of(2 * members.alive > members.size),
+                       "%lld of the meta group's %lld members are up, and %.255s is %s",
+                       (long long)members.alive, (long long)members.size, ctx->step->expect,
+                       members.is_listed ? "a member" : "removed");
+}
+
+/* Publish the SHUTDOWN event of each silent peer in the leader's reply, as the step OFFLINE does. */
+static enum fs_status flag_offline(struct step_ctx *ctx, const struct api_reply *leader,
+                                   struct err *err)
+{
+    struct json_span meta = json_get(json_span_buf(&leader->body), "data.meta_cluster");
+    struct api_reply reply = {0};
+    enum fs_status status = ST_OK;
+    for (struct json_list peers = json_list(meta, "replicas");
+         status == ST_OK && json_list_object(&peers);) {
+        const struct api_request request = {
+            .region = ctx->step->region,
+            .is_system = true,
+            .is_unanswered = true,
+            .subject = SYS_SERVER_EVENT "FARSHORE.SHUTDOWN",
+            .body = JSON_BODY(JSON_SPAN("name", json_get(peers.item, "name")))};
+        if (!step_is_peer_alive(peers.item) && !json_is_true(peers.item, "offline")) {
+            status = api_change(ctx->api, &ctx->right, &request, &reply, err);
+        }
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+/* ST_OK if the leader shows that the removal is safe, apart from the flags, and gives a majority. */
+static enum fs_status prove_removable(struct step_ctx *ctx, struct api_reply *reply,
+                                      struct members *members, struct err *err)
+{
+    if (!query_members(ctx, reply, members)) {
+        return err_set(err, ST_TIMEOUT, "no meta leader reports its peers");
+    }
+    if (!members->is_silent) {
+        return err_set(err, ST_REFUSED, "%.255s is %s", ctx->step->expect,
+                       members->is_listed ? "running" : "no member of the meta group");
+    }
+    return 2 * members->alive == members->size
+               ? ST_OK
+               : err_set(err, ST_REFUSED, "%lld of the meta group's %lld members are up, not half",
+                         (long long)members->alive, (long long)members->size);
+}
+
+static enum fs_status prepare_removal(struct step_ctx *ctx, struct err *err)
+{
+    struct api_reply reply = {0};
+    struct members members;
+    enum fs_status status = prove_removable(ctx, &reply, &members, err);
+    /* The gates' record is in the same metadata, so it must not be written at the same time. */
+    if (status == ST_OK && ctx->record_replaced != NULL) {
+        status = ctx->record_replaced(ctx->executor, err);
+    }
+    if (status == ST_OK) {
+        status = store_record(ctx, plan_step_value(ctx->step, PLAN_REMOVED), err);
+    }
+    for (struct wait wait = wait_begin(WAIT_PEER_CHANGE); status == ST_OK;) {
+        status = prove_removable(ctx, &reply, &members, err);
+        if (status != ST_OK || members.unflagged == 0) {
+            break;
+        }
+        status = flag_offline(ctx, &reply, err);
+        if (status == ST_OK && !wait_retry(&wait)) {
+            status = err_set(err, ST_REFUSED, "the dead servers could not be flagged offline");
+        }
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+static enum fs_status shrink(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    char id[PEER_ID_LENGTH + 1];
+    print_peer_id(ctx->step->expect, id);
+    enum fs_status status = prepare_removal(ctx, err);
+    const char *body = JSON_BODY(JSON_TEXT("peer", ctx->step->expect), JSON_TEXT("peer_id", id));
+    return status == ST_OK ? step_send_body(ctx, body, reply, err) : status;
+}
+
+const struct step_ops step_ops_shrink = {
+    .check = check_majority,
+    .execute = shrink,
+    .timeout_ns = 20 * NS_PER_S,
+};
+
+/* ---- REJOIN ---- */
+
+/* The running servers of the region that the leader lists. */
+static int64_t count_joined(struct step_ctx *ctx, struct json_span meta, const char *region)
+{
+    const struct api_request request = {.region = ctx->step->region,
+                                        .is_system = true,
+                                        .is_gathered = true,
+                                        .subject = SYS_PING_JSZ,
+                                        .wait_ns = GATHER_NS};
+    struct api_reply reply = {0};
+    char name[STREAM_NAME_BYTES];
+    int64_t joined = 0;
+    bool is_read = api_read(ctx->api, &request, &reply, NULL) == ST_OK;
+    for (struct json_lines lines = json_lines(json_span_buf(&reply.body));
+         is_read && json_lines_next(&lines);) {
+        if (json_is_text(lines.item, "server.cluster", region) &&
+            json_get_text(lines.item, "server.name", name, sizeof(name))) {
+            joined += read_members(meta, name).is_listed ? 1 : 0;
+        }
+    }
+    api_reply_end(&reply);
+    return joined;
+}
+
+/* A new server that has replaced the removed one counts too. */
+static bool has_rejoined(struct step_ctx *ctx, const struct removed_server *removed)
+{
+    struct api_reply reply = {0};
+    struct json_span meta = step_query_meta(ctx, &reply);
+    bool has_it = meta.length > 0 && (read_members(meta, removed->server).is_listed ||
+                                      count_joined(ctx, meta, removed->region) >= removed->members);
+    api_reply_end(&reply);
+    return has_it;
+}
+
+static enum step_check check_forgotten(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    char record[REMOVED_RECORD_BYTES];
+    struct err err = {0};
+    enum fs_status status = query_record(ctx, &reply, record, &err);
+    api_reply_end(&reply);
+    if (status != ST_OK) {
+        return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
+    }
+    return record[0] == '\0' ? step_report(ctx, STEP_CHECK_YES, "no server is awaited any more")
+                             : step_report(ctx, STEP_CHECK_NO, "a removed server is awaited");
+}
+
+static enum fs_status rejoin(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    char record[REMOVED_RECORD_BYTES];
+    struct removed_server removed;
+    enum fs_status status = query_record(ctx, reply, record, err);
+    bool is_awaited = ctx->step->expect != NULL && removed_server_read(record, &removed);
+    struct wait wait = step_wait(ctx, WAIT_READMITTED);
+    wait.time.limit_ns = PLAN_REJOIN_S * NS_PER_S;
+    while (is_awaited && !has_rejoined(ctx, &removed)) {
+        if (wait.pauses % STATUS_PAUSES == 0) {
+            step_show_status(ctx,
+                             "%s joins once it runs, and 5 minutes after its removal; waited %lld "
+                             "s of at most %d s",
+                             removed.server, (long long)(wait_elapsed_ns(&wait) / NS_PER_S),
+                             PLAN_REJOIN_S);
+        }
+        if (!wait_retry(&wait)) {
+            return err_set(err, ST_REFUSED,
+                           "%.255s is no member of the meta group yet, so nothing was moved. Start "
+                           "it, or restart it if it is running, and try again",
+                           removed.server);
+        }
+    }
+    status = status == ST_OK ? store_record(ctx, "", err) : status;
+    return status == ST_OK ? step_done(reply, "no server is awaited any more") : status;
+}
+
+const struct step_ops step_ops_rejoin = {
+    .check = check_forgotten,
+    .execute = rejoin,
+    .timeout_ns = 10 * NS_PER_S,
+};

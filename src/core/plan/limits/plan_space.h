@@ -1,0 +1,37 @@
+/*
+ * plan_space.h - what the second copies of a failover need on the standby's servers.
+ */
+#ifndef FARSHORE_CORE_PLAN_SPACE_H
+#define FARSHORE_CORE_PLAN_SPACE_H
+
+#include "core/plan/plan_impl.h"
+#include "farshore/core/formats/account_tier.h"
+
+struct space_shortage {
+    const char *who; /* precedes the region's name, as in "the fullest server of " */
+    int64_t needed, left;
+};
+
+/* True if the servers lack the space on their disks, or in their memory. */
+bool plan_space_is_short(const struct plan *plan, struct server_stores servers, bool is_in_memory,
+                         struct space_shortage *out);
+
+/* True if the account refuses a stream without max_bytes. */
+bool plan_requires_limit(const struct plan_room *room, const char *account, int64_t replicas);
+/* The account's limits for such a stream; all zero if they were not reported. */
+struct account_tier plan_tier_of(const struct plan_room *room, const char *account,
+                                 int64_t replicas);
+
+/* Once the plan has its streams: if the servers cannot reserve their max_bytes twice, let the new streams
+ * take over the mirrors' reservations (core/formats/reduced_mirror.h). This goes into the streams' records. */
+void plan_share_space(struct plan_ctx *ctx);
+
+/* Pass that on to the step that first needs the space, and to the one that recreates the mirror. */
+void plan_mark_lifting(struct plan *plan, const struct plan_stream *stream, struct plan_step *step);
+void plan_mark_reducing(struct plan *plan, const struct plan_stream *stream,
+                        struct plan_step *step);
+
+/* After the moves: give the mirrors that a failover has reduced their max_bytes back. */
+void plan_add_resizes(struct plan_ctx *ctx);
+
+#endif

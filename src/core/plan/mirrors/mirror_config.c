@@ -1,0 +1,124 @@
+/*
+ * mirror_config.c - derive a new mirror's config from its origin's.
+ *
+ * Why:   a promoted stream keeps its mirror's limits, so the mirror must have the origin's.
+ * How:   the origin's raw config is edited as for a demotion (plan_renew_mirror()), and then gets
+ *        its name and placement. Members that this program does not know are copied.
+ * Facts: a mirror of a bucket stalls at the first roll-up unless it allows them; sealing turns them
+ *        off in the origin. An update cannot make a stream a work queue, so across domains, where the
+ *        mirror is promoted in place, a work queue's mirror is one from the start. An interest stream's
+ *        is not: without consumers it would store nothing.
+ * See:   include/farshore/core/plan/mirror_config.h; tests/unit/setup/test_setup.c
+ */
+#include "farshore/core/plan/mirror_config.h"
+
+#include <string.h>
+
+#include "farshore/base/array.h"
+#include "farshore/base/number.h"
+#include "farshore/core/formats/auto_mark.h"
+#include "farshore/core/formats/overrides.h"
+#include "farshore/core/formats/promoted.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/plan/plan_step.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/small_json.h"
+
+/* Drop what only an origin may have, and name the origin. */
+static enum fs_status as_mirror(const struct mirror_spec *spec, struct strbuf *out, struct err *err)
+{
+    static const struct edit notes[] = {
+        {PROMOTED_KEY, NULL}, {AUTO_MARK_KEY, NULL}, {OVERRIDES_KEY, NULL}};
+    struct strbuf wanted, config;
+    strbuf_init(&wanted, out->alloc);
+    strbuf_init(&config, out->alloc);
+    JSON_PUT(&wanted, JSON_NESTED("mirror", JSON_TEXT("name", spec->origin),
+                                  JSON_IF(spec->api != NULL,
+                                          JSON_NESTED("external", JSON_TEXT("api", spec->api)))));
+    enum fs_status status = wanted.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : edit_metadata(spec->config, strlen(spec->config), notes,
+                                                ARRAY_COUNT(notes), &config, err);
+    if (status == ST_OK) {
+        status =
+            plan_renew_mirror(config.text, config.length, wanted.text, wanted.length, out, err);
+    }
+    strbuf_destroy(&config);
+    strbuf_destroy(&wanted);
+    return status;
+}
+
+/*
+ * The mirror of a queue has no consumers, so it keeps finished messages until a max_bytes that the caller
+ * sets discards them. The origin's limits count only waiting ones, and would push those out.
+ */
+static enum fs_status as_queue_mirror(const struct mirror_spec *spec, struct strbuf *out,
+                                      struct err *err)
+{
+    bool stays_queue = spec->api != NULL && stream_config_of_text(spec->config).is_queue;
+    const struct edit edits[] = {{"retention", stays_queue ? "\"workqueue\"" : "\"limits\""},
+                                 {"discard", "\"old\""},
+                                 {"discard_new_per_subject", NULL},
+                                 {"max_msgs", "-1"},
+                                 {"max_msgs_per_subject", "-1"}};
+    struct strbuf mirror;
+    strbuf_init(&mirror, out->alloc);
+    enum fs_status status = as_mirror(spec, &mirror, err);
+    if (status == ST_OK) {
+        status = edit_object(mirror.text, mirror.length, edits, ARRAY_COUNT(edits), out, err);
+    }
+    strbuf_destroy(&mirror);
+    return status;
+}
+
+/* Give the mirror its name, placement and replicas, and what a bucket's mirror needs. */
+static enum fs_status place(const struct mirror_spec *spec, const struct strbuf *mirror,
+                            struct strbuf *out, struct err *err)
+{
+    char replicas[NUMBER_TEXT_BYTES];
+    struct strbuf plain_name, name, placement;
+    uint64_t count = stream_config_of_text(spec->config).num_replicas;
+    count = count < spec->servers ? count : spec->servers;
+    number_print_u64(replicas, count > 0 ? count : 1);
+    strbuf_init(&plain_name, out->alloc);
+    strbuf_init(&name, out->alloc);
+    strbuf_init(&placement, out->alloc);
+    STRBUF_PUT(&plain_name, spec->origin, spec->api != NULL ? "" : MIRROR_SUFFIX);
+    strbuf_put_json(&name, plain_name.text);
+    struct json_out json = json_out_object(&placement);
+    json_text_if_any(&json, "cluster", spec->cluster);
+    json_close(&json, '}');
+    const struct edit edits[] = {
+        {"name", name.text},
+        {"placement", spec->api != NULL ? NULL : placement.text},
+        {"num_replicas", replicas},
+        {"sealed", NULL},
+        {"template_owner", NULL},
+        /* for buckets only */
+        {"allow_rollup_hdrs", "true"},
+        {"deny_purge", "false"},
+        /* for object stores only: the mirror keeps the chunks of replaced objects */
+        {"max_bytes", "-1"}};
+    size_t unused = !stream_is_bucket(spec->origin) ? 3 : stream_is_kv(spec->origin) ? 1 : 0;
+    enum fs_status status = plain_name.has_failed || name.has_failed || placement.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : edit_object(mirror->text, mirror->length, edits,
+                                              ARRAY_COUNT(edits) - unused, out, err);
+    strbuf_destroy(&placement);
+    strbuf_destroy(&name);
+    strbuf_destroy(&plain_name);
+    return status;
+}
+
+enum fs_status mirror_put_config(const struct mirror_spec *spec, struct strbuf *out,
+                                 struct err *err)
+{
+    bool is_queue = stream_config_of_text(spec->config).removes_acked;
+    struct strbuf mirror;
+    strbuf_init(&mirror, out->alloc);
+    enum fs_status status = (is_queue ? as_queue_mirror : as_mirror)(spec, &mirror, err);
+    status = status == ST_OK ? place(spec, &mirror, out, err) : status;
+    strbuf_destroy(&mirror);
+    return status;
+}
