@@ -1,7 +1,9 @@
 # What `cmake --install` installs. scripts/package puts the same files into the .deb and the tarball.
 set(data ${CMAKE_INSTALL_DATADIR}/farshore)
 
-install(TARGETS farshore farshore-lab RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT programs)
+if(TARGET farshore) # The test of the installed manual builds no program.
+    install(TARGETS farshore farshore-lab RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT programs)
+endif()
 install(DIRECTORY themes keymaps DESTINATION ${data})
 install(DIRECTORY examples DESTINATION ${data} USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE)
 install(PROGRAMS scripts/servers scripts/dns-servers scripts/kubernetes DESTINATION ${data}/scripts)
@@ -25,3 +27,7 @@ install(FILES docs/reference/farshore.yaml.5 DESTINATION ${CMAKE_INSTALL_MANDIR}
 install(FILES README.md CONTRIBUTING.md LICENSE CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/docs
         FILES_MATCHING PATTERN "*.md" PATTERN "*.svg")
+install(CODE "set(fs_source [[${PROJECT_SOURCE_DIR}]])
+  set(fs_doc_dir [[${CMAKE_INSTALL_DOCDIR}]])
+  set(fs_data_dir [[${data}]])")
+install(SCRIPT cmake/FinishManual.cmake)

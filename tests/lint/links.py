@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """links.py - every link and source path in the manual leads somewhere.
 
-So does every link that a released program prints. The pages at those old paths only forward, and nothing else may link to them.
+That includes the right-hand column of docs/moved.md, from which the installation forwards the links of released programs.
 
 Usage: links.py ROOT    prints file:line: message for each finding; exit 1 when there is one
 """
@@ -10,44 +10,45 @@ import re
 import sys
 from collections.abc import Iterator
 
-FORWARD = "# This page has moved"
-RELEASED = "tests/fixtures/released-links.txt"
+MOVED = "docs/moved.md"
+ROW = re.compile(r"^\| `(docs/[^`#]+)#?([^`]*)` \| (\[.+\)) \|$", flags=re.M)
 LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)")
 PATH = re.compile(r"(?<![\w/.$-])((?:src|include|tests|scripts)/[\w./-]*\w)(?![\w/.-]*[A-Z])")
 
 
-def anchors(page: pathlib.Path) -> set[str]:
-    """The anchors that GitHub gives the page's headings."""
-    headings = re.findall(r"^#+ (.*)$", page.read_text(encoding="utf-8"), flags=re.M)
-    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+def sections(page: pathlib.Path) -> dict[str, str]:
+    """The text below each heading, without code blocks, by the anchor that GitHub gives the heading."""
+    prose = re.sub(r"^```.*?^```", "", page.read_text(encoding="utf-8"), flags=re.M | re.S)
+    parts = re.split(r"^#+ (.*)$", prose, flags=re.M)
+    found: dict[str, str] = {}
+    for heading, text in zip(parts[1::2], parts[2::2], strict=True):
+        found.setdefault(re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-"), text)
+    return found
 
 
-def check_line(root: pathlib.Path, page: pathlib.Path, line: str) -> Iterator[str]:
-    for name, anchor in LINK.findall(line):
+def check_links(page: pathlib.Path, text: str) -> Iterator[str]:
+    for name, anchor in LINK.findall(text):
         target = page.parent / name if name else page
         if not target.is_file():
             yield f"{name} does not exist"
-        elif anchor and anchor not in anchors(target):
+        elif anchor and anchor not in sections(target):
             yield f"{target.name} has no heading #{anchor}"
-        elif target.suffix == ".md" and target.read_text(encoding="utf-8").startswith(FORWARD):
-            yield f"{name} has moved; link to its new place"
+
+
+def check_line(root: pathlib.Path, page: pathlib.Path, line: str) -> Iterator[str]:
+    yield from check_links(page, line)
+    if page == root / MOVED and line.startswith("| `") and not ROW.match(line):
+        yield "a row needs an old link, and links to its new places"
     for name in PATH.findall(line):
         if not re.search("[A-Z]{4}", name) and not (root / name).exists():  # capitals are placeholders
             yield f"{name} does not exist"
 
 
-def check_released(root: pathlib.Path) -> Iterator[str]:
-    for number, line in enumerate((root / RELEASED).read_text(encoding="utf-8").splitlines(), start=1):
-        name, _, anchor = line.partition("#")
-        if name and (not (root / name).is_file() or (anchor and anchor not in anchors(root / name))):
-            yield f"{RELEASED}:{number}: {line} leads nowhere"
-
-
 def check(root: pathlib.Path) -> list[str]:
     return [f"{page.relative_to(root)}:{number}: {message}"
-            for page in sorted([*root.glob("*.md"), *root.glob("docs/**/*.md")])
+            for page in sorted([*root.glob("*.md"), *root.glob("docs/**/*.md"), *root.glob("tests/*.md")])
             for number, line in enumerate(page.read_text(encoding="utf-8").splitlines(), start=1)
-            for message in check_line(root, page, line)] + list(check_released(root))
+            for message in check_line(root, page, line)]
 
 
 def main() -> int:

@@ -10,8 +10,6 @@ import pathlib
 import re
 import sys
 
-from links import FORWARD
-
 FOLDERS = ("cmake", "include", "scripts", "src", "tests")
 SUFFIXES = (".c", ".h", ".cmake", ".py", ".sh", ".txt", "")
 DOC = re.compile(r'(?<![\w/-])(docs/[\w/-]+\.md|[A-Z][A-Z-]{2,}\.md)(?:(?:,)? \\?"([^"\\\n]+)\\?")?')
@@ -32,8 +30,6 @@ def check_line(root, path, line, names):
         doc = root / name
         if not doc.is_file():
             yield f"{name} does not exist"
-        elif doc.read_text(encoding="utf-8").startswith(FORWARD):
-            yield f"{name} has moved"
         elif section and section not in sections(doc):
             yield f'{name} has no section "{section}"'
     for name in PATH.findall(line) + SCRIPT.findall(line):

@@ -197,20 +197,17 @@ class HeadersTest(Tree):
 
 class LinksTest(Tree):
     def test_links_and_paths(self):
-        self.put(links.RELEASED, "")
-        self.put("docs/B.md", "# The `b` page\n")
+        self.put("docs/B.md", "# The `b` page\n```sh\n# gone\n```\n")
         self.put("docs/A.md", "[b](B.md#the-b-page) `src/base/text.c` `src/base/NAME.c`\n"
                               "[c](C.md) [b](B.md#gone) `src/base/gone.c`\n")
         self.assertEqual(links.check(self.root), ["docs/A.md:2: C.md does not exist", "docs/A.md:2: B.md has no heading #gone",
                                                   "docs/A.md:2: src/base/gone.c does not exist"])
 
-    def test_released_links_forward(self):
-        self.put(links.RELEASED, "# a comment\ndocs/OLD.md#kept\ndocs/OLD.md#gone\ndocs/GONE.md\n")
-        self.put("docs/OLD.md", f"{links.FORWARD}\n## Kept\n[new](tasks/new.md)\n")
-        self.put("docs/tasks/new.md", "[old](../OLD.md)\n")
-        self.assertEqual(links.check(self.root), ["docs/tasks/new.md:1: ../OLD.md has moved; link to its new place",
-                                                  f"{links.RELEASED}:3: docs/OLD.md#gone leads nowhere",
-                                                  f"{links.RELEASED}:4: docs/GONE.md leads nowhere"])
+    def test_a_released_link_needs_a_place_that_exists(self):
+        self.put(links.MOVED, "| `docs/A.md#old` | [new](new.md) |\n| `docs/B.md` | [gone](gone.md) |\n| `docs/C.md` | new.md |\n")
+        self.put("docs/new.md", "# New\n")
+        self.assertEqual(links.check(self.root), [f"{links.MOVED}:2: gone.md does not exist",
+                                                  f"{links.MOVED}:3: a row needs an old link, and links to its new places"])
 
 
 class CallsTest(Tree):

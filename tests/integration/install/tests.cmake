@@ -7,6 +7,7 @@ fs_lab_test(tls_load_static tls_load.py RUNS static PARTS STATIC FULL_ONLY FULL 
 fs_lab_test(under_kubelet under_kubelet.py STATIC FULL_ONLY TIMEOUT 2400)
 fs_lab_test(under_systemd under_systemd.py STATIC FULL_ONLY TIMEOUT 2400)
 fs_script_test(fetch_scripts fetch_scripts.py)
+fs_script_test(installed_manual installed_manual.py)
 
 if(NOT FS_SANITIZE)
     add_test(NAME installed_files COMMAND ${FS_RUN} ${CMAKE_CURRENT_LIST_DIR}/installed_files.py ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR})
