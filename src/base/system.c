@@ -1,7 +1,7 @@
 /*
  * system.c - the calls that only Linux has, and the differences between glibc and musl.
  *
- * Why:   one static binary runs on every Linux from 4.18 on, and a port replaces only this file.
+ * Why:   one static binary runs on every Linux from 4.18 on, and its fallbacks are in one place.
  * Rules: a call that is newer than 4.18 has a fallback for any error, because seccomp profiles,
  *        gVisor and qemu-user refuse unknown calls with ENOSYS or EPERM.
  * See:   docs/develop/architecture.md; tests/unit/base/test_system.c; proc(5)
