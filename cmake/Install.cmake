@@ -25,6 +25,7 @@ install(FILES packaging/systemd/farshore.sysusers DESTINATION lib/sysusers.d REN
 install(FILES docs/reference/farshore.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES docs/reference/farshore.yaml.5 DESTINATION ${CMAKE_INSTALL_MANDIR}/man5)
 install(FILES README.md CONTRIBUTING.md LICENSE CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES tests/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/tests)
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/docs
         FILES_MATCHING PATTERN "*.md" PATTERN "*.svg")
 install(CODE "set(fs_source [[${PROJECT_SOURCE_DIR}]])

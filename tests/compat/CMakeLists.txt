@@ -1,4 +1,4 @@
-# Compatibility with the released versions: these tests open the folders of tests/fixtures that CONTRIBUTING.md lists.
+# Compatibility with the released versions: these tests open the folders of tests/fixtures that tests/README.md lists.
 add_executable(compat_print_bucket print_bucket.c)
 target_link_libraries(compat_print_bucket PRIVATE fs_test_flags fs_feeds)
 target_include_directories(compat_print_bucket PRIVATE ${CMAKE_SOURCE_DIR}/src/feeds/kv)

@@ -21,7 +21,7 @@ NOT_ROOT = {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}}
 
 def nats_chart() -> pathlib.Path:
     if not os.environ.get("FARSHORE_NATS_CHART"):
-        skip("no chart: FARSHORE_NATS_CHART is empty; see CONTRIBUTING.md")
+        skip("no chart: FARSHORE_NATS_CHART is empty; see tests/README.md")
     return pathlib.Path(os.environ["FARSHORE_NATS_CHART"])
 
 
