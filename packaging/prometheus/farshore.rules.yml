@@ -130,7 +130,7 @@ groups:
         annotations:
           summary: 'Streams without a quorum: {{ $value }}.'
           description: 'These streams accept no writes until enough of their replicas are back.'
-          runbook: docs/tasks/topologies.md#stretch-cluster
+          runbook: docs/variants/other-topologies.md#stretch-cluster
 
       - alert: FarshoreTwoWriters
         expr: farshore_stream_alarm{kind="TWO WRITERS"} == 1
@@ -148,7 +148,7 @@ groups:
         annotations:
           summary: 'The mirror of work queue {{ $labels.stream }} in account {{ $labels.account }} has taken jobs.'
           description: 'No worker gets those jobs. Run "farshore status" for the commands that return them.'
-          runbook: docs/tasks/repair.md#jobs-that-a-mirror-took
+          runbook: docs/variants/special-streams.md#jobs-that-a-mirror-took
 
       - alert: FarshoreStreamAlarm
         expr: farshore_stream_alarm{kind!~"TWO WRITERS|JOBS TAKEN"} == 1
@@ -292,7 +292,7 @@ groups:
         annotations:
           summary: 'DNS record {{ $labels.name }} sends clients to a region that accepts no writes.'
           description: 'Run "farshore status" for the cause and the next step.'
-          runbook: docs/tasks/dns.md#clients-without-writes
+          runbook: docs/reference/dns.md#clients-without-writes
 
       # 4 is EMPTY.
       - alert: FarshoreDnsRecordMissing
@@ -303,7 +303,7 @@ groups:
         annotations:
           summary: 'DNS record {{ $labels.name }} ({{ $labels.type }}) is missing from an authoritative server.'
           description: 'Restore the record.'
-          runbook: docs/tasks/dns.md#states
+          runbook: docs/guide/dns.md#states
 
       # 1 is a warning, and 3 is unknown.
       - alert: FarshoreDnsRecordUnhealthy
@@ -314,7 +314,7 @@ groups:
         annotations:
           summary: 'DNS record {{ $labels.name }} is inconsistent, points at an unhealthy region, or cannot be read.'
           description: 'Run "farshore status" for the answers of each server.'
-          runbook: docs/tasks/dns.md#states
+          runbook: docs/guide/dns.md#states
 
   - name: farshore-kubernetes
     rules:

@@ -104,7 +104,7 @@ def blocks(texts: Help) -> Iterator[str]:
     yield paragraph("A closed pipe, as in `farshore help | head`, is not an error. Each command's own codes are in its section.")
     yield "## Commands"
     yield "### farshore"
-    yield paragraph("""Without a command, farshore opens the [console](../tasks/console.md), which is read-only until you arm it.
+    yield paragraph("""Without a command, farshore opens the [console](../guide/console.md), which is read-only until you arm it.
                     It exits with 0, or with 1 if it cannot use the terminal. [Keys](keys.md) lists its keys.""")
     yield from options(texts.console_options)
     for topic in texts.commands:

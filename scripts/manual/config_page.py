@@ -16,7 +16,7 @@ TYPES = (("a whole number", "integer"), ("a duration such as 90s or 5m", "durati
          ("account/stream, where a trailing * matches any suffix", "stream pattern"), ("A list; each entry is", "list:"))
 
 INTRODUCTION = """This page lists every key of `farshore.yaml` with its type, its default and its meaning. Use it to look up a key.
-[Configuration](configuration.md) has the reasons and examples, and [`farshore config init`](../tasks/configure.md#write-a-configuration)
+[Configuration](configuration.md) has the reasons and examples, and [`farshore config init`](../guide/configure.md#write-a-configuration)
 writes a first file for you."""
 LEGEND = """A *name* consists of letters, digits, `-`, `_` and `.`. A *stream pattern* is `ACCOUNT/STREAM`, where a final `*` matches any
 ending. A *duration* looks like `90s` or `5m`, and a *size* like `512MiB`; [other spellings](configuration.md#how-values-are-written) work

@@ -16,8 +16,8 @@ NOTES = {"main": "The keys for `filter` and `sort` work on every list, and those
          "replay": "These take priority over all other keys, except while you type."}
 KEY_NAMES = {"<Lt>": "<", "<Hash>": "#", "<S-Tab>": "Shift-Tab"}
 INTRODUCTION = """This page lists the keys and `:` commands of the console and the replay. In the console, `?` shows the same list for the
-keymap that you use. [The console](../tasks/console.md) explains the screens and the forms, whose keys are fixed, and [how to change
-keys](../tasks/console.md#themes-and-keymaps)."""
+keymap that you use. [The console](../guide/console.md) explains the screens and the forms, whose keys are fixed, and [how to change
+keys](console.md#themes-and-keymaps)."""
 
 
 def keymap(name: str) -> list[Binding]:

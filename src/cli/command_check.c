@@ -5,7 +5,7 @@
  * How:   a session observes as `status` does, while another thread surveys the servers. Then the
  *        failover is planned as if the primary died now, and the checks evaluate all three results.
  * Rules: nothing is changed on any server. A signal ends the command without a report.
- * See:   docs/tasks/check.md "Check readiness"
+ * See:   docs/guide/check.md "Check readiness"
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  * How:   init discovers the deployment (discovery.h); without a context or a URL it writes a
  *        template. The text is parsed before it is written.
  * Rules: an existing file is replaced only with --force.
- * See:   docs/tasks/configure.md "Write a configuration"
+ * See:   docs/guide/configure.md "Write a configuration"
  */
 #include <errno.h>
 #include <stdio.h>

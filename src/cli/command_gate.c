@@ -1,7 +1,7 @@
 /*
  * command_gate.c - `farshore gate`, which runs before a nats-server starts, and its subcommands.
  *
- * See: gate/gate.h; docs/tasks/gates.md
+ * See: gate/gate.h; docs/reference/gates.md
  */
 #include <stdio.h>
 #include <string.h>
@@ -294,7 +294,7 @@ const struct command cmd_gate = {
         "          server on proof of a failover, and supply `reconcile` with the messages\n"
         "  export  print the unreplicated messages in DIR/set-aside, for `reconcile --import`\n"
         "  copy    copy this program, if it is static, into DIR, for the containers of a pod\n"
-        "docs/tasks/gates.md has the details. Exit codes:\n"
+        "docs/reference/gates.md has the details. Exit codes:\n"
         "  0    the server may start, or the export is complete\n"
         "  1    there is nothing to export\n"
         "  2    the server must not start, or the export or the copy is incomplete\n"

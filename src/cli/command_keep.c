@@ -7,7 +7,7 @@
  *        second watchdog. The run may add fences, so its journal is reread when it grows.
  * Rules: a detached watchdog depends on no terminal or parent, and logs to a file beside its
  *        journal. In a lab it exits with the lab.
- * See:   include/farshore/actions/keeper.h; keep.c starts it; docs/tasks/fail-over.md "The fence
+ * See:   include/farshore/actions/keeper.h; keep.c starts it; docs/guide/fail-over.md "The fence
  *        watchdog"
  */
 #include <errno.h>

@@ -4,7 +4,7 @@
  * Why:   a console that starts during an outage has no data from the dead region.
  * How:   the session records, and writes the state bucket. Changes are printed as with --plain.
  * Rules: only a signal ends it; a closed output or a dead region does not.
- * See:   session_state.c; docs/tasks/observer.md "The observer"
+ * See:   session_state.c; docs/guide/observer.md "The observer"
  */
 #include <stdio.h>
 

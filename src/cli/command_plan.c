@@ -8,7 +8,7 @@
  *        evaluated.
  * Rules: nothing is changed on any server or disk: the operator's logins only read, as in `check`.
  *        A signal ends the command without a plan.
- * See:   docs/tasks/plan-and-run.md "Plans"
+ * See:   docs/guide/plan-and-run.md "Plans"
  */
 #include <stdatomic.h>
 #include <stdio.h>

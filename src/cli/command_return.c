@@ -6,7 +6,7 @@
  * How:   a session observes until it knows which streams were failed over. `plan` prints the steps;
  *        `run` executes them, but only in a lab.
  * Rules: it changes nothing through NATS, so it needs no plan engine, lock or journal.
- * See:   farshore/core/views/view_return.h, farshore/lab/lab_return.h; docs/tasks/return.md "Without gates"
+ * See:   farshore/core/views/view_return.h, farshore/lab/lab_return.h; docs/variants/no-gates.md "Bring the region back without gates"
  */
 #include <stdio.h>
 #include <stdlib.h>

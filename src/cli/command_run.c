@@ -5,7 +5,7 @@
  *        prints its progress.
  * Rules: SIGINT and SIGTERM stop the run after the steps in progress. SIGHUP is ignored, because a
  *        lost terminal must not leave a failover half done.
- * See:   live_run.h; docs/reference/formats.md "Journal"
+ * See:   live_run.h; docs/develop/stored-formats.md "Journal"
  */
 #include <signal.h>
 #include <stdio.h>
@@ -532,7 +532,7 @@ const struct command cmd_run = {
     .summary = "execute a plan, or resume a run that stopped",
     .details = "A run changes servers. Start with `farshore plan VERB`, which ends with the\n"
                "command to run. The guards are evaluated again before each step, and each\n"
-               "request is journaled before it is sent (docs/reference/formats.md). INT and\n"
+               "request is journaled before it is sent (docs/develop/stored-formats.md). INT and\n"
                "TERM stop a run after its current steps; HUP does not. To continue a run that\n"
                "stopped, use `farshore run --resume RUN --reason TEXT`. Exit codes:\n"
                "  0  DONE\n"

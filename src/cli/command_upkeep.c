@@ -272,7 +272,7 @@ const struct command cmd_requeue = {
         "consumer and no longer in the queue, and with --yes publishes them to the queue again.\n"
         "A second run leaves them out. Until the alarm is acknowledged, it also leaves out the "
         "jobs\n"
-        "that the observer saw finished (docs/tasks/repair.md). Exit codes:\n"
+        "that the observer saw finished (docs/variants/special-streams.md). Exit codes:\n"
         "  0  no job is left to publish\n"
         "  1  there are jobs, and --yes was not given\n"
         "  2  refused, for example because a subject has no consumer\n"

@@ -3,7 +3,7 @@
  *
  * Rules: the exit code is the worst of all files. A truncated last frame is reported, but is not
  *        damage.
- * See:   farshore/record/verify.h; docs/reference/formats.md "Recording"
+ * See:   farshore/record/verify.h; docs/develop/stored-formats.md "Recording"
  */
 #include <stdio.h>
 #include <stdlib.h>

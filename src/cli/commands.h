@@ -18,7 +18,7 @@
 
 #define HELP_WITHOUT_FILE                                                                          \
     "Without a configuration file, --context NAME or -s URL (also $NATS_CONTEXT, $NATS_URL)\n"     \
-    "discovers the deployment: docs/tasks/configure.md.\n"
+    "discovers the deployment: docs/guide/configure.md.\n"
 
 /* The member of struct options that an option sets. */
 #define SHARED(member) OPTION_IN(struct options, member)

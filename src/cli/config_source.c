@@ -2,7 +2,7 @@
  * config_source.c - choose and load the configuration that a command works with.
  *
  * Order: --context or --url; then a file; then $NATS_CONTEXT and $NATS_URL.
- * See:   docs/tasks/configure.md "Write a configuration"
+ * See:   docs/guide/configure.md "Write a configuration"
  */
 #include <errno.h>
 #include <stdio.h>

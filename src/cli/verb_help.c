@@ -41,34 +41,34 @@ static const struct verb_page pages[] = {
      "Use it before the old region's servers start: without gates, they serve their old streams "
      "for some seconds. `plan return` shows the state of each server and the commands that start "
      "it safely. `run return` starts the servers only in a lab, and needs no confirmation.",
-     .docs = "tasks/return.md", .example = "--region rg1"},
+     .docs = "guide/return.md", .example = "--region rg1"},
     {"reconcile",
      "After the old region has returned, copies the messages that only it had acknowledged to the "
      "streams that took over. It reads the tail mirrors, and the folders that the gates set aside. "
      "With --no-keep-names, it reads the fenced origins.",
-     .docs = "tasks/reconcile.md"},
+     .docs = "guide/reconcile.md"},
     {"failback",
      "Reconciles, moves the streams back to the region that was failed over, and points DNS there. "
      "Applications keep working. --from is the region that was failed over. With --no-keep-names, "
      "each stream rejects writes briefly.",
-     .docs = "tasks/fail-back.md", .example = "--from rg1"},
+     .docs = "guide/fail-back.md", .example = "--from rg1"},
     {"switchover",
      "For planned maintenance. Each stream and its mirror exchange regions, and DNS follows. Names "
      "and consumers stay as they are, and the plan warns if a message is at risk. With "
      "--no-keep-names the mirrors are promoted under their own names instead, and each stream "
      "rejects writes briefly.",
-     .docs = "tasks/switch-over.md", .example = "--from rg1 --to rg2"},
+     .docs = "guide/switch-over.md", .example = "--from rg1 --to rg2"},
 
     {"demote",
      "Reconciles, and moves the mirrors to the region that was failed over, which is --from. The "
      "streams stay where they are. With --no-keep-names, the fenced origins are "
      "saved, deleted and recreated as mirrors.",
-     .docs = "tasks/fail-back.md", .example = "--from rg1", .heading = "Instead of a failback"},
+     .docs = "guide/fail-back.md", .example = "--from rg1", .heading = "Instead of a failback"},
     {"retire",
      "Deletes the streams that only the dead region has, and removes its servers from the meta "
      "group. Its unreplicated messages are lost for good. Never start those servers with their old "
      "disks afterwards.",
-     .docs = "tasks/fail-back.md", .example = "--from rg1"},
+     .docs = "guide/fail-back.md", .example = "--from rg1"},
 
     {"offline",
      "The meta leader lists a dead stream's config only once its servers are flagged offline, up "
@@ -80,35 +80,35 @@ static const struct verb_page pages[] = {
      "Lets the remaining servers elect a meta leader without the dead region. A failover does this "
      "by itself when it is needed. A rescue lasts 5 minutes, so use this verb when a failover's "
      "has ended, and start another server meanwhile.",
-     .docs = "tasks/fail-over.md"},
+     .docs = "guide/fail-over.md"},
     {"fence",
      "Replaces the subjects of each origin, so that it accepts no writes when its region returns. "
      "unfence undoes a fence, so use this verb alone while you decide whether to fail over.",
-     .docs = "tasks/fail-over.md", .example = "--from rg1"},
+     .docs = "guide/fail-over.md", .example = "--from rg1"},
     {"unfence",
      "Undoes a fence. Use it if the region is back and the streams' mirrors were not promoted.",
-     .docs = "tasks/fail-over.md", .example = "--from rg1"},
+     .docs = "guide/fail-over.md", .example = "--from rg1"},
     {"reopen",
      "Announces a dead server as online, fences the streams, and withdraws the announcement. A "
      "failover does this by itself when it is needed.",
-     .docs = "tasks/fail-over.md", .example = "--from rg1"},
+     .docs = "guide/fail-over.md", .example = "--from rg1"},
     {"promote",
      "Restores writes after a fence, and cannot be undone. The promoted streams have their "
      "mirrors' names until you run reclaim; failover does both.",
-     .docs = "tasks/fail-over.md", .example = "--streams ORDERS"},
+     .docs = "guide/fail-over.md", .example = "--streams ORDERS"},
     {"consumers",
      "Each durable consumer continues after the last ack floor that the observer saved, so some "
      "messages may be delivered again. A failover does this by itself.",
-     .docs = "tasks/applications.md", .example = "--streams ORDERS"},
+     .docs = "reference/consumers.md", .example = "--streams ORDERS"},
     {"reclaim",
      "Use it after promote, or after a failover with --no-keep-names, so that applications that "
      "name a stream work again. It also fails over the KV buckets and object stores. A failover "
      "that keeps names does this by itself.",
-     .docs = "tasks/without-names.md"},
+     .docs = "variants/names-not-kept.md"},
     {"flip",
      "Changes the configuration's DNS records, or only those that you name, and no stream. "
      "failover, switchover and failback do this by themselves.",
-     .docs = "tasks/dns.md", .example = "--to rg2", .operands = "[RECORD...]"},
+     .docs = "guide/dns.md", .example = "--to rg2", .operands = "[RECORD...]"},
 
     {"repair",
      "NATS replicates no purge, message delete or changed limit to a mirror, so a failover would "
@@ -125,7 +125,7 @@ static const struct verb_page pages[] = {
      "A failback or demote deletes the folders whose messages are recovered, and `farshore status` "
      "lists the others. This verb has the watchers of --from delete those. A folder that is not "
      "proved recovered needs a waiver.",
-     .docs = "tasks/fail-back.md", .example = "--from rg1 --streams ORDERS"},
+     .docs = "reference/reconcile.md", .example = "--from rg1 --streams ORDERS"},
     {"leader",
      "Use it before maintenance, so that stopping a region does not also cost an election. Without "
      "--to, the leader leaves the region that has the streams. No stream changes.",

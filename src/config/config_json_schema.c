@@ -4,7 +4,7 @@
  * How:   each table is one definition, named by the path of the first key that uses it.
  * Rules: an editor must not mark a file that farshore accepts, so the schema allows every form of
  *        config_walk.c. It may allow more: `config check` has the exact rules.
- * See:   docs/tasks/install.md; tests/e2e/test_schema.py; scripts/man.py builds farshore.yaml(5) from it
+ * See:   docs/reference/installation.md; tests/e2e/test_schema.py; scripts/man.py builds farshore.yaml(5) from it
  */
 #include "farshore/config/config_json_schema.h"
 

@@ -6,7 +6,7 @@
  *        farshore's flips has changed it since.
  * Rules: settings that are not restored are reported. No value outside the configured target is
  *        ever written.
- * See:   actions/flip_history.h; docs/tasks/dns.md "Flipping back";
+ * See:   actions/flip_history.h; docs/reference/dns.md "Flipping back";
  *        tests/unit/connect/test_dns_restore.c
  */
 #include <ctype.h>

@@ -3,7 +3,7 @@
  *
  * Rules: the operator's logins are never opened here, so what needs them is NOT CHECKED.
  *        Only one survey runs at a time, and the last report stays until the next is ready.
- * See:   docs/tasks/check.md "Check readiness"
+ * See:   docs/guide/check.md "Check readiness"
  */
 #include "console_impl.h"
 

@@ -3,7 +3,7 @@
  *
  * Why:   other processes rely on the observer's data, so a watchdog must restart it if it hangs.
  * How:   each message is one datagram to $NOTIFY_SOCKET, as in sd_notify(3); no library is needed.
- * See:   docs/tasks/observer.md "The observer"
+ * See:   docs/guide/observer.md "The observer"
  */
 #include "notify.h"
 

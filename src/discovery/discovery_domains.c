@@ -5,7 +5,7 @@
  *        requests. Each login belongs to the region of its server. The logins whose servers do not
  *        answer belong to the domain that the mirrors name and no login reaches.
  * Rules: no I/O. Only a primary and a standby are written: a third hub is no region.
- * See:   docs/tasks/topologies.md "Set-up"; tests/unit/discovery/test_discovery_domains.c
+ * See:   docs/variants/domains.md "Set-up"; tests/unit/discovery/test_discovery_domains.c
  */
 #include "discovery_domains.h"
 

@@ -7,7 +7,7 @@
  *        gateways, a cluster or a JetStream domain is a region only if a login connects to it.
  *        A standby is often a leaf node with mirrors, just like an edge. So such a domain is left out only
  *        if it is plainly less fit than the others, and never if it has farshore's buckets.
- * See:   docs/tasks/configure.md "Regions and URLs"; tests/unit/discovery/test_discovery_domains.c
+ * See:   docs/guide/configure.md "Regions and URLs"; tests/unit/discovery/test_discovery_domains.c
  */
 #include "farshore/discovery/discovery_edges.h"
 

@@ -5,7 +5,7 @@
  *        holds most of those mirrors. A mirror whose origin no server reports counts for a region
  *        that does not answer. Without mirrors the streams and the sizes of the regions decide.
  * Rules: no I/O. A role that the streams do not prove is marked as a guess. Ties go by name.
- * See:   docs/tasks/configure.md "Roles"; tests/unit/discovery/test_discovery.c
+ * See:   docs/guide/configure.md "Roles"; tests/unit/discovery/test_discovery.c
  */
 #include <stdlib.h>
 #include <string.h>

@@ -9,7 +9,7 @@
  *        4. Each URL is tried alone, and belongs to the region of the server that answers there.
  * Rules: reads only. A URL that was not verified is never given to a region: it would make a
  *        living region look dead.
- * See:   docs/tasks/configure.md "Write a configuration"; tests/integration/setup/discover.py
+ * See:   docs/guide/configure.md "Write a configuration"; tests/integration/setup/discover.py
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  *
  * Rules: the store is changed only on proof from most of the surviving region's servers, which need
  *        no meta leader for that. With less evidence than that, the gate waits without a limit.
- * See:   gate.h; docs/tasks/gates.md; tests/integration/keep_names/gate.py
+ * See:   gate.h; docs/reference/gates.md; tests/integration/keep_names/gate.py
  */
 #include "farshore/gate/gate.h"
 

@@ -1,7 +1,7 @@
 /*
  * gate_aside.h - set a store's superseded folders aside. Nothing is deleted or overwritten.
  *
- * Source  docs/reference/formats.md "The set-aside folders"
+ * Source  docs/develop/stored-formats.md "The set-aside folders"
  */
 #ifndef FARSHORE_GATE_GATE_ASIDE_H
 #define FARSHORE_GATE_GATE_ASIDE_H

@@ -10,7 +10,7 @@
  *        its own origin. What the other replicas of a stream outvote does not count (gate_votes.h).
  *        Creation times and Raft groups are only compared for equality, so no clock matters. A mismatch
  *        of times alone proves nothing: before 2.15, meta.inf may have the time of a restart.
- * See:   docs/tasks/gates.md; tests/unit/gate/test_gate.c
+ * See:   docs/reference/gates.md; tests/unit/gate/test_gate.c
  */
 #include "gate_compare.h"
 

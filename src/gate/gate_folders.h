@@ -3,7 +3,7 @@
  *
  * Each request has a thread while it is served.
  *
- * Source  docs/reference/formats.md "The watchers' subjects"
+ * Source  docs/develop/stored-formats.md "The watchers' subjects"
  * Thread  any.
  */
 #ifndef FARSHORE_GATE_GATE_FOLDERS_H

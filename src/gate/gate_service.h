@@ -1,7 +1,7 @@
 /*
  * gate_service.h - a watcher's NATS service, in the system account of its own region.
  *
- * Source  docs/reference/formats.md "The watchers' subjects"
+ * Source  docs/develop/stored-formats.md "The watchers' subjects"
  * Thread  call everything on the watcher's main thread. Nothing here waits for the network.
  */
 #ifndef FARSHORE_GATE_GATE_SERVICE_H

@@ -4,7 +4,7 @@
  * Without a meta leader, a server that was down goes on reporting the streams that it had then. One
  * that missed a failback still shows the failover. So a reply is proof only together with others.
  *
- * Source  docs/tasks/gates.md "Without a meta leader"
+ * Source  docs/reference/gates.md "Without a meta leader"
  */
 #ifndef FARSHORE_GATE_GATE_VOTES_H
 #define FARSHORE_GATE_GATE_VOTES_H

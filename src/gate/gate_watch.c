@@ -8,7 +8,7 @@
  *        nothing. The store is set aside while the server is stopped, and the kill follows, because a
  *        supervisor may start the server again at once and without the gate. A mark on the disk lets
  *        the next watcher finish that.
- * See:   gate.h; docs/tasks/gates.md; tests/integration/keep_names/watcher.py
+ * See:   gate.h; docs/reference/gates.md; tests/integration/keep_names/watcher.py
  */
 #include <errno.h>
 #include <string.h>

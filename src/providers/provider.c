@@ -3,7 +3,7 @@
  *
  * Changes are validated and normalized here, before a driver is called.
  *
- * See:   provider_impl.h; docs/tasks/dns.md; tests/unit/providers/test_provider.c
+ * See:   provider_impl.h; docs/reference/dns-providers.md; tests/unit/providers/test_provider.c
  */
 #include "farshore/providers/provider.h"
 

@@ -3,7 +3,7 @@
  *
  * Why:   reading a day's frames takes seconds, and a damaged frame cannot be read at all.
  * How:   verdicts are reconstructed from incidents ("rg1 OK -> SUSPECT") and frame summaries.
- * See:   docs/reference/formats.md "Recording"; include/farshore/core/advice/chart.h;
+ * See:   docs/develop/stored-formats.md "Recording"; include/farshore/core/advice/chart.h;
  *        tests/unit/replay/test_replay_strip.c
  */
 #include "farshore/replay/replay_strip.h"

@@ -5,7 +5,7 @@
  * How:   a file's head names its predecessor (`prev_file`). The successor's name has the time at
  *        which this file ends.
  * Rules: only the same folder is searched. One process wrote both, so their times are continuous.
- * See:   docs/reference/formats.md "Recording"
+ * See:   docs/develop/stored-formats.md "Recording"
  */
 #include <dirent.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
  *        of the run that fenced it, in the undo request.
  * How:   a run's id starts with its time, so descending file names give the newest run first.
  * Rules: a user's journals of all deployments share a folder; other deployments' are skipped.
- * See:   docs/reference/formats.md "Journal"
+ * See:   docs/develop/stored-formats.md "Journal"
  */
 #include "farshore/session/run_history.h"
 

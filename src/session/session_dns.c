@@ -3,7 +3,7 @@
  *
  * Rules: values are normalised as the feed normalises answers: addresses in their shortest form,
  *        names in lower case with a trailing dot, sorted, without duplicates.
- * See:   docs/tasks/dns.md "States"; tests/unit/session/test_session_dns.c
+ * See:   docs/guide/dns.md "States"; tests/unit/session/test_session_dns.c
  */
 #include "session_dns.h"
 

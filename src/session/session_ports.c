@@ -5,7 +5,7 @@
  * Why:   no other region can confirm that it is down, and nats.c does not say why a connect failed. A
  *        host that refuses the connection shows that our own link works and that no server listens.
  * Rules: no port is probed while the connection is up, because a server with TLS logs each probe.
- * See:   core/health/regions/witness_own.c; docs/tasks/topologies.md
+ * See:   core/health/regions/witness_own.c; docs/variants/domains.md
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
  *        The recorder's health is polled at each tick, and changes are published.
  * Rules: a failed disk affects only the recording; it is shown, and prevents arming. The header has
  *        a hash of the configuration as `config show` prints it, without secrets.
- * See:   docs/reference/formats.md "Recording"; include/farshore/record/recorder.h
+ * See:   docs/develop/stored-formats.md "Recording"; include/farshore/record/recorder.h
  */
 #include "session_recorder.h"
 

@@ -4,7 +4,7 @@
  * Why:   two operators must not act at once, so every console must show an active run.
  * How:   run_watch.h reads a run's whole state each time. Only differences from the model are
  *        published, so that a recording has each change once.
- * See:   docs/tasks/console.md "Who is running a failover"
+ * See:   docs/guide/console.md "Who is running a failover"
  */
 #include "session_remote_runs.h"
 

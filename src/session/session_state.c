@@ -6,7 +6,7 @@
  * How:   each region's first `observe` login is fetched. The lock's region is queried, or another
  *        while that is down, and the results become events. An observer's store is also a sink of
  *        the bus, and writes the verdict history.
- * See:   include/farshore/feeds/state_store.h; docs/tasks/observer.md "The observer"
+ * See:   include/farshore/feeds/state_store.h; docs/guide/observer.md "The observer"
  */
 #include "farshore/session/session_state.h"
 

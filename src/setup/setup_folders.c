@@ -3,7 +3,7 @@
  *
  * Rules: a folder's `etc` is written afresh, so it has no login that its service no longer needs.
  *        The first failure stays in ctx->err, and no install.sh is written after it.
- * See:   packaging/install has the scripts; docs/tasks/configure.md "The hosts' folders"
+ * See:   packaging/install has the scripts; docs/guide/configure.md "The hosts' folders"
  */
 #include <string.h>
 

@@ -5,7 +5,7 @@
  *        A region's name has only letters, digits and "-_.", and is quoted so that YAML reads text.
  *        Neither systemd nor Kubernetes may hold up or stop a server because its watcher fails. Only
  *        the end of the watcher's container, as for lack of memory, makes the pod unready.
- * See:   docs/tasks/gates.md "Gates"; the chart `nats` of github.com/nats-io/k8s, version 2.14.2
+ * See:   docs/guide/gates.md "Install them"; the chart `nats` of github.com/nats-io/k8s, version 2.14.2
  */
 #include "farshore/setup/setup_gate.h"
 

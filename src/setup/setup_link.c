@@ -4,7 +4,7 @@
  * Facts: a server applies subject mappings to what clients and leaf nodes send, but not to its own
  *        requests. So the standby's mirrors reach the real primary while its clients are mapped. A
  *        third hub receives those requests from a leaf node, and would map them.
- * See:   core/formats/domain_access.h; docs/tasks/topologies.md "The link"; tests/integration/domains/setup.py
+ * See:   core/formats/domain_access.h; docs/variants/domains.md "The link"; tests/integration/domains/setup.py
  */
 #include <stdio.h>
 #include <string.h>

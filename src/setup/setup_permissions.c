@@ -3,7 +3,7 @@
  *
  * Rules: the operator's subjects are those that the steps declare (core/formats/step_subjects.h). Only what
  *        monitoring, the observer and the drills need is listed here.
- * See:   setup_permissions.h; docs/tasks/configure.md "Least-privilege users"
+ * See:   setup_permissions.h; docs/guide/configure.md "Least-privilege users"
  */
 #include "farshore/setup/setup_permissions.h"
 

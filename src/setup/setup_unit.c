@@ -1,7 +1,7 @@
 /*
  * setup_unit.c - print the systemd units, for hosts that have only the program.
  *
- * See: docs/tasks/install.md "systemd"
+ * See: docs/reference/installation.md "systemd"
  */
 #include <string.h>
 

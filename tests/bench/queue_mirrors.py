@@ -1,4 +1,4 @@
-"""Measures what a mirror does to a work queue or an interest stream. docs/tasks/mirrors.md has the conclusions.
+"""Measures what a mirror does to a work queue or an interest stream. docs/variants/older-servers.md has the conclusions.
 
 Usage: FARSHORE_NATS_SERVER=PATH tests/integration/run tests/bench/queue_mirrors.py
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""frec.py - a reader of recordings that shares nothing with ours but docs/reference/formats.md "Recording".
+"""frec.py - a reader of recordings that shares nothing with ours but docs/develop/stored-formats.md "Recording".
 
 Why:   a format that only its own program can read is no format; the test holds the two together.
 How:   zstdcat gives the text; the tables below are those of that page.

@@ -129,7 +129,7 @@ enum fs_status api_list_consumers(struct api *api, const char *region, const cha
                                   struct strbuf *out, bool *is_named, struct err *err);
 
 /* Find the stream that accepts writes on a subject, with a publish that cannot be stored
- * (docs/tasks/observer.md "The observer"). The outcome is OK if a stream replies with its name and the code
+ * (docs/guide/observer.md "The observer"). The outcome is OK if a stream replies with its name and the code
  * 10071, or 10169 if it has counters. */
 enum fs_status api_probe(struct api *api, const char *region, const char *subject,
                          struct api_reply *reply, struct err *err);

@@ -6,7 +6,7 @@
  * connection, for as long as the stream that replaced an origin accepts the writes.
  *
  * Thread  the caller's, which blocks.
- * Source  docs/tasks/topologies.md "When the old region returns"
+ * Source  docs/variants/domains.md "When the old region returns"
  */
 #ifndef FARSHORE_ACTIONS_DOMAIN_KEEPER_H
 #define FARSHORE_ACTIONS_DOMAIN_KEEPER_H

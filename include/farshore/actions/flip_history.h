@@ -6,7 +6,7 @@
  *
  * Owner   zero-initialise; flip_history_free() frees the entries and their texts.
  * Thread  any but the loop's: the shared copy is a request away.
- * Source  docs/reference/formats.md "The DNS history"
+ * Source  docs/develop/stored-formats.md "The DNS history"
  */
 #ifndef FARSHORE_ACTIONS_FLIP_HISTORY_H
 #define FARSHORE_ACTIONS_FLIP_HISTORY_H

@@ -7,7 +7,7 @@
  * possibly applied.
  *
  * Thread  any number of threads may write. The file is locked against other processes.
- * Source  docs/reference/formats.md "Journal"
+ * Source  docs/develop/stored-formats.md "Journal"
  */
 #ifndef FARSHORE_ACTIONS_JOURNAL_H
 #define FARSHORE_ACTIONS_JOURNAL_H
@@ -42,7 +42,7 @@ struct journal_head {
     const char *death;     /* --assert-death's reason */
     const char *operator_, /* the user name that the servers report, else the OS user */
         *host;
-    const char *cluster; /* of the servers: docs/reference/formats.md "Journal"; NULL if unknown */
+    const char *cluster; /* of the servers: docs/develop/stored-formats.md; NULL if unknown */
     const char *copy;    /* JOURNAL_COPY_AWAITED; NULL in the journals of older versions */
     const char
         *outcome; /* as planned (core/plan/plan_outcome.h), for the process that ends the run */

@@ -5,7 +5,7 @@
  * another one took over. The hash chain decides which lines count.
  *
  * Thread  any.
- * Source  docs/reference/formats.md "The copy"
+ * Source  docs/develop/stored-formats.md "The copy"
  */
 #ifndef FARSHORE_ACTIONS_JOURNAL_PIECES_H
 #define FARSHORE_ACTIONS_JOURNAL_PIECES_H

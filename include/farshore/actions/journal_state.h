@@ -3,7 +3,7 @@
  *
  * Owner   journal_state_free() frees everything, including the strings.
  * Thread  any.
- * Source  docs/reference/formats.md "Journal"
+ * Source  docs/develop/stored-formats.md "Journal"
  */
 #ifndef FARSHORE_ACTIONS_JOURNAL_STATE_H
 #define FARSHORE_ACTIONS_JOURNAL_STATE_H

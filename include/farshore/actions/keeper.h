@@ -8,7 +8,7 @@
  * last sequence before the outage of each stream that accepted writes.
  *
  * Thread  the caller's, which blocks.
- * Source  docs/tasks/fail-over.md
+ * Source  docs/reference/fences.md
  */
 #ifndef FARSHORE_ACTIONS_KEEPER_H
 #define FARSHORE_ACTIONS_KEEPER_H

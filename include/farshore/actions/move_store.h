@@ -5,7 +5,7 @@
  * the bucket FARSHORE_STATE, which every console can read, raises the alarm.
  *
  * Thread  any but the loop's: calls wait.
- * Source  docs/reference/formats.md "Unfinished moves"
+ * Source  docs/develop/stored-formats.md "Unfinished moves"
  */
 #ifndef FARSHORE_ACTIONS_MOVE_STORE_H
 #define FARSHORE_ACTIONS_MOVE_STORE_H

@@ -4,7 +4,7 @@
  * A super-cluster has them once. Across JetStream domains, each domain has its own.
  *
  * Thread  any but the event loop's: the first call waits up to 2 s for each region's connection.
- * Source  docs/tasks/topologies.md "The lock and the observer"
+ * Source  docs/variants/domains.md "The lock and the observer"
  */
 #ifndef FARSHORE_ACTIONS_OWN_REGIONS_H
 #define FARSHORE_ACTIONS_OWN_REGIONS_H

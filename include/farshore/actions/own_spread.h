@@ -8,7 +8,7 @@
  * Every function reads first, and may be called again after any interruption.
  *
  * Thread  any but the loop's: calls wait.
- * Source  docs/tasks/mirrors.md "Buckets and journal"
+ * Source  docs/guide/mirrors.md "Buckets and journal"
  */
 #ifndef FARSHORE_ACTIONS_OWN_SPREAD_H
 #define FARSHORE_ACTIONS_OWN_SPREAD_H

@@ -7,7 +7,7 @@
  * Across JetStream domains each region has its own (own_regions.h), and a call is about one region's.
  *
  * Thread  any but the loop's: calls wait.
- * Source  docs/tasks/mirrors.md
+ * Source  docs/reference/mirrors.md
  */
 #ifndef FARSHORE_ACTIONS_OWN_STREAMS_H
 #define FARSHORE_ACTIONS_OWN_STREAMS_H

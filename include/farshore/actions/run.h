@@ -6,7 +6,7 @@
  * resumed from its journal and reaches the same end state.
  *
  * Thread  the run's own, which blocks. Hooks are called concurrently, on it and on its workers.
- * Source  docs/reference/formats.md "Journal"; core/plan/plan_step.h defines when a step is satisfied
+ * Source  docs/develop/stored-formats.md "Journal"; core/plan/plan_step.h defines when a step is satisfied
  */
 #ifndef FARSHORE_ACTIONS_RUN_H
 #define FARSHORE_ACTIONS_RUN_H

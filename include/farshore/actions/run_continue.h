@@ -2,7 +2,7 @@
  * run_continue.h - continue a run that another process, perhaps on another machine, has left.
  *
  * Thread  any but the loop's: calls wait.
- * Source  docs/tasks/plan-and-run.md "Resuming a run"
+ * Source  docs/guide/plan-and-run.md "Resuming a run"
  */
 #ifndef FARSHORE_ACTIONS_RUN_CONTINUE_H
 #define FARSHORE_ACTIONS_RUN_CONTINUE_H

@@ -7,7 +7,7 @@
  * Across JetStream domains every region gets both, and the copy fails only if all of them do.
  *
  * Thread  any may call run_copy_state() and run_copy_error(); the run's thread begins and ends it.
- * Source  docs/reference/formats.md "The copy"
+ * Source  docs/develop/stored-formats.md "The copy"
  */
 #ifndef FARSHORE_ACTIONS_RUN_COPY_H
 #define FARSHORE_ACTIONS_RUN_COPY_H

@@ -14,7 +14,7 @@
 #include "farshore/core/plan/plan_step.h"
 #include "farshore/net/http_call.h"
 
-/* The journal's value of a step that the operator settled: docs/reference/formats.md "Custom steps". */
+/* The journal's value of a step that the operator settled: docs/develop/stored-formats.md "Custom steps". */
 #define CUSTOM_DECISION "decision"
 
 /* A step with its placeholders filled in and its secrets fetched. Each list ends with NULL. */

@@ -2,7 +2,7 @@
  * shared_value.h - compare-and-set updates of the values that consoles share (FARSHORE_STATE).
  *
  * Thread  any but the event loop's, because calls block.
- * Source  docs/reference/formats.md "State bucket"
+ * Source  docs/develop/stored-formats.md "State bucket"
  */
 #ifndef FARSHORE_ACTIONS_SHARED_VALUE_H
 #define FARSHORE_ACTIONS_SHARED_VALUE_H

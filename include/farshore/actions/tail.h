@@ -4,7 +4,7 @@
  * A plan's COPY step names both streams. Nothing changes, apart from a temporary consumer.
  *
  * Thread  any but that of a running event loop: calls block, for minutes on long streams.
- * Source  docs/tasks/reconcile.md "Reconcile"
+ * Source  docs/guide/reconcile.md "Reconcile"
  */
 #ifndef FARSHORE_ACTIONS_TAIL_H
 #define FARSHORE_ACTIONS_TAIL_H

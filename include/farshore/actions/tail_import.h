@@ -1,7 +1,7 @@
 /*
  * tail_import.h - check a file of `farshore gate export`, and list the folders in it.
  *
- * Source  docs/tasks/reconcile.md "Reconcile"
+ * Source  docs/guide/reconcile.md "Reconcile"
  */
 #ifndef FARSHORE_ACTIONS_TAIL_IMPORT_H
 #define FARSHORE_ACTIONS_TAIL_IMPORT_H

@@ -4,7 +4,8 @@
  * Each changes the servers only under the lock, and with a journal.
  *
  * Thread  any but the event loop's.
- * Source  docs/tasks/repair.md "Deleted and recreated streams", "Jobs that a mirror took"
+ * Source  docs/tasks/repair.md "Deleted and recreated streams";
+ *         docs/variants/special-streams.md "Jobs that a mirror took"
  */
 #ifndef FARSHORE_ACTIONS_UPKEEP_H
 #define FARSHORE_ACTIONS_UPKEEP_H

@@ -4,7 +4,7 @@
  * `config init` writes what was discovered to a file. The console, `status` and `check` parse the
  * same text in memory when there is no file.
  *
- * See  docs/tasks/configure.md "Write a configuration"
+ * See  docs/guide/configure.md "Write a configuration"
  */
 #ifndef FARSHORE_DISCOVERY_DISCOVERY_H
 #define FARSHORE_DISCOVERY_DISCOVERY_H

@@ -5,7 +5,7 @@
  * watchdog (actions/domain_keeper.h) of its own region, for every failover.
  *
  * Thread  the main thread, which blocks.
- * Source  docs/tasks/topologies.md "When the old region returns"
+ * Source  docs/variants/domains.md "When the old region returns"
  */
 #ifndef FARSHORE_FAILOVER_DOMAIN_WATCHER_H
 #define FARSHORE_FAILOVER_DOMAIN_WATCHER_H

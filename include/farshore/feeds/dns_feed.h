@@ -8,7 +8,7 @@
  * Pace:   every DNS_CALM_NS; every DNS_SOON_NS after a change, while old answers may be cached, and
  *         while dns_feed_hurry() is being called.
  * Thread: the loop's; events reach the sink there too.
- * See:   docs/tasks/dns.md "States"
+ * See:   docs/guide/dns.md "States"
  */
 #ifndef FARSHORE_FEEDS_DNS_FEED_H
 #define FARSHORE_FEEDS_DNS_FEED_H

@@ -9,7 +9,7 @@
  *         `lock`, through two subjects that the servers' configuration maps.
  * Errors: a failed read is reported once, as an EVT_LOCK with the reason.
  * Thread: the loop's; events reach the sink there too.
- * See:   docs/tasks/console.md "Who is running a failover"
+ * See:   docs/guide/console.md "Who is running a failover"
  */
 #ifndef FARSHORE_FEEDS_RUN_WATCH_H
 #define FARSHORE_FEEDS_RUN_WATCH_H

@@ -13,7 +13,7 @@
  *         Other processes read one.
  * Errors: a region that is down, or a missing bucket or permission, is reported once and retried.
  * Thread: the loop's; events reach the sink there too.
- * See:   docs/tasks/observer.md "The observer" for keys and values
+ * See:   docs/guide/observer.md "The observer" for keys and values
  */
 #ifndef FARSHORE_FEEDS_STATE_STORE_H
 #define FARSHORE_FEEDS_STATE_STORE_H

@@ -6,7 +6,7 @@
  * The watcher does the same for a server that never restarts, because it was cut off or frozen.
  *
  * Thread  the main thread; gate_run() and gate_watch() block.
- * Source  docs/tasks/gates.md
+ * Source  docs/reference/gates.md
  */
 #ifndef FARSHORE_GATE_GATE_H
 #define FARSHORE_GATE_GATE_H

@@ -5,7 +5,7 @@
  * gate_links_release(), so the caller decides when that is safe.
  *
  * Thread  one at a time.
- * Source  docs/reference/formats.md "The set-aside folders"
+ * Source  docs/develop/stored-formats.md "The set-aside folders"
  */
 #ifndef FARSHORE_GATE_GATE_LINKS_H
 #define FARSHORE_GATE_GATE_LINKS_H

@@ -4,7 +4,7 @@
  * A stream's name is unique only within its account, so any account can have a stream with the
  * journal's name and any metadata. Only the journal in the account that holds the lock is farshore's.
  *
- * Source  docs/tasks/gates.md "Whose record counts"
+ * Source  docs/reference/gates.md "Whose record counts"
  */
 #ifndef FARSHORE_GATE_GATE_RECORD_H
 #define FARSHORE_GATE_GATE_RECORD_H

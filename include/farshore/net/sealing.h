@@ -4,7 +4,7 @@
  * Only the holder of the private key can read them, and it notices a chunk that is changed, missing,
  * repeated or from another transfer, and a false end. It does not learn who the sender is.
  *
- * Source  docs/reference/formats.md "The watchers' subjects"
+ * Source  docs/develop/stored-formats.md "The watchers' subjects"
  * Thread  any. Wipe each struct with explicit_bzero() after its use.
  */
 #ifndef FARSHORE_NET_SEALING_H

@@ -5,7 +5,7 @@
  * The cluster knows only On and Off. The records are in Route 53's control plane, which this
  * provider never uses, so their values come from the configuration.
  *
- * See:   docs/tasks/dns.md "Route 53 ARC"
+ * See:   docs/reference/dns-providers.md "Route 53 ARC"
  */
 #ifndef FARSHORE_PROVIDERS_ARC_SETUP_H
 #define FARSHORE_PROVIDERS_ARC_SETUP_H

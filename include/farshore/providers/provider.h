@@ -9,7 +9,7 @@
  *        without reading first. A write without a complete response is PROVIDER_UNKNOWN; use
  *        provider_read().
  * Thread: any but the loop's. Calls block, and those to one provider run one at a time.
- * See:   docs/tasks/dns.md
+ * See:   docs/reference/dns-providers.md
  */
 #ifndef FARSHORE_PROVIDERS_PROVIDER_H
 #define FARSHORE_PROVIDERS_PROVIDER_H

@@ -4,7 +4,7 @@
  * The marks of x.frec are JSON lines in x.frec.marks, which any editor may change.
  *
  * Thread  one at a time.
- * Source  docs/reference/formats.md "Recording".
+ * Source  docs/develop/stored-formats.md "Recording".
  */
 #ifndef FARSHORE_RECORD_MARKS_H
 #define FARSHORE_RECORD_MARKS_H

@@ -6,7 +6,7 @@
  * recorder_state() and in the file.
  *
  * Thread  loop thread only, including the callbacks of struct recorder_source.
- * Source  docs/reference/formats.md "Recording".
+ * Source  docs/develop/stored-formats.md "Recording".
  */
 #ifndef FARSHORE_RECORD_RECORDER_H
 #define FARSHORE_RECORD_RECORDER_H

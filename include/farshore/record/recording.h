@@ -5,7 +5,7 @@
  * below.
  *
  * Thread  one at a time.
- * Source  docs/reference/formats.md "Recording".
+ * Source  docs/develop/stored-formats.md "Recording".
  */
 #ifndef FARSHORE_RECORD_RECORDING_H
 #define FARSHORE_RECORD_RECORDING_H

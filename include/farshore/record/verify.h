@@ -1,7 +1,7 @@
 /*
  * verify.h - is a recording what its recorder wrote?
  *
- * Source  docs/reference/formats.md "Recording".
+ * Source  docs/develop/stored-formats.md "Recording".
  */
 #ifndef FARSHORE_RECORD_VERIFY_H
 #define FARSHORE_RECORD_VERIFY_H

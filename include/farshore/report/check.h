@@ -1,7 +1,7 @@
 /*
  * check.h - the report of the readiness check as text, JSON and Prometheus.
  *
- * Source: docs/tasks/check.md "Check readiness" defines names, units and codes; golden tests check them.
+ * Source: docs/guide/check.md "Check readiness" defines names, units and codes; golden tests check them.
  */
 #ifndef FARSHORE_REPORT_CHECK_H
 #define FARSHORE_REPORT_CHECK_H

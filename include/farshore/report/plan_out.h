@@ -1,7 +1,7 @@
 /*
  * plan_out.h - a plan as text and JSON.
  *
- * Source: docs/tasks/plan-and-run.md "Plans" defines the names, units and codes; a golden test checks them.
+ * Source: docs/guide/plan-and-run.md "Plans" defines the names, units and codes; a golden test checks them.
  */
 #ifndef FARSHORE_REPORT_PLAN_OUT_H
 #define FARSHORE_REPORT_PLAN_OUT_H

@@ -1,7 +1,7 @@
 /*
  * setup_extra.h - the configuration of one more JetStream server, which gives its region the meta quorum.
  *
- * Source  docs/tasks/topologies.md "Two regions without an arbiter"
+ * Source  docs/guide/two-regions.md "The quorum"
  */
 #ifndef FARSHORE_SETUP_SETUP_EXTRA_H
 #define FARSHORE_SETUP_SETUP_EXTRA_H

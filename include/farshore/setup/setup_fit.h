@@ -1,7 +1,7 @@
 /*
  * setup_fit.h - size the streams that `farshore setup` would create, and find those that do not fit.
  *
- * Source  docs/tasks/mirrors.md "Space"
+ * Source  docs/guide/mirrors.md "Space for the second copy"
  */
 #ifndef FARSHORE_SETUP_SETUP_FIT_H
 #define FARSHORE_SETUP_SETUP_FIT_H

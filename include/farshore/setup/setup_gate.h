@@ -1,7 +1,7 @@
 /*
  * setup_gate.h - the files that start a region's servers through `farshore gate`, and run their watchers.
  *
- * Source  docs/tasks/gates.md "Gates"
+ * Source  docs/guide/gates.md "Install them"
  */
 #ifndef FARSHORE_SETUP_SETUP_GATE_H
 #define FARSHORE_SETUP_SETUP_GATE_H

@@ -1,7 +1,7 @@
 /*
  * setup_mirror.h - which streams get a mirror from `farshore setup --mirrors`, and with what config.
  *
- * Source  docs/tasks/mirrors.md "Mirrors"
+ * Source  docs/guide/mirrors.md "Mirrors"
  */
 #ifndef FARSHORE_SETUP_SETUP_MIRROR_H
 #define FARSHORE_SETUP_SETUP_MIRROR_H

@@ -1,7 +1,7 @@
 /*
  * setup_tail.h - which origins get a tail mirror from `farshore setup --tail-mirrors`.
  *
- * Source  docs/tasks/mirrors.md "Tail mirrors"
+ * Source  docs/guide/mirrors.md "Tail mirrors"
  */
 #ifndef FARSHORE_SETUP_SETUP_TAIL_H
 #define FARSHORE_SETUP_SETUP_TAIL_H

@@ -3,7 +3,7 @@
  *
  * Facts: the subjects of the open bucket overlap those of the regions' streams, so the servers never have
  *        both. One STREAM.NAMES for those subjects therefore shows which it is.
- * See:   lock_impl.h; docs/reference/formats.md "The lock"
+ * See:   lock_impl.h; docs/develop/stored-formats.md "The lock"
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -12,7 +12,7 @@
  *        if the origin has no leader: the region may have just died, and a failover starts with
  *        that fence. Across JetStream domains no server refuses a second writer, so it also stays
  *        once the mirror may have stopped mirroring.
- * See:   run_schedule.c; docs/tasks/without-names.md "Without names kept"
+ * See:   run_schedule.c; docs/variants/names-not-kept.md "When names are not kept"
  */
 #include <stdio.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * Rules: an incomplete run that has sent a request stays open in its journal. However the run
  *        stops, its announcements of dead servers are withdrawn.
- * See:   run_schedule.c orders the steps, and run_step.c runs one; docs/reference/formats.md "Journal"
+ * See:   run_schedule.c orders the steps, and run_step.c runs one; docs/develop/stored-formats.md "Journal"
  */
 #include "farshore/actions/run.h"
 

@@ -6,7 +6,7 @@
  *        end at a line boundary where possible. A piece's message id holds its first line number,
  *        so the server drops duplicates. Across domains, each region has its own copy and thread.
  * Rules: a piece is resent unchanged until it is acknowledged, so the copy has no gaps.
- * See:   include/farshore/actions/run_copy.h; docs/reference/formats.md "The copy"
+ * See:   include/farshore/actions/run_copy.h; docs/develop/stored-formats.md "The copy"
  */
 #include "farshore/actions/run_copy.h"
 

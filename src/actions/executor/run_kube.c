@@ -4,7 +4,7 @@
  * Rules: a step starts once the streams have reached its position and the earlier phases are done. A failure holds
  *        back the later phases and DNS, and never a stream. An optional step holds back nothing by its failure,
  *        and only other optional steps wait for it.
- * See:   run_kube.h; docs/tasks/plan-and-run.md "Parallel steps"; tests/unit/actions/executor/test_run_kube.c
+ * See:   run_kube.h; docs/reference/runs.md "Parallel steps"; tests/unit/actions/executor/test_run_kube.c
  */
 #include "run_kube.h"
 

@@ -12,7 +12,7 @@
  *        that stops between a fence and a promotion is rolled back. DNS also waits for the
  *        Kubernetes steps (run_kube.c). Stream steps that follow DNS in the plan then run first,
  *        because pods that name their streams become Ready only after the reclaim.
- * See:   run_graph.h; docs/tasks/plan-and-run.md "Parallel steps";
+ * See:   run_graph.h; docs/reference/runs.md "Parallel steps";
  *        tests/unit/actions/executor/test_run_parallel.c
  */
 #include <stdlib.h>

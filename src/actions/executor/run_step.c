@@ -7,7 +7,7 @@
  *        step is skipped. An UNSURE step is polled for a while before it is resent, because its
  *        request may still be in flight.
  * Thread: any worker of run_schedule.c.
- * See:   step.h; journal.c; docs/reference/formats.md "Journal"
+ * See:   step.h; journal.c; docs/develop/stored-formats.md "Journal"
  */
 #include <stdio.h>
 

@@ -9,7 +9,7 @@
  *        ahead, so that a full disk blocks the next request, not the record of the last one's
  *        result.
  * Rules: the first failure is permanent: no intent is accepted after it.
- * See:   docs/reference/formats.md "Journal"; journal_read.c reads it back.
+ * See:   docs/develop/stored-formats.md "Journal"; journal_read.c reads it back.
  */
 #include "farshore/actions/journal.h"
 

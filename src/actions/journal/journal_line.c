@@ -1,7 +1,7 @@
 /*
  * journal_line.c - lines of a journal: their chain, and which texts of a run and its steps they hold.
  *
- * See:   docs/reference/formats.md "Journal"
+ * See:   docs/develop/stored-formats.md "Journal"
  */
 #include "journal_line.h"
 

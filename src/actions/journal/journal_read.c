@@ -7,7 +7,7 @@
  *        hash is corruption: reading stops there, and NOT STARTED steps become UNSURE.
  * Rules: a step is DONE only if an OK outcome follows all of its requests, apart from those that
  *        change nothing.
- * See:   docs/reference/formats.md "Journal"
+ * See:   docs/develop/stored-formats.md "Journal"
  */
 #include <errno.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
  * Messages are known by their position: 0 for the first that was added. A stream without conditions and
  * batches costs no memory.
  *
- * Source  docs/tasks/reconcile.md "Conflicting messages"
+ * Source  docs/variants/special-streams.md "Conflicting messages"
  */
 #ifndef FARSHORE_ACTIONS_CONDITIONS_H
 #define FARSHORE_ACTIONS_CONDITIONS_H

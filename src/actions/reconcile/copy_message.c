@@ -6,7 +6,7 @@
  *        also refuse a client's message with Nats-Stream-Source. Nats-Trace-Dest would have the
  *        servers publish to a subject that the message chooses. Nats-Counter-Sources would put an
  *        aggregate counter's record of its sources back to an earlier one.
- * See:   docs/tasks/reconcile.md "Reconcile"; tests/unit/actions/reconcile/test_copy_message.c
+ * See:   docs/guide/reconcile.md "Reconcile"; tests/unit/actions/reconcile/test_copy_message.c
  */
 #include "copy_message.h"
 

@@ -12,7 +12,7 @@
  *        by being younger than the last replicated one. Server-generated messages
  *        (copy_is_by_server()) are skipped: a returned region keeps expiring keys and firing
  *        schedules, and so does the successor. schedule_table_decide() makes the exceptions.
- * See:   copy_index.h; docs/tasks/reconcile.md "Reconcile"
+ * See:   copy_index.h; docs/guide/reconcile.md "Reconcile"
  */
 #include "copying.h"
 

@@ -14,7 +14,7 @@
  *        The copy of a conditional message has a condition too, so that no write since the comparison
  *        is overlooked. Its successors wait for its ack, and a rejection ends this pass.
  *        With a no_ack successor, a pass ends where it would wait for an ack (copying_no_ack.h).
- * See:   copying.h; docs/tasks/reconcile.md "Reconcile"
+ * See:   copying.h; docs/guide/reconcile.md "Reconcile"
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /*
  * import_fetch.h - fetch the folders of a COPY step that watchers have, into unlinked files.
  *
- * Source  docs/reference/formats.md "The watchers' subjects"
+ * Source  docs/develop/stored-formats.md "The watchers' subjects"
  */
 #ifndef FARSHORE_ACTIONS_IMPORT_FETCH_H
 #define FARSHORE_ACTIONS_IMPORT_FETCH_H

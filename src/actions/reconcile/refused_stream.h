@@ -1,7 +1,7 @@
 /*
  * refused_stream.h - keep refused and conflicting messages on the servers, until a reconcile delivers them.
  *
- * Source  docs/reference/formats.md "Refused messages"
+ * Source  docs/develop/stored-formats.md "Refused messages"
  */
 #ifndef FARSHORE_ACTIONS_REFUSED_STREAM_H
 #define FARSHORE_ACTIONS_REFUSED_STREAM_H

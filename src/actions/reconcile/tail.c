@@ -3,7 +3,7 @@
  *
  * How:   compare both streams as a copy does. An export then rereads the fenced stream's tail, with
  *        each message's result known.
- * See:   copying.h; docs/tasks/reconcile.md "Reconcile"
+ * See:   copying.h; docs/guide/reconcile.md "Reconcile"
  */
 #include "farshore/actions/tail.h"
 

@@ -5,7 +5,7 @@
  *        after the new stream was created is a copy from that stream, unless the new stream has a
  *        different message under that sequence. Then the returning origin accepted it before it was
  *        erased.
- * See:   tail_filter.h; docs/tasks/fail-over.md "Tail mirrors"
+ * See:   tail_filter.h; docs/guide/mirrors.md "Tail mirrors"
  */
 #include "tail_filter.h"
 

@@ -1,7 +1,7 @@
 /*
  * bucket.c - recognise a bucket by its subjects, or by a small per-subject limit.
  *
- * See:   bucket.h; docs/tasks/reconcile.md "Reconcile"
+ * See:   bucket.h; docs/guide/reconcile.md "Reconcile"
  */
 #include "bucket.h"
 

@@ -4,7 +4,7 @@
  * The file is written as NAME.part, and renamed once all of it is on disk.
  *
  * Thread  one at a time.
- * Source  docs/tasks/fail-over.md "Snapshots"
+ * Source  docs/variants/older-servers.md "Snapshots"
  */
 #ifndef FARSHORE_ACTIONS_SNAPSHOT_FILE_H
 #define FARSHORE_ACTIONS_SNAPSHOT_FILE_H

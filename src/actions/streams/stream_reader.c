@@ -9,7 +9,7 @@
  *        confirm the end.
  * Facts: servers place such a consumer on any replica. A lagging one ends too early, and if it
  *        lacks even the first message, servers before 2.11 start with whatever arrives next.
- * See:   bulk.h; docs/tasks/reconcile.md "Reconcile"
+ * See:   bulk.h; docs/guide/reconcile.md "Reconcile"
  */
 #include "stream_reader.h"
 

@@ -7,7 +7,7 @@
  * Rules: nothing is sent without a meta quorum. A fence is resent only while the meta group still has
  *        it, so an undone fence is never reapplied, and api_change() refuses a later stream of the
  *        name. It carries the config of servers that have caught up with the meta group, or waits.
- * See:   include/farshore/actions/keeper.h; docs/tasks/fail-over.md "The fence watchdog"
+ * See:   include/farshore/actions/keeper.h; docs/reference/fences.md "The fence watchdog"
  */
 #include "farshore/actions/keeper.h"
 

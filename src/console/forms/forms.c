@@ -3,7 +3,7 @@
  *
  * Rules: a single key never sends a change. If the console is not armed, the arming form opens
  *        first. A form stays open until it is answered; a plan's form also closes when arming expires.
- * See:   forms_plan.c; docs/tasks/console.md "Acting from the console"
+ * See:   forms_plan.c; docs/guide/console.md "Acting from the console"
  */
 #include "forms.h"
 

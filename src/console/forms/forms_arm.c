@@ -8,7 +8,7 @@
  *        recording and to each run's journal.
  * Rules: each action still needs its confirmation phrase. Arming ends on expiry, on `:disarm`, and
  *        at exit; a confirmed run continues regardless.
- * See:   docs/tasks/console.md "Acting from the console"
+ * See:   docs/guide/console.md "Acting from the console"
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
  * Rules: the worker reads the request, the facts and the message counts in place, so changes to those wait
  *        until it is done. An old form can be confirmed until its plan expires, because the run plans
  *        again, and refuses a different hash, phrase or risk.
- * See:   plan_form.c; docs/tasks/console.md "Acting from the console"
+ * See:   plan_form.c; docs/guide/console.md "Acting from the console"
  */
 #include <stdio.h>
 #include <stdlib.h>

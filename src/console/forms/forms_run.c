@@ -5,7 +5,7 @@
  * How:   live_run.h executes the run; the form is drawn from the model.
  * Rules: a run outlives arming and the terminal. After a second `q`, or if the terminal is lost, it
  *        continues without a screen. SIGTERM and SIGINT stop it after its current steps.
- * See:   live_run.h; run_form.c; forms_stopped.c; docs/tasks/console.md "Acting from the console"
+ * See:   live_run.h; run_form.c; forms_stopped.c; docs/guide/console.md "Acting from the console"
  */
 #include <poll.h>
 #include <signal.h>

@@ -5,7 +5,7 @@
  * How:   at startup, this machine's newest unfinished journal for this deployment is published to
  *        the model, and its form opens.
  * Rules: resuming, skipping and giving up need a typed phrase. No single key changes a stream.
- * See:   run_form.c; forms_run.c; docs/tasks/console.md "Acting from the console"
+ * See:   run_form.c; forms_run.c; docs/guide/console.md "Acting from the console"
  */
 #include <fcntl.h>
 #include <stdio.h>

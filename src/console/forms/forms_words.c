@@ -5,7 +5,7 @@
  *        [without-kubernetes] [without-steps] [append-conflicts] [dead REASON | STREAMS | OBJECTS | BACKUP].
  *        Without "from", REGION is the one that the confirmation phrase names.
  *        Before all that may come the marked streams, ended by a line feed.
- * See:   docs/tasks/console.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
+ * See:   docs/guide/console.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
  */
 #include <string.h>
 

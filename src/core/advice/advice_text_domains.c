@@ -3,7 +3,7 @@
  *
  * Rules: as in advice_text.c. A console form starts from the region that has the origins and takes all
  *        streams, so a step about anything else names its arguments.
- * See:   docs/tasks/topologies.md "Split brain"
+ * See:   docs/variants/domains.md "Split brain"
  */
 #include "advice_text.h"
 #include "core/util/line.h"

@@ -8,7 +8,7 @@
  * Rules: to run one pod of a StatefulSet alone, set its first ordinal to that pod and scale to 1.
  *        Scale to 0 in between, because Kubernetes would create the next pod before it stops the
  *        previous one.
- * See:   docs/tasks/return.md "Without gates"; tests/unit/core/advice/test_return.c
+ * See:   docs/variants/no-gates.md "Bring the region back without gates"; tests/unit/core/advice/test_return.c
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * How:   records in a growing table, found by a hash of type and keys.
  * Rules: limits depend only on the events, never on memory or time, so reader and writer agree.
- * See:   docs/reference/formats.md "Recording"; tests/unit/core/codec/test_event_delta.c
+ * See:   docs/develop/stored-formats.md "Recording"; tests/unit/core/codec/test_event_delta.c
  */
 #include "delta_kinds.h"
 

@@ -4,7 +4,7 @@
  * How:   members are decoded as event_codec.c does; what is missing comes from the last event of
  *        the kind. A run is walked element by element, without any name being looked up.
  * Rules: outside data: every number is checked, nothing is asserted. Sums wrap.
- * See:   docs/reference/formats.md "Recording"; tests/fuzz/fuzz_core_event_delta.c
+ * See:   docs/develop/stored-formats.md "Recording"; tests/fuzz/fuzz_core_event_delta.c
  */
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * How:   changed fields become members, and numbers that changed by whole steps become deltas
  *        ("moves"). An event without members joins the run of its type.
  * Rules: a line of members always has the type, keys and reporter, so it is readable on its own.
- * See:   docs/reference/formats.md "Recording"; tests/unit/core/codec/test_event_delta.c
+ * See:   docs/develop/stored-formats.md "Recording"; tests/unit/core/codec/test_event_delta.c
  */
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * Why:   a day of a healthy deployment must fit on any disk, and stay text that other programs
  *        read.
  * How:   delta_kinds.h keeps the last event of each kind, and which kind followed it.
- * See:   delta_write.c, delta_read.c; docs/reference/formats.md "Recording"
+ * See:   delta_write.c, delta_read.c; docs/develop/stored-formats.md "Recording"
  */
 #include "farshore/core/events/event_delta.h"
 

@@ -7,7 +7,7 @@
  * How:   a record has the newest authoritative set: the one with a higher serial or, if serials do
  *        not change, one that a server did not have before. Other answers are compared with it.
  * Rules: the order of values is ignored. A failed query leaves the last set, with its age.
- * See:   judge_dns.c; docs/tasks/dns.md "States"
+ * See:   judge_dns.c; docs/guide/dns.md "States"
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * How:   each check answers one question and fills one entry of the report.
  * Rules: pure. Missing data gives UNKNOWN, never GO; a result only gets worse.
- * See:   docs/tasks/check.md "Check readiness"; tests/unit/core/readiness/test_readiness.c
+ * See:   docs/guide/check.md "Check readiness"; tests/unit/core/readiness/test_readiness.c
  */
 #include "farshore/core/guards/readiness.h"
 

@@ -1,7 +1,7 @@
 /*
  * strategy.c - the three ways to fail over.
  *
- * See:   include/farshore/core/model/strategy.h; docs/tasks/topologies.md
+ * See:   include/farshore/core/model/strategy.h; docs/variants/domains.md
  */
 #include "farshore/core/model/strategy.h"
 

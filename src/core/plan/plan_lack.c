@@ -112,7 +112,7 @@ const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct pla
         ctx->model->streams[copy].sources != NULL) {
         return JOIN(ctx->plan, "its promoted stream ", stream->mirror,
                     " sources the mirror, so it receives the unreplicated messages automatically: "
-                    "see docs/tasks/without-names.md to fail back such a stream");
+                    "see docs/variants/names-not-kept.md to fail back such a stream");
     }
     if (raws->now == NULL) {
         return PLAN_NEVER_SEEN;

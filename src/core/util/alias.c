@@ -2,7 +2,7 @@
  * alias.c - see alias.h.
  *
  * Rules: nothing but printable ASCII without blanks: sets of values are joined by blanks, and shown as they are.
- * See:   docs/tasks/dns.md "Route 53"; tests/unit/core/util/test_alias.c
+ * See:   docs/reference/dns-providers.md "Route 53"; tests/unit/core/util/test_alias.c
  */
 #include "farshore/core/util/alias.h"
 

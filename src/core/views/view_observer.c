@@ -5,7 +5,7 @@
  *        noticed beforehand.
  * How:   from its heartbeat, if readable. Otherwise, and always on a wallboard, from the last write
  *        to the bucket's stream, which read-only credentials can see.
- * See:   include/farshore/core/views/view_kept.h; docs/tasks/observer.md "The observer"
+ * See:   include/farshore/core/views/view_kept.h; docs/guide/observer.md "The observer"
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Rules: exactly the WARNs that the plan calls waivable are waived, and the report names each. A
  *        STOP gets some time to clear. A refused run has sent nothing, so it is planned again.
- * See:   docs/tasks/plan-and-run.md "Plans"
+ * See:   docs/guide/plan-and-run.md "Plans"
  */
 #include <stdio.h>
 #include <string.h>

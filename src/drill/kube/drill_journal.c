@@ -1,7 +1,7 @@
 /*
  * drill_journal.c - read times and order from a run's journal, as evidence for a drill.
  *
- * See: docs/reference/formats.md "Journal lines"; tests/unit/drill/kube/test_drill_journal.c
+ * See: docs/develop/stored-formats.md "Journal lines"; tests/unit/drill/kube/test_drill_journal.c
  */
 #include "drill_journal.h"
 

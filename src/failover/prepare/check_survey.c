@@ -4,7 +4,7 @@
  * Why:   src/feeds can query servers, but does not know where credentials come from.
  * Rules: an operator's credentials are fetched only to be tested, and wiped right afterwards. No
  *        directory is created here; the check only tests whether it could be.
- * See:   docs/tasks/check.md "Check readiness"
+ * See:   docs/guide/check.md "Check readiness"
  */
 #include "farshore/failover/check_survey.h"
 

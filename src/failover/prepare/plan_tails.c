@@ -2,7 +2,7 @@
  * plan_tails.c - count or export the messages that exist only in fenced streams.
  *
  * Rules: messages are user data, so only its owner can read the file. No file is overwritten.
- * See:   include/farshore/actions/tail.h; docs/tasks/reconcile.md "Reconcile"
+ * See:   include/farshore/actions/tail.h; docs/guide/reconcile.md "Reconcile"
  */
 #include "farshore/failover/plan_tails.h"
 

@@ -3,7 +3,7 @@
  *
  * How:   a watcher reports its status at once, which shows whom to wait for. Its listing may take
  *        seconds, and comes in pages. Without watchers, the first request has no responders.
- * See:   plan_query.h; docs/reference/formats.md "The watchers' subjects"
+ * See:   plan_query.h; docs/develop/stored-formats.md "The watchers' subjects"
  */
 #include <stdio.h>
 #include <stdlib.h>

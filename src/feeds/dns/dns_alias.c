@@ -6,7 +6,7 @@
  * How:   every alias is resolved too, and its recent addresses are cached. An answer with an
  *        address of exactly one alias is reported as that alias, so that servers, resolvers and the
  *        provider's API can be compared. Other answers are left unchanged.
- * See:   core/util/alias.h; docs/tasks/dns.md "States"
+ * See:   core/util/alias.h; docs/guide/dns.md "States"
  */
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  * How:   each record has a timer. A round queries every server that has no query pending. Rounds
  *        are DNS_CALM_NS apart, or DNS_SOON_NS after any server's values have changed.
  * Rules: a server is never queried for a record more often than every DNS_SOON_NS.
- * See:   dns_ask.c, dns_pollers.c; docs/tasks/dns.md "States"; tests/unit/feeds/dns/test_dns_feed.c
+ * See:   dns_ask.c, dns_pollers.c; docs/guide/dns.md "States"; tests/unit/feeds/dns/test_dns_feed.c
  */
 #include "farshore/feeds/dns_feed.h"
 

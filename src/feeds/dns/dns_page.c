@@ -4,7 +4,7 @@
  * Why:   with a proxy in front of a name (as at Cloudflare), a flip changes no DNS answer.
  * How:   while the authoritative servers return no target's address, the page of the regions'
  *        probes is fetched by the name itself. Text that only one region has identifies it.
- * See:   docs/tasks/dns.md "States"
+ * See:   docs/guide/dns.md "States"
  */
 #include <string.h>
 

@@ -6,7 +6,7 @@
  *        each region's streams are requested in turn. One queue brings all replies to this thread.
  * Rules: a region whose own connection fails or is silent is queried through another one. A round
  *        ends when all have responded, or at its timeout.
- * See:   survey_route.c; survey_login.c; docs/tasks/check.md "Check readiness";
+ * See:   survey_route.c; survey_login.c; docs/guide/check.md "Check readiness";
  *        tests/integration/setup/check.py
  */
 #include "farshore/feeds/survey.h"

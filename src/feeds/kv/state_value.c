@@ -4,7 +4,7 @@
  * Why:   a server accepts messages of 1 MB or less, and a deployment may have thousands of origins.
  *        Other programs must be able to read the values with any JSON reader.
  * Rules: input is untrusted: it is bounded and cleaned, and only handover events reach the sink.
- * See:   docs/reference/formats.md "State bucket"; tests/unit/feeds/kv/test_state_value.c;
+ * See:   docs/develop/stored-formats.md "State bucket"; tests/unit/feeds/kv/test_state_value.c;
  *        tests/fuzz/fuzz_feeds_state.c
  */
 #include "state_value.h"

@@ -5,7 +5,7 @@
  * core/events/event_codec.h. A long value is split into parts at line ends. These are pure functions, for
  * tests and fuzzers.
  *
- * See:   docs/reference/formats.md "State bucket"
+ * See:   docs/develop/stored-formats.md "State bucket"
  */
 #ifndef FARSHORE_SRC_FEEDS_STATE_VALUE_H
 #define FARSHORE_SRC_FEEDS_STATE_VALUE_H

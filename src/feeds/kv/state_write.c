@@ -8,7 +8,7 @@
  *        After each sample of the consumers, a short round writes only the heartbeat and the positions.
  * Rules: at most RATE bytes a second on average, so large deployments are written less often. An
  *        observer without contact to any server writes nothing, so that another can take over.
- * See:   include/farshore/feeds/state_store.h; docs/reference/formats.md "State bucket"
+ * See:   include/farshore/feeds/state_store.h; docs/develop/stored-formats.md "State bucket"
  */
 #include <stdio.h>
 #include <stdlib.h>

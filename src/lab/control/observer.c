@@ -6,7 +6,7 @@
  * How:   its state folder is DIR/logs, so its recordings survive `lab down`.
  * Rules: it is restarted after an unexpected exit, unless it repeatedly exits right after its
  *        start.
- * See:   docs/tasks/observer.md "The observer"; docs/tasks/lab.md
+ * See:   docs/guide/observer.md "The observer"; docs/tasks/lab.md
  */
 #include <signal.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
  *        learned. Nothing is sent to NATS.
  * Rules: the running servers show where an earlier return stopped. A single one was in its turn
  *        alone; if several run, they can only be waited for.
- * See:   include/farshore/lab/lab_return.h; docs/tasks/return.md "Without gates";
+ * See:   include/farshore/lab/lab_return.h; docs/variants/no-gates.md "Bring the region back without gates";
  *        tests/integration/failback/return_.py
  */
 #include "farshore/lab/lab_return.h"

@@ -16,7 +16,7 @@
  * The streams of --streams are not awaited: the observer may need a minute for thousands of them.
  *
  * Returns  ST_OK; ST_IO without a connection; ST_TIMEOUT after SAVED_STATE_WAIT_MS.
- * Source   docs/reference/formats.md "State bucket"
+ * Source   docs/develop/stored-formats.md "State bucket"
  */
 enum fs_status lab_wait_saved_state(const struct lab_layout *layout, struct err *err);
 

@@ -5,7 +5,7 @@
  * How:   ARC has no conditional update, so the controls are read and compared before each request that changes them.
  * Rules: after any error the controls are read again, and only if they are unchanged does the update go to the next endpoint, as in
  *        AWS's sample. It sets absolute states, so no harm is done if the first one is applied too. Safety rules are never overridden.
- * See:   docs/tasks/dns.md "Route 53 ARC"; tests/integration/dns/provider_arc.py; tests/doubles/arc.py
+ * See:   docs/reference/dns-providers.md "Route 53 ARC"; tests/integration/dns/provider_arc.py; tests/doubles/arc.py
  */
 #include "arc.h"
 

@@ -7,7 +7,7 @@
  *        own request. A failure after an earlier success makes the outcome UNKNOWN, until a read.
  * Rules: the records of a name with a load balancer are never changed, because that has no effect.
  *        Its change has settled only once the new first pool gets the traffic.
- * See:   cloudflare_ask.c, cloudflare_records.c, cloudflare_pool.c; docs/tasks/dns.md;
+ * See:   cloudflare_ask.c, cloudflare_records.c, cloudflare_pool.c; docs/reference/dns-providers.md;
  *        tests/doubles/cloudflare.py
  */
 #include "cloudflare.h"

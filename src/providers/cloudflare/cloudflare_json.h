@@ -1,7 +1,7 @@
 /*
  * cloudflare_json.h - parse Cloudflare's envelopes, errors and records. Pure.
  *
- * A record keeps its raw text, from which it is restored later. See: docs/tasks/dns.md
+ * A record keeps its raw text, from which it is restored later. See: docs/reference/dns-providers.md
  */
 #ifndef FARSHORE_PROVIDERS_CLOUDFLARE_JSON_H
 #define FARSHORE_PROVIDERS_CLOUDFLARE_JSON_H

@@ -6,7 +6,7 @@
  *        on the same database flush their caches, which would serve old answers for 20 to 30 s.
  * Rules: the whole zone is read, because a filter by name hides disabled records, which a REPLACE
  *        would remove. A PATCH without a response is UNKNOWN, and nothing follows it.
- * See:   powerdns_zone.c; docs/tasks/dns.md "PowerDNS"; tests/integration/dns/provider_powerdns.py
+ * See:   powerdns_zone.c; docs/reference/dns-providers.md "PowerDNS"; tests/integration/dns/provider_powerdns.py
  */
 #include <stdio.h>
 #include <string.h>

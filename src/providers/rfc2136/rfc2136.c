@@ -6,7 +6,7 @@
  *        that resolves a lost reply cannot be forged.
  * Rules: an update uses TCP, which shows whether it was sent. A short one falls back to UDP if TCP
  *        cannot connect. Queries are retried, but an update never is.
- * See:   dns_write.c, tsig.c, dns_call.c; docs/tasks/dns.md "RFC 2136";
+ * See:   dns_write.c, tsig.c, dns_call.c; docs/reference/dns-providers.md "RFC 2136";
  *        tests/integration/dns/provider_rfc2136.py
  */
 #include <stdio.h>

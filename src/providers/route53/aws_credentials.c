@@ -4,7 +4,7 @@
  * Rules: keys in the configuration, the environment or a file are read for each request. The others are
  *        cached. If a refresh fails, the cached ones serve until they expire: STS may be part of the outage.
  *        A source that is set up and fails is an error; the next source would be another identity.
- * See:   docs/tasks/dns.md "AWS credentials"; tests/integration/dns/aws_credentials.py
+ * See:   docs/reference/dns-providers.md "AWS credentials"; tests/integration/dns/aws_credentials.py
  */
 #include "aws_credentials.h"
 

@@ -8,7 +8,7 @@
  *        have it. A record with a switch stays, and the switch is inverted instead.
  * Rules: a stale batch and an invalid one get the same error code, so a read distinguishes them.
  * See:   route53_ask.c, route53_sets.c, route53_change.c, route53_switch.c, route53_health.c;
- *        docs/tasks/dns.md; tests/doubles/route53.py
+ *        docs/reference/dns-providers.md; tests/doubles/route53.py
  */
 #include "route53.h"
 

@@ -8,7 +8,7 @@
  * Rules: each change of a test is invalid by itself, whatever the zone holds at that moment; none names a real record.
  *        The CREATE is sent only beside a DELETE that this server has just refused, so an emulator never gets it.
  *        The test of a switch has an outdated version and no setting.
- * See:   docs/tasks/dns.md "Route 53"; tests/integration/dns/provider_route53.py
+ * See:   docs/reference/dns-providers.md "Route 53"; tests/integration/dns/provider_route53.py
  */
 #include "route53.h"
 

@@ -7,7 +7,7 @@
  *        one as the opposite. Then its checkers: it is healthy while over 18 % of them succeed.
  * Rules: an account's tools share one status request a second. So each check is queried once, at
  *        most CHECKS_MOST are, and none after a failed query.
- * See:   docs/tasks/dns.md "Route 53"; tests/doubles/route53.py
+ * See:   docs/reference/dns-providers.md "Route 53"; tests/doubles/route53.py
  */
 #include "route53.h"
 

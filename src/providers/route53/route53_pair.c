@@ -7,7 +7,7 @@
  * How:   a flip gives the PRIMARY the SECONDARY's values, so both answers are the same. Roles,
  *        identifiers and health checks stay. A flip of a pinned pair writes the new values to the
  *        PRIMARY, which restores the pair even if no history is left.
- * See:   docs/tasks/dns.md "Route 53"; tests/unit/providers/route53/test_route53.c
+ * See:   docs/reference/dns-providers.md "Route 53"; tests/unit/providers/route53/test_route53.c
  */
 #include "route53_pair.h"
 

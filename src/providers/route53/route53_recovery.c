@@ -4,7 +4,7 @@
  * Why:   such a check is unhealthy while its control is Off, so a change of the records would not move the answers.
  * Rules: a health check never changes its type, so each is read once. These requests are optional and few: neither their failure
  *        nor their delay may cost the reading of the records.
- * See:   docs/tasks/dns.md "Route 53"; tests/integration/dns/provider_route53.py
+ * See:   docs/reference/dns-providers.md "Route 53"; tests/integration/dns/provider_route53.py
  */
 #include "route53.h"
 

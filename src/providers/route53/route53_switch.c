@@ -6,7 +6,7 @@
  *        it is unhealthy, and the secondary answers.
  * Rules: a check that measures anything is never inverted: it would turn healthy when its endpoint
  *        fails, and route users there.
- * See:   docs/tasks/dns.md "Route 53"; tests/integration/dns/provider_route53.py
+ * See:   docs/reference/dns-providers.md "Route 53"; tests/integration/dns/provider_route53.py
  */
 #include "route53.h"
 

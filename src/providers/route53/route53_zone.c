@@ -4,7 +4,7 @@
  * Why:   the name servers in a private zone's NS records do not serve it, so their answers say nothing about a flip.
  * Rules: a zone never changes its kind, so one answer is enough, and so is one AccessDenied. The request is optional:
  *        it comes after the records are read, and neither its failure nor its delay may cost that reading.
- * See:   docs/tasks/dns.md "Route 53"; tests/integration/dns/provider_route53.py
+ * See:   docs/reference/dns-providers.md "Route 53"; tests/integration/dns/provider_route53.py
  */
 #include "route53.h"
 

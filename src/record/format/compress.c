@@ -6,7 +6,7 @@
  *        COMPRESS_BALANCED takes a fifth of that time for 6 % more bytes, and COMPRESS_FASTEST a fifteenth.
  * Rules: frames have no checksum, so that an empty block can end a torn one. The SHA-256 chain and
  *        the index detect damage instead.
- * See:   docs/reference/formats.md "Recording"; RFC 8878
+ * See:   docs/develop/stored-formats.md "Recording"; RFC 8878
  */
 #include "compress.h"
 

@@ -1,7 +1,7 @@
 /*
  * entry.c - write and read the index entry that follows each frame.
  *
- * See:   docs/reference/formats.md "Recording"; tests/unit/record/read/test_recording.c
+ * See:   docs/develop/stored-formats.md "Recording"; tests/unit/record/read/test_recording.c
  */
 #include "entry.h"
 

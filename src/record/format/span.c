@@ -4,7 +4,7 @@
  * How:   a zstd frame is a header and blocks that say their own length; a skippable frame says its
  *        length first, and ours also at their end, so that a file can be walked both ways.
  * Rules: pread only: another process may cut or remove the file meanwhile.
- * See:   RFC 8878 section 3.1; docs/reference/formats.md "Recording"
+ * See:   RFC 8878 section 3.1; docs/develop/stored-formats.md "Recording"
  */
 #include "span.h"
 

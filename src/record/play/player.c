@@ -5,7 +5,7 @@
  *        before them (arena.h). A distant position is replayed ("folded") from the last snapshot.
  * Rules: the file is untrusted. Positions are counted in frames and events, not by the sequence
  *        numbers and times in them, and each call has a decoding budget.
- * See:   player_part.c; docs/reference/formats.md "Recording"; tests/unit/record/play/test_player.c
+ * See:   player_part.c; docs/develop/stored-formats.md "Recording"; tests/unit/record/play/test_player.c
  */
 #include "farshore/record/player.h"
 

@@ -7,7 +7,7 @@
  *        otherwise the previous model is restored.
  * Rules: a damaged snapshot is ignored. One of another version is read as far as it is understood,
  *        and sets is_foreign.
- * See:   player.c; docs/reference/formats.md "Recording"
+ * See:   player.c; docs/develop/stored-formats.md "Recording"
  */
 #include "farshore/base/assert.h"
 #include "farshore/core/events/snapshot.h"

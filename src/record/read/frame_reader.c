@@ -4,7 +4,7 @@
  * Rules: a frame yields at most RECORDING_FRAME_BYTES and a line RECORDING_LINE_BYTES; the window
  *        is at most 8 MiB. The first invalid line ends the frame, because later lines depend on it.
  *        Texts are cleaned here or by core's decoder; snapshot lines by their own reader.
- * See:   docs/reference/formats.md "Recording"; tests/fuzz/fuzz_record_recording.c
+ * See:   docs/develop/stored-formats.md "Recording"; tests/fuzz/fuzz_record_recording.c
  */
 #include "frame_reader.h"
 

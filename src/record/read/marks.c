@@ -4,7 +4,7 @@
  * Why:   a note in the recording itself would break its hash chain.
  * How:   one JSON line per mark, appended in one write, and sorted in memory by event.
  * Rules: the file is untrusted: texts are cleaned, invalid lines are skipped, sizes are bounded.
- * See:   docs/reference/formats.md "Recording"; tests/unit/record/read/test_marks.c
+ * See:   docs/develop/stored-formats.md "Recording"; tests/unit/record/read/test_marks.c
  */
 #include "farshore/record/marks.h"
 #include "farshore/base/clock.h"

@@ -4,7 +4,7 @@
  * How:   a cursor tracks its reader's position. A frame without a snapshot needs the delta cache of
  *        the previous one, so after a jump the frames since the last snapshot are decoded silently.
  * Rules: a frame that depends on a damaged or missing one is refused.
- * See:   frame_reader.c; docs/reference/formats.md "Recording"
+ * See:   frame_reader.c; docs/develop/stored-formats.md "Recording"
  */
 #include "recording_impl.h"
 

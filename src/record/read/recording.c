@@ -1,7 +1,7 @@
 /*
  * recording.c - a recording that is open: its frames, read one by one or followed.
  *
- * See:   scan.c, reading.c; docs/reference/formats.md "Recording"
+ * See:   scan.c, reading.c; docs/develop/stored-formats.md "Recording"
  */
 #include "farshore/record/recording.h"
 

@@ -5,7 +5,7 @@
  *        entries is walked forward by frame and block lengths; garbage is skipped up to the next
  *        magic number.
  * Rules: an entry counts only if its frame is where it claims. Skipped bytes are reported.
- * See:   docs/reference/formats.md "Recording"; tests/unit/record/read/test_damage.c
+ * See:   docs/develop/stored-formats.md "Recording"; tests/unit/record/read/test_damage.c
  */
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  * How:   each frame's hash must match its index entry and the next frame's head. Its lines must be
  *        valid and agree with the entry.
  * Rules: a torn tail, and losses that the recorder itself noted, are not damage.
- * See:   docs/reference/formats.md "Recording"; tests/unit/record/read/test_damage.c
+ * See:   docs/develop/stored-formats.md "Recording"; tests/unit/record/read/test_damage.c
  */
 #include "farshore/record/verify.h"
 

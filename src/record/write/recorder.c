@@ -6,7 +6,7 @@
  *        starts with a snapshot after many events. Time comes from the events, so the same events
  *        give the same frames, except when the writer is slow to make a large snapshot.
  * Rules: events that cannot be sent are dropped. The next frame has their count and a snapshot.
- * See:   docs/reference/formats.md "Recording"; writer.c; tests/unit/record/write/test_recorder.c
+ * See:   docs/develop/stored-formats.md "Recording"; writer.c; tests/unit/record/write/test_recorder.c
  */
 #include "farshore/record/recorder.h"
 

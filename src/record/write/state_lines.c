@@ -1,7 +1,7 @@
 /*
  * state_lines.c - write a snapshot with its count of lines and its digest.
  *
- * See:   docs/reference/formats.md "Recording"
+ * See:   docs/develop/stored-formats.md "Recording"
  */
 #include "state_lines.h"
 

@@ -6,7 +6,7 @@
  *        queued up share one sync, so a slow disk does not fall further behind with each.
  * Rules: frame.last, frame.events and the hash cover only complete writes. After a failure nothing
  *        is written until writer_repair().
- * See:   docs/reference/formats.md "Recording"; tests/unit/record/write/test_recorder.c
+ * See:   docs/develop/stored-formats.md "Recording"; tests/unit/record/write/test_recorder.c
  */
 #include "writer.h"
 

@@ -3,7 +3,7 @@
  *
  * check_text() has the problems by their consequence. check_table(), for --verbose, has one line per
  * check, then the remedy and the first failing items of each that is not GO.
- * See:   docs/tasks/check.md "Check readiness"
+ * See:   docs/guide/check.md "Check readiness"
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * review_gap.h - recovers what it can of unreadable events from the recording's index.
  *
- * Source: docs/reference/formats.md "Recording", `incidents`
+ * Source: docs/develop/stored-formats.md "Recording", `incidents`
  */
 #ifndef FARSHORE_REPORT_REVIEW_GAP_H
 #define FARSHORE_REPORT_REVIEW_GAP_H

@@ -3,7 +3,7 @@
  *
  * Why:   the reader may just have been paged, and has about 20 seconds for what moves, what is lost,
  *        what cannot be undone, and how long it takes.
- * See:   tests/unit/report/plan/test_plan_summary.c; docs/tasks/plan-and-run.md "Plans"
+ * See:   tests/unit/report/plan/test_plan_summary.c; docs/guide/plan-and-run.md "Plans"
  */
 #include "farshore/report/plan_summary.h"
 #include "farshore/report/plan_out.h"

@@ -1,7 +1,7 @@
 /*
  * plan_tail_out.c - the messages that only fenced streams hold, by subject, as text and JSON.
  *
- * See:   docs/tasks/plan-and-run.md "Plans"; tests/unit/report/plan/test_plan_out.c
+ * See:   docs/guide/plan-and-run.md "Plans"; tests/unit/report/plan/test_plan_out.c
  */
 #include <string.h>
 

@@ -2,7 +2,7 @@
  * plan_text.c - a plan for people: its summary and the line that runs it; on request also every
  * stream, guard, remedy and request.
  *
- * See: docs/tasks/plan-and-run.md "Plans"; tests/golden/plan
+ * See: docs/guide/plan-and-run.md "Plans"; tests/golden/plan
  */
 #include <string.h>
 

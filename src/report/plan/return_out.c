@@ -2,7 +2,7 @@
  * return_out.c - what `plan return` and `run return` print.
  *
  * Rules: lines have the format of `farshore run`, so one parser reads both. Unknown is null, not 0.
- * See:   docs/tasks/return.md "Without gates"
+ * See:   docs/variants/no-gates.md "Bring the region back without gates"
  */
 #include "farshore/report/return_out.h"
 

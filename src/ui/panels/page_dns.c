@@ -4,7 +4,7 @@
  * Why:   it shows which server still returns a wrong address, and when that answer expires.
  * How:   worst record first: its target, the progress of a change, warnings, and a line per answer.
  * Rules: outdated answers are marked OLD. Remaining TTLs are counted down by the model.
- * See:   dns.c; docs/tasks/dns.md "States"
+ * See:   dns.c; docs/guide/dns.md "States"
  */
 #include <stdio.h>
 #include <string.h>

@@ -167,7 +167,7 @@ class Books:
         self.replicated = {name for name in self.replicated if name.startswith(self.owner)}
         self.kills = [*evidence.kills, *([self.outage.at] if entry.get("was_stranded") else [])]
         self.missing = set(self.written) - self.present
-        # A promotion forgets the message ids (docs/tasks/fail-over.md), so it cannot detect the repeat of an unanswered publish.
+        # A promotion forgets the message ids (docs/guide/fail-over.md), so it cannot detect the repeat of an unanswered publish.
         promotions = [*evidence.domain_moves, *([(self.outage.at, self.outage.failed_over_at)] if self.outage else [])]
         promotions += [(self.outage.at, self.outage.rejoined_at)] if self.isolation else []
         answered = {event["id"]: event["at"] for event in self.events["written"]}

@@ -68,7 +68,7 @@ def restart_server(responder, step, line):
 
 
 def restart_outsider(responder, step, line):
-    """A 2.10 server can stay outside the meta group after its start. docs/reference/servers.md says to restart it.
+    """A 2.10 server can stay outside the meta group after its start. docs/variants/older-servers.md says to restart it.
 
     NEXT may offer the reconcile first, although the watcher of such a server cannot verify a run.
     """

@@ -43,7 +43,7 @@ def config_of(entry):
 
 
 def allow_overwrites(entries, version):
-    """An older server's mirror can stall when it misses a revision (docs/reference/servers.md)."""
+    """An older server's mirror can stall when it misses a revision (docs/variants/older-servers.md)."""
     return [{**entry, "is_overwritten": version >= (2, 12)} if "bucket" in entry and not entry["is_lock"] else entry for entry in entries]
 
 
@@ -69,7 +69,7 @@ def pick_streams(dice, version):
         streams = [entry for entry in streams if entry["name"] not in ("NEWS", "ALERTS")]
         for entry in streams:
             entry.get("bucket", entry.get("config"))["num_replicas"] = 3
-    if version < (2, 11):  # a mirror stalls when it misses a revision of a lock, as it does in any move (docs/reference/servers.md)
+    if version < (2, 11):  # a mirror stalls when it misses a revision of a lock, as it does in any move (docs/variants/older-servers.md)
         streams = [entry for entry in streams if not entry.get("is_lock")]
     for entry, declare in zip(dice.sample(streams, len(streams)), itertools.cycle(DECLARE)):
         entry["declare"] = declare

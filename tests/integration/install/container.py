@@ -1,4 +1,4 @@
-"""The image is small and runs without root: the observer by default, and the console as docs/tasks/install.md starts it.
+"""The image is small and runs without root: the observer by default, and the console as docs/reference/installation.md starts it.
 
 Usage: container.py
 With FARSHORE_TEST_SCREENS=FOLDER, the screens are saved there with their colours.
@@ -78,7 +78,7 @@ def observer(folder):
 
 def manuals_command(image, site):
     """The manual's `docker run -it`, for the user ana. Docker sets TERM to xterm, and no locale."""
-    line = re.search(r"^docker run -it (.*?)\n```", (SOURCE / "docs/tasks/install.md").read_text(), re.MULTILINE | re.DOTALL)[1]
+    line = re.search(r"^docker run -it (.*?)\n```", (SOURCE / "docs/reference/installation.md").read_text(), re.MULTILINE | re.DOTALL)[1]
     words = iter(shlex.split(line.replace("\\\n", "").replace("$(id -u):$(id -g)", USER)))
     sources = {"~/.config/farshore": site.etc, "~/.local/state/farshore": site.state}
     mounts, env, user = [site.hosts, Mount("/dev/pts", "/dev/pts", True)], {"TERM": "xterm"}, None

@@ -11,7 +11,7 @@
  *   {"type":"stream","of":[[17,0,9,6195,9,794],0,0,[21,0,2,890,2]]}
  *
  * Writer and reader both cache the last event of each kind, by the same rules and limits. See
- * docs/reference/formats.md "Recording".
+ * docs/develop/stored-formats.md "Recording".
  */
 #ifndef FARSHORE_CORE_EVENT_DELTA_H
 #define FARSHORE_CORE_EVENT_DELTA_H

@@ -39,7 +39,7 @@ extern const char *const canary_subjects[];
  */
 bool canary_may_send(const char *subject, const char *body);
 
-/* The value of the state bucket's key `canary` (docs/reference/formats.md "State bucket"). */
+/* The value of the state bucket's key `canary` (docs/develop/stored-formats.md "State bucket"). */
 struct canary_result {
     int64_t at_ns; /* UTC */
     int64_t gap_ms;

@@ -7,7 +7,7 @@
  *        keeps the earlier limit.
  * Facts: nats-server 2.15 does not count consumers that have `sourcing` against that limit, so the run
  *        sets that for its own.
- * See:   docs/tasks/applications.md "Pods that start during a failover"
+ * See:   docs/reference/clients.md "Pods that start during a failover"
  */
 #ifndef FARSHORE_CORE_CLOSED_MIRROR_H
 #define FARSHORE_CORE_CLOSED_MIRROR_H

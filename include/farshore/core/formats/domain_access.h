@@ -1,7 +1,7 @@
 /*
  * domain_access.h - the NATS permissions that a deployment of two JetStream domains needs.
  *
- * Source  docs/tasks/topologies.md "The link"
+ * Source  docs/variants/domains.md "The link"
  */
 #ifndef FARSHORE_CORE_DOMAIN_ACCESS_H
 #define FARSHORE_CORE_DOMAIN_ACCESS_H

@@ -5,7 +5,7 @@
  * is safe, and the claim is held against what the servers report at that moment. Without a claim, a
  * request may remove nothing. src/actions/client/api_drop.c applies this to every change.
  *
- * Source  docs/tasks/plan-and-run.md "What a run may delete"
+ * Source  docs/reference/runs.md "What a run may delete"
  */
 #ifndef FARSHORE_CORE_DROP_H
 #define FARSHORE_CORE_DROP_H

@@ -5,7 +5,7 @@
  * that is gone. So a failover that keeps names recreates the consumer. It raises the inactive_threshold,
  * because the client may need minutes to find the new region, and notes the old value in the metadata.
  *
- * See: docs/tasks/applications.md "Consumers without a durable name"
+ * See: docs/reference/consumers.md "Consumers without a durable name"
  */
 #ifndef FARSHORE_CORE_EPHEMERAL_H
 #define FARSHORE_CORE_EPHEMERAL_H

@@ -6,7 +6,7 @@
  * application, whose next update would replace it. So it gets a marker beside it, which has that metadata
  * and no messages. Plans use the marker wherever they would use the mirror, and delete it after a move.
  *
- * Source  docs/tasks/fail-over.md "Streams without a mirror"
+ * Source  docs/variants/special-streams.md "Streams without a mirror"
  */
 #ifndef FARSHORE_CORE_HOME_MARKER_H
 #define FARSHORE_CORE_HOME_MARKER_H

@@ -1,7 +1,7 @@
 /*
  * meta_members.h - what is stored about the members of the meta group, so that a failover can remove one.
  *
- * Source  docs/reference/formats.md "The record of a removed server"
+ * Source  docs/develop/stored-formats.md "The record of a removed server"
  */
 #ifndef FARSHORE_CORE_META_MEMBERS_H
 #define FARSHORE_CORE_META_MEMBERS_H

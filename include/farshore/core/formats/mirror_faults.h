@@ -4,7 +4,7 @@
  * `setup` creates no such mirror, but a team may have. `check` names each fault, and a failover corrects
  * those that an update can change. Both read one table. Pure; configs are the servers' own JSON.
  *
- * Source  docs/tasks/mirrors.md "Mirrors that you made yourself"
+ * Source  docs/reference/mirrors.md "Mirrors that you made yourself"
  */
 #ifndef FARSHORE_CORE_MIRROR_FAULTS_H
 #define FARSHORE_CORE_MIRROR_FAULTS_H

@@ -5,7 +5,7 @@
  * the run will destroy: configs, consumers and their positions. From the record and the present state of
  * the two streams, any machine can plan the rest.
  *
- * Source  docs/reference/formats.md "Unfinished moves"
+ * Source  docs/develop/stored-formats.md "Unfinished moves"
  */
 #ifndef FARSHORE_CORE_MOVE_H
 #define FARSHORE_CORE_MOVE_H

@@ -5,7 +5,7 @@
  * instead, because such a stream cannot be read safely while it moves. farshore treats both as mirrors
  * of the origin, and a failover promotes them like any other.
  *
- * Source  docs/reference/formats.md "Move copies"
+ * Source  docs/develop/stored-formats.md "Move copies"
  */
 #ifndef FARSHORE_CORE_MOVE_COPY_H
 #define FARSHORE_CORE_MOVE_COPY_H

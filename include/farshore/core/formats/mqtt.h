@@ -3,7 +3,7 @@
  *
  * A server accepts no MQTT client of the account unless all five respond under their own names.
  *
- * Source  nats-server server/mqtt.go; docs/tasks/fail-over.md "MQTT"
+ * Source  nats-server server/mqtt.go; docs/variants/special-streams.md "MQTT"
  */
 #ifndef FARSHORE_CORE_MQTT_H
 #define FARSHORE_CORE_MQTT_H

@@ -6,7 +6,7 @@
  * equals the recorded one, so whatever the owner has set before or since is never removed.
  *
  * Thread  any. Memory: that of the strbufs, whose has_failed also reports a config that cannot be edited.
- * Source  docs/reference/formats.md "The record of overrides"
+ * Source  docs/develop/stored-formats.md "The record of overrides"
  */
 #ifndef FARSHORE_CORE_OVERRIDES_H
 #define FARSHORE_CORE_OVERRIDES_H

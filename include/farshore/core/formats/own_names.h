@@ -4,7 +4,7 @@
  * Each region has a lock stream, and a copy of the state bucket and of the journal stream. Their names end
  * with the region's, in which `_` replaces every character that is not a letter, a digit or `-`.
  *
- * Pure. Source: docs/reference/formats.md "The lock"
+ * Pure. Source: docs/develop/stored-formats.md "The lock"
  */
 #ifndef FARSHORE_CORE_OWN_NAMES_H
 #define FARSHORE_CORE_OWN_NAMES_H

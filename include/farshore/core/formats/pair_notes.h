@@ -10,7 +10,7 @@
  *
  * `notes` is that stream's config, and may be empty. `subjects` is a JSON array.
  *
- * Source  docs/reference/formats.md "Notes and reservations"
+ * Source  docs/develop/stored-formats.md "Notes and reservations"
  */
 #ifndef FARSHORE_CORE_PAIR_NOTES_H
 #define FARSHORE_CORE_PAIR_NOTES_H

@@ -4,7 +4,7 @@
  * It shows any process which stream a promoted one took over from. It is a note (pair_notes.h), which an
  * account at its limits cannot store, so nothing that protects data may depend on this record alone.
  *
- * Source  docs/reference/formats.md "Notes and reservations"
+ * Source  docs/develop/stored-formats.md "Notes and reservations"
  */
 #ifndef FARSHORE_CORE_PROMOTED_H
 #define FARSHORE_CORE_PROMOTED_H

@@ -3,7 +3,7 @@
  *
  * A mirror reads through a consumer, and on these streams each consumer changes what is retained.
  *
- * Source  docs/tasks/mirrors.md "Work queues and interest streams"
+ * Source  docs/variants/special-streams.md "Work queues and interest streams"
  */
 #ifndef FARSHORE_CORE_QUEUE_MIRROR_H
 #define FARSHORE_CORE_QUEUE_MIRROR_H

@@ -5,7 +5,7 @@
  * promoted mirror's limit, so that the new stream gets its owner's. It then recreates the mirror with what
  * fits, and notes both values in the mirror's metadata. A failback or demote restores the full one.
  *
- * See:   docs/tasks/fail-over.md "Space for the second copy"
+ * See:   docs/guide/mirrors.md "Space for the second copy"
  */
 #ifndef FARSHORE_CORE_REDUCED_MIRROR_H
 #define FARSHORE_CORE_REDUCED_MIRROR_H

@@ -46,7 +46,7 @@ bool rehearsal_may_send(const char *const *readable, const char *subject, const 
 
 #define REHEARSAL_PROBLEMS 4
 
-/* The value of the state bucket's key `rehearsal` (docs/reference/formats.md "State bucket"). */
+/* The value of the state bucket's key `rehearsal` (docs/develop/stored-formats.md "State bucket"). */
 struct rehearsal_result {
     int64_t at_ns;       /* UTC */
     int64_t estimate_ms; /* for the streams that passed */

@@ -5,7 +5,7 @@
  * gate's view login can read stream configs and nothing else. Metadata is limited to 128 KiB, so the
  * record is a sorted string of fixed-width hashes, with room for all streams that the model can hold.
  *
- * Source  docs/reference/formats.md "The record of replaced origins"
+ * Source  docs/develop/stored-formats.md "The record of replaced origins"
  */
 #ifndef FARSHORE_CORE_REPLACED_H
 #define FARSHORE_CORE_REPLACED_H

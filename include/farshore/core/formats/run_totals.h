@@ -2,7 +2,7 @@
  * run_totals.h - a run's totals, as the process that runs it counts them.
  *
  * Other processes receive only some steps of a long plan, so they show these totals instead of counting.
- * Times are UTC, and 0 if they are unknown. See docs/reference/formats.md "State bucket".
+ * Times are UTC, and 0 if they are unknown. See docs/develop/stored-formats.md "State bucket".
  */
 #ifndef FARSHORE_CORE_RUN_TOTALS_H
 #define FARSHORE_CORE_RUN_TOTALS_H

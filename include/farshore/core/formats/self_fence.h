@@ -4,7 +4,7 @@
  * With two regions, a watcher cannot tell its own region's isolation from the other region's death.
  * It would kill the survivor just when that is needed. So the lease needs a third region, the arbiter.
  *
- * Source  docs/tasks/gates.md "Self-fencing"
+ * Source  docs/tasks/self-fencing.md "Turn on self-fencing"
  */
 #ifndef FARSHORE_CORE_SELF_FENCE_H
 #define FARSHORE_CORE_SELF_FENCE_H

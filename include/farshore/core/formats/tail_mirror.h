@@ -11,7 +11,7 @@
  *   held        the origin was deleted: no `sources`, no limit, and one subject that no client uses,
  *               _HELD.NAME.SEQUENCE. The origin's messages after SEQUENCE are to be reconciled
  *
- * Source  docs/tasks/fail-over.md "Tail mirrors"
+ * Source  docs/guide/mirrors.md "Tail mirrors"
  */
 #ifndef FARSHORE_CORE_TAIL_MIRROR_H
 #define FARSHORE_CORE_TAIL_MIRROR_H

@@ -6,7 +6,7 @@
  * any process finds it. A failback or demote keeps it under another key while messages may still be
  * recovered. All sequences are the deleted origin's.
  *
- * Source  docs/reference/formats.md "The record of the tail"
+ * Source  docs/develop/stored-formats.md "The record of the tail"
  */
 #ifndef FARSHORE_CORE_TAIL_RECORD_H
 #define FARSHORE_CORE_TAIL_RECORD_H

@@ -1,7 +1,7 @@
 /*
  * watcher_fetch.h - the requests that list, fetch and delete a watcher's set-aside folders.
  *
- * Source  docs/reference/formats.md "The watchers' subjects"
+ * Source  docs/develop/stored-formats.md "The watchers' subjects"
  */
 #ifndef FARSHORE_CORE_WATCHER_FETCH_H
 #define FARSHORE_CORE_WATCHER_FETCH_H

@@ -3,7 +3,7 @@
  *
  * Every watcher replies to one request in the system account. A report holds no message and no secret.
  *
- * Source  docs/reference/formats.md "The watchers' subjects"
+ * Source  docs/develop/stored-formats.md "The watchers' subjects"
  */
 #ifndef FARSHORE_CORE_WATCHER_REPORT_H
 #define FARSHORE_CORE_WATCHER_REPORT_H

@@ -3,7 +3,7 @@
  *
  * The functions are pure.
  *
- * Source  docs/tasks/check.md "Check readiness"
+ * Source  docs/guide/check.md "Check readiness"
  */
 #ifndef FARSHORE_CORE_FORECAST_H
 #define FARSHORE_CORE_FORECAST_H

@@ -5,7 +5,7 @@
  * A client in the receiving region subscribes to the test's subjects. The other region's LEAFZ then
  * shows which of them it would forward. Nothing is published.
  *
- * Source  docs/tasks/topologies.md "What check verifies"
+ * Source  docs/variants/domains.md "What check verifies"
  */
 #ifndef FARSHORE_CORE_LEAF_LINK_H
 #define FARSHORE_CORE_LEAF_LINK_H
@@ -63,7 +63,7 @@ void leaf_test_take(const struct leaf_test *test, struct json_span reply,
 /* OPEN if any of the survey's crossings is; CLOSED if there are some, and all are. */
 enum leaf_state leaf_state_of(const struct ready_facts *facts);
 
-/* The value of the state bucket's key `link` (docs/reference/formats.md "State bucket"). */
+/* The value of the state bucket's key `link` (docs/develop/stored-formats.md "State bucket"). */
 struct leaf_result {
     int64_t at_ns; /* UTC */
     bool is_closed;

@@ -5,7 +5,7 @@
  * WARN works, at a cost or risk; STOP would fail, or lose data that is not accepted as lost;
  * UNKNOWN could not be determined, and never counts as GO.
  *
- * Source  docs/tasks/check.md "Check readiness" defines the ids, names and exit codes.
+ * Source  docs/guide/check.md "Check readiness" defines the ids, names and exit codes.
  */
 #ifndef FARSHORE_CORE_READINESS_H
 #define FARSHORE_CORE_READINESS_H

@@ -2,7 +2,7 @@
  * mirror_config.h - the config of an origin's new mirror, for `farshore setup` and for the plans that
  * find an origin without one.
  *
- * Source  docs/tasks/mirrors.md "Mirrors"
+ * Source  docs/guide/mirrors.md "Mirrors"
  */
 #ifndef FARSHORE_CORE_MIRROR_CONFIG_H
 #define FARSHORE_CORE_MIRROR_CONFIG_H

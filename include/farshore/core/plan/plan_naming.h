@@ -5,7 +5,7 @@
  * or lists the clients that stop working. The struct is all zero in plans that neither fail over
  * nor reclaim.
  *
- * See:   docs/tasks/fail-over.md "Keeping stream names"
+ * See:   docs/guide/fail-over.md "Keeping stream names"
  */
 #ifndef FARSHORE_CORE_PLAN_NAMING_H
 #define FARSHORE_CORE_PLAN_NAMING_H

@@ -1,7 +1,7 @@
 /*
  * plan_recovery.h - where a deleted origin's unreplicated messages come from, and which are gone.
  *
- * See:   tail_record.h; docs/tasks/reconcile.md "Reconcile"
+ * See:   tail_record.h; docs/guide/reconcile.md "Reconcile"
  */
 #ifndef FARSHORE_CORE_PLAN_RECOVERY_H
 #define FARSHORE_CORE_PLAN_RECOVERY_H

@@ -17,7 +17,7 @@
  *   VERIFY     the write probe's error 10071 names `expect`
  *   DRAIN      each replica of `stream` shows the fence in its own config; then two reads, 500 ms
  *              apart, give the same last_seq and count for `stream` and `expect`
- *   COPY       `expect` has every message of `stream` (docs/tasks/reconcile.md "Reconcile")
+ *   COPY       `expect` has every message of `stream` (docs/guide/reconcile.md "Reconcile")
  *   REMOVE     STREAM.INFO: `stream` is gone or is now a mirror. Sent only while `stream` holds
  *              exactly what DRAIN or COPY found, and `expect` has all its durable consumers.
  *              Consumers that read a mirror are exempt: their positions are journaled, and CONSUMER

@@ -3,7 +3,7 @@
  *
  * A client's pull request is lost when its consumer is created again or moves, and no server reports
  * the request's inbox. So an observer listens to pull requests during an outage or a move, and
- * stores their inboxes in FARSHORE_STATE. The step WAKE_CLIENTS reads them (docs/tasks/applications.md).
+ * stores their inboxes in FARSHORE_STATE. The step WAKE_CLIENTS reads them (docs/reference/consumers.md).
  * If the step has `expect`, it wakes the clients of `stream` through that stream's consumers.
  *
  *   pulls.status   {"since_ms":N,"at_ms":N}, rewritten while the observer listens; "denied" if it may not

@@ -5,7 +5,7 @@
  * with the config that they have always had. A "declared" placement is the owner's own, as a JSON
  * object, if it names no cluster: {} for none, or {"tags":[...]}. The stream has it after each move.
  *
- * Source  docs/reference/formats.md "Placements in a mirror's metadata"
+ * Source  docs/develop/stored-formats.md "Placements in a mirror's metadata"
  */
 #ifndef FARSHORE_CORE_RELOCATE_H
 #define FARSHORE_CORE_RELOCATE_H

@@ -9,7 +9,7 @@
  *
  * The state is kept beside the model, so that recordings and snapshots do not contain it.
  *
- * Source  docs/tasks/observer.md "Starting without a wait"
+ * Source  docs/reference/runs.md "Starting without a wait"
  */
 #ifndef FARSHORE_CORE_AGREEMENT_H
 #define FARSHORE_CORE_AGREEMENT_H

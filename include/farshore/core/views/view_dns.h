@@ -5,7 +5,7 @@
  * Computed on read. Values are sets: sorted and joined by blanks. Strings are borrowed until the
  * next model_apply().
  *
- * See:   docs/tasks/dns.md "States"
+ * See:   docs/guide/dns.md "States"
  */
 #ifndef FARSHORE_CORE_VIEW_DNS_H
 #define FARSHORE_CORE_VIEW_DNS_H

@@ -1,7 +1,7 @@
 /*
  * view_topology.h - how the regions are joined, and what the loss of one would mean.
  *
- * Computed on read, like view.h. Texts are constant. See docs/tasks/topologies.md.
+ * Computed on read, like view.h. Texts are constant. See docs/variants/other-topologies.md.
  */
 #ifndef FARSHORE_CORE_VIEW_TOPOLOGY_H
 #define FARSHORE_CORE_VIEW_TOPOLOGY_H

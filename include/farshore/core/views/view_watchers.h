@@ -2,7 +2,7 @@
  * view_watchers.h - the watchers beside the servers, and the disks that they report.
  *
  * Texts are borrowed from the model until its next event.
- * Source  docs/tasks/fail-back.md "Disk space"
+ * Source  docs/guide/fail-back.md "Disk space"
  */
 #ifndef FARSHORE_CORE_VIEW_WATCHERS_H
 #define FARSHORE_CORE_VIEW_WATCHERS_H

@@ -12,7 +12,7 @@
  *        deleting it would end its clients' loops. It is deleted only if it would otherwise skip
  *        messages, and then only once no pull request waits. No message after the floor is ever acknowledged here.
  *        The lists (consumer_lists.h) spare the reads of a consumer that is in place or missing.
- * See:   core/plan/plan_step.h; docs/tasks/fail-over.md "Keeping stream names"
+ * See:   core/plan/plan_step.h; docs/guide/fail-over.md "Keeping stream names"
  */
 #include "step_adopt.h"
 

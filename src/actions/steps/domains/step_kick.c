@@ -8,7 +8,7 @@
  * Rules: only connections of the planned accounts on servers of the planned domain; never farshore itself.
  *        A leaf node is an edge only if it connected to this domain, and the other region has listed its
  *        servers without that name. Each request is journaled.
- * See:   docs/tasks/topologies.md "Switchover and failback"; tests/integration/domains/failback.py
+ * See:   docs/variants/domains.md "Switchover and failback"; tests/integration/domains/failback.py
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -8,7 +8,7 @@
  *        Each of these is done for all consumers side by side.
  *        A work queue's mirror still has the finished jobs, so they are purged first.
  * Rules: the step can be repeated: a consumer that exists on the successor is left unchanged.
- * See:   step_adopt.c; docs/tasks/topologies.md "Switchover and failback"
+ * See:   step_adopt.c; docs/variants/domains.md "Switchover and failback"
  */
 #include <inttypes.h>
 #include <pthread.h>

@@ -6,7 +6,7 @@
  * How:   one message goes to the parking subject of the fenced source. Once the mirror has it, it is
  *        purged there. In the source it expires, or is purged too if that allows no TTL.
  * Rules: the stream is usable without this step, so a refusal is reported and does not stop it.
- * See:   plan_move.c; docs/tasks/fail-over.md "Keeping stream names"
+ * See:   plan_move.c; docs/guide/fail-over.md "Keeping stream names"
  */
 #include <inttypes.h>
 #include <stdio.h>

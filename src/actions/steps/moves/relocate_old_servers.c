@@ -1,7 +1,7 @@
 /*
  * relocate_old_servers.c - work around what can harm or stall a move before nats-server 2.15.
  *
- * See: step_relocate.c; docs/reference/servers.md; tests/integration/keep_names/move_declaring.py
+ * See: step_relocate.c; docs/variants/older-servers.md; tests/integration/keep_names/move_declaring.py
  */
 #include "step_relocate.h"
 

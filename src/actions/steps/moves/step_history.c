@@ -9,7 +9,7 @@
  *        message to have pushed out one.
  * Facts: the successor accepts writes while it is counted. Both counting methods can only
  *        undercount, so the higher result is used.
- * See:   step_remove.c; docs/tasks/without-names.md "Without names kept"
+ * See:   step_remove.c; docs/variants/names-not-kept.md "When names are not kept"
  */
 #include <inttypes.h>
 

@@ -14,7 +14,7 @@
  *        A move is cancelled only while the old replicas are known to have every acknowledged message:
  *        the last leader that this step saw was one of them. And only if a region is silent: busy servers
  *        can leave a move without a leader for long, and a cancel resets the consumers that have moved.
- * See:   src/core/plan/moves/plan_relocate.c; docs/tasks/switch-over.md "Switchover"
+ * See:   src/core/plan/moves/plan_relocate.c; docs/guide/switch-over.md "Switchover"
  */
 #include "step_relocate.h"
 

@@ -9,7 +9,7 @@
  * - It has each of the origin's durable consumers, except those that stay with the mirror.
  * - Across domains, where both may have one name, each STREAM.INFO names the planned domain.
  * - Any snapshot that the run took is intact, and the meta group proves its quorum.
- * See:   core/plan/plan_step.h; step_drain.c; step_mirror.c; docs/tasks/without-names.md "Without names kept"
+ * See:   core/plan/plan_step.h; step_drain.c; step_mirror.c; docs/variants/names-not-kept.md "When names are not kept"
  */
 #include <inttypes.h>
 #include <string.h>

@@ -10,7 +10,7 @@
  *        one creation time, and a failed restore leaves no stream that applications could use
  *        (adopt_presets.c). That excludes servers before 2.12: 2.10.27 can lose a restored consumer's
  *        position when it is scaled up.
- * See:   core/plan/plan_step.h; step_mirror.c; docs/tasks/fail-over.md "Keeping stream names"
+ * See:   core/plan/plan_step.h; step_mirror.c; docs/guide/fail-over.md "Keeping stream names"
  */
 #include <inttypes.h>
 

@@ -7,7 +7,7 @@
  * Rules: the region can return at any moment, so it is pinged at most SILENT_NS before each delete. If it
  *        responds, the origin is reconciled first. If not, the guards must confirm that it is dead,
  *        because a partitioned region is silent too. Only a fenced stream is deleted.
- * See:   core/plan/plan_step.h; docs/tasks/fail-over.md "Keeping stream names"
+ * See:   core/plan/plan_step.h; docs/guide/fail-over.md "Keeping stream names"
  */
 #include "actions/reconcile/copying.h"
 #include "actions/steps/step_state.h"

@@ -10,7 +10,7 @@
  *        one that has the size of them all. If that fails, each has its own.
  *        Where the servers cannot reserve max_bytes twice, the promoted mirror first gives its up.
  * Rules: if the proof fails, the origin's consumers are created on the promoted mirror, which stays.
- * See:   plan_reclaim.c; docs/tasks/fail-over.md "Keeping stream names"; tests/integration/keep_names/resumed.py
+ * See:   plan_reclaim.c; docs/guide/fail-over.md "Keeping stream names"; tests/integration/keep_names/resumed.py
  */
 #include <stdio.h>
 #include <string.h>

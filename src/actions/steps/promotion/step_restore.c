@@ -10,7 +10,7 @@
  * Rules: a stream is deleted only after its snapshot was read back intact. A restore is completed
  *        only if the bytes sent match the journal's hash. A leftover is deleted only if no client
  *        can have written to it, because it has a restored stream's placeholder subject.
- * See:   step_snapshot.c; docs/tasks/fail-over.md "Snapshots"
+ * See:   step_snapshot.c; docs/variants/older-servers.md "Snapshots"
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
  *        restarts a repeating one, so a firing that it has missed is published first.
  * Rules: each publish expects the schedule's sequence, so one that has meanwhile fired, or was replaced
  *        or cancelled, stays as it is. The step can be repeated from any point.
- * See:   core/plan/promotion/plan_schedules.c; docs/tasks/applications.md "Message schedules";
+ * See:   core/plan/promotion/plan_schedules.c; docs/variants/special-streams.md "Message schedules";
  *        tests/integration/keep_names/in_flight.py
  */
 #include <inttypes.h>

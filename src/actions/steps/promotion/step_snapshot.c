@@ -6,7 +6,7 @@
  *        that fails midway reports that only inside the archive (snapshot_content.h).
  * Rules: the hash is journaled only after the whole file is on disk. Nothing here removes a
  *        snapshot.
- * See:   bulk.h; snapshot_file.h; docs/tasks/fail-over.md "Snapshots"
+ * See:   bulk.h; snapshot_file.h; docs/variants/older-servers.md "Snapshots"
  */
 #include "step_snapshot.h"
 

@@ -8,7 +8,7 @@
  *        after a consumer's ack floor.
  * Rules: the search ends at the last copy from before the stream accepted writes. A message without
  *        that header fails the search; nothing is guessed.
- * See:   core/plan/plan_step.h; docs/tasks/plan-and-run.md "Plans"
+ * See:   core/plan/plan_step.h; docs/guide/plan-and-run.md "Plans"
  */
 #include <inttypes.h>
 #include <string.h>

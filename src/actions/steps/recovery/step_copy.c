@@ -7,7 +7,7 @@
  * Rules: when nothing is missing, the step journals the fenced stream's state as `drained`. That
  *        stream may be deleted only while it holds no more than that. Conflicting messages are saved
  *        with the refused ones before their source is purged, deleted or recorded as read.
- * See:   docs/tasks/reconcile.md "Reconcile"
+ * See:   docs/guide/reconcile.md "Reconcile"
  */
 #include <inttypes.h>
 #include <string.h>

@@ -333,7 +333,7 @@ const struct guard guard_served = {
     .go = "Each stream of the target region accepts writes, or will after the earlier steps. Write "
           "probes check that right before the flip.",
     .warn = "The verb flip points DNS to a [healthy "
-            "standby](../tasks/dns.md#clients-in-the-standby) of a super-cluster.",
+            "standby](dns.md#clients-in-the-standby) of a super-cluster.",
     .stop = "A stream there is still a mirror or is fenced, or the region has no stream.",
 };
 

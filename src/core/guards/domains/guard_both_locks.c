@@ -3,7 +3,7 @@
  *
  * Input: while the lock is FREE or OURS, facts->lock.why tells what else its read found. With a
  *        `region`, only that region's lock responded. Without one, two runs each held one lock.
- * See:   include/farshore/actions/lock.h; docs/tasks/topologies.md "The lock and the observer"
+ * See:   include/farshore/actions/lock.h; docs/variants/domains.md "The lock and the observer"
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Rules: soon is 30 days, or the last fifth of a shorter life, by when an automatic renewal is overdue.
  *        The result never affects a plan: what is valid now is good enough for a failover now.
- * See:   docs/tasks/check.md "Logins and certificates that expire"
+ * See:   docs/reference/checks.md "Logins and certificates that expire"
  */
 #include "check_logins.h"
 

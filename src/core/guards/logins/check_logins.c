@@ -6,7 +6,7 @@
  * Rules: a login that did not respond, or whose account no server reported, is UNKNOWN. One that is
  *        untested on purpose makes the check NOT CHECKED. A fault is STOP in the standby and WARN
  *        elsewhere, as the standby's login does the same work.
- * See:   docs/tasks/check.md "Accounts in the check"; tests/unit/core/readiness/test_readiness_account.c
+ * See:   docs/reference/checks.md "Accounts in the check"; tests/unit/core/readiness/test_readiness_account.c
  */
 #include "check_logins.h"
 

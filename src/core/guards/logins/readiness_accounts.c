@@ -3,7 +3,7 @@
  *
  * Rules: accounts are compared by key and shown by name. The model's name comes first, because every
  *        other command shows it. Accounts that have the same name are shown by their keys.
- * See:   docs/tasks/check.md "Accounts in the check"; tests/unit/core/readiness/test_readiness_account.c
+ * See:   docs/reference/checks.md "Accounts in the check"; tests/unit/core/readiness/test_readiness_account.c
  */
 #include "core/guards/readiness_impl.h"
 

@@ -5,7 +5,7 @@
  *        2.15 writes, and again at each restart. A server before 2.15 also ignores a move that a newer meta
  *        leader has ordered, and any server may be the meta leader.
  * Rules: no pair of minor versions is known to be safe, and a crashed region is no risk to accept.
- * See:   docs/tasks/upgrade.md "Upgrading the servers"; tests/unit/core/guard/test_guard_versions.c
+ * See:   docs/guide/upgrade.md "Upgrading the servers"; tests/unit/core/guard/test_guard_versions.c
  */
 #include "core/guards/guard_impl.h"
 #include "core/util/versions.h"
@@ -53,6 +53,6 @@ const struct guard guard_versions = {
     .note =
         "They do not, and the plan moves no stream: farshore's own streams stay where they are.",
     .stop = "They do not, and the servers would have to "
-            "[move a stream](../tasks/upgrade.md#upgrading-the-servers).",
+            "[move a stream](../guide/upgrade.md#upgrading-the-servers).",
     .not_checked = "A server has not reported its version, as without the system account.",
 };

@@ -5,7 +5,7 @@
  *        before. Where that is impossible, an application that declares it does not start.
  * Rules: no server knows which calls an application makes, so these findings are notes: they need no
  *        waiver. The consumers' notes are in G25.
- * See:   docs/tasks/applications.md "Declaring streams and consumers"; tests/unit/core/guard/test_guard_declarations.c
+ * See:   docs/guide/applications.md "Declaring streams and consumers"; tests/unit/core/guard/test_guard_declarations.c
  */
 #include <string.h>
 
@@ -265,5 +265,5 @@ const struct guard guard_declarations = {
         "Every stream that keeps its name ends with its owner's config. Nothing is reported then.",
     .note = "A stream cannot, and the finding names the call that fails. Or an application's "
             "declaration would stop the run. See "
-            "[Clients](../tasks/applications.md#declaring-streams-and-consumers).",
+            "[Clients](clients.md#declarations-that-fail-after-a-failover).",
 };

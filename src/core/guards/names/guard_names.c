@@ -411,7 +411,7 @@ const struct guard guard_second_copy = {
                       "space, and type :reclaim.",
     .go = "The standby's servers and each account's limits have space for a second copy of every "
           "stream that keeps its name. Its `max_bytes` is reserved "
-          "[only once](../tasks/fail-over.md#space-for-the-second-copy), unless the account "
+          "[only once](../guide/mirrors.md#space-for-the-second-copy), unless the account "
           "requires that limit.",
     .not_checked = "The plan begins with a rescue. The run checks the accounts' limits after that, "
                    "before it changes a stream.",
@@ -529,7 +529,8 @@ const struct guard guard_ahead = {
     .go = "No other copy or known reader of an origin will skip a message.",
     .warn =
         "Known readers may be ahead by more than `failover.max_sequence_gap`. Or a source on an "
-        "[edge](../tasks/applications.md#edges) would store the stream's messages again, as would "
+        "[edge](../variants/other-topologies.md#edges) would store the stream's messages again, as "
+        "would "
         "one in another account that the run cannot update.",
     .stop = "Another copy may be ahead, and the run cannot make up for it: the mirror was promoted "
             "earlier or has `deny_purge`, or the copy does not respond and its lead is unknown or "
@@ -823,11 +824,11 @@ const struct guard guard_detached = {
             "consumer in "
             "memory has not begun its backlog, and may skip it. Or a source that the run cannot "
             "update, as on an edge, would [store messages "
-            "again](../tasks/switch-over.md#sources-in-a-move).",
+            "again](../variants/special-streams.md#sources-in-a-move).",
     .note =
         "A work queue or interest stream has only a paused mirror while it moves, so a failover "
         "meanwhile loses its newer messages. Or a stream moves without a "
-        "[temporary mirror](../tasks/switch-over.md#temporary-mirrors), and may be down while "
+        "[temporary mirror](moves.md#temporary-mirrors), and may be down while "
         "either region is. Or a stream moves on nats-server 2.10, which can acknowledge a resent "
         "message that it has dropped.",
 };

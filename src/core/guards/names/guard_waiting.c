@@ -3,7 +3,7 @@
  *
  * Rules: no server reports which accounts use an imported consumer, and a dead region's ephemeral
  *        consumers are unknown, so both are named in general.
- * See:   docs/tasks/applications.md "Listings during the copy"; tests/unit/core/readiness/test_readiness_rto.c
+ * See:   docs/guide/applications.md "Listings during the copy"; tests/unit/core/readiness/test_readiness_rto.c
  */
 #include <string.h>
 
@@ -40,7 +40,7 @@ static bool waits_for_upgrade(const struct plan_stream *stream)
     return false;
 }
 
-/* Every known way to make a listing fail also ends the running watchers (docs/tasks/applications.md). */
+/* Every known way to make a listing fail also ends the running watchers (docs/guide/applications.md). */
 static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
 {
     const struct estimate_stream *times = copied->times;
@@ -141,6 +141,6 @@ const struct guard guard_waiting = {
     .go =
         "No bucket is copied under its name, and no other copy is long. Nothing is reported then.",
     .note = "The named clients wait for the estimated time, and a bucket's [listings are "
-            "incomplete](../tasks/applications.md#listings-during-the-copy), which `check` shows "
+            "incomplete](../guide/applications.md#listings-during-the-copy), which `check` shows "
             "above 5 s. Bridged consumers may get messages again.",
 };

@@ -1,7 +1,7 @@
 /*
  * guard_import.c - G48: the messages in the gates' folders are imported before the streams move.
  *
- * See:   include/farshore/core/plan/plan_recovery.h; docs/tasks/reconcile.md "Reconcile"
+ * See:   include/farshore/core/plan/plan_recovery.h; docs/guide/reconcile.md "Reconcile"
  */
 #include "core/guards/guard_impl.h"
 #include "farshore/core/formats/home_marker.h"

@@ -5,7 +5,7 @@
  * How:   the drained mirror is promoted as in a failover, but its consumers start where the paused old
  *        ones stand. After the DNS flip, the clients of the old side are disconnected. Only then is the
  *        old stream deleted, which would end their subscriptions.
- * See:   core/plan/moves/plan_move.c; docs/tasks/topologies.md "Switchover and failback";
+ * See:   core/plan/moves/plan_move.c; docs/variants/domains.md "Switchover and failback";
  *        tests/unit/core/domains/test_plan_domain_move.c
  */
 #include <string.h>

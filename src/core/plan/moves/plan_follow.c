@@ -7,7 +7,7 @@
  *        Each step skips a stream that does not exist or is in neither region.
  * Rules: after a partial switchover they do not move, because the standby keeps its role (roles.c).
  *        Nor do they move between minor versions of nats-server (guard_versions.c).
- * See:   step_follow.c; docs/tasks/switch-over.md "Switchover"; tests/unit/core/plan/test_plan_follow.c
+ * See:   step_follow.c; docs/guide/switch-over.md "Switchover"; tests/unit/core/plan/test_plan_follow.c
  */
 #include "core/plan/logins/plan_accounts.h"
 #include "core/util/versions.h"

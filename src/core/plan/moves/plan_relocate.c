@@ -10,7 +10,7 @@
  * Rules: a moving stream loses its quorum if either region dies. So the origin and its mirror never move
  *        at the same time, and a run limits how many streams do (run_schedule.c).
  *        An origin whose owner names no cluster ends with the owner's placement (relocate.h).
- * See:   step_relocate.c; docs/tasks/switch-over.md "Switchover";
+ * See:   step_relocate.c; docs/guide/switch-over.md "Switchover";
  *        tests/unit/core/plan/test_plan_relocate.c
  */
 #include "plan_relocate.h"

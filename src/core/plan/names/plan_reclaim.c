@@ -15,7 +15,7 @@
  *        Applications may declare X and its consumers at any moment, and their update promotes X.
  *        So X is created together with its consumers, and the interim stream reserves the subjects
  *        until X has all its messages: the servers refuse such an update while it would do harm.
- * See:   plan_naming.c; docs/tasks/fail-over.md "Keeping stream names";
+ * See:   plan_naming.c; docs/guide/fail-over.md "Keeping stream names";
  *        tests/unit/core/plan/test_plan_reclaim.c
  */
 #include <string.h>

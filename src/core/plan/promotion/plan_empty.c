@@ -9,7 +9,7 @@
  *        by interest drops nothing. first_seq is read only at creation, so the final config can be
  *        the origin's. All steps are built from the move record, and each can be repeated.
  *        Across JetStream domains the origin stays, so there is no trial, deletion or marker.
- * See:   empty_select.c; docs/tasks/fail-over.md "Streams without a mirror";
+ * See:   empty_select.c; docs/variants/special-streams.md "Streams without a mirror";
  *        tests/unit/core/empty/test_plan_empty.c
  */
 #include "core/plan/moves/plan_relocate.h"

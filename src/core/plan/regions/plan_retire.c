@@ -8,7 +8,7 @@
  *        is retired. A promoted stream without a mirror first gets one, so that demote and failback
  *        find the same pairs after either kind of failover.
  * Rules: streams go before peers: the servers would reassign a removed peer's streams.
- * See:   guard_retire.c; step_retire.c; docs/tasks/fail-back.md "Retiring a region";
+ * See:   guard_retire.c; step_retire.c; docs/guide/fail-back.md "Retiring a region";
  *        tests/unit/core/retire/test_plan_retire.c
  */
 #include "farshore/core/plan/plan_retire.h"

@@ -7,7 +7,7 @@
  *        where it starts empty. The server is admitted again once it runs and five minutes have passed.
  * Rules: only a dead primary loses a member. A cut link looks like a dead region from both sides, and two
  *        removals would leave two meta leaders for good. An unknown placement counts as at risk.
- * See:   guard_shrink.c; step_shrink.c; docs/tasks/fail-over.md "A quorum that lasts";
+ * See:   guard_shrink.c; step_shrink.c; docs/guide/fail-over.md "A quorum that lasts";
  *        tests/unit/core/plan/test_plan_shrink.c
  */
 #include <string.h>

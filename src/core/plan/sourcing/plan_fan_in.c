@@ -12,7 +12,7 @@
  *        FILL.
  * Rules: all steps are built from the move record, which also fixes the end of a gap once. Whether a
  *        stream has a FILL does not depend on its loss, because the plan's hash covers the steps.
- * See:   src/actions/steps; docs/tasks/fail-over.md "Sources and other copies";
+ * See:   src/actions/steps; docs/variants/special-streams.md "Sources and other copies";
  *        tests/unit/core/plan/test_plan_reclaim.c
  */
 #include <string.h>

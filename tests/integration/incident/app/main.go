@@ -332,7 +332,7 @@ func (c *client) write(ctx context.Context, id string, padding int) error {
 		} else if ack, err = c.js.PublishMsg(ctx, message, jetstream.WithMsgID(id), jetstream.WithRetryAttempts(0)); err == nil {
 			seq = ack.Sequence
 		}
-		if err == nil && seq == 0 { // nats-server 2.10 has not stored it (docs/reference/servers.md), and would answer a resend alike
+		if err == nil && seq == 0 { // nats-server 2.10 has not stored it (docs/variants/older-servers.md), and would answer a resend alike
 			record("unanswered", c.Name, fields{"id": id, "sent": sent})
 		} else if err == nil {
 			line := describe(message.Subject, message.Header, message.Data, seq)

@@ -122,7 +122,7 @@ func (c client) ordered(ctx context.Context, stream string) error {
 	return err
 }
 
-// watch follows the key that kv writes. It opens a new watcher when one ends, as docs/tasks/applications.md requires.
+// watch follows the key that kv writes. It opens a new watcher when one ends, as docs/guide/applications.md requires.
 func (c client) watch(ctx context.Context, bucket string) error {
 	kv, err := c.js.KeyValue(ctx, bucket)
 	if err != nil {

@@ -202,7 +202,7 @@ static void put_page(struct strbuf *out)
         "This page is generated from the table that plans and resumed runs follow. A stream "
         "is a pair: the origin, which has the name that applications use, and\n"
         "its mirror. A verb takes its arrows from the stream's state on, so an interrupted "
-        "run goes on where it stopped. [Plan and run](../tasks/plan-and-run.md) describes the\n"
+        "run goes on where it stopped. [Plan and run](../guide/plan-and-run.md) describes the\n"
         "verbs.\n\n| state | meaning | writes work |\n|---|---|---|\n");
     for (enum life_state life = 0; life < LIFE_STATES; life++) {
         bool is_unsure = life == LIFE_UNKNOWN || life_is(life, LIFE_HALFWAY | LIFE_UNEXPECTED);

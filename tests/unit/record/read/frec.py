@@ -1,7 +1,7 @@
 """frec.py FREC_READER FRESH - hold tests/tools/frec.py against our own reader.
 
 record_fresh FILE records the reference deployment and prints every event that it put, as complete
-lines; the reader that knows only docs/reference/formats.md "Recording" must find the same.
+lines; the reader that knows only docs/develop/stored-formats.md "Recording" must find the same.
 """
 import json
 import os
