@@ -206,8 +206,7 @@ void discovery_take_limits(struct discovery_login *login, struct json_span info)
             json_u64(info, "error.err_code") == CODE_NO_JETSTREAM) {
             left = 0;
         } else if (tier.limit_bytes[0] >= 0) {
-            int64_t unreserved =
-                tier.limit_bytes[0] / (tier.is_tiered ? 1 : replicas) - tier.reserved_bytes;
+            int64_t unreserved = account_tier_reservable(&tier, &(struct reservations){0}, false);
             int64_t unused = tier.free_bytes[0] / replicas;
             left = wide_clamp(unused < unreserved ? unused : unreserved, 0, AMPLE_BYTES);
         }

@@ -37,9 +37,10 @@ enum resource {
 /* A limit of an account, of a region's servers together, or of one server. */
 struct limit {
     struct budget budget;
-    int64_t reserved; /* of an account: the sum of max_bytes, which the limit bounds too */
+    struct reservations reservations; /* of an account, which the limit bounds too */
     enum resource resource;
     const struct setup_account *account;
+    struct account_tier account_tier;
     int64_t tier; /* its replicas; 0: the account has no tiers */
     const char *region, *server;
 };
@@ -80,6 +81,14 @@ static void add_to(int64_t *sum, int64_t amount, int64_t times)
     *sum = wide_add(*sum, wide_scale(amount, times, 1));
 }
 
+static void reserve(struct limit *limit, const struct setup_claim *claim)
+{
+    if (limit->account == claim->account) {
+        reservations_add(&limit->reservations, claim->replicas, claim->is_in_memory,
+                         claim->max_bytes);
+    }
+}
+
 static bool is_made_by_farshore(const struct setup_facts *facts, const struct ready_stream *stream)
 {
     size_t length = stream->origin != NULL ? strlen(stream->origin) : 0;
@@ -98,7 +107,7 @@ static void count_stream(struct setup_budget *budget, const struct setup_facts *
         add_to(&limit->budget.own, demand_of(limit, &claim), is_own ? 1 : 0);
         if (limit->account != NULL && limit->resource != RESOURCE_STREAMS) {
             int64_t weight = weight_of(limit, &claim);
-            add_to(&limit->reserved, claim.max_bytes, weight);
+            reserve(limit, &claim);
             add_to(&limit->budget.used, claim.fills_up ? claim.max_bytes - claim.bytes : 0, weight);
         }
     }
@@ -115,7 +124,8 @@ static void add_tier(struct setup_budget *budget, const struct setup_account *ac
                      int64_t replicas)
 {
     const struct account_tier tier = account_tier_of(json_span_text(account->info), replicas);
-    struct limit limit = {.account = account, .tier = tier.is_tiered ? replicas : 0};
+    struct limit limit = {
+        .account = account, .account_tier = tier, .tier = tier.is_tiered ? replicas : 0};
     limit.resource = RESOURCE_STREAMS;
     limit.budget = (struct budget){.limit = tier.max_streams > 0 ? tier.max_streams : -1,
                                    .used = tier.streams};
@@ -183,8 +193,7 @@ void setup_budget_take(struct setup_budget *budget, const struct setup_claim *cl
         int64_t demand = demand_of(limit, claim), weight = weight_of(limit, claim);
         add_to(&limit->budget.own, demand, 1);
         add_to(&limit->budget.used, stores_less ? claim->bytes : demand, stores_less ? weight : 1);
-        add_to(&limit->reserved, claim->max_bytes,
-               limit->account != NULL && limit->resource != RESOURCE_STREAMS ? weight : 0);
+        reserve(limit, claim);
     }
 }
 
@@ -194,7 +203,11 @@ void setup_budget_take(struct setup_budget *budget, const struct setup_claim *cl
 static struct budget budget_for(const struct limit *limit, const struct setup_claim *claim)
 {
     struct budget budget = limit->budget;
-    budget.used = wide_later(budget.used, claim->max_bytes > 0 ? limit->reserved : 0);
+    if (claim->max_bytes > 0 && limit->account != NULL && limit->resource != RESOURCE_STREAMS) {
+        int64_t reserved = account_tier_reserved(&limit->account_tier, &limit->reservations,
+                                                 limit->resource == RESOURCE_MEMORY);
+        budget.used = wide_later(budget.used, reserved);
+    }
     return budget;
 }
 

@@ -4,8 +4,6 @@
  * Facts: an account limits two sums separately: the bytes that are stored, and the max_bytes of its
  *        streams. A tier counts one replica, an account without tiers all of them. A server has its
  *        limit less the larger of the two sums free, and the emptiest servers get a new stream.
- * Why:   the reservations are summed here, because those in $JS.API.INFO ignore the replicas, and on
- *        2.10 also count each unlimited stream as -1.
  * See:   setup_room.h; nats-server jetstream.go checkBytesLimits, jetstream_cluster.go selectPeerGroup
  */
 #include "setup_room.h"
@@ -22,7 +20,7 @@
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/wide.h"
 
-#define TIERS 5
+#define TIERS ACCOUNT_TIERS
 #define UNLIMITED INT64_MAX
 #define OWNER_BYTES 128
 
@@ -31,8 +29,9 @@ static const char *const kinds[] = {"file storage", "memory"};
 /* A tier, or an account without tiers. The arrays are for disk and memory. */
 struct pool {
     struct account_tier tier;
-    int64_t reserved[2], plain_reserved[2]; /* the latter counts one replica of each stream */
-    int64_t taken[2], kept[2];              /* on top of what is stored now */
+    struct reservations reservations;
+    int64_t plain_reserved[2]; /* for one replica of each stream */
+    int64_t taken[2], kept[2]; /* on top of what is stored now */
     int64_t most_replicas;
 };
 
@@ -73,7 +72,9 @@ static int64_t weight_in(const struct pool *pool, const struct setup_claim *clai
 static int64_t unreserved(const struct pool *pool, bool is_in_memory)
 {
     int64_t limit = pool->tier.limit_bytes[is_in_memory];
-    return limit < 0 ? UNLIMITED : limit - pool->reserved[is_in_memory];
+    return limit < 0
+               ? UNLIMITED
+               : limit - account_tier_reserved(&pool->tier, &pool->reservations, is_in_memory);
 }
 
 static int64_t unused(const struct setup_room *room, size_t index, bool is_in_memory)
@@ -105,7 +106,7 @@ static void add_to(int64_t *sum, int64_t bytes, int64_t times)
 static struct pool *reserve(struct setup_room *room, const struct setup_claim *claim)
 {
     struct pool *pool = &room->pools[pool_index(room, claim)];
-    add_to(&pool->reserved[claim->is_in_memory], claim->max_bytes, weight_in(pool, claim));
+    reservations_add(&pool->reservations, claim->replicas, claim->is_in_memory, claim->max_bytes);
     add_to(&pool->plain_reserved[claim->is_in_memory], claim->max_bytes, 1);
     pool->most_replicas = wide_later(pool->most_replicas, claim->replicas);
     return pool;

@@ -12,7 +12,10 @@
 
 #include "farshore/core/util/json_decode.h"
 
+#define ACCOUNT_TIERS 5
+
 struct account_tier {
+    int64_t replicas; /* of the stream that the tier is for */
     bool is_tiered;
     bool is_missing; /* the account has tiers, and none for that number */
     bool needs_max_bytes;
@@ -21,11 +24,33 @@ struct account_tier {
     int64_t max_stream_bytes[2], max_streams; /* 0 no limit */
     int64_t max_consumers;                    /* of each stream; 0 no limit */
     int64_t streams;
-    int64_t reserved_bytes; /* on disk, for one replica of each stream; 0 if unknown */
+    int64_t reported_bytes[2]; /* reserved for one replica of each stream; 0 if unknown */
 };
+
+/* The max_bytes of an account's streams, by their replicas less one, on disk and in memory. */
+struct reservations {
+    int64_t bytes[ACCOUNT_TIERS][2];
+};
+
+/* Add a stream. One without a positive max_bytes reserves nothing. */
+void reservations_add(struct reservations *sums, int64_t replicas, bool is_in_memory,
+                      int64_t max_bytes);
 
 /* info: the account's reply to $JS.API.INFO. */
 struct account_tier account_tier_of(struct json_span info, int64_t replicas);
+
+/*
+ * The reservations that a server counts against the tier's limit_bytes.
+ *
+ * The account reports them without their replicas, so this needs its streams. Whatever it reports
+ * beyond those is taken to have the tier's replicas, as servers before 2.12.5 count all streams.
+ */
+int64_t account_tier_reserved(const struct account_tier *tier, const struct reservations *streams,
+                              bool is_in_memory);
+
+/* The highest max_bytes that this leaves for one more stream; INT64_MAX if there is no limit. */
+int64_t account_tier_reservable(const struct account_tier *tier, const struct reservations *streams,
+                                bool is_in_memory);
 
 /* Does the tier exist, and allow this many more streams? */
 bool account_tier_has_place(const struct account_tier *tier, int64_t streams);

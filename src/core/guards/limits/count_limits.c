@@ -10,6 +10,7 @@
 #include "core/guards/consumers/check_consumers.h"
 #include "core/guards/readiness_impl.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/account_tier.h"
 #include "farshore/core/guards/readiness_settings.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/wide.h"
@@ -90,7 +91,9 @@ static void judge_ack_pending(struct ready_ctx *ctx, const struct ready_account 
 
 /* What the recipe `sources` adds to a tier: one more stream like each mirror. */
 struct second_streams {
-    int64_t count, reserved_bytes;
+    int64_t count;
+    struct reservations reservations; /* of the existing streams too */
+    bool reserves_disk;
     bool is_advised; /* a mirror in memory cannot be restored */
 };
 
@@ -107,8 +110,10 @@ static void judge_second_streams(struct ready_ctx *ctx, const struct ready_accou
              " streams, and max_streams allows ", ready_print(&most, limit));
     }
     limit = read_number(account, tier, "limits.max_storage");
-    total = wide_add(read_number(account, tier, "reserved_storage"), need->reserved_bytes);
-    if (limit > 0 && need->reserved_bytes > 0 && total > limit) {
+    const struct account_tier limits =
+        account_tier_of(json_span_text(account->info), (int64_t)tier);
+    total = account_tier_reserved(&limits, &need->reservations, false);
+    if (limit > 0 && need->reserves_disk && total > limit) {
         ctx->item_account = account->key;
         ITEM(ctx, result, name, "--recipe sources would reserve ",
              ready_print_bytes(&needed, total), ", and max_storage allows ",
@@ -121,22 +126,22 @@ void ready_judge_account_counts(struct ready_ctx *ctx, const struct ready_accoun
 {
     struct second_streams needs[TIERS] = {0};
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
-        const struct ready_stream *mirror = &ctx->facts->streams[i];
-        if (!text_equal(mirror->account, account->key) || !ready_is_mirror(ctx, mirror)) {
+        const struct ready_stream *stream = &ctx->facts->streams[i];
+        if (!text_equal(stream->account, account->key)) {
             continue;
         }
-        judge_consumers(ctx, account, name, mirror);
-        judge_ack_pending(ctx, account, name, mirror);
-        size_t tier = tier_of(account, mirror);
-        bool is_in_memory = text_equal(mirror->storage, "memory");
-        /* A tier's limit is for one replica; an account's, for all of them. Servers report the
-         * reserved bytes of one, so the sum is a lower bound. */
-        int64_t copies = tier == 0 && mirror->replicas > 1 ? mirror->replicas : 1;
-        needs[tier].count++;
-        needs[tier].is_advised |= is_in_memory && ready_is_before(ctx, 2, 12);
-        needs[tier].reserved_bytes =
-            wide_add(needs[tier].reserved_bytes,
-                     is_in_memory ? 0 : wide_scale(mirror->limits.bytes, copies, 1));
+        struct second_streams *need = &needs[tier_of(account, stream)];
+        bool is_in_memory = text_equal(stream->storage, "memory");
+        reservations_add(&need->reservations, stream->replicas, is_in_memory, stream->limits.bytes);
+        if (!ready_is_mirror(ctx, stream)) {
+            continue;
+        }
+        judge_consumers(ctx, account, name, stream);
+        judge_ack_pending(ctx, account, name, stream);
+        need->count++;
+        need->is_advised |= is_in_memory && ready_is_before(ctx, 2, 12);
+        need->reserves_disk |= !is_in_memory && stream->limits.bytes > 0;
+        reservations_add(&need->reservations, stream->replicas, is_in_memory, stream->limits.bytes);
     }
     for (size_t tier = 0; tier < TIERS; tier++) {
         if (needs[tier].count > 0) {

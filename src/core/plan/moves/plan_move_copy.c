@@ -20,6 +20,7 @@
 #include "core/plan/logins/plan_accounts.h"
 #include "core/plan/mirrors/ack_limit.h"
 #include "core/plan/recovery/plan_clear.h"
+#include "core/util/versions.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_tier.h"
@@ -138,9 +139,9 @@ static bool fits_account(const struct plan_ctx *ctx, const char *account,
     const struct account_tier tier =
         account_tier_of(json_span_text(room->usages[at].raw), need->replicas);
     int64_t left = tier.free_bytes[need->is_in_memory];
-    if (left >= 0 && need->is_reserved && !need->is_in_memory) {
-        int64_t limit = wide_scale(tier.limit_bytes[0], tier.is_tiered ? need->replicas : 1, 1);
-        left = wide_clamp(limit - wide_scale(tier.reserved_bytes, need->replicas, 1), 0, left);
+    if (left >= 0 && need->is_reserved) {
+        int64_t most = account_tier_reservable(&tier, &taken->reservations, need->is_in_memory);
+        left = wide_least(left, wide_scale(most, need->replicas, 1));
     }
     /* A moving stream counts twice. */
     int64_t bytes = wide_add(taken->account_bytes[need->is_in_memory],
@@ -148,15 +149,34 @@ static bool fits_account(const struct plan_ctx *ctx, const char *account,
     return account_tier_has_place(&tier, taken->account_streams) && (left < 0 || bytes <= left);
 }
 
-static struct copy_budget budget_for(const struct copy_budget *budget,
+static struct reservations list_reservations(const struct model *model, const char *account)
+{
+    struct reservations sums = {0};
+    if (versions_all_from(model, ROW_NONE, 2, 12, 5) != TRI_YES) {
+        return sums; /* older servers ignore the replicas of the existing streams */
+    }
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        bool reserves = row->traits.max_bytes > 0 && row->replicas > 0;
+        if (reserves && row->gone_mono_ns == NEVER && text_equal(row->account, account)) {
+            reservations_add(&sums, row->replicas,
+                             stream_config_of_text(row->raw_config).is_in_memory,
+                             row->traits.max_bytes);
+        }
+    }
+    return sums;
+}
+
+/* Turn the budget to the stream's account, and return a copy to try the stream in. */
+static struct copy_budget budget_for(const struct plan_ctx *ctx, struct copy_budget *budget,
                                      const struct plan_stream *stream)
 {
-    struct copy_budget taken = *budget;
-    if (!text_equal(taken.account, stream->account)) {
-        taken.account = stream->account;
-        taken.account_bytes[0] = taken.account_bytes[1] = taken.account_streams = 0;
+    if (!text_equal(budget->account, stream->account)) {
+        budget->account = stream->account;
+        budget->account_bytes[0] = budget->account_bytes[1] = budget->account_streams = 0;
+        budget->reservations = list_reservations(ctx->model, stream->account);
     }
-    return taken;
+    return *budget;
 }
 
 /* Add the stream's copies to the budget, as all streams may move at once. Returns why they do not
@@ -255,7 +275,7 @@ const char *plan_obstacle_of_new_mirror(struct plan_ctx *ctx, const struct plan_
                                         struct copy_budget *budget)
 {
     struct copy_request request = {raws->own, raws->copy, {NULL, NULL}};
-    struct copy_budget taken = budget_for(budget, stream);
+    struct copy_budget taken = budget_for(ctx, budget, stream);
     request.placements[text_equal(region, ctx->plan->from) ? 0 : 1] = "{}";
     const char *denied =
         stream->is_relocated ? find_denied(ctx, stream, stream->mirror, DO_MOVE) : NULL;
@@ -309,7 +329,7 @@ void plan_add_move_copies(struct plan_ctx *ctx, struct plan_stream *stream,
         canary_is_stream(stream->origin)) {
         return;
     }
-    struct copy_budget taken = budget_for(budget, stream);
+    struct copy_budget taken = budget_for(ctx, budget, stream);
     const char *obstacle = find_config_obstacle(ctx, request);
     for (size_t side = 0; side < 2 && obstacle == NULL; side++) {
         obstacle = request->placements[side] != NULL

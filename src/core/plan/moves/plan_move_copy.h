@@ -6,6 +6,7 @@
 #define FARSHORE_CORE_PLAN_MOVE_COPY_H
 
 #include "core/plan/plan_impl.h"
+#include "farshore/core/formats/account_tier.h"
 
 /* A pair before its move. */
 struct copy_request {
@@ -20,6 +21,7 @@ struct copy_budget {
     int64_t disk_bytes[2];      /* the same on its disk, where max_bytes reserves nothing */
     const char *account;        /* of the last stream */
     int64_t account_bytes[2], account_streams;
+    struct reservations reservations; /* of that account's existing streams */
 };
 
 /* Add the steps that create the copies. If something prevents them, set stream->uncopied instead. */

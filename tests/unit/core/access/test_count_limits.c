@@ -50,8 +50,10 @@ static void room_for_the_recipe_sources_matters_where_it_is_advised(void **state
 {
     (void)state;
     stream("AGENTESE_MIRROR")->limits.bytes = 100;
-    facts.accounts[0].info = "{\"reserved_storage\":200,\"limits\":{\"max_storage\":499}}";
-    expect_text("limits", READY_GO, "--recipe sources would reserve 500");
+    stream("AGENTESE")->limits.bytes = 100;
+    stream("AGENTESE")->replicas = 1;
+    facts.accounts[0].info = "{\"reserved_storage\":200,\"limits\":{\"max_storage\":699}}";
+    expect_text("limits", READY_GO, "--recipe sources would reserve 700");
     facts.accounts[0].info = "{\"streams\":5,\"limits\":{\"max_streams\":5}}";
     expect_text("limits", READY_GO, "--recipe sources would need 6 streams");
     stream("AGENTESE_MIRROR")->storage = "memory";
