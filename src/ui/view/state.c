@@ -3,25 +3,11 @@
  */
 #include "state.h"
 
-#include "farshore/base/duration.h"
-
-static const struct {
-    const char *name;
-    int64_t ns;
-} spans[UI_CHART_SPANS] = {
-    [SPAN_MINUTE] = {"1m", NS_PER_MINUTE},
-    [SPAN_TEN_MINUTES] = {"10m", 10 * NS_PER_MINUTE},
-    [SPAN_HOUR] = {"1h", 60 * NS_PER_MINUTE},
-};
-
-int64_t chart_span_ns(enum ui_chart_span span)
-{
-    return spans[span].ns;
-}
-
 const char *chart_span_name(enum ui_chart_span span)
 {
-    return spans[span].name;
+    static const char *const names[UI_CHART_SPANS] = {
+        [SPAN_MINUTE] = "1m", [SPAN_TEN_MINUTES] = "10m", [SPAN_HOUR] = "1h"};
+    return names[span];
 }
 
 const char *state_filter(const struct ui_state *state)

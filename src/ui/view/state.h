@@ -120,7 +120,6 @@ struct ui_state {
 const char *state_filter(const struct ui_state *state);
 size_t state_sort(const struct ui_state *state);
 
-int64_t chart_span_ns(enum ui_chart_span span);
 const char *chart_span_name(enum ui_chart_span span); /* "10m"; also in recordings */
 
 #endif
