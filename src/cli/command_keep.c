@@ -521,7 +521,7 @@ static int work(struct keep *keep)
     }
     const char *why = status == ST_OK ? text : err.text;
     if (end != KEEPER_ENDED && keep->logged != NULL) { /* otherwise it may be restarted */
-        (void)journal_end(keep->journal, end == KEEPER_DONE, why, NULL);
+        (void)journal_end(keep->journal, end == KEEPER_DONE, why, NULL, NULL);
     }
     (void)printf("%s\n", why);
     return end == KEEPER_DONE ? 0 : status == ST_OK ? EXIT_STOPPED : EXIT_REFUSED;

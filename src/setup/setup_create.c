@@ -666,7 +666,7 @@ static enum fs_status create_locked(const struct setup_creation *creation, struc
         created += texts[i].mirror->state == SETUP_MIRROR_CREATED ? 1 : 0;
     }
     (void)snprintf(summary, sizeof(summary), "%zu of %zu mirrors created", created, count);
-    (void)journal_end(journal, created == count, status == ST_OK ? summary : why.text, NULL);
+    (void)journal_end(journal, created == count, status == ST_OK ? summary : why.text, NULL, NULL);
     (void)run_copy_end(copy, NULL);
     lock_give(right.lock);
     return status == ST_OK ? ST_OK : err_set(err, status, "cannot create mirrors: %s", why.text);

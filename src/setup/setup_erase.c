@@ -298,7 +298,7 @@ enum setup_exit setup_erase_replaced(const struct setup_creation *job,
         const struct journal_answer outcome = {
             .outcome = eraser.has_failed ? OUTCOME_UNKNOWN : OUTCOME_OK, .text = ""};
         (void)journal_outcome(eraser.journal, STEP, &outcome, NULL);
-        (void)journal_end(eraser.journal, !eraser.has_failed, "", NULL);
+        (void)journal_end(eraser.journal, !eraser.has_failed, "", NULL, NULL);
     }
     lock_give(eraser.lock);
     journal_close(eraser.journal);

@@ -88,7 +88,7 @@ int main(int argc, char **argv)
                                      &(struct journal_answer){.outcome = OUTCOME_OK}, &err);
         }
     }
-    status = status == ST_OK ? journal_end(journal, true, "done", &err) : status;
+    status = status == ST_OK ? journal_end(journal, true, "done", NULL, &err) : status;
     if (status != ST_OK) {
         (void)fprintf(stderr, "%s\n", err.text);
     }

@@ -8,6 +8,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/core/advice/advice.h"
 #include "farshore/core/events/outage_record.h"
+#include "farshore/core/formats/outcome_counts.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/core/formats/run_totals.h"
 #include "farshore/core/health/view_alarms.h"
@@ -73,9 +74,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             view_run_phases(model, RUN_ELSEWHERE, &phases);
             (void)view_gap(model, RUN_ELSEWHERE, &gap);
             FS_ASSERT(phases.count <= PHASES && gap.open_ns >= 0 && run.left_ns >= 0);
+            FS_ASSERT(outcome_counts_read(run.counts, run.text).lost.low >= 0);
             for (uint32_t i = 0; i < run.known; i++) {
                 view_run_step(model, RUN_ELSEWHERE, i, &step);
                 FS_ASSERT(step.id != NULL && step.title != NULL);
+                FS_ASSERT(step_counts_read(step.counts, step.text).copied >= -1);
             }
         }
     }

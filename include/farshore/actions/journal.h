@@ -44,8 +44,8 @@ struct journal_head {
         *host;
     const char *cluster; /* of the servers: docs/develop/stored-formats.md; NULL if unknown */
     const char *copy;    /* JOURNAL_COPY_AWAITED; NULL in the journals of older versions */
-    const char
-        *outcome; /* as planned (core/plan/plan_outcome.h), for the process that ends the run */
+    /* As planned (plan_outcome.h), for the process that ends the run. */
+    const char *outcome, *outcome_counts;
 };
 
 /* No custom step of the run starts before the journal's copy has its intent. */
@@ -64,6 +64,7 @@ struct journal_answer {
     int64_t code; /* the server's err_code; 0 if none */
     const char *text;
     int64_t took_ns;
+    const char *counts; /* the numbers of the text (outcome_counts.h); NULL none */
 };
 
 struct journal;
@@ -117,9 +118,9 @@ enum fs_status journal_value(struct journal *journal, const char *step, const ch
 enum fs_status journal_outcome(struct journal *journal, const char *step,
                                const struct journal_answer *outcome, struct err *err);
 
-/* End the run, as done or permanently stopped. Nothing can be written afterwards. */
+/* End the run, as done or permanently stopped; counts may be NULL. Nothing can be written afterwards. */
 enum fs_status journal_end(struct journal *journal, bool is_done, const char *text,
-                           struct err *err);
+                           const char *counts, struct err *err);
 
 /* The error that blocks further writes; NULL if there is none. */
 const char *journal_error(struct journal *journal);

@@ -42,6 +42,7 @@ struct journal_step {
     int64_t took_ms, ended_at_ns; /* of the last outcome; 0 if none */
     int64_t undone_at_ns;         /* of the last rollback; 0 if none */
     const char *text;             /* the last message about the step; NULL if none */
+    const char *counts;           /* of the last outcome (outcome_counts.h); NULL if none */
     struct journal_value values[PLAN_VALUES_MOST]; /* read at this step */
     size_t value_count;
 };
@@ -52,6 +53,7 @@ struct journal_state {
     size_t step_count;
     enum run_state state;
     const char *text;     /* the message of the end line; NULL if none */
+    const char *counts;   /* its numbers; NULL if none */
     int64_t begun_at_ns;  /* UTC */
     int64_t last_at_ns;   /* of the last line */
     uint64_t epoch;       /* of the lock at the last request; 0 if none */

@@ -17,6 +17,7 @@
 
 #include "farshore/actions/api.h"
 #include "farshore/actions/journal_state.h"
+#include "farshore/core/formats/outcome_counts.h"
 #include "farshore/core/plan/plan_step.h"
 #include "farshore/providers/provider.h"
 
@@ -33,6 +34,7 @@ struct run_news {
     int64_t code; /* the server's err_code; 0 if none */
     int64_t took_ns;
     const char *text;
+    const char *counts; /* the numbers of the text (outcome_counts.h); NULL none */
 };
 
 struct run_hooks {
@@ -118,6 +120,7 @@ struct run_options {
     size_t provider_count;
     const char *operator_; /* named in the comments of DNS changes; NULL if unknown */
     const char *outcome;   /* of the whole plan (core/plan/plan_outcome.h); NULL if unknown */
+    struct outcome_counts outcome_counts; /* the numbers of that */
     struct run_kubernetes kubernetes;
     const struct run_custom *custom; /* run_custom.h; NULL: no command or HTTP step can run */
     struct run_hooks hooks;
@@ -139,6 +142,7 @@ struct run_report {
     enum run_result result;
     size_t step; /* at which it stopped */
     char text[ERR_TEXT_BYTES];
+    char counts[COUNTS_BYTES]; /* of RESULT_DONE: the numbers of the text */
 };
 
 /* Check that this build can execute every step. On ST_UNSUPPORTED, err names the step. */

@@ -27,13 +27,13 @@ struct tally {
 
 struct review_step {
     struct instant when; /* of the last state change; unset if not started */
-    char *id, *title, *text;
+    char *id, *title, *text, *counts;
     enum act_step_state state;
     int64_t index, code, took_ns;
 };
 
 struct review_action {
-    char *run, *verb, *from, *to, *operator_name, *host, *reason, *sentence, *text;
+    char *run, *verb, *from, *to, *operator_name, *host, *reason, *sentence, *text, *counts;
     enum act_state state;
     struct instant begin, end; /* after an interruption, the latest end */
     struct review_step *steps;

@@ -109,7 +109,8 @@ struct step_value **executor_values_of(struct executor *exec, size_t index);
 
 /* ---- run_outcome.c ---- */
 
-/* Write the outcome of a completed run (core/formats/run_outcome.h) to an empty buffer. */
+/* Write the outcome of a completed run (core/formats/run_outcome.h) to an empty buffer, and its
+ * counts to the report. */
 void run_put_outcome(const struct executor *exec, struct strbuf *out);
 
 /* ---- run_schedule.c ---- */

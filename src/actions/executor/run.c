@@ -153,11 +153,11 @@ static void end(struct executor *exec)
     run_report_shrink(exec);
     if (!is_unfinished) {
         report->result = RESULT_DONE;
-        (void)journal_end(journal, true, report->text, NULL);
+        (void)journal_end(journal, true, report->text, report->counts, NULL);
     } else if (exec->has_sent || exec->skipped > 0) {
         report->result = RESULT_STOPPED;
     } else {
-        (void)journal_end(journal, false, report->text, NULL);
+        (void)journal_end(journal, false, report->text, NULL, NULL);
     }
 }
 
@@ -168,7 +168,7 @@ void run_steps(const struct run_options *options, struct run_report *report)
     *report = (struct run_report){.result = RESULT_REFUSED};
     if (run_check_steps(options->steps, options->step_count, &err) != ST_OK) {
         text_copy(report->text, sizeof(report->text), err.text);
-        (void)journal_end(options->journal, false, report->text, NULL);
+        (void)journal_end(options->journal, false, report->text, NULL, NULL);
         return;
     }
     if (executor_begin(&exec, options, report)) {
@@ -184,7 +184,7 @@ void run_steps(const struct run_options *options, struct run_report *report)
     } else if (options->logged != NULL) {
         report->result = RESULT_STOPPED;
     } else {
-        (void)journal_end(options->journal, false, report->text, NULL);
+        (void)journal_end(options->journal, false, report->text, NULL, NULL);
     }
     executor_end(&exec);
 }

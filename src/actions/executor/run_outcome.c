@@ -52,25 +52,31 @@ static struct copies count_copies(const struct executor *exec)
     return copies;
 }
 
-static void put_copies(const struct copies *copies, struct strbuf *out)
+static void put_copies(const struct copies *copies, struct outcome_counts *counts,
+                       struct strbuf *out)
 {
     if (out->length == 0) {
         phase_put_count(copies->streams, "stream", out);
         strbuf_put(out, " reconciled");
+        counts->streams = counts->streams_read = copies->streams;
     } else if (copies->uncounted == 0 && copy_tally_is_idle(&copies->tally)) {
         return; /* an earlier reconcile has reported them */
     }
     strbuf_put(out, ", ");
     if (copies->uncounted > 0) {
-        strbuf_put(out, OUTCOME_UNCOUNTED);
+        strbuf_put(out, "an unknown number of messages recovered");
+        counts->is_uncounted = true;
     } else {
         copy_tally_print(&copies->tally, out);
+        counts->has_tally = true;
+        counts->tally = copies->tally;
     }
 }
 
 void run_put_outcome(const struct executor *exec, struct strbuf *out)
 {
     const struct copies copies = count_copies(exec);
+    struct outcome_counts counts = exec->options->outcome_counts;
     bool is_all = true;
     for (size_t i = 0; i < exec->graph.kube_count; i++) {
         is_all = is_all && exec->kube.tasks[i].state == TASK_DONE;
@@ -80,14 +86,16 @@ void run_put_outcome(const struct executor *exec, struct strbuf *out)
         strbuf_put(out, exec->options->outcome);
     }
     if (copies.streams > 0) {
-        put_copies(&copies, out);
+        put_copies(&copies, &counts, out);
     }
     if (copies.erased > 0) {
         strbuf_put(out, out->length > 0 ? ", " : "");
         phase_put_count(copies.erased, "stream", out);
-        strbuf_put(out, OUTCOME_DURING_RUN);
+        strbuf_put(out, " reconciled during the run");
+        counts.during_run = copies.erased;
     }
     if (out->length == 0) {
         strbuf_put(out, is_all ? RUN_OUTCOME_PLAIN : "every required step is done");
     }
+    outcome_counts_json(&counts, exec->report->counts);
 }

@@ -39,6 +39,7 @@ static bool reread_step(struct executor *exec, size_t index)
     strbuf_destroy(&body);
     step_end(&ctx);
     outcome.took_ns = clock_mono_ns() - begin_ns;
+    outcome.counts = ctx.counts[0] != '\0' ? ctx.counts : NULL;
     bool is_kept = journal_outcome(exec->options->journal, ctx.step->id, &outcome, &err) == ST_OK;
     run_notify_step(exec, index, &outcome);
     return is_kept && outcome.outcome == OUTCOME_OK;

@@ -63,6 +63,7 @@ void run_notify_step(const struct executor *exec, size_t index,
         news.code = outcome->code;
         news.took_ns = outcome->took_ns;
         news.text = outcome->text;
+        news.counts = outcome->counts;
     }
     hooks->on_progress(hooks->context, &news);
 }
@@ -604,6 +605,7 @@ void run_step_in(struct executor *exec, struct run_group *group, size_t index,
     }
     (void)text_drop_partial(ctx->text);
     outcome->took_ns = clock_mono_ns() - begun_ns;
+    outcome->counts = ctx->counts[0] != '\0' ? ctx->counts : NULL;
     enum fs_status status = journal_outcome(options->journal, step->id, outcome, &err);
     reach(exec, "outcome");
     run_notify_step(exec, index, outcome);

@@ -413,6 +413,7 @@ static void put_answer(struct json_out *json, const struct journal_answer *answe
     }
     json_int(json, "ms", answer->took_ns / NS_PER_MS);
     put_text(json, "text", answer->text);
+    put_text(json, "counts", answer->counts);
 }
 
 enum fs_status journal_answer(struct journal *journal, uint64_t number,
@@ -468,14 +469,17 @@ enum fs_status journal_settle(struct journal *journal, size_t index, enum step_s
         .outcome = state == STEP_DONE ? OUTCOME_OK : OUTCOME_UNKNOWN, .text = text};
     step->state = state;
     step->text = text;
+    step->counts = NULL;
     return journal_outcome(journal, step->plan.id, &outcome, err);
 }
 
-enum fs_status journal_end(struct journal *journal, bool is_done, const char *text, struct err *err)
+enum fs_status journal_end(struct journal *journal, bool is_done, const char *text,
+                           const char *counts, struct err *err)
 {
     line_begin(journal, "end");
     put_text(&journal->json, "result", is_done ? "DONE" : "STOPPED");
     put_text(&journal->json, "text", text);
+    put_text(&journal->json, "counts", counts);
     return line_end(journal, LINE_LAST, err);
 }
 

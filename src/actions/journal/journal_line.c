@@ -39,6 +39,7 @@ const struct journal_member journal_head_members[] = {
     HEAD("cluster", cluster),
     HEAD("copy", copy),
     HEAD("planned_outcome", outcome),
+    HEAD("planned_counts", outcome_counts),
     {"accepted", offsetof(struct journal_head, accepted), true},
     {"risks", offsetof(struct journal_head, risks), true},
 };

@@ -150,7 +150,7 @@ struct line_text {
 /* One line's members, of whatever kind. */
 struct line {
     char kind[16];
-    struct line_text step, name, value, text;
+    struct line_text step, name, value, text, counts;
     char result[16], outcome[16];
     uint64_t epoch, request;
     int64_t code, at_ns, took_ms;
@@ -171,6 +171,7 @@ static const struct json_field line_fields[] = {
     {"name", JSON_AS_CALL(read_line_text), JSON_IN(struct line, name)},
     {"value", JSON_AS_CALL(read_line_text), JSON_IN(struct line, value)},
     {"text", JSON_AS_CALL(read_line_text), JSON_IN(struct line, text)},
+    {"counts", JSON_AS_CALL(read_line_text), JSON_IN(struct line, counts)},
     {"epoch", JSON_AS_U64(struct line, epoch)},
     {"request", JSON_AS_U64(struct line, request)},
     {"code", JSON_AS_I64(struct line, code)},
@@ -224,6 +225,7 @@ static void take_outcome(struct journal_step *step, const struct line *line)
     }
     step->code = line->code;
     step->text = line->text.text;
+    step->counts = line->counts.text;
     step->failures = step->state == STEP_DONE ? 0 : step->failures + 1;
     step->took_ms = line->took_ms;
     step->ended_at_ns = line->at_ns;
@@ -278,6 +280,7 @@ static void take_line(struct journal_state *logged, struct parser *parser, const
     } else if (strcmp(line->kind, "end") == 0) {
         logged->state = strcmp(line->result, "DONE") == 0 ? RUN_DONE : RUN_STOPPED;
         logged->text = line->text.text;
+        logged->counts = line->counts.text;
     }
 }
 
@@ -294,6 +297,7 @@ static bool read_line(struct journal_state *logged, struct parser *parser, const
     struct line line = {.step = clean,
                         .name = clean,
                         .text = clean,
+                        .counts = clean,
                         .value = {.is_raw = true, .blocks = &logged->blocks}};
     if (!json_decode(json_span(text, length), line_fields, &line)) {
         return false;

@@ -1,12 +1,10 @@
 /*
- * copy_tally.c - count and store what became of unreplicated messages.
+ * copy_tally.c - count what became of unreplicated messages.
  *
  * See:   tests/unit/actions/executor/test_run_outcome.c
  */
 #include "copy_tally.h"
 
-#include "farshore/core/util/json_decode.h"
-#include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
 
 struct copy_tally copy_tally_of(const struct copying_state *state)
@@ -27,28 +25,22 @@ struct copy_tally copy_tally_of(const struct copying_state *state)
                    (missing > 0 || recovery->unknown > 0 || recovery->is_open)};
 }
 
-void copy_tally_put(const struct copy_tally *tally, struct strbuf *out)
+struct step_counts copy_step_counts(const struct copying_state *state, bool is_continued,
+                                    bool has_history_gap)
 {
-    JSON_PUT(out, JSON_INT("recovered", tally->recovered), JSON_INT("present", tally->present),
-             JSON_INT("not_needed", tally->not_needed), JSON_INT("refused", tally->refused),
-             JSON_INT("conflicting", tally->conflicting), JSON_INT("stranded", tally->stranded),
-             JSON_INT("lost", tally->lost), JSON_BOOL("has_unread", tally->has_unread),
-             JSON_BOOL("is_open", tally->is_open));
-}
-
-bool copy_tally_read(const char *json, struct copy_tally *out)
-{
-    struct json_span object = json_span_text(json);
-    *out = (struct copy_tally){.recovered = wide_signed(json_u64(object, "recovered")),
-                               .present = wide_signed(json_u64(object, "present")),
-                               .not_needed = wide_signed(json_u64(object, "not_needed")),
-                               .refused = wide_signed(json_u64(object, "refused")),
-                               .conflicting = wide_signed(json_u64(object, "conflicting")),
-                               .stranded = wide_signed(json_u64(object, "stranded")),
-                               .lost = wide_signed(json_u64(object, "lost")),
-                               .has_unread = json_is_true(object, "has_unread"),
-                               .is_open = json_is_true(object, "is_open")};
-    return json_has(object, "recovered");
+    const struct copy_tally tally = copy_tally_of(state);
+    struct copy_tally left = {.refused = tally.refused, .conflicting = tally.conflicting};
+    if (!is_continued) {
+        left.stranded = tally.stranded;
+        left.lost = tally.lost;
+        left.has_unread = tally.has_unread;
+        left.is_open = tally.is_open || has_history_gap;
+    }
+    return (struct step_counts){.found = wide_signed(state->counts.all),
+                                .copied = tally.recovered,
+                                .finished = wide_signed(state->finished),
+                                .has_warning = left.refused > 0 || left.has_unread || left.is_open,
+                                .left = left};
 }
 
 void copy_tally_add(struct copy_tally *sum, const struct copy_tally *step, enum copy_turn turn)

@@ -16,9 +16,9 @@
 /* The tally of a step that has nothing left to copy. */
 struct copy_tally copy_tally_of(const struct copying_state *state);
 
-/* As a JSON object. Reading fails for NULL. */
-void copy_tally_put(const struct copy_tally *tally, struct strbuf *out);
-bool copy_tally_read(const char *json, struct copy_tally *out);
+/* The numbers of such a step's result. If the next step continues it, that one says what is missing. */
+struct step_counts copy_step_counts(const struct copying_state *state, bool is_continued,
+                                    bool has_history_gap);
 
 /*
  * A stream may have two steps, for its folders and then for its tail mirror, and both may have the same

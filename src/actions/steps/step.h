@@ -12,6 +12,7 @@
 #include "farshore/actions/api.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/outcome_counts.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/plan/plan_step.h"
 #include "farshore/core/plan/step_kind.h"
@@ -61,6 +62,7 @@ struct step_ctx {
     int64_t again_ns;           /* check() may set when the next one is due; monotonic */
     uint64_t progress;          /* check() raises it to restart the step's timeout */
     char text[ERR_TEXT_BYTES];  /* the last observation, for the operator */
+    char counts[COUNTS_BYTES];  /* its numbers, from a check that finds the step done; may be "" */
     const atomic_bool *is_stopping; /* if set, stop at a resumable point; may be NULL */
     void (*on_status)(void *listener, const char *text); /* progress of a long step */
     void *listener;

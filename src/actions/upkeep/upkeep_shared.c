@@ -48,7 +48,7 @@ void upkeep_release(struct upkeep_hold *hold, bool is_done, const char *text)
         const struct journal_answer outcome = {.outcome = is_done ? OUTCOME_OK : OUTCOME_REFUSED,
                                                .text = text};
         (void)journal_outcome(hold->right.journal, hold->right.step, &outcome, NULL);
-        (void)journal_end(hold->right.journal, is_done, text, NULL);
+        (void)journal_end(hold->right.journal, is_done, text, NULL, NULL);
     }
     (void)run_copy_end(hold->copy, NULL);
     lock_give(hold->right.lock);

@@ -39,6 +39,7 @@ static void emit_step(const struct model *model, const char *run, uint32_t index
                                      .took_ns = step.took_ns,
                                      .age_ns = step.for_ns,
                                      .text = step.text,
+                                     .counts = step.counts,
                                      .next_states = next_states[0] != '\0' ? next_states : NULL}};
     emit(model, out, &event);
 }
@@ -110,6 +111,7 @@ void hand_over_run(const struct model *model, const struct event_sink *out)
                                     .steps = run.steps,
                                     .age_ns = run.for_ns,
                                     .text = run.text,
+                                    .counts = run.counts,
                                     .reason = run.reason,
                                     .sentence = run.sentence,
                                     .has_failed_again = run.has_failed_again}};

@@ -49,6 +49,7 @@ static void free_steps(struct model *model, struct run_row *row)
         model_free_text(model, &row->steps[i].id);
         model_free_text(model, &row->steps[i].title);
         model_free_text(model, &row->steps[i].text);
+        model_set_raw(model, &row->steps[i].counts, NULL);
     }
     alloc_release(model->alloc, row->steps, row->step_capacity * sizeof(*row->steps));
     run_drop_derived(model, row);
@@ -71,6 +72,7 @@ static void free_run(struct model *model, struct run_row *row)
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         model_free_text(model, texts[i]);
     }
+    model_set_raw(model, &row->raw_counts, NULL);
     set_totals(model, row, NULL);
     free_steps(model, row);
 }
@@ -233,6 +235,7 @@ static void apply_run(struct model *model, const struct event *any)
     model_set_text(model, &row->text, event->text);
     model_set_text(model, &row->reason, event->reason);
     model_set_text(model, &row->sentence, event->sentence);
+    model_set_raw(model, &row->raw_counts, event->counts);
     row->steps_all = wide_count(event->steps);
     row->state = event->state;
     row->has_failed_again = event->has_failed_again;
@@ -276,6 +279,7 @@ static void take_next_states(struct model *model, struct run_row *row, const str
         if (step->state != state || run_step_state(step) != state) {
             run_set_step_state(row, (uint32_t)index, state);
             model_free_text(model, &step->text);
+            model_set_raw(model, &step->counts, NULL);
             step->code = 0;
             step->took_ns = 0;
             step->since = (struct since){NEVER, 0};
@@ -353,6 +357,7 @@ static void apply_step(struct model *model, const struct event *any)
         run_set_step(model, row, (uint32_t)event->index, event->id, event->state);
         model_set_text(model, &step->title, event->title);
         model_set_text(model, &step->text, event->text);
+        model_set_raw(model, &step->counts, event->counts);
         step->code = event->code;
         step->took_ns = wide_count(event->took_ns);
         step->since = since_of(model, event->age_ns);
@@ -447,6 +452,7 @@ static const struct event_field run_fields[] = {
     TEXT("reason", run.reason),
     TEXT("sentence", run.sentence),
     BOOL("has_failed_again", run.has_failed_again),
+    TEXT("counts", run.counts),
 };
 
 static const struct event_field step_fields[] = {
@@ -460,6 +466,7 @@ static const struct event_field step_fields[] = {
     I64("age_ns", step.age_ns, UNIT_NS),
     TEXT("text", step.text),
     TEXT("next_states", step.next_states),
+    TEXT("counts", step.counts),
 };
 
 static const struct event_field totals_fields[] = {
@@ -547,6 +554,7 @@ static const struct state_field run_columns[] = {
     COLUMN_ADDED("has_failed_again", has_failed_again, STATE_BOOL),
     COLUMN_ADDED("totals", raw_totals, STATE_RAW),
     COLUMN_DERIVED("ends_at_ns", ends_at_ns, STATE_I64),
+    COLUMN_ADDED("counts", raw_counts, STATE_RAW),
 };
 #undef ROW
 
@@ -561,10 +569,15 @@ static const struct state_table run_table = {
 
 #define ROW struct run_step_row
 static const struct state_field step_columns[] = {
-    COLUMN("id", id, STATE_TEXT),     COLUMN("title", title, STATE_TEXT),
-    COLUMN("text", text, STATE_TEXT), COLUMN_ENUM("state", state, names_act_step_state),
-    COLUMN("code", code, STATE_I64),  COLUMN("took_ns", took_ns, STATE_I64),
-    COLUMN_SINCE("since", since),     COLUMN_ADDED("has_state", has_state, STATE_BOOL),
+    COLUMN("id", id, STATE_TEXT),
+    COLUMN("title", title, STATE_TEXT),
+    COLUMN("text", text, STATE_TEXT),
+    COLUMN_ENUM("state", state, names_act_step_state),
+    COLUMN("code", code, STATE_I64),
+    COLUMN("took_ns", took_ns, STATE_I64),
+    COLUMN_SINCE("since", since),
+    COLUMN_ADDED("has_state", has_state, STATE_BOOL),
+    COLUMN_ADDED("counts", counts, STATE_RAW),
 };
 #undef ROW
 

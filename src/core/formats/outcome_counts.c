@@ -1,38 +1,21 @@
 /*
- * outcome_counts.c - print a run's tally, and read the numbers of an outcome back.
+ * outcome_counts.c - print a run's tally, and write and read the counts of runs and steps.
  *
- * How:   an outcome is a list of clauses, each a number or a range with some words. The failover's clauses are
- *        those of plan_outcome.c.
- * Rules: "0 lost" is printed only if every source was read, and none may lack a message. A tally that
- *        does not end in such a clause is read as open. Recordings store these words, so they must stay readable.
+ * Rules: "0 lost" is printed only if every source was read, and none may lack a message. The JSON
+ *        members are stored, and never change.
  * See:   tests/unit/actions/executor/test_run_outcome.c; tests/unit/report/incident/test_net_loss.c
  */
 #include "farshore/core/formats/outcome_counts.h"
 
-#include <stddef.h>
-#include <string.h>
-
-#include "farshore/base/array.h"
 #include "farshore/base/number.h"
-#include "farshore/base/text.h"
+#include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
+#include "released_counts.h"
 
-#define MAY_BE_STRANDED "more may be stranded"
-#define MAY_BE_LOST "an unknown number lost"
-#define NONE_LOST "0 lost"
-
-/* The counts that are printed only if they are not 0. */
-static const struct {
-    const char *words;
-    size_t offset;
-} terms[] = {
-    {" already present", offsetof(struct copy_tally, present)},
-    {" not needed", offsetof(struct copy_tally, not_needed)},
-    {" refused", offsetof(struct copy_tally, refused)},
-    {" conflicting", offsetof(struct copy_tally, conflicting)},
-    {" or more still stranded", offsetof(struct copy_tally, stranded)},
-    {" or more lost", offsetof(struct copy_tally, lost)},
-};
+#define PRINT(out, ...) json_print_object((out), COUNTS_BYTES, JSON_ITEMS(__VA_ARGS__))
+#define JSON_RANGE(key, range)                                                                     \
+    JSON_NESTED(key, JSON_INT("low", (range).low), JSON_INT("high", (range).high))
 
 bool copy_tally_is_idle(const struct copy_tally *tally)
 {
@@ -40,144 +23,136 @@ bool copy_tally_is_idle(const struct copy_tally *tally)
            !tally->has_unread && !tally->is_open;
 }
 
+static void put_if_any(int64_t count, const char *words, struct strbuf *out)
+{
+    char number[NUMBER_TEXT_BYTES];
+    if (count > 0) {
+        number_print_grouped(number, count);
+        STRBUF_PUT(out, ", ", number, " ", words);
+    }
+}
+
 void copy_tally_print(const struct copy_tally *tally, struct strbuf *out)
 {
     char number[NUMBER_TEXT_BYTES];
     number_print_grouped(number, tally->recovered);
     STRBUF_PUT(out, number, tally->recovered == 1 ? " message" : " messages", " recovered");
-    for (size_t i = 0; i < ARRAY_COUNT(terms); i++) {
-        int64_t count = 0;
-        memcpy(&count, (const char *)tally + terms[i].offset, sizeof(count));
-        if (count > 0) {
-            number_print_grouped(number, count);
-            STRBUF_PUT(out, ", ", number, terms[i].words);
-        }
-    }
+    put_if_any(tally->present, "already present", out);
+    put_if_any(tally->not_needed, "not needed", out);
+    put_if_any(tally->refused, "refused", out);
+    put_if_any(tally->conflicting, "conflicting", out);
+    put_if_any(tally->stranded, "or more still stranded", out);
+    put_if_any(tally->lost, "or more lost", out);
     if (tally->has_unread && tally->stranded == 0) {
-        strbuf_put(out, ", " MAY_BE_STRANDED);
+        strbuf_put(out, ", more may be stranded");
     }
     if (tally->lost == 0 && tally->is_open) {
-        strbuf_put(out, ", " MAY_BE_LOST);
+        strbuf_put(out, ", an unknown number lost");
     } else if (tally->lost == 0 && !tally->has_unread) {
-        strbuf_put(out, ", " NONE_LOST);
+        strbuf_put(out, ", 0 lost");
     }
 }
 
-/* ---- reading ---- */
+/* ---- JSON ---- */
 
-static bool skip(const char **at, const char *words)
+static int64_t read_count(struct json_span object, const char *key)
 {
-    size_t length = strlen(words);
-    bool is_there = strncmp(*at, words, length) == 0;
-    *at += is_there ? length : 0;
-    return is_there;
+    return wide_signed(json_u64(object, key));
 }
 
-/* "1,204"; -1 if the text does not begin with a digit. */
-static int64_t read_number(const char **at)
+static int64_t read_count_or_unknown(struct json_span object, const char *key)
 {
-    int64_t number = -1;
-    for (; (**at >= '0' && **at <= '9') || (**at == ',' && number >= 0); (*at)++) {
-        number = **at == ',' ? number : wide_add(wide_scale(number, 10, 1), **at - '0');
-    }
-    return number;
+    int64_t count = -1;
+    return json_get_i64(object, key, &count) && count >= 0 ? count : -1;
 }
 
-static void skip_noun(const char **at, const char *noun)
+static struct message_range read_range(struct json_span object)
 {
-    if (skip(at, noun)) {
-        (void)skip(at, "s");
-    }
+    int64_t low = read_count(object, "low"), high = read_count_or_unknown(object, "high");
+    return (struct message_range){low, high < 0 ? -1 : wide_later(low, high)};
 }
 
-/* The inverse of message_range_print(). */
-static bool read_range(const char **at, struct message_range *out)
+static struct copy_tally read_tally(struct json_span object)
 {
-    *out = (struct message_range){.high = -1};
-    if (skip(at, "an unknown number of messages")) {
-        return true;
-    }
-    out->low = read_number(at);
-    out->high = skip(at, "-")          ? wide_later(out->low, read_number(at))
-                : skip(at, " or more") ? -1
-                                       : out->low;
-    skip_noun(at, " message");
-    return out->low >= 0;
+    return (struct copy_tally){.recovered = read_count(object, "recovered"),
+                               .present = read_count(object, "present"),
+                               .not_needed = read_count(object, "not_needed"),
+                               .refused = read_count(object, "refused"),
+                               .conflicting = read_count(object, "conflicting"),
+                               .stranded = read_count(object, "stranded"),
+                               .lost = read_count(object, "lost"),
+                               .has_unread = json_is_true(object, "has_unread"),
+                               .is_open = json_is_true(object, "is_open")};
 }
 
-static void read_tally_clause(const char *clause, struct copy_tally *tally)
+const char *copy_tally_json(const struct copy_tally *tally, char out[COUNTS_BYTES])
 {
-    const char *words = clause;
-    int64_t count = read_number(&words);
-    for (size_t i = 0; count >= 0 && i < ARRAY_COUNT(terms); i++) {
-        if (text_equal(words, terms[i].words)) {
-            memcpy((char *)tally + terms[i].offset, &count, sizeof(count));
-        }
-    }
-    if (!tally->has_unread && (tally->stranded > 0 || text_equal(clause, MAY_BE_STRANDED))) {
-        tally->has_unread = true;
-        tally->is_open = false;
-    }
-    tally->is_open = tally->lost > 0 || text_equal(clause, MAY_BE_LOST) ||
-                     (tally->is_open && !text_equal(clause, NONE_LOST));
+    return PRINT(out, JSON_INT("recovered", tally->recovered), JSON_INT("present", tally->present),
+                 JSON_INT("not_needed", tally->not_needed), JSON_INT("refused", tally->refused),
+                 JSON_INT("conflicting", tally->conflicting), JSON_INT("stranded", tally->stranded),
+                 JSON_INT("lost", tally->lost), JSON_BOOL("has_unread", tally->has_unread),
+                 JSON_BOOL("is_open", tally->is_open));
 }
 
-/* "5 streams failed over", "1 of 2 streams reconciled", "3 streams without a mirror left behind" */
-static bool read_streams(const char *at, struct outcome_counts *out)
+bool copy_tally_read(const char *json, struct copy_tally *out)
 {
-    int64_t count = read_number(&at);
-    int64_t all = skip(&at, " of ") ? read_number(&at) : count;
-    if (count < 0 || all < count || (!skip(&at, " stream") && !skip(&at, " mirror"))) {
-        return false;
-    }
-    (void)skip(&at, "s");
-    if (skip(&at, " without a mirror")) {
-        out->bare = count;
-    } else if (text_equal(at, OUTCOME_DURING_RUN)) {
-        out->during_run = count;
-    } else {
-        out->streams = all;
-        out->streams_read = count;
-    }
-    return true;
+    *out = read_tally(json_span_text(json));
+    return json_has(json_span_text(json), "recovered");
 }
 
-static void read_clause(const char *clause, struct outcome_counts *out)
+const char *outcome_counts_json(const struct outcome_counts *counts, char out[COUNTS_BYTES])
 {
-    struct message_range range;
-    if (read_streams(clause, out)) {
-        return;
-    }
-    if (out->has_tally) {
-        read_tally_clause(clause, &out->tally);
-    } else if (text_equal(clause, OUTCOME_UNCOUNTED)) {
-        out->is_uncounted = true;
-    } else if (!read_range(&clause, &range)) {
-        return;
-    } else if (text_equal(clause, " recovered")) {
-        out->has_tally = true;
-        out->tally = (struct copy_tally){.recovered = range.low, .is_open = true};
-    } else if (skip(&clause, " stranded in ")) {
-        out->stranded = range;
-    } else if (text_equal(clause, " lost")) {
-        out->has_estimate = true;
-        out->lost = range;
-    }
+    char tally[COUNTS_BYTES];
+    return PRINT(
+        out, JSON_INT("streams", counts->streams), JSON_INT("streams_read", counts->streams_read),
+        JSON_INT("without_mirror", counts->bare),
+        JSON_INT("reconciled_during_run", counts->during_run),
+        JSON_BOOL("is_uncounted", counts->is_uncounted),
+        JSON_IF(counts->has_estimate, JSON_RANGE("stranded", counts->stranded)),
+        JSON_IF(counts->has_estimate, JSON_RANGE("lost", counts->lost)),
+        JSON_IF(counts->has_tally, JSON_RAW("tally", copy_tally_json(&counts->tally, tally))));
 }
 
-struct outcome_counts outcome_counts_read(const char *text)
+struct outcome_counts outcome_counts_read(const char *json, const char *text)
 {
-    struct outcome_counts counts = {0};
-    char outcome[RUN_OUTCOME_BYTES];
-    (void)run_outcome_split(text, outcome);
-    char *clause = outcome;
-    for (char *at = outcome; *at != '\0'; at++) {
-        if (at[0] == ',' && at[1] == ' ') {
-            *at = '\0';
-            read_clause(clause, &counts);
-            clause = at + 2;
-        }
+    if (json == NULL) {
+        return released_outcome_counts(text);
     }
-    read_clause(clause, &counts);
+    struct json_span object = json_span_text(json);
+    struct outcome_counts counts = {.streams = read_count(object, "streams"),
+                                    .streams_read = read_count(object, "streams_read"),
+                                    .bare = read_count(object, "without_mirror"),
+                                    .during_run = read_count(object, "reconciled_during_run"),
+                                    .is_uncounted = json_is_true(object, "is_uncounted"),
+                                    .has_estimate = json_has(object, "lost"),
+                                    .has_tally = json_has(object, "tally"),
+                                    .tally = read_tally(json_get(object, "tally"))};
+    if (counts.has_estimate) {
+        counts.stranded = read_range(json_get(object, "stranded"));
+        counts.lost = read_range(json_get(object, "lost"));
+    }
     return counts;
+}
+
+const char *step_counts_json(const struct step_counts *counts, char out[COUNTS_BYTES])
+{
+    char left[COUNTS_BYTES];
+    return PRINT(out, JSON_INT("found", counts->found), JSON_INT("copied", counts->copied),
+                 JSON_INT("finished", counts->finished),
+                 JSON_BOOL("has_warning", counts->has_warning),
+                 JSON_IF(!copy_tally_is_idle(&counts->left),
+                         JSON_RAW("left", copy_tally_json(&counts->left, left))));
+}
+
+struct step_counts step_counts_read(const char *json, const char *text)
+{
+    if (json == NULL) {
+        return released_step_counts(text != NULL ? text : "");
+    }
+    struct json_span object = json_span_text(json);
+    return (struct step_counts){.found = read_count_or_unknown(object, "found"),
+                                .copied = read_count_or_unknown(object, "copied"),
+                                .finished = read_count(object, "finished"),
+                                .has_warning = json_is_true(object, "has_warning"),
+                                .left = read_tally(json_get(object, "left"))};
 }

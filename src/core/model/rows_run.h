@@ -15,7 +15,7 @@
 #define ACT_STEP_STATES (ACT_STEP_REFUSED + 1)
 
 struct run_step_row {
-    char *id, *title, *text; /* id NULL: unknown */
+    char *id, *title, *text, *counts; /* id NULL: unknown */
     enum act_step_state state;
     bool has_state; /* its id is unknown, but another step's event had its state */
     int64_t code, took_ns;
@@ -30,6 +30,7 @@ struct run_row {
     enum act_state state;
     bool is_here, has_failed_again;
     int64_t steps_all;
+    char *raw_counts;         /* the numbers of `text`; NULL none */
     char *raw_totals;         /* of another process's run; NULL if it has reported none */
     struct run_totals totals; /* derived from that */
     int64_t ends_at_ns;       /* of our own run, by its progress; 0 unknown */

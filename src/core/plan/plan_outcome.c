@@ -118,7 +118,7 @@ static void count_unreplicated(const struct plan_stream *stream, struct unreplic
     }
 }
 
-static void add_unreplicated(const struct plan *plan, char *out)
+static void add_unreplicated(const struct plan *plan, struct outcome_counts *counts, char *out)
 {
     struct unreplicated stranded = {0}, lost = {0};
     for (uint32_t i = 0; i < plan->stream_count; i++) {
@@ -126,6 +126,10 @@ static void add_unreplicated(const struct plan *plan, char *out)
             count_unreplicated(&plan->streams[i], &stranded, &lost);
         }
     }
+    counts->has_estimate = true;
+    counts->stranded = stranded.range;
+    counts->lost = lost.range;
+    counts->bare = plan->loss.bare;
     ADD(", ");
     if (stranded.range.high != 0) {
         message_range_print(stranded.range, out, RUN_OUTCOME_BYTES);
@@ -144,7 +148,7 @@ static void add_unreplicated(const struct plan *plan, char *out)
 }
 
 /* A deleted origin without a tail mirror or a folder has no step, so a reconcile's counts leave it out. */
-static void add_partial_reconcile(const struct plan *plan, char *out)
+static void add_partial_reconcile(const struct plan *plan, struct outcome_counts *counts, char *out)
 {
     int64_t read = 0;
     int64_t all = count_objects(plan, PHASE_OTHER);
@@ -153,6 +157,8 @@ static void add_partial_reconcile(const struct plan *plan, char *out)
         read += recovery->reads_folders || recovery->reads_tail_mirror ? 1 : 0;
     }
     if (read > 0 && read < all) {
+        counts->streams = all;
+        counts->streams_read = read;
         line_count(out, RUN_OUTCOME_BYTES, read);
         ADD(" of ");
         add_count(out, all, "stream",
@@ -160,35 +166,40 @@ static void add_partial_reconcile(const struct plan *plan, char *out)
     }
 }
 
-void plan_outcome_print(const struct plan *plan, char out[RUN_OUTCOME_BYTES])
+struct outcome_counts plan_outcome_print(const struct plan *plan, char out[RUN_OUTCOME_BYTES])
 {
     const char *noun = results[plan->verb].noun;
+    struct outcome_counts counts = {0};
     out[0] = '\0';
     if (plan->lack != NULL) {
-        return;
+        return counts;
     }
     if (plan_is_only_dns(plan)) {
         ADD("DNS points to ", plan_dns_points_to(plan));
-        return;
+        return counts;
     }
     if (plan->verb == VERB_RECONCILE) {
-        add_partial_reconcile(plan, out);
+        add_partial_reconcile(plan, &counts, out);
     }
     if (noun == NULL) {
         ADD(results[plan->verb].result);
-        return;
+        return counts;
     }
     int64_t count = count_objects(plan, results[plan->verb].phase);
     if (count == 0) {
-        return;
+        return counts;
     }
     add_count(out, count, noun, results[plan->verb].result);
+    if (results[plan->verb].phase == PHASE_OTHER) {
+        counts.streams = counts.streams_read = count;
+    }
     add_uncounted(plan, out);
     if (verb_has(plan->verb, VERB_LOSES_MESSAGES | VERB_RECLAIMS)) {
-        add_unreplicated(plan, out);
+        add_unreplicated(plan, &counts, out);
     }
     if (!plan->shrink.is_planned &&
         (plan->shrink.server != NULL || plan->shrink.obstacle != NULL)) {
         ADD("; " OUTCOME_QUORUM_ENDS);
     }
+    return counts;
 }

@@ -73,6 +73,7 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
     out->is_overdue = run_is_overdue(model, row);
     out->has_failed_again = row->has_failed_again;
     out->text = row->text;
+    out->counts = row->raw_counts;
     out->reason = row->reason;
     out->sentence = row->sentence;
     out->totals = row->raw_totals;
@@ -100,6 +101,7 @@ void view_run_step(const struct model *model, enum run_place place, uint32_t ste
         .for_ns = model_age_or_none(model, row->since.mono_ns),
         .since_at_ns = row->since.at_ns,
         .text = row->text,
+        .counts = row->counts,
     };
     if (row->state == ACT_STEP_RUNNING && out->for_ns > 0) {
         out->took_ns = out->for_ns;

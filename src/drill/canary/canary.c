@@ -167,7 +167,7 @@ static void close_all(struct canary *canary, bool has_passed, const char *text)
 {
     canary_load_free(canary->load);
     if (canary->right.journal != NULL) {
-        (void)journal_end(canary->right.journal, has_passed, text, NULL);
+        (void)journal_end(canary->right.journal, has_passed, text, NULL, NULL);
     }
     journal_close(canary->right.journal);
     lock_give(canary->right.lock);

@@ -146,7 +146,7 @@ static void close_all(struct streams_drill *own, bool has_passed, const char *te
 {
     struct plan *plan = own->rehearsal.plan;
     if (own->right.journal != NULL) {
-        (void)journal_end(own->right.journal, has_passed, text, NULL);
+        (void)journal_end(own->right.journal, has_passed, text, NULL, NULL);
     }
     journal_close(own->right.journal);
     lock_give(own->right.lock);

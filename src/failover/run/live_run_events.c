@@ -22,7 +22,7 @@ static void post_event(struct session *session, enum event_type type, const stru
 /* The fields that all EVT_RUN events of a run share. */
 struct run_header {
     struct session *session;
-    const char *run, *verb, *from, *to, *operator_name, *host, *reason, *sentence;
+    const char *run, *verb, *from, *to, *operator_name, *host, *reason, *sentence, *counts;
     size_t steps;
     bool has_failed_again;
 };
@@ -44,6 +44,7 @@ static void put_run(const struct run_header *header, enum act_state state, int64
                                          .text = text,
                                          .reason = header->reason,
                                          .sentence = header->sentence,
+                                         .counts = state == ACT_DONE ? header->counts : NULL,
                                          .has_failed_again =
                                              state == ACT_STOPPED && header->has_failed_again}});
 }
@@ -85,10 +86,12 @@ static void put_journal_step(struct session *session, const char *run, size_t in
     static const enum act_step_state states[] = {[STEP_NOT_STARTED] = ACT_STEP_NOT_STARTED,
                                                  [STEP_UNSURE] = ACT_STEP_UNSURE,
                                                  [STEP_DONE] = ACT_STEP_DONE};
-    put_step(
-        session, run, index, &step->plan,
-        &(struct evt_step){
-            .state = states[step->state], .code = step->code, .age_ns = -1, .text = step->text});
+    put_step(session, run, index, &step->plan,
+             &(struct evt_step){.state = states[step->state],
+                                .code = step->code,
+                                .age_ns = -1,
+                                .text = step->text,
+                                .counts = step->counts});
 }
 
 /* ---- a run in progress ---- */
@@ -162,7 +165,8 @@ static void emit_step(struct live_run *live, void *context)
                                                            : ACT_STEP_RUNNING,
                                 .code = news->code,
                                 .took_ns = news->took_ns,
-                                .text = news->text});
+                                .text = news->text,
+                                .counts = news->counts});
     live_run_share(live);
     if (hooks->on_progress != NULL) {
         hooks->on_progress(hooks->context, news);
@@ -182,9 +186,15 @@ enum act_state live_run_state_of(const struct live_run *live)
     return states[live->report.result];
 }
 
+static const char *counts_of(const struct live_run *live)
+{
+    return live->report.counts[0] != '\0' ? live->report.counts : NULL;
+}
+
 void live_run_emit_end(struct live_run *live)
 {
-    const struct run_header header = header_of(live);
+    struct run_header header = header_of(live);
+    header.counts = counts_of(live);
     if (live->had_lock) {
         post_event(live->order.session, EVT_LOCK, &(struct event){.u.lock = {.state = LOCK_FREE}});
     }
@@ -212,6 +222,7 @@ static struct run_header header_of_journal(struct session *session,
                                .host = head->host,
                                .reason = head->reason,
                                .sentence = head->sentence,
+                               .counts = logged->counts,
                                .steps = logged->step_count,
                                .has_failed_again = has_failed_again};
 }
@@ -334,6 +345,7 @@ static void share_end(struct live_run *live, void *context)
     ev_timer_stop(live->order.loop, &live->share_again);
     share(live, &(struct evt_run){.state = live_run_state_of(live),
                                   .text = live->report.text,
+                                  .counts = counts_of(live),
                                   .has_failed_again = live->has_failed_again});
 }
 

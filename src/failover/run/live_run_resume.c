@@ -79,8 +79,8 @@ enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
     const struct journal_head head = {
         .operator_ = who->operator_, .host = who->host, .reason = "given up"};
     status = journal_resume(&journal, path, &head, err);
-    status =
-        status == ST_OK ? journal_end(journal, false, "given up by its operator", err) : status;
+    status = status == ST_OK ? journal_end(journal, false, "given up by its operator", NULL, err)
+                             : status;
     journal_close(journal);
     if (status != ST_OK) {
         journal_state_free(*out);

@@ -93,12 +93,15 @@ static enum fs_status make_permit(const struct live_run *live, struct permit **o
 }
 
 /* A resumed run plans only what is left, so it takes the outcome of its first plan from the journal. */
-static const char *planned_outcome(const struct live_run *live, char buffer[RUN_OUTCOME_BYTES])
+static const char *planned_outcome(const struct live_run *live, char buffer[RUN_OUTCOME_BYTES],
+                                   struct outcome_counts *counts)
 {
     if (live->order.logged != NULL) {
-        return live->order.logged->head.outcome;
+        const struct journal_head *head = &live->order.logged->head;
+        *counts = outcome_counts_read(head->outcome_counts, head->outcome);
+        return head->outcome;
     }
-    plan_outcome_print(live->plan, buffer);
+    *counts = plan_outcome_print(live->plan, buffer);
     return buffer[0] != '\0' ? buffer : NULL;
 }
 
@@ -107,7 +110,9 @@ static enum fs_status write_head(const struct live_run *live, const char *senten
 {
     char folder[PLACE_BYTES];
     char path[PLACE_BYTES + JOURNAL_RUN_BYTES + 8];
-    char outcome[RUN_OUTCOME_BYTES];
+    char text[RUN_OUTCOME_BYTES], json[COUNTS_BYTES];
+    struct outcome_counts counts;
+    const char *outcome = planned_outcome(live, text, &counts);
     const struct options *options = live->order.options;
     const struct journal_head head = {.run = live->run,
                                       .verb = names_plan_verb.words[live->plan->verb],
@@ -122,7 +127,8 @@ static enum fs_status write_head(const struct live_run *live, const char *senten
                                       .operator_ = live->user,
                                       .host = live->host,
                                       .copy = JOURNAL_COPY_AWAITED,
-                                      .outcome = planned_outcome(live, outcome),
+                                      .outcome = outcome,
+                                      .outcome_counts = outcome_counts_json(&counts, json),
                                       .cluster = live->here.cluster[0] != '\0' ? live->here.cluster
                                                                                : NULL};
     if (live->order.canary != NULL) {
@@ -290,7 +296,9 @@ static size_t choose_parallel_moves(const struct options *options)
 static void execute(struct live_run *live, const struct permit *permit, struct lock *lock,
                     struct journal *journal)
 {
-    char outcome[RUN_OUTCOME_BYTES];
+    char text[RUN_OUTCOME_BYTES];
+    struct outcome_counts counts;
+    const char *outcome = planned_outcome(live, text, &counts);
     const struct option_number *parallel = &live->order.options->parallel;
     size_t provider_count = 0;
     const struct run_provider *providers = dns_records_providers(live->records, &provider_count);
@@ -317,7 +325,8 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
         .kubernetes = live->kubernetes,
         .custom = &live->custom,
         .operator_ = live->user,
-        .outcome = planned_outcome(live, outcome),
+        .outcome = outcome,
+        .outcome_counts = counts,
         .hooks = {.context = live,
                   .judge = live_run_evaluate,
                   .judge_death = live_run_evaluate_death,
@@ -377,7 +386,7 @@ static void lock_and_execute(struct live_run *live, struct permit *permit, struc
     if (live_run_setup(live, permit, journal, &err) != ST_OK ||
         lock_take(&lock, &lock_options, &err) != ST_OK) {
         if (live->order.logged == NULL) {
-            (void)journal_end(journal, false, err.text, NULL);
+            (void)journal_end(journal, false, err.text, NULL, NULL);
         }
         refuse(live, err.text);
         return;

@@ -25,6 +25,7 @@ static void put_run_event(void *context, const struct event *event)
     if (event->type == EVT_RUN && print_ctx->end != NULL) {
         copy.u.run.state = print_ctx->end->state;
         copy.u.run.text = print_ctx->end->text;
+        copy.u.run.counts = print_ctx->end->counts;
         copy.u.run.has_failed_again = print_ctx->end->has_failed_again;
         copy.u.run.age_ns = 0;
     }

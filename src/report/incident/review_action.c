@@ -93,6 +93,7 @@ static void take_run(struct review *review, const struct model *model, const str
     replace_text(&row->reason, event->reason);
     replace_text(&row->sentence, event->sentence);
     replace_text(&row->text, event->text);
+    replace_text(&row->counts, event->counts);
     if (event->is_here || (event->state == ACT_RUNNING && row->state != ACT_RUNNING)) {
         replace_text(&row->totals, NULL); /* another process has taken the run over */
     }
@@ -136,6 +137,7 @@ static void take_next_states(struct review_action *action, const struct evt_step
             row->when = (struct instant){0};
             row->code = row->took_ns = 0;
             replace_text(&row->text, NULL);
+            replace_text(&row->counts, NULL);
         }
     }
 }
@@ -151,6 +153,7 @@ static void take_step(struct review *review, const struct evt_step *event, struc
     replace_text(&row->title, event->title);
     if (event->text != NULL || row->state != event->state) { /* a summary has no results */
         replace_text(&row->text, event->text);
+        replace_text(&row->counts, event->counts);
     }
     bool is_timed = event->state != ACT_STEP_NOT_STARTED && event->age_ns >= 0;
     if (is_timed) {
@@ -207,7 +210,7 @@ void review_free_actions(struct review *review)
         struct review_action *row = &review->actions[i];
         char *const texts[] = {row->run,           row->verb,         row->from,   row->to,
                                row->operator_name, row->host,         row->reason, row->sentence,
-                               row->text,          row->applications, row->totals};
+                               row->text,          row->applications, row->totals, row->counts};
         for (size_t t = 0; t < ARRAY_COUNT(texts); t++) {
             free(texts[t]);
         }
@@ -215,6 +218,7 @@ void review_free_actions(struct review *review)
             free(row->steps[s].id);
             free(row->steps[s].title);
             free(row->steps[s].text);
+            free(row->steps[s].counts);
         }
         free(row->steps);
     }

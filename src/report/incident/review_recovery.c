@@ -1,9 +1,8 @@
 /*
  * review_recovery.c - the unreplicated messages that an incident's runs copied back.
  *
- * How:   a run's counts are those of its outcome. The streams' counts are read from the results of the copy
- *        steps, which every released version records in the same words. They also replace the outcome of
- *        a run that stopped, or that an older version ran. A result in other words makes its count unknown.
+ * How:   a run's counts are those of its outcome, and the streams' are those of the copy steps. The latter
+ *        also replace the outcome of a run that stopped, or that an older version ran.
  * See:   actions/steps/recovery/step_copy.c and step_erase.c; tests/unit/report/incident/test_net_loss.c
  */
 #include "review_recovery.h"
@@ -17,31 +16,6 @@
 #include "review_impl.h"
 
 #define STREAMS_MOST 10000
-#define DIGITS_MOST 14
-
-/* The number, such as "1,204", that ends where `words` begin in the text; -1 if there is none. */
-static int64_t number_before(const char *text, const char *words)
-{
-    const char *end = strstr(text, words);
-    int64_t number = 0, scale = 1;
-    int digits = 0;
-    for (const char *at = end; at != NULL && at > text && at[-1] != ' '; at--) {
-        if (at[-1] == ',') {
-            continue;
-        }
-        if (at[-1] < '0' || at[-1] > '9' || ++digits > DIGITS_MOST) {
-            return -1;
-        }
-        number += (at[-1] - '0') * scale;
-        scale *= 10;
-    }
-    return digits > 0 ? number : -1;
-}
-
-static bool begins_with(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
 
 static struct recovered_stream *stream_row(struct review_recovery *recovery, const char *step_id)
 {
@@ -68,35 +42,6 @@ static struct recovered_stream *stream_row(struct review_recovery *recovery, con
     return row;
 }
 
-/* What the result of one step says. */
-struct step_counts {
-    int64_t found, copied; /* -1 unknown */
-    int64_t finished;      /* not in `found`: acknowledged by their consumers */
-    struct copy_tally left;
-};
-
-static struct step_counts read_result(const char *text, bool is_erase)
-{
-    const char *but = strstr(text, "; BUT ");
-    bool has_unread = strstr(text, " in the gates' folders") != NULL;
-    struct step_counts counts = {
-        .found = number_before(text, " unreplicated messages"),
-        .copied = number_before(text, " copied now"),
-        .finished = wide_count(number_before(text, " left out, their consumers ")),
-        .left = {.refused = wide_count(number_before(text, " are saved in ")),
-                 .conflicting = wide_count(number_before(text, " NOT APPENDED")),
-                 .stranded = wide_count(number_before(text, " or more messages are only")),
-                 .lost = wide_count(number_before(text, " or more messages are lost")),
-                 .has_unread = has_unread,
-                 .is_open = !has_unread && but != NULL && !begins_with(but, "; BUT the bucket")}};
-    if (is_erase) { /* it copies only if the region responds */
-        counts.found = counts.copied = number_before(text, " messages were copied to ");
-    } else if (begins_with(text, "nothing was ")) {
-        counts.found = counts.copied = 0;
-    }
-    return counts;
-}
-
 static void add_to_stream(struct review_recovery *recovery, struct recovered_stream *row,
                           const struct step_counts *step, const char *text)
 {
@@ -108,7 +53,7 @@ static void add_to_stream(struct review_recovery *recovery, struct recovered_str
     }
     row->is_uncounted = row->is_uncounted || step->copied < 0;
     bool was_short = row->is_short;
-    row->is_short = strstr(text, "; BUT ") != NULL || strstr(text, " REFUSES ITS ") != NULL;
+    row->is_short = step->has_warning;
     bool says_less = step->copied == 0 && (row->copied > 0 || step->found < row->found);
     if (!says_less || row->is_short || was_short || step->left.conflicting > 0) {
         row->result = text;
@@ -134,7 +79,8 @@ static void add_to_run(struct recovery_run *run, struct recovered_stream *row,
     sum->not_needed = wide_minus(sum->not_needed, count_not_needed(row));
     sum->conflicting =
         wide_add(sum->conflicting, wide_minus(step->left.conflicting, row->latest.conflicting));
-    row->latest.found = wide_later(row->latest.found, wide_add(step->found, step->finished));
+    int64_t settled = wide_minus(wide_add(step->found, step->finished), step->left.refused);
+    row->latest.found = wide_later(row->latest.found, settled);
     row->latest.copied = wide_add(row->latest.copied, wide_count(step->copied));
     row->latest.conflicting = wide_later(row->latest.conflicting, step->left.conflicting);
     sum->not_needed = wide_add(sum->not_needed, count_not_needed(row));
@@ -189,7 +135,8 @@ static int64_t take_step(struct review_recovery *recovery, struct recovery_run *
         return -1;
     }
     const char *text = step->state == ACT_STEP_DONE && step->text != NULL ? step->text : "";
-    const struct step_counts counts = read_result(text, is_erase);
+    const struct step_counts counts =
+        step->state == ACT_STEP_DONE ? step_counts_read(step->counts, text) : STEP_COUNTS_UNKNOWN;
     bool has_begun = is_erase ? counts.copied >= 0 : step->state != ACT_STEP_NOT_STARTED;
     struct recovered_stream *row = has_begun ? stream_row(recovery, step->id) : NULL;
     if (row == NULL) {
@@ -210,7 +157,9 @@ static void take_run(struct review_recovery *recovery, const struct review_actio
     const struct outcome_counts *outcome = &run->outcome;
     int64_t erased_streams = 0, erased_copies = 0;
     run->action = action;
-    run->outcome = outcome_counts_read(action->state == ACT_DONE ? action->text : NULL);
+    if (action->state == ACT_DONE) {
+        run->outcome = outcome_counts_read(action->counts, action->text);
+    }
     for (size_t i = 0; i < action->step_tally.count; i++) {
         int64_t copied = take_step(recovery, run, &action->steps[i]);
         erased_streams += copied >= 0 ? 1 : 0;

@@ -46,7 +46,7 @@ static void write_run_of(const char *cluster, const char *run, const char *to, c
         assert_int_equal(journal_outcome(journal, step.id, &answer, NULL), ST_OK);
     }
     if (is_done) {
-        assert_int_equal(journal_end(journal, is_sent, "it has ended", NULL), ST_OK);
+        assert_int_equal(journal_end(journal, is_sent, "it has ended", NULL, NULL), ST_OK);
     }
     journal_close(journal);
 }
@@ -156,7 +156,7 @@ static void write_timed_run(const char *cluster, const char *run, int64_t fence_
         }
         assert_int_equal(journal_outcome(journal, steps[i].id, &answer, NULL), ST_OK);
     }
-    assert_int_equal(is_done ? journal_end(journal, true, "", NULL) : ST_OK, ST_OK);
+    assert_int_equal(is_done ? journal_end(journal, true, "", NULL, NULL) : ST_OK, ST_OK);
     journal_close(journal);
 }
 

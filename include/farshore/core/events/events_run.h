@@ -27,6 +27,7 @@ struct evt_run {
     const char *reason;    /* the operator's reason */
     const char *sentence;  /* the confirmation phrase, waivers included */
     bool has_failed_again; /* STOPPED: a resume has failed at the same step as before */
+    const char *counts;    /* the numbers of `text`, as JSON of outcome_counts.h; NULL none */
 };
 
 #define STEP_LETTERS "nrdux" /* by enum act_step_state */
@@ -43,6 +44,7 @@ struct evt_step {
     const char *text; /* the result; NULL none */
     /* States of the steps that follow and have no event, a letter of STEP_LETTERS each; NULL none. */
     const char *next_states;
+    const char *counts; /* the numbers of `text`, as JSON of outcome_counts.h; NULL none */
 };
 
 struct evt_run_totals {

@@ -1,8 +1,9 @@
 /*
- * outcome_counts.h - the numbers in a run's outcome (run_outcome.h): printed by the run, and read back by reports.
+ * outcome_counts.h - the numbers in a run's outcome (run_outcome.h) and in the results of its copy steps.
  *
- * The outcome is the only count that reaches every console and recording, however long the plan is. A report
- * that reads it cannot disagree with what the operator saw.
+ * Each of those texts has `counts` beside it, in journals, events and the model: its numbers as a JSON
+ * object. Reports read only that, so the texts may be reworded. Those of a run reach every console and
+ * recording, however long the plan is.
  */
 #ifndef FARSHORE_CORE_OUTCOME_COUNTS_H
 #define FARSHORE_CORE_OUTCOME_COUNTS_H
@@ -12,6 +13,8 @@
 
 #include "farshore/base/strbuf.h"
 #include "farshore/core/formats/run_outcome.h"
+
+#define COUNTS_BYTES 768
 
 /* What became of unreplicated messages. No message is in two counts. */
 struct copy_tally {
@@ -26,11 +29,9 @@ struct copy_tally {
     bool is_open;        /* more may be lost */
 };
 
-/* Takes the place of a tally if a step has left none. */
-#define OUTCOME_UNCOUNTED "an unknown number of messages recovered"
-
-/* Follows the count of streams that a failover has reconciled itself, because their region responded. */
-#define OUTCOME_DURING_RUN " reconciled during the run"
+/* As a JSON object. Reading fails for NULL. */
+const char *copy_tally_json(const struct copy_tally *tally, char out[COUNTS_BYTES]);
+bool copy_tally_read(const char *json, struct copy_tally *out);
 
 /* True if no message was copied, and none is missing. */
 bool copy_tally_is_idle(const struct copy_tally *tally);
@@ -42,14 +43,30 @@ struct outcome_counts {
     int64_t streams;      /* that the run moved or reconciled; 0 if the outcome does not say */
     int64_t streams_read; /* of those: a reconcile had a source to read */
     int64_t bare;         /* streams without a mirror that a failover left behind */
-    int64_t during_run;   /* streams of OUTCOME_DURING_RUN */
+    int64_t during_run;   /* streams that a failover reconciled, because their region responded */
     bool has_estimate;    /* of a failover: the next two */
     struct message_range stranded, lost;
-    bool has_tally, is_uncounted;
+    bool has_tally;
+    bool is_uncounted; /* a copy step has left no tally */
     struct copy_tally tally;
 };
 
-/* Read a completed run's final text, which may be NULL. What this version cannot read stays zero. */
-struct outcome_counts outcome_counts_read(const char *text);
+const char *outcome_counts_json(const struct outcome_counts *counts, char out[COUNTS_BYTES]);
+
+/* Versions up to 0.5.0 stored no JSON, so their text is read instead. What neither has stays zero. */
+struct outcome_counts outcome_counts_read(const char *json, const char *text);
+
+/* The result of a step that copies unreplicated messages: COPY, or ERASE if the region responds. */
+struct step_counts {
+    int64_t found, copied;  /* -1 unknown */
+    int64_t finished;       /* not in `found`: acknowledged by their consumers */
+    bool has_warning;       /* the result says that something is missing or needs attention */
+    struct copy_tally left; /* from `refused` on */
+};
+
+#define STEP_COUNTS_UNKNOWN ((struct step_counts){.found = -1, .copied = -1})
+
+const char *step_counts_json(const struct step_counts *counts, char out[COUNTS_BYTES]);
+struct step_counts step_counts_read(const char *json, const char *text);
 
 #endif

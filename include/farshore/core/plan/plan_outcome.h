@@ -4,14 +4,15 @@
 #ifndef FARSHORE_CORE_PLAN_OUTCOME_H
 #define FARSHORE_CORE_PLAN_OUTCOME_H
 
-#include "farshore/core/formats/run_outcome.h"
+#include "farshore/core/formats/outcome_counts.h"
 
 struct plan;
 
 /*
  * "5 streams failed over, 140-265 messages stranded in rg1, 0 lost"; "" if the plan has nothing to count.
  * It does not grow with the number of streams. The run adds the messages that its steps have copied.
+ * Returns the numbers of the text.
  */
-void plan_outcome_print(const struct plan *plan, char out[RUN_OUTCOME_BYTES]);
+struct outcome_counts plan_outcome_print(const struct plan *plan, char out[RUN_OUTCOME_BYTES]);
 
 #endif

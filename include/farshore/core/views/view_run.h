@@ -47,6 +47,7 @@ struct run_view {
     bool is_overdue;       /* RUNNING, and silent for RUN_OVERDUE_NS although heartbeats reach us */
     bool has_failed_again; /* as in evt_run */
     const char *text;      /* how it ended, or why it stopped; NULL none */
+    const char *counts;    /* as in evt_run */
     const char *reason, *sentence; /* the reason and the confirmation phrase; NULL unknown */
     const char *totals;            /* RUN_ELSEWHERE: as in evt_run_totals; NULL none */
     int64_t left_ns;               /* by its progress so far; 0 unknown */
@@ -78,6 +79,7 @@ struct run_step_view {
     int64_t took_ns;             /* RUNNING: so far; 0 unknown */
     int64_t for_ns, since_at_ns; /* in this state, and since when (UTC); -1 and 0 unknown */
     const char *text;            /* the result; NULL none */
+    const char *counts;          /* as in evt_step */
 };
 
 /* step is below `known` of the run. */

@@ -96,6 +96,7 @@ static enum step_check check_erased(struct step_ctx *ctx)
         return step_report(ctx, STEP_CHECK_NO, "the origin still exists");
     }
     if (copy->copying == NULL) {
+        step_counts_json(&STEP_COUNTS_UNKNOWN, ctx->counts);
         return step_report(ctx, STEP_CHECK_YES, "the origin is deleted");
     }
     copying_state(copy->copying, &state);
@@ -104,6 +105,10 @@ static enum step_check check_erased(struct step_ctx *ctx)
         ctx, "the region responded: %s messages were copied to %.255s, then the origin was deleted",
         copied, ctx->step->expect);
     step_append_conflicts(ctx);
+    const struct step_counts counts = {.found = (int64_t)state.copied,
+                                       .copied = (int64_t)state.copied,
+                                       .left.conflicting = (int64_t)state.counts.conflicting};
+    step_counts_json(&counts, ctx->counts);
     return STEP_CHECK_YES;
 }
 

@@ -136,6 +136,11 @@ void step_append_conflicts(struct step_ctx *ctx)
     strbuf_destroy(&text);
 }
 
+static bool had_two_writers(const struct step_ctx *ctx, const struct copying_state *state)
+{
+    return state->goal.written_ns > 0 && step_has_planned(ctx, PLAN_IMPORTS);
+}
+
 static void describe_copy(struct step_ctx *ctx, const struct copying_state *state)
 {
     const struct copy_counts *counts = &state->counts;
@@ -160,7 +165,7 @@ static void describe_copy(struct step_ctx *ctx, const struct copying_state *stat
                     state->boundary.seq);
     }
     append_loss(ctx, &state->recovery);
-    if (state->goal.written_ns > 0 && step_has_planned(ctx, PLAN_IMPORTS)) {
+    if (had_two_writers(ctx, state)) {
         step_append(ctx, "; BUT the bucket" PLAN_TWO_WRITERS);
     }
 }
@@ -344,14 +349,12 @@ static enum fs_status keep_tally(struct step_ctx *ctx, const struct copying_stat
                                  bool has_history_gap, struct err *err)
 {
     struct copy_tally tally = copy_tally_of(state);
-    struct strbuf text;
+    char json[COUNTS_BYTES];
     if (step_own_value(ctx, STEP_TALLY) != NULL) {
         return ST_OK;
     }
     tally.is_open = tally.is_open || has_history_gap;
-    strbuf_init(&text, alloc_heap());
-    copy_tally_put(&tally, &text);
-    return step_keep_built(ctx, STEP_TALLY, &text, err);
+    return step_keep(ctx, STEP_TALLY, copy_tally_json(&tally, json), err);
 }
 
 /* True if a later run has reconciled and replaced the tail mirror, so nothing is left to copy. */
@@ -371,6 +374,7 @@ static enum step_check check_copied(struct step_ctx *ctx)
     struct copying_state state = {0};
     struct err err = {0};
     if (ctx->options != NULL && ctx->options->logged != NULL && is_tail_renewed(ctx)) {
+        step_counts_json(&STEP_COUNTS_UNKNOWN, ctx->counts);
         return step_report(ctx, STEP_CHECK_YES, "the tail mirror was already replaced");
     }
     if (awaits_fetch(ctx)) {
@@ -411,6 +415,10 @@ static enum step_check check_copied(struct step_ctx *ctx)
         bool is_answer = status == ST_REFUSED || status == ST_NOT_FOUND;
         return step_report(ctx, is_answer ? STEP_CHECK_NO : STEP_CHECK_NO_RESPONSE, "%s", err.text);
     }
+    struct step_counts counts =
+        copy_step_counts(&state, step_has_planned(ctx, PLAN_CONTINUED), has_gap);
+    counts.has_warning = counts.has_warning || had_two_writers(ctx, &state);
+    step_counts_json(&counts, ctx->counts);
     return STEP_CHECK_YES;
 }
 

@@ -23,8 +23,10 @@ static void expect(const char *planned, const struct copying_state *import_a,
                    const char *expected)
 {
     const struct copying_state *const states[] = {import_a, copy_a, copy_b};
-    const struct run_options options = {
-        .steps = steps, .step_count = ARRAY_COUNT(steps), .outcome = planned};
+    const struct run_options options = {.steps = steps,
+                                        .step_count = ARRAY_COUNT(steps),
+                                        .outcome = planned,
+                                        .outcome_counts = outcome_counts_read(NULL, planned)};
     struct run_report report = {0};
     struct executor exec;
     struct strbuf text;
@@ -33,7 +35,7 @@ static void expect(const char *planned, const struct copying_state *import_a,
     for (size_t i = 0; i < ARRAY_COUNT(steps); i++) {
         if (states[i] != NULL) {
             const struct copy_tally tally = copy_tally_of(states[i]);
-            copy_tally_put(&tally, &text);
+            strbuf_put(&text, copy_tally_json(&tally, (char[COUNTS_BYTES]){0}));
             assert_true(
                 step_values_add(executor_values_of(&exec, i), &steps[i], STEP_TALLY, text.text));
             strbuf_reset(&text);
@@ -41,6 +43,8 @@ static void expect(const char *planned, const struct copying_state *import_a,
     }
     run_put_outcome(&exec, &text);
     assert_string_equal(text.text, expected);
+    const struct outcome_counts in_text = outcome_counts_read(NULL, expected);
+    assert_string_equal(report.counts, outcome_counts_json(&in_text, (char[COUNTS_BYTES]){0}));
     strbuf_destroy(&text);
     executor_end(&exec);
 }
@@ -123,7 +127,7 @@ static void expect_remarks(struct plan_recovery of_a, struct plan_recovery of_b,
     for (size_t i = 0; i < ARRAY_COUNT(states); i++) {
         const struct copy_tally tally = copy_tally_of(&states[i]);
         const struct plan_step *step = &options.steps[i];
-        copy_tally_put(&tally, &text);
+        strbuf_put(&text, copy_tally_json(&tally, (char[COUNTS_BYTES]){0}));
         assert_true(step_values_add(executor_values_of(&exec, i), step, STEP_TALLY, text.text));
         if (plan_recovery_is_short(&states[i].recovery)) {
             assert_true(

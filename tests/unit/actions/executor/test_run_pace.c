@@ -74,8 +74,9 @@ enum fs_status __wrap_journal_outcome(struct journal *journal, const char *step,
 }
 
 enum fs_status __wrap_journal_end(struct journal *journal, bool is_done, const char *text,
-                                  struct err *err)
+                                  const char *counts, struct err *err)
 {
+    (void)counts;
     (void)journal, (void)is_done, (void)text, (void)err;
     return ST_OK;
 }

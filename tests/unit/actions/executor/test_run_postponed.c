@@ -32,7 +32,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
 enum fs_status __wrap_journal_outcome(struct journal *journal, const char *step,
                                       const struct journal_answer *outcome, struct err *err);
 enum fs_status __wrap_journal_end(struct journal *journal, bool is_done, const char *text,
-                                  struct err *err);
+                                  const char *counts, struct err *err);
 
 int64_t __wrap_clock_mono_ns(void)
 {
@@ -94,8 +94,9 @@ enum fs_status __wrap_journal_outcome(struct journal *journal, const char *step,
 }
 
 enum fs_status __wrap_journal_end(struct journal *journal, bool is_done, const char *text,
-                                  struct err *err)
+                                  const char *counts, struct err *err)
 {
+    (void)counts;
     (void)journal;
     (void)is_done;
     (void)text;

@@ -98,7 +98,7 @@ static void write_run(struct journal *journal)
     assert_int_equal(journal_answer(journal, number, &ok, NULL), ST_OK);
     assert_int_equal(journal_outcome(journal, "promote.A", &ok, NULL), ST_OK);
     assert_int_equal(journal_outcome(journal, "verify.A", &ok, NULL), ST_OK);
-    assert_int_equal(journal_end(journal, true, "all done", NULL), ST_OK);
+    assert_int_equal(journal_end(journal, true, "all done", NULL, NULL), ST_OK);
     assert_int_equal(journal_outcome(journal, "verify.A", &ok, NULL), ST_INVALID);
 }
 
@@ -258,7 +258,7 @@ static void an_interrupted_run_goes_on_behind_its_last_whole_line(void **state)
     ask(journal, "fence.A", &number);
     assert_int_equal(number, 2);
     assert_int_equal(journal_outcome(journal, "fence.A", &ok, NULL), ST_OK);
-    assert_int_equal(journal_end(journal, false, "stopped", NULL), ST_OK);
+    assert_int_equal(journal_end(journal, false, "stopped", NULL, NULL), ST_OK);
     journal_close(journal);
     assert_int_equal(journal_read(path, &story, NULL), ST_OK);
     assert_int_equal(story->broken_line + story->torn_bytes, 0);

@@ -571,7 +571,11 @@ static void gates_need_no_tail_mirror_and_no_waiver(void **state)
 static void expect_outcome(const char *before, const char *after)
 {
     char outcome[RUN_OUTCOME_BYTES], expected[RUN_OUTCOME_BYTES];
-    plan_outcome_print(plan, outcome);
+    char json[COUNTS_BYTES], json_of_text[COUNTS_BYTES];
+    const struct outcome_counts counts = plan_outcome_print(plan, outcome);
+    const struct outcome_counts in_text = outcome_counts_read(NULL, outcome);
+    assert_string_equal(outcome_counts_json(&counts, json),
+                        outcome_counts_json(&in_text, json_of_text));
     (void)snprintf(expected, sizeof(expected), "%s, %d-%d messages %s", before, (int)plan->loss.low,
                    (int)plan->loss.high, after);
     assert_string_equal(outcome, expected);
@@ -1246,8 +1250,7 @@ static void a_reclaim_reports_what_the_origin_was_seen_to_have(void **state)
     kill_gated_primary(3);
     promote();
     make(VERB_RECLAIM, false);
-    plan_outcome_print(plan, outcome);
-    assert_true(outcome_counts_read(outcome).stranded.low >= 50);
+    assert_true(plan_outcome_print(plan, outcome).stranded.low >= 50);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)

@@ -38,6 +38,14 @@ static int end(void **state)
     return 0;
 }
 
+/* A result that is a JSON object stands for counts beside a text in other words. */
+static void set_result(const char *result, const char **text, const char **counts)
+{
+    bool is_json = result != NULL && result[0] == '{';
+    *text = is_json ? "9 streams reconciled, 9 messages recovered, 9 copied now" : result;
+    *counts = is_json ? result : NULL;
+}
+
 /* Each step is "ID=RESULT", or only an id. All of them are done. */
 static void put_run(const char *verb, enum act_state state, const char *text,
                     const char *const *steps)
@@ -50,15 +58,12 @@ static void put_run(const char *verb, enum act_state state, const char *text,
     for (int64_t i = 0; steps[i] != NULL; i++) {
         const char *result = strchr(steps[i], '=');
         (void)snprintf(id, sizeof(id), "%.*s", (int)strcspn(steps[i], "="), steps[i]);
-        world_put(&story.world, (struct event){.type = EVT_STEP,
-                                               .u.step = {.run = run,
-                                                          .id = id,
-                                                          .index = i,
-                                                          .state = ACT_STEP_DONE,
-                                                          .text = result ? result + 1 : NULL}});
+        struct evt_step step = {.run = run, .id = id, .index = i, .state = ACT_STEP_DONE};
+        set_result(result != NULL ? result + 1 : NULL, &step.text, &step.counts);
+        world_put(&story.world, (struct event){.type = EVT_STEP, .u.step = step});
     }
     event.state = state;
-    event.text = text;
+    set_result(text, &event.text, &event.counts);
     world_put(&story.world, (struct event){.type = EVT_RUN, .u.run = event});
     story_run(&story, 1);
 }
@@ -118,12 +123,12 @@ static void a_tally_is_read_as_it_was_printed(void **state)
         strbuf_put(&page, "1,200 streams reconciled, ");
         copy_tally_print(&tallies[i], &page);
         strbuf_put(&page, "; 9 refused, 0 lost");
-        const struct outcome_counts read = outcome_counts_read(page.text);
+        const struct outcome_counts read = outcome_counts_read(NULL, page.text);
         assert_true(read.has_tally && read.streams == 1200 && !read.has_estimate);
         assert_memory_equal(&read.tally, &tallies[i], offsetof(struct copy_tally, is_open) + 1);
     }
     assert_true(
-        outcome_counts_read("1 stream reconciled, 5 messages recovered, 0 l").tally.is_open);
+        outcome_counts_read(NULL, "1 stream reconciled, 5 messages recovered, 0 l").tally.is_open);
 }
 
 static void a_reconcile_replaces_the_estimate(void **state)
@@ -140,6 +145,23 @@ static void a_reconcile_replaces_the_estimate(void **state)
     expect_text("**No message was lost.**");
     expect_text("| Stranded | Recovered | Not needed | Lost |\n|---|---|---|---|\n"
                 "| 2,371 | 2,109 | 262 | **0** |\n");
+}
+
+static void counts_are_read_from_their_fields_and_not_from_the_text(void **state)
+{
+    char json[COUNTS_BYTES];
+    const struct outcome_counts failover = {
+        .streams = 2, .has_estimate = true, .stranded = {90, 200}};
+    const struct outcome_counts reconcile = {.streams = 2,
+                                             .streams_read = 2,
+                                             .has_tally = true,
+                                             .tally = {.recovered = 100, .not_needed = 20}};
+    (void)state;
+    fail_over(outcome_counts_json(&failover, json));
+    DONE("reconcile", outcome_counts_json(&reconcile, json),
+         "copy.A={\"found\":120,\"copied\":100}", "copy.B={\"found\":0,\"copied\":0}");
+    expect("120 = 100 + 20 + 0 + 0");
+    expect_text("| 120 | 100 | 9 streams");
 }
 
 static void without_a_reconcile_the_loss_is_open(void **state)
@@ -358,6 +380,7 @@ int main(void)
         TEST(a_full_timeline_still_has_the_end_of_the_failback),
         TEST(a_tally_is_read_as_it_was_printed),
         TEST(a_reconcile_replaces_the_estimate),
+        TEST(counts_are_read_from_their_fields_and_not_from_the_text),
         TEST(without_a_reconcile_the_loss_is_open),
         TEST(a_failover_without_copies_is_final_at_once),
         TEST(a_reconcile_of_some_streams_does_not_speak_for_the_others),
