@@ -157,12 +157,15 @@ static struct reservations list_reservations(const struct model *model, const ch
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        bool reserves = row->traits.max_bytes > 0 && row->replicas > 0;
-        if (reserves && row->gone_mono_ns == NEVER && text_equal(row->account, account)) {
-            reservations_add(&sums, row->replicas,
-                             stream_config_of_text(row->raw_config).is_in_memory,
-                             row->traits.max_bytes);
+        if (row->traits.max_bytes <= 0 || row->gone_mono_ns != NEVER ||
+            !text_equal(row->account, account)) {
+            continue;
         }
+        const char *config = row->raw_config; /* the model keeps only some mirrors' */
+        int64_t replicas =
+            config != NULL ? plan_read_number(config, "num_replicas") : row->replicas;
+        reservations_add(&sums, replicas, stream_config_of_text(config).is_in_memory,
+                         row->traits.max_bytes);
     }
     return sums;
 }

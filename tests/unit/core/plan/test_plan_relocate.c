@@ -1075,27 +1075,20 @@ static void a_switchover_says_why_a_stream_gets_no_copy(void **state)
     usage.raw = "{\"reserved_storage\":2000,\"limits\":{\"max_storage\":3500}}";
     expect_no_copy(&facts, "the limits of account APP");
 
+    /* The account reports the same for an origin with three replicas, which reserves 3,000. */
+    put_stream("JOBS", RG1, NULL, JOBS("\"max_bytes\":1000,\"num_replicas\":3," IN_RG1));
+    usage.raw = "{\"reserved_storage\":2000,\"limits\":{\"max_storage\":4999}}";
+    expect_no_copy(&facts, "the limits of account APP");
+    usage.raw = "{\"reserved_storage\":2000,\"limits\":{\"max_storage\":6000}}";
+    make_from(&(struct plan_request){.verb = VERB_SWITCHOVER, .keeps_names = true}, &facts);
+    assert_non_null(strstr(plan_world_ids(plan), "move-copy.JOBS"));
+
     const struct login_permissions login = {
         "rg2", "APP", true, "{\"deny\":[\"$JS.API.STREAM.CREATE." IN_RG1_COPY "\"]}", NULL};
     facts = plan_world_told;
     facts.logins.permissions = &login;
     facts.logins.permission_count = 1;
     expect_no_copy(&facts, "may not publish to $JS.API.STREAM.CREATE." IN_RG1_COPY);
-}
-
-static void a_copy_must_fit_beside_all_replicas_of_other_streams(void **state)
-{
-    (void)state;
-    struct plan_facts facts = plan_world_told;
-    struct plan_usage usage = {"APP",
-                               "{\"reserved_storage\":5000,\"limits\":{\"max_storage\":8999}}"};
-    put_pair(RG1, JOBS("\"max_bytes\":1000," IN_RG1), RG2, COPY("\"max_bytes\":1000," IN_RG2));
-    put_stream("OTHER", RG2, NULL, "{\"name\":\"OTHER\",\"max_bytes\":3000,\"num_replicas\":3}");
-    facts.room = (struct plan_room){.usages = &usage, .usage_count = 1};
-    expect_no_copy(&facts, "the limits of account APP");
-    usage.raw = "{\"reserved_storage\":5000,\"limits\":{\"max_storage\":17000}}";
-    make_from(&(struct plan_request){.verb = VERB_SWITCHOVER, .keeps_names = true}, &facts);
-    assert_non_null(strstr(plan_world_ids(plan), "move-copy.JOBS"));
 }
 
 static void fail_over_to_rg1(const struct plan_facts *facts)
@@ -1253,7 +1246,6 @@ int main(void)
         TEST(a_new_plan_deletes_the_copy_of_an_interrupted_run),
         TEST(a_server_that_has_not_reported_is_not_full),
         TEST(a_switchover_says_why_a_stream_gets_no_copy),
-        TEST(a_copy_must_fit_beside_all_replicas_of_other_streams),
         TEST(a_failover_promotes_the_copy_and_creates_the_permanent_mirror),
         TEST(a_failover_prefers_the_permanent_mirror_unless_that_is_still_moving),
         TEST(a_tail_without_a_source_is_reported_as_lost),
