@@ -419,8 +419,13 @@ static void judge_loss(struct ready_ctx *ctx, uint32_t index, const char *region
              "has the majority, which a failover needs; losing this region breaks the quorum");
         EVIDENCE(ctx, "; the quorum survives losing ", ctx->primary, ", but not ", region);
     } else {
-        ITEM(ctx, READY_WARN, region, "losing this region breaks the quorum",
-             words[versions_all_from(ctx->model, index, 2, 15, 0)]);
+        enum tri has_rescue = versions_all_from(ctx->model, index, 2, 15, 0);
+        if (has_rescue == TRI_YES) {
+            ctx->cause.consequence =
+                "If a region fails, no application can declare a stream or a consumer until "
+                "a failover or a rescue has restored JetStream's quorum.";
+        }
+        ITEM(ctx, READY_WARN, region, "losing this region breaks the quorum", words[has_rescue]);
     }
 }
 

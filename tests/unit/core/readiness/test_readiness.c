@@ -91,7 +91,9 @@ static void the_quorum_warns_where_a_region_takes_it_along(void **state)
     ready_world_begin(6);
     expect_text("quorum", READY_WARN, "rescue");
     expect_text("quorum", READY_WARN, "arbiter");
+    assert_non_null(strstr(judge("quorum")->consequence, "until a failover or a rescue"));
     post_version("rg2-n1", "rg2", "2.12.4");
+    assert_null(strstr(judge("quorum")->consequence, "until a failover or a rescue"));
     expect_text("quorum", READY_STOP, "`rescue` needs 2.15");
     ready_world_end();
     ready_world_begin(6);
