@@ -161,7 +161,7 @@ static void counts_are_read_from_their_fields_and_not_from_the_text(void **state
     DONE("reconcile", outcome_counts_json(&reconcile, json),
          "copy.A={\"found\":120,\"copied\":100}", "copy.B={\"found\":0,\"copied\":0}");
     expect("120 = 100 + 20 + 0 + 0");
-    expect_text("| 120 | 100 | 9 streams");
+    expect_text(" | 120 | 100 | `A`");
 }
 
 static void without_a_reconcile_the_loss_is_open(void **state)
