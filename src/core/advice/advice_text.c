@@ -309,6 +309,17 @@ void step_text_promote(const struct step_region *region, struct step_view *out)
     out->verb = "failover";
 }
 
+void step_text_failover_with_rescue(const struct step_region *region, struct step_view *out)
+{
+    const struct total_loss_view loss = region_loss(region->now, region);
+    say_fail_over(region, out);
+    SAY(out, ": the failover first restores the JetStream quorum");
+    COST(out, "a failover would ");
+    cost_loss(out, &loss);
+    COST(out, "; never fail over during a partition");
+    out->verb = "failover";
+}
+
 void step_text_keeper(const struct step_region *region, struct step_view *out)
 {
     SAY(out, "restart ", region->keeper,

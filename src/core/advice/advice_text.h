@@ -32,6 +32,7 @@ void step_text_unconfigured(const struct step_region *region, struct step_view *
 void step_text_fence(const struct step_region *region, struct step_view *out);
 void step_text_unknown_loss(const struct step_region *region, struct step_view *out);
 void step_text_unknown_fence(const struct step_region *region, struct step_view *out);
+void step_text_failover_with_rescue(const struct step_region *region, struct step_view *out);
 void step_text_promote(const struct step_region *region, struct step_view *out);
 void step_text_keeper(const struct step_region *region, struct step_view *out);
 void step_text_link(const struct step_region *region, struct step_view *out);

@@ -312,6 +312,18 @@ static bool fits_unknown_loss(const struct step_region *region)
            region->now->alarms.counts[ALARM_UNFINISHED] == 0;
 }
 
+/* A failover begins with the rescue. Where it needs other advice first, that follows a rescue of its own. */
+static bool fits_failover_with_rescue(const struct step_region *region)
+{
+    const struct model *model = region->now->model;
+    if (!fits_rescue(region) ||
+        (model != NULL && was_recorded_before(model, (struct version){0, 6, 0}))) {
+        return false;
+    }
+    return !fits_no_lock(region) && !fits_open(region) && !fits_only_broken(region) &&
+           !fits_unconfigured(region) && !fits_unknown_loss(region);
+}
+
 static bool fits_unknown_fence(const struct step_region *region)
 {
     return is_down(region) && region->fence.window == FENCE_UNKNOWN && !region->is_fenced;
@@ -664,6 +676,7 @@ static const struct rule rules[] = {
     {STEP_WAIT, SEV_WARN, fits_flapping, step_text_flapping, 0},
     {STEP_WAIT, SEV_WARN, fits_suspect, step_text_suspect, 0},
     {STEP_WATCH, SEV_CRIT, fits_no_target, step_text_no_target, 0},
+    {STEP_RESCUE, SEV_CRIT, fits_failover_with_rescue, step_text_failover_with_rescue, 0},
     {STEP_RESCUE, SEV_CRIT, fits_rescue, step_text_rescue, 0},
     {STEP_WATCH, SEV_CRIT, fits_down_no_quorum, step_text_no_quorum, 0},
     {STEP_WAIT, SEV_CRIT, fits_down_no_leader, step_text_no_leader, 0},

@@ -288,11 +288,12 @@ class Responder:
         self.site.note(f"{status['summary']}; NEXT: {status['next']['text']}")
 
     def rescue(self):
-        """Waits until NEXT offers a rescue, and runs it."""
+        """Waits until NEXT offers a rescue, or a failover that begins with one, and runs only the rescue."""
         self.progressed, self.deadline, self.causes = time.monotonic(), time.monotonic() + 120, ["the outage"]
-        while not (" plan rescue" in (line := self.machine.status()["next"].get("command") or "") and self.paste(line)):
+        line = f"farshore --config {self.site.config} plan rescue"
+        while not ((step := self.machine.status()["next"])["step"] == "rescue" and self.paste(line)):
             if time.monotonic() > self.deadline:
-                sys.exit(f"NEXT does not lead to a rescue: {line}")
+                sys.exit(f"NEXT does not lead to a rescue: {step}")
             self.site.pause(1)
 
     def follow(self, *goals, after=(), first=None, last=None, seconds=420):

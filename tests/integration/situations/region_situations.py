@@ -295,7 +295,7 @@ SITUATIONS = [
          prepare=stall_for(0)),
     loss("loss-long-stall", "the loss when rg1 dies 2 s after its link stalls", faults("kill rg1"), faults("heal rg1-rg2", "start rg1"),
          prepare=stall_for(2), final=[has_lost_some], preparing=DEGRADED),
-    without_arbiter("two-killed", advice="rescue the JetStream quorum"),
+    without_arbiter("two-killed", advice=("fail over to rg2", "rescue the JetStream quorum")),  # the latter in older recordings
     without_arbiter("two-killed-2.9", advice="", server="2.9"),
     Situation("late", "farshore starts during an outage", start_in_outage, START,
               [Stage("UNKNOWN or SUSPECT", rg1_is("UNKNOWN", "SUSPECT"), SEEN_S), Stage("DOWN", rg1_is("DOWN"), HOLD_S + 2.5)],

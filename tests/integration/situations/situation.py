@@ -91,7 +91,7 @@ class Situation:
 
     # These are checked on the recording only.
     history: Sequence[Callable[[History], None]] = ()
-    advice: str = ""  # how the next step begins at the end of the fault
+    advice: str | tuple[str, ...] = ""  # how the next step begins at the end of the fault
     allowed: frozenset[str] = frozenset()  # rg1's verdicts besides OK, from the fault on
     preparing: frozenset[str] = frozenset()  # the same before the fault
     ok_until_s: float | None = None  # rg1 may be OK for this long after the fault; None: always

@@ -159,6 +159,12 @@ static void down_in_three_and_three(struct situation *now)
     now->leader_region = NULL;
 }
 
+static void down_in_three_and_three_without_configs(struct situation *now)
+{
+    down_in_three_and_three(now);
+    now->regions[0].unconfigured = 1;
+}
+
 static void down_without_rescue(struct situation *now)
 {
     down_in_three_and_three(now);
@@ -432,6 +438,9 @@ static const struct row rows[] = {
      "server versions are unknown",
      ""},
     {ROW(down_in_three_and_three), STEP_RESCUE, SEV_CRIT,
+     "fail over to rg2: the failover first restores the JetStream quorum",
+     "a failover would lose 1,204-1,814 messages; never fail over during a partition"},
+    {ROW(down_in_three_and_three_without_configs), STEP_RESCUE, SEV_CRIT,
      "rescue the JetStream quorum, then fail over from rg1: 3 of 6 peers up, 4 needed",
      "servers refuse a rescue until the old leader times out, about 17s; never rescue during a "
      "partition"},
