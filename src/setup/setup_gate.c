@@ -78,7 +78,7 @@ static void put_region(const struct login *logins, size_t at, struct strbuf *out
 }
 
 static const char system_login[] =
-    "# Its login is farshore-gate from `farshore setup users`, never an operator's.\n";
+    "# Its login is farshore-gate from `farshore setup logins`, never an operator's.\n";
 
 /* What actions/domain_keeper.h sends. */
 static const char account_logins[] =

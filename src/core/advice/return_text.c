@@ -91,6 +91,12 @@ static void put_under_way(const struct model *model, size_t region, const struct
                           struct strbuf *out)
 {
     struct return_server_view server;
+    if (view->has_gates && view->alive == view->servers && view->awaited != NULL) {
+        STRBUF_PUT(out, "wait for ", view->awaited,
+                   ", which joins the meta group by itself five minutes after the "
+                   "failover removed it. A reconcile need not wait for that");
+        return;
+    }
     if (view->has_gates) {
         STRBUF_PUT(out, view->alive < view->servers
                             ? "start the other servers, in any order"
@@ -295,8 +301,8 @@ static void put_gated_procedure(const struct return_view *view, struct strbuf *o
     STRBUF_PUT(
         out, "\n1. Stop each server of ", view->region,
         " that is frozen or cut off and has no watcher: it would pass no gate.\n",
-        "2. Start the servers that are down, in any order.",
-        " Their gates set the old streams aside.\n",
+        "2. Start the servers that are down, and their watchers, in any order.\n",
+        "   Their gates set the old streams aside.\n",
         "   A running server with a watcher needs nothing.\n",
         return_has_exports(view)
             ? "3. Run `farshore plan reconcile`. The run fetches the messages from the watchers.\n"

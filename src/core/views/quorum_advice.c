@@ -123,6 +123,10 @@ static bool report_fragile(const struct model *model, struct quorum_advice *out)
     }
     if (is_any && wiring_is_stretched(model)) {
         out->severity = SEV_WARN;
+    } else if (is_any && server_find_removed(model) != ROW_NONE &&
+               model->meta.alive == model->meta.quorum) {
+        out->severity = SEV_WARN;
+        line_add(out->text, sizeof(out->text), ", or any one of its servers");
     } else if (is_any) {
         out->severity = SEV_WARN;
         line_add(out->text, sizeof(out->text),

@@ -199,6 +199,8 @@ void view_return(const struct model *model, size_t region, struct return_view *o
                                 .region = model->regions[region].name,
                                 .has_quorum = model->meta.has_quorum,
                                 .has_gates = view_has_gates(model, region)};
+    uint32_t awaited = judge_awaited_server(model);
+    out->awaited = awaited != ROW_NONE ? model->servers[awaited].name : NULL;
     bool is_any_open = false;
     for (size_t at = 0; view_return_server(model, region, &at, &server);) {
         out->servers++;

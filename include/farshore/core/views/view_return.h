@@ -43,6 +43,7 @@ struct return_view {
     const char *single;           /* one of those; NULL none */
     const char
         *misplaced; /* a stream that would move back by itself; NULL none, or most servers run */
+    const char *awaited; /* the server that the failover removed, until it has joined; NULL none */
     enum tri has_quorum; /* of the meta group */
     bool has_gates;
     bool is_domain; /* no meta group brings it the fence: a watchdog or `run fence` has to */

@@ -278,10 +278,9 @@ static enum fs_status rejoin(struct step_ctx *ctx, struct api_reply *reply, stru
     while (is_awaited && !has_rejoined(ctx, &removed)) {
         if (wait.pauses % STATUS_PAUSES == 0) {
             step_show_status(ctx,
-                             "%s joins once it runs, and 5 minutes after its removal; waited %lld "
-                             "s of at most %d s",
-                             removed.server, (long long)(wait_elapsed_ns(&wait) / NS_PER_S),
-                             PLAN_REJOIN_S);
+                             "%s joins once it runs, and 5 minutes after its removal; the step "
+                             "gives up after %d minutes",
+                             removed.server, PLAN_REJOIN_S / 60);
         }
         if (!wait_retry(&wait)) {
             return err_set(err, ST_REFUSED,

@@ -376,6 +376,27 @@ static void with_gates_the_servers_start_in_any_order(void **state)
     assert_int_equal(view().moment, RETURN_LATE);
 }
 
+static void the_return_names_the_server_that_the_failover_removed(void **state)
+{
+    struct event record = {
+        .type = EVT_STREAM_CONFIG,
+        .u.stream_config = {.server = "rg2-n1",
+                            .cluster = "rg2",
+                            .account = "APP",
+                            .stream = "FARSHORE_JOURNAL",
+                            .removed = "{\"server\":\"rg1-n3\",\"region\":\"rg1\",\"members\":3}"}};
+    (void)state;
+    install_gates(3);
+    lose_rg1();
+    promote();
+    world_post(&world, &record);
+    world.is_removed[2] = true;
+    for (unsigned i = 0; i < 3; i++) {
+        start_one(i);
+    }
+    says(return_advice, "wait for rg1-n3, which joins the meta group by itself");
+}
+
 /* The servers' names do not give the StatefulSet's, because the chart may add a prefix. */
 static void with_gates_no_command_changes_a_statefulset(void **state)
 {
@@ -414,6 +435,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_region_has_gates_only_if_every_server_has_one, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(with_gates_the_servers_start_in_any_order, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_return_names_the_server_that_the_failover_removed,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(with_gates_no_command_changes_a_statefulset, setup,
                                         teardown),
     };
