@@ -240,6 +240,8 @@ class Journey(incident.Incident):
         self.expect_same_replay(recording)
         review = PostMortem(self, incident.PROGRAM, recording)
         review.expect_short()
+        review.expect_counts(recording)
+        review.expect_counts(*glob.glob(os.path.join(self.folder, "wallboard", "farshore", "recordings", "*.frec")))
         self.expect_true_loss(review, stranded, outcome)
         self.expect_true_chart(review, *self.expect_true_times(review, stages, acks), stranded["missing"])
         self.run_replay()
