@@ -288,12 +288,11 @@ class Responder:
         self.site.note(f"{status['summary']}; NEXT: {status['next']['text']}")
 
     def rescue(self):
-        """Waits until NEXT offers a rescue, or a failover that begins with one, and runs only the rescue."""
+        """Waits until NEXT offers a rescue, and runs it."""
         self.progressed, self.deadline, self.causes = time.monotonic(), time.monotonic() + 120, ["the outage"]
-        line = f"farshore --config {self.site.config} plan rescue"
-        while not ((step := self.machine.status()["next"])["step"] == "rescue" and self.paste(line)):
+        while not (" plan rescue" in (line := self.machine.status()["next"].get("command") or "") and self.paste(line)):
             if time.monotonic() > self.deadline:
-                sys.exit(f"NEXT does not lead to a rescue: {step}")
+                sys.exit(f"NEXT does not lead to a rescue: {line}")
             self.site.pause(1)
 
     def follow(self, *goals, after=(), first=None, last=None, seconds=420):
