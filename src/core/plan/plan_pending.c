@@ -104,7 +104,8 @@ static const char *find_unreported(const struct model *model, const struct plan 
     return may_list ? plan->unlisted : NULL;
 }
 
-/* Counting such a server as lost would add a rescue and a waiver that the next plan does not have. */
+/* Counting such a server as lost would add a rescue and a waiver that the next plan does not have,
+ * or leave out a stream that only this server reports. */
 static const char *find_slow_server(const struct model *model, uint32_t from)
 {
     for (uint32_t i = 0; i < model->server_count; i++) {
@@ -132,6 +133,9 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     out->unreported = find_unreported(model, plan, region);
     out->needs_probes = verb_has(plan->verb, VERB_ONLY_DNS) && plan->to != NULL &&
                         standby_check(model, model_find_region(model, plan->to)) == TRI_UNKNOWN;
+    if (verb_has(plan->verb, VERB_MOVES_LIVE | VERB_AFTER_FAILOVER)) {
+        out->slow_server = find_slow_server(model, ROW_NONE);
+    }
     if (region == ROW_NONE || !verb_has(plan->verb, VERB_NEEDS_DEATH | VERB_RECREATES_CONSUMERS)) {
         return;
     }

@@ -6,7 +6,7 @@
 
 #include "farshore/core/plan/plan.h"
 
-/* Only needs_probes, needs_streams and `unreported` are pending while the old region is alive. */
+/* Only the first four are pending while the old region is alive. */
 struct plan_pending {
     bool needs_probes; /* a flip to the standby does not know yet whether clients can write there */
     bool needs_streams;      /* the servers of the new region have not reported their streams yet */

@@ -396,6 +396,22 @@ static void a_survivor_that_falls_silent_is_waited_for_until_it_is_down(void **s
     assert_null(pending().slow_server);
 }
 
+static void a_plan_between_live_regions_waits_for_a_slow_server_of_either(void **state)
+{
+    static const enum plan_verb verbs[] = {VERB_SWITCHOVER, VERB_RECONCILE, VERB_FAILBACK};
+    (void)state;
+    plan_world_begin("2.15.2", 7);
+    world.is_alive[2] = false;
+    world_seconds(&world, 5);
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+        make(&plan_world_told,
+             &(struct plan_request){.verb = verbs[i], .from = "rg1", .to = "rg2"});
+        assert_has(pending().slow_server, "rg1-n3");
+    }
+    world_seconds(&world, 6);
+    assert_null(pending().slow_server);
+}
+
 static void a_survivor_that_only_the_observer_has_just_seen_is_waited_for(void **state)
 {
     (void)state;
@@ -478,6 +494,8 @@ int main(void)
         cmocka_unit_test_teardown(the_meta_leader_serves_the_hold_only_of_a_region_without_urls,
                                   end),
         cmocka_unit_test_teardown(a_survivor_that_falls_silent_is_waited_for_until_it_is_down, end),
+        cmocka_unit_test_teardown(a_plan_between_live_regions_waits_for_a_slow_server_of_either,
+                                  end),
         cmocka_unit_test_teardown(a_survivor_that_only_the_observer_has_just_seen_is_waited_for,
                                   end),
         cmocka_unit_test_teardown(a_late_verdict_of_the_observer_is_waited_for, end),
