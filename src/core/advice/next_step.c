@@ -785,12 +785,13 @@ static bool starts_run(enum step_kind kind)
 }
 
 /* Does "wait" replace the rule's advice during a run? */
-static bool is_deferred_by_run(const struct rule *rule)
+static bool is_deferred_by_run(const struct rule *rule, const struct situation *now)
 {
     if ((rule->traits & NEVER_DEFERRED) != 0) {
         return false;
     }
-    return starts_run(rule->kind) || (rule->traits & CAUSED_BY_RUNS) != 0;
+    return (starts_run(rule->kind) && !now->is_acting_briefly) ||
+           (rule->traits & CAUSED_BY_RUNS) != 0;
 }
 
 /* The default verb for a step of this kind. The rule's text function may override it. */
@@ -859,7 +860,7 @@ static const char *concern_of(const struct rule *rule)
 static void apply_rule(const struct rule *rule, const struct situation *now,
                        const struct step_region *region, struct step_view *out)
 {
-    if (now->acting[0] != '\0' && is_deferred_by_run(rule)) {
+    if (now->acting[0] != '\0' && is_deferred_by_run(rule, now)) {
         out->kind = STEP_WAIT;
         out->severity = now->overdue_verb != NULL ? rule->severity : SEV_INFO;
         step_text_acting(now, out);

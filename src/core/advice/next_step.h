@@ -165,6 +165,7 @@ struct situation {
     bool is_reconciled;    /* a reconcile is DONE: the last run, or one in this incident */
     bool ignores_blips;
     char acting[64];          /* the active run: "ana: failback 18/31"; "" none */
+    bool is_acting_briefly;   /* that is the observer's run, which other runs wait for */
     const char *overdue_verb; /* of that run, if it has stopped reporting; else NULL */
     int64_t overdue_left_ns;  /* until it counts as lost */
     struct coverage_view coverage;

@@ -987,6 +987,7 @@ static void read_situation(const struct model *model, struct situation *out)
     struct acting_view acting;
     view_acting(model, &acting);
     text_copy(out->acting, sizeof(out->acting), acting.is_acting ? acting.brief : "");
+    out->is_acting_briefly = acting.is_acting && !acting.hides_advice;
     read_servers(model, out);
     for (uint32_t i = 0; i < out->region_count; i++) {
         /* This scans all mirrors. For other regions, it is computed only if the step names them. */

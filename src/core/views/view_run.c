@@ -350,6 +350,7 @@ static void put_holder(struct acting_view *out, const struct holder_view *holder
     out->is_acting = holder->beat_ns <= RUN_LOST_NS;
     out->severity = out->is_acting ? SEV_INFO : SEV_WARN;
     bool is_observer = lock_run_is_brief(holder->run);
+    out->hides_advice = out->is_acting && !is_observer;
     const char *who = is_observer ? "the observer" : holder->operator_name;
     add(out, who);
     add(out, " on ");
@@ -399,6 +400,7 @@ void view_acting(const struct model *model, struct acting_view *out)
     } else if (shown != NULL) {
         out->is_here = shown == &runs[RUN_HERE];
         out->is_acting = shown->state == ACT_RUNNING && !shown->is_lost; /* else advice is wanted */
+        out->hides_advice = out->is_acting && !lock_run_is_brief(shown->run);
         struct run_step_view step;
         out->needs_approval =
             find_approval(model, out->is_here ? RUN_HERE : RUN_ELSEWHERE, shown, &step);

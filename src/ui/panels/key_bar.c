@@ -46,7 +46,7 @@ static void add_key(struct bar *bar, enum action action, const char *word, int r
 static void add_actions(struct bar *bar)
 {
     const struct top_facts *facts = bar->screen->facts;
-    enum action advised = facts->acting.is_acting ? ACTION_NONE : top_step_action(&facts->step);
+    enum action advised = facts->acting.hides_advice ? ACTION_NONE : top_step_action(&facts->step);
     enum action fence = action_of_verb(VERB_FENCE);
     enum action flip = action_of_verb(VERB_FLIP);
 

@@ -135,7 +135,7 @@ static void acting_segment(const struct acting_view *acting, const char *key, in
     (void)snprintf(brief, sizeof(brief), "%s%s%s", key, before, acting->brief);
     segment_set(out, acting->severity == SEV_WARN ? ROLE_WARN : ROLE_TEXT, 0,
                 cols < NARROW_COLS ? brief : text);
-    segment_set_brief(out, acting->is_acting ? 2 : 5, brief);
+    segment_set_brief(out, acting->hides_advice ? 2 : 5, brief);
 }
 
 /* Draw a part in the rest of the line, and highlight each "[key]" in it. */
@@ -171,7 +171,7 @@ void top_next_draw(const struct top_facts *facts, const struct area *area, int r
     }
     if (facts->acting.needs_approval) {
         line_put(&line, ROLE_CRIT, is_replay ? "APPROVAL  " : " APPROVAL  ");
-    } else if (facts->acting.is_acting) {
+    } else if (facts->acting.hides_advice) {
         line_put(&line, ROLE_WARN, is_replay ? "RUNNING  " : " RUNNING  ");
     } else {
         line_put(&line, facts->step.severity <= SEV_INFO ? ROLE_HEAD : ROLE_TITLE,

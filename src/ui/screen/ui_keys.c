@@ -425,7 +425,7 @@ static void open_next(struct ui *ui)
 
     view_acting(ui->model, &acting);
     view_situation(ui->model, &step, &(struct alarms_view){0}, &(struct outage_view){0});
-    enum action action = acting.is_acting ? ACTION_RUN : top_step_action(&step);
+    enum action action = acting.hides_advice ? ACTION_RUN : top_step_action(&step);
     strbuf_init(&words, alloc_heap());
     put_step_words(&step, &words);
     if (action == ACTION_NONE || words.has_failed) {

@@ -123,6 +123,7 @@ bool view_approval(const struct model *model, struct approval_view *out);
 /* A one-line summary of the active run. */
 struct acting_view {
     bool is_acting;         /* a run is active, and has reported recently */
+    bool hides_advice;      /* it is not the observer's brief run, which other runs wait for */
     bool is_here;           /* the text is about our own run */
     bool needs_approval;    /* that run waits for a second person; SEV_WARN */
     enum severity severity; /* SEV_OK no run; SEV_INFO active; SEV_WARN lost or stopped */

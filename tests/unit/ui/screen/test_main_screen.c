@@ -135,6 +135,23 @@ static void the_next_key_requests_the_advised_form_from_any_page(void **state)
     assert_int_equal(requested, ACTION_NONE);
 }
 
+static void the_observers_brief_lock_does_not_take_the_next_key(void **state)
+{
+    enum action requested = ACTION_NONE;
+
+    (void)state;
+    ui->requests.danger = note_request;
+    ui->requests.context = &requested;
+    kill_primary();
+    world_put(&world, (struct event){.type = EVT_LOCK,
+                                     .u.lock = {.state = LOCK_OTHERS,
+                                                .operator_name = "farshore",
+                                                .host = "monitor",
+                                                .run = "20261231T220752Z-setup-auto-b2c1"}});
+    look(120, 36, "n");
+    assert_int_equal(requested, action_by_name("failover"));
+}
+
 static void next_names_only_keys_that_work(void **state)
 {
     static const char keys[] =
@@ -310,6 +327,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_outage_shows_what_fails_its_cost_and_the_key, begin,
                                         end),
         cmocka_unit_test_setup_teardown(the_next_key_requests_the_advised_form_from_any_page, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(the_observers_brief_lock_does_not_take_the_next_key, begin,
                                         end),
         cmocka_unit_test_setup_teardown(next_names_only_keys_that_work, begin, end),
         cmocka_unit_test_setup_teardown(evidence_returns_when_signals_disagree, begin, end),
