@@ -304,6 +304,10 @@ class Tiers(Case):
     def test_a_lab_that_is_in_no_part_fails(self):
         self.assertEqual(self.summary(*self.jobs_of_part(None, ["new/tests"]))[-1], "1 passed, 1 failed, 0 skipped")
 
+    def test_no_two_searches_share_a_name_and_so_a_file(self):
+        names = [job.name for job in Tier(FULL, LABELS, None, self.folder).set_up()]
+        self.assertEqual(sorted(names), sorted(set(names)))
+
 
 class Quick(Case):
     CTESTS = {"unit": ["unit"], "golden": ["golden"], "lint": ["lint"],

@@ -158,7 +158,7 @@ class Tier:
             versions = {version: word for tier in up_to(self.name) for version, word in NATS_SERVERS.get(tier, {}).items()}
             found += [self.search(f"nats-server {version}", version, ["scripts/servers", word])
                       for version, word in versions.items()]
-            found += [self.search(command[0].rpartition("/")[2], variable, command)
+            found += [self.search(" ".join(command).rpartition("/")[2], variable, command)
                       for tier in up_to(self.name) for variable, command in PROGRAMS[tier].items()]
         if self.has_labs and self.name != QUICK:
             found.append(self.search("Go applications", "applications", [sys.executable, "-B", "tests/integration/support/go_programs.py"]))
