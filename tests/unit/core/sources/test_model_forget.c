@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "core/advice/next_step.h"
+#include "core/model/model_impl.h"
 #include "farshore/core/advice/advice.h"
 #include "farshore/core/health/view_subjects.h"
 #include "support/core/world.h"
@@ -95,6 +96,37 @@ static void kill_region(unsigned region)
     for (unsigned i = region * 3; i < region * 3 + 3 && i < world.servers; i++) {
         world.is_alive[i] = false;
     }
+}
+
+static void hand_over_stream(const char *stream, int64_t age_ns)
+{
+    world_post(&world, &(struct event){.type = EVT_PAST_STREAM,
+                                       .u.past_stream = {.account = "APP",
+                                                         .stream = stream,
+                                                         .cluster = "rg1",
+                                                         .age_ns = age_ns}});
+}
+
+static bool is_gone(const char *stream)
+{
+    return world.model->streams[model_find_stream(world.model, "APP", stream)].gone_mono_ns !=
+           NEVER;
+}
+
+static void a_second_read_of_the_stored_state_revives_no_deleted_stream(void **state)
+{
+    (void)state;
+    begin_few();
+    seconds_with(NULL, NULL, 90);
+    hand_over_stream("STORED", 60 * NS_PER_S);
+    seconds_with(NULL, NULL, 3);
+    assert_true(is_gone("STORED"));
+    hand_over_stream("STORED", 62 * NS_PER_S); /* ages are estimates, so it seems a little newer */
+    assert_true(is_gone("STORED"));
+    seconds_with(NULL, NULL, 1);
+    hand_over_stream("STORED", 0); /* the observer has seen it since */
+    assert_false(is_gone("STORED"));
+    world_end(&world);
 }
 
 static void a_deleted_mirror_is_shown_for_ten_minutes_then_removed(void **state)
@@ -459,6 +491,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_deleted_mirror_is_shown_for_ten_minutes_then_removed),
+        cmocka_unit_test(a_second_read_of_the_stored_state_revives_no_deleted_stream),
         cmocka_unit_test(a_deleted_move_copy_is_removed_at_once),
         cmocka_unit_test(an_origin_that_left_its_move_copy_is_in_the_silent_region),
         cmocka_unit_test(a_mirror_that_is_deleted_after_its_origin_is_removed_at_once),
