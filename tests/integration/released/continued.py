@@ -38,6 +38,11 @@ def now():
     return f"{datetime.datetime.now(datetime.UTC):%FT%T.%f}"[:-3] + "Z"
 
 
+def redate(messages):
+    """A fixture's messages would be older than their stream's max_age."""
+    return re.sub(r'(?<="time":")[^"]+', now(), messages)
+
+
 def load(name, folder=FIXTURES_0_4_0):
     return json.loads((folder / name).read_text(encoding="utf-8"))
 
@@ -133,7 +138,7 @@ def exported(farshore, stop_at):
         fill(site)
         site.remember_configs()
         release = Release(site, "failover", ["west"])
-        messages = re.sub(r'(?<="time":")[^"]+', now(), release.read("export.jsonl"))  # or they are older than the stream's max_age
+        messages = redate(release.read("export.jsonl"))
         lose_east(site)
         release.replay()
         site.check_goal(FAILED_OVER)
@@ -199,7 +204,7 @@ def refused(site):
     stream = load("refused.json")
     site.ask("STREAM.CREATE." + stream["config"]["name"], stream["config"])
     for subject, body in stream["messages"].items():
-        send(site, subject, body)
+        send(site, subject, redate(body))
     site.finish("reconcile", retry_on=AFTER_KILLED_RUN)
     check("the message is delivered once", texts_of(site, "ORDERS") == [*MESSAGES, REFUSED], texts_of(site, "ORDERS"))
     check("the stream that kept it is gone", stream["config"]["name"] not in site.names())
