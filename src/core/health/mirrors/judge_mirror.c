@@ -199,8 +199,8 @@ static enum mirror_state state_of_mirror(const struct model *model, const struct
 }
 
 /*
- * A mirror stalls when its origin is deleted, which only the next poll shows. One line then reports the deletion,
- * so a stall is logged once the origin was seen again, or a poll has had the time to miss it.
+ * A mirror stalls when its origin is deleted, and is then only last known. Two polls show the deletion, and one line
+ * reports it. So either state is logged once the origin was seen again, or the polls have had the time to miss it.
  */
 static bool is_withheld(const struct model *model, const struct mirror_row *row)
 {
@@ -210,7 +210,7 @@ static bool is_withheld(const struct model *model, const struct mirror_row *row)
     }
     int64_t interval = judge_streams_interval(model, origin->region);
     return row->is_hidden || stream_is_deleted(origin) ||
-           (row->state == MIRROR_STALLED &&
+           ((row->state == MIRROR_STALLED || row->state == MIRROR_LAST_KNOWN) &&
             origin->seen_mono_ns < row->since.mono_ns - interval / 2 &&
             model->regions[origin->region].verdict == VERDICT_OK &&
             model_age(model, row->since.mono_ns) < MISSES * interval);

@@ -129,6 +129,40 @@ static void a_second_read_of_the_stored_state_revives_no_deleted_stream(void **s
     world_end(&world);
 }
 
+/* The servers respond, but no list of theirs is complete. */
+static void seconds_with_only_the_mirror(unsigned seconds)
+{
+    for (unsigned i = 0; i < seconds; i++) {
+        world_second(&world);
+        struct event event = world_stream("APP", "MIRROR", 3, 10);
+        world_post(&world, &event);
+        event = world_mirror("APP", "MIRROR", "ORIGIN", 0);
+        world_post(&world, &event);
+    }
+}
+
+static void a_deletion_that_late_lists_confirm_raises_no_alarm_for_the_mirror(void **state)
+{
+    (void)state;
+    begin_few();
+    seconds_with("ORIGIN", "MIRROR", 15);
+    seconds_with_only_the_mirror(2);
+    seconds_with(NULL, "MIRROR", 10);
+    assert_true(world_has_change(&world, "is gone, but its mirrors remain"));
+    assert_false(world_has_change(&world, "-> LAST KNOWN"));
+    world_end(&world);
+}
+
+static void a_silent_origin_that_no_list_explains_is_logged(void **state)
+{
+    (void)state;
+    begin_few();
+    seconds_with("ORIGIN", "MIRROR", 15);
+    seconds_with_only_the_mirror(8);
+    assert_true(world_has_change(&world, "-> LAST KNOWN"));
+    world_end(&world);
+}
+
 static void a_deleted_mirror_is_shown_for_ten_minutes_then_removed(void **state)
 {
     (void)state;
@@ -492,6 +526,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_deleted_mirror_is_shown_for_ten_minutes_then_removed),
         cmocka_unit_test(a_second_read_of_the_stored_state_revives_no_deleted_stream),
+        cmocka_unit_test(a_deletion_that_late_lists_confirm_raises_no_alarm_for_the_mirror),
+        cmocka_unit_test(a_silent_origin_that_no_list_explains_is_logged),
         cmocka_unit_test(a_deleted_move_copy_is_removed_at_once),
         cmocka_unit_test(an_origin_that_left_its_move_copy_is_in_the_silent_region),
         cmocka_unit_test(a_mirror_that_is_deleted_after_its_origin_is_removed_at_once),
