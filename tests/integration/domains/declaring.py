@@ -138,7 +138,7 @@ def unreserved(farshore):
             set_subjects(site, name, "west")
         site.publish("orders.x", [5])
         retry("the observer to see the promotions", lambda: len(site.json("plan", "failover").get("streams", ())) == len(STREAMS))
-        site.finish("failover", waive=["G23:*", "G60"], retry_on=AFTER_LOSS)
+        site.finish("failover", waive=["G23:*", "G25", "G60"], retry_on=AFTER_LOSS)  # G25: NEWS lacks two messages until the reconcile
         site.heal_link()
         delivered = [take(site, "ORDERS", "worker", 3, "west"), take(site, "MAIL", "sender", 2, "west")]
         check("the consumers continue at their positions", delivered == [[2, 3, 5], [2, 3]], delivered)
