@@ -189,9 +189,10 @@ static bool is_sampled_here(const struct model *model, const struct stream_row *
 
 /* The stored state is read more than once, and its age is only an estimate. */
 static bool has_gone_since(const struct stream_row *row, const struct evt_past_stream *event,
-                           int64_t at_ns)
+                           uint32_t region, int64_t at_ns)
 {
-    return row->is_past && row->gone_mono_ns > at_ns && row->created_ns == event->created_ns;
+    return row->is_past && row->region == region && row->gone_mono_ns > at_ns &&
+           row->created_ns == event->created_ns;
 }
 
 static void apply_past_stream(struct model *model, const struct event *any)
@@ -236,7 +237,7 @@ static void apply_past_stream(struct model *model, const struct event *any)
         moved_settle_end(row);
     }
     if (at_ns > row->sample_mono_ns && !is_sampled_here(model, row) &&
-        !has_gone_since(row, event, at_ns)) {
+        !has_gone_since(row, event, region, at_ns)) {
         take_numbers(model, row, event, at_ns);
         stream_evaluate_mirrors(model, stream);
     }

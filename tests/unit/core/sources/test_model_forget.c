@@ -98,12 +98,12 @@ static void kill_region(unsigned region)
     }
 }
 
-static void hand_over_stream(const char *stream, int64_t age_ns)
+static void hand_over_stream(const char *stream, const char *region, int64_t age_ns)
 {
     world_post(&world, &(struct event){.type = EVT_PAST_STREAM,
                                        .u.past_stream = {.account = "APP",
                                                          .stream = stream,
-                                                         .cluster = "rg1",
+                                                         .cluster = region,
                                                          .age_ns = age_ns}});
 }
 
@@ -118,13 +118,27 @@ static void a_second_read_of_the_stored_state_revives_no_deleted_stream(void **s
     (void)state;
     begin_few();
     seconds_with(NULL, NULL, 90);
-    hand_over_stream("STORED", 60 * NS_PER_S);
+    hand_over_stream("STORED", "rg1", 60 * NS_PER_S);
     seconds_with(NULL, NULL, 3);
     assert_true(is_gone("STORED"));
-    hand_over_stream("STORED", 62 * NS_PER_S); /* ages are estimates, so it seems a little newer */
+    hand_over_stream("STORED", "rg1",
+                     62 * NS_PER_S); /* ages are estimates, so it seems a little newer */
     assert_true(is_gone("STORED"));
     seconds_with(NULL, NULL, 1);
-    hand_over_stream("STORED", 0); /* the observer has seen it since */
+    hand_over_stream("STORED", "rg1", 0); /* the observer has seen it since */
+    assert_false(is_gone("STORED"));
+    world_end(&world);
+}
+
+static void a_stored_stream_that_has_moved_is_not_taken_for_deleted(void **state)
+{
+    (void)state;
+    begin_few();
+    seconds_with(NULL, NULL, 90);
+    hand_over_stream("STORED", "rg1", 60 * NS_PER_S);
+    seconds_with(NULL, NULL, 3);
+    assert_true(is_gone("STORED"));
+    hand_over_stream("STORED", "rg2", 10 * NS_PER_S);
     assert_false(is_gone("STORED"));
     world_end(&world);
 }
@@ -528,6 +542,7 @@ int main(void)
         cmocka_unit_test(a_second_read_of_the_stored_state_revives_no_deleted_stream),
         cmocka_unit_test(a_deletion_that_late_lists_confirm_raises_no_alarm_for_the_mirror),
         cmocka_unit_test(a_silent_origin_that_no_list_explains_is_logged),
+        cmocka_unit_test(a_stored_stream_that_has_moved_is_not_taken_for_deleted),
         cmocka_unit_test(a_deleted_move_copy_is_removed_at_once),
         cmocka_unit_test(an_origin_that_left_its_move_copy_is_in_the_silent_region),
         cmocka_unit_test(a_mirror_that_is_deleted_after_its_origin_is_removed_at_once),
