@@ -24,6 +24,13 @@ void step_apply_preview(const struct model *model, struct step_view *step)
     step->verb = step->plan = NULL;
     step->left_ns = -1;
     if (found->instead != NULL && name_value(&names_plan_verb, found->instead, &other)) {
+        if (other == VERB_RESCUE) {
+            step->verb = name_of(&names_plan_verb, other);
+            SAY(step, "rescue the JetStream quorum, then fail over from ", step->region);
+            COST(step,
+                 "never rescue during a partition; the failover cannot run yet: ", found->obstacle);
+            return;
+        }
         step->plan = name_of(&names_plan_verb, other);
         step_command(step, command);
         SAY(step, "run `farshore ", command, "`, because ", verb, " cannot run");

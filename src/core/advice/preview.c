@@ -132,6 +132,16 @@ static const char *find_other_verb(const struct model *model, const struct plan_
     return NULL;
 }
 
+/* The rescue with which a refused failover begins, unless it is refused too. */
+static const char *find_rescue(const struct model *model, const struct plan_request *request,
+                               const struct fs_alloc *alloc)
+{
+    struct plan *plan = make_plan(model, *request, VERB_RESCUE, alloc);
+    bool is_refused = evaluate(model, plan, &(struct preview){0}) == PLAN_STOPS;
+    plan_destroy(plan);
+    return is_refused ? NULL : name_of(&names_plan_verb, VERB_RESCUE);
+}
+
 /* The plans of DNS, Kubernetes and unfinished moves come from what only an operator can read. */
 static bool find_verb(const struct model *model, const struct step_view *step, unsigned *verb)
 {
@@ -181,7 +191,8 @@ void preview_make(const struct model *model, const struct step_view *step,
     struct plan *plan = make_plan(model, request, verb, alloc);
     if (evaluate(model, plan, out) == PLAN_STOPS) {
         step_command(step, out->command);
-        out->instead = find_other_verb(model, &request, plan);
+        out->instead = step->kind == STEP_RESCUE ? find_rescue(model, &request, alloc)
+                                                 : find_other_verb(model, &request, plan);
     }
     plan_destroy(plan);
 }

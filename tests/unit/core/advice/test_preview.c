@@ -105,6 +105,26 @@ static void a_guard_that_stops_the_failover_is_named_with_its_remedy(void **stat
     assert_null(strstr(step().text, "cannot run")); /* that preview is of another command */
 }
 
+static void the_rescue_is_named_if_the_failover_that_begins_with_it_cannot_run(void **state)
+{
+    (void)state;
+    world_end(&world);
+    world_begin(&world, 6);
+    world.leader = 3;
+    streams[MIRROR].name = "ORDERS_\\xff"; /* no request can name it */
+    pass(5);
+    world.leader = -1;
+    kill_rg1();
+    expect_command(step(), "plan failover");
+    for (int check = 0; check < 2; check++) { /* the advice does not alternate */
+        pass(5);
+        struct step_view view = checked_step();
+        expect_command(view, "plan rescue");
+        assert_int_equal(view.kind, STEP_RESCUE);
+        CONTAINS(view.cost, "(G7)");
+    }
+}
+
 static void a_stop_whose_waiver_the_plan_prints_is_no_obstacle(void **state)
 {
     (void)state;
@@ -204,6 +224,7 @@ int main(void)
         TEST(each_command_of_a_plain_incident_is_named),
         TEST(the_region_to_upgrade_is_named_before_a_failback),
         TEST(a_guard_that_stops_the_failover_is_named_with_its_remedy),
+        TEST(the_rescue_is_named_if_the_failover_that_begins_with_it_cannot_run),
         TEST(a_stop_whose_waiver_the_plan_prints_is_no_obstacle),
         TEST(a_config_that_the_plan_would_query_is_no_obstacle),
         TEST(a_failback_that_cannot_run_gives_way_to_a_demote),
