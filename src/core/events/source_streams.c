@@ -17,6 +17,7 @@
 #include "core/health/mirrors/orphans.h"
 #include "core/health/promotion/subject_drift.h"
 #include "core/health/recovery/moved.h"
+#include "core/health/regions/death.h"
 #include "core/health/run_effects.h"
 #include "core/health/sourcing/sourcing_rows.h"
 #include "core/health/stream_alarms.h"
@@ -493,6 +494,32 @@ static int64_t date_contact(const struct model *model, const struct mirror_row *
     return is_same && is_late ? row->contact_mono_ns : contact_ns;
 }
 
+/*
+ * The move copy of a queue reads through the queue's mirror, which responds even if the queue's region is dead.
+ * The copy is in contact with the queue only as far as that mirror is.
+ */
+static void take_contact(struct model *model, struct mirror_row *row,
+                         const struct evt_mirror *event)
+{
+    const char *copied = move_copy_origin(event->stream);
+    int64_t active_ns = event->active_ns < 0 ? -1 : event->active_ns;
+    if (copied == NULL || text_equal(copied, event->origin) ||
+        was_recorded_before(model, (struct version){0, 6, 0})) {
+        if (active_ns >= 0 && active_ns < MONO_MAX_NS) {
+            row->contact_mono_ns = date_contact(model, row, active_ns);
+        }
+        row->active_ns = active_ns;
+        return;
+    }
+    uint32_t stream = model_find_stream(model, event->account, event->origin);
+    uint32_t relay = stream != ROW_NONE ? model->streams[stream].mirror : ROW_NONE;
+    row->active_ns = -1;
+    if (relay != ROW_NONE && model->mirrors[relay].active_ns >= 0 && active_ns >= 0) {
+        row->active_ns = wide_later(active_ns, model->mirrors[relay].active_ns);
+        row->contact_mono_ns = model->mirrors[relay].contact_mono_ns;
+    }
+}
+
 static void apply_mirror(struct model *model, const struct event *any)
 {
     const struct evt_mirror *event = &any->u.mirror;
@@ -507,13 +534,10 @@ static void apply_mirror(struct model *model, const struct event *any)
     }
     struct mirror_row *row = &model->mirrors[mirror];
     note_pause(model, row, event->active_ns);
-    if (event->active_ns >= 0 && event->active_ns < MONO_MAX_NS) {
-        row->contact_mono_ns = date_contact(model, row, event->active_ns);
-    }
+    take_contact(model, row, event);
     row->report_mono_ns = model->mono_ns;
     row->lag = wide_count(event->lag);
     row->held_seq = model->streams[row->stream].last_seq;
-    row->active_ns = event->active_ns < 0 ? -1 : event->active_ns;
     note_contact(model, row);
     moved_note_mirror(model, row);
     model_set_text(model, &row->external, event->external);

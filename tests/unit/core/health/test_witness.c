@@ -336,6 +336,38 @@ static void a_start_in_the_middle_of_an_outage_holds_anew(void **state)
     world_end(&world);
 }
 
+static void put_mirror_in_rg2(const char *stream, const char *origin, int64_t active_ns)
+{
+    struct event events[] = {world_stream("APP", stream, 3, 10),
+                             world_mirror("APP", stream, origin, active_ns)};
+    world_post(&world, &events[0]);
+    world_post(&world, &events[1]);
+}
+
+static void a_copy_that_reads_through_a_mirror_is_no_sign_of_the_origins_life(void **state)
+{
+    (void)state;
+    for (int is_mirror_known = 0; is_mirror_known < 2; is_mirror_known++) {
+        world_begin(&world, 7);
+        for (int64_t second = -5; second < 30; second++) {
+            if (second == 0) {
+                set_alive(0, false);
+            }
+            world_second(&world);
+            if (second < 0) {
+                struct event origin = world_stream("APP", "JOBS", 0, 10);
+                world_post(&world, &origin);
+            }
+            put_mirror_in_rg2("FARSHORE_COPY_rg2_JOBS", "JOBS_MIRROR", 0);
+            if (is_mirror_known) {
+                put_mirror_in_rg2("JOBS_MIRROR", "JOBS", second < 0 ? 0 : second * NS_PER_S);
+            }
+        }
+        assert_int_equal(verdict_of("rg1"), VERDICT_DOWN);
+        world_end(&world);
+    }
+}
+
 static void a_past_that_is_handed_on_spares_the_hold(void **state)
 {
     (void)state;
@@ -471,6 +503,7 @@ int main(void)
         cmocka_unit_test(a_suspect_region_is_no_trouble_of_our_own_link),
         cmocka_unit_test(a_control_that_answers_alone_makes_no_region_known),
         cmocka_unit_test(a_start_in_the_middle_of_an_outage_holds_anew),
+        cmocka_unit_test(a_copy_that_reads_through_a_mirror_is_no_sign_of_the_origins_life),
         cmocka_unit_test(a_past_that_is_handed_on_spares_the_hold),
         cmocka_unit_test(a_suspended_machine_empties_the_window),
         cmocka_unit_test(confidence_names_who_disagrees),
