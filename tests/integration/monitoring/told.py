@@ -70,15 +70,16 @@ def check_watched(lab, say, watch, wall):
     say.check(code == 3 and run["run"] in text and getpass.getuser() in text, "a second run is refused and names the first: " + text)
     acting.kill()
     acting.wait()
-    lab.fault("delay", "here-rg2", "100")  # so that status can see more of its steps
-    last = lab.json("run", "--resume", run["run"], "--reason", "a test")
+    resume = ("run", "--resume", run["run"], "--reason", "a test")
+    acting = lab.spawn(*resume, env={**hold, "FS_STOP_TEXT": '"step":"verify.'})
+    watch.wait("status shows a later step", lambda line: (run_of(line).get("step") or run["step"])["id"] != run["step"]["id"], SEEN_S)
+    acting.kill()
+    acting.wait()
+    last = lab.json(*resume)
     say.check(last.get("result") == "DONE", "the run ends: %s" % last["text"])
     watch.wait("status tells its end", lambda line: run_of(line).get("state") == "DONE" and
                line["lock"]["state"] == "FREE" and line["acting"] is None, SEEN_S)
     say.wait("the wallboard does", lambda: has_printed(wall, "failover rg1 -> rg2 by %s is DONE" % getpass.getuser()), SEEN_S)
-    seen = {(run_of(line).get("step") or {}).get("id") for _, line in watch.since(since)} - {None}
-    say.check(len(seen) >= 2, "steps were seen: %s" % sorted(seen))
-    lab.fault("heal", "here-rg2")
     return run["run"]
 
 
