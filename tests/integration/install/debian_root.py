@@ -5,6 +5,7 @@ cannot delete through one, and no process outlives its command.
 FARSHORE_TEST_ROOTS names a folder in which the bootstrapped systems are kept for the next run.
 """
 import contextlib
+import fcntl
 import os
 import pathlib
 import re
@@ -57,6 +58,15 @@ def bootstrap(suite: str, target: pathlib.Path, *options: str) -> None:
     partial.rename(target)
 
 
+def bootstrap_once(suite: str, target: pathlib.Path, *options: str) -> None:
+    """Tests that run side by side may share the target."""
+    target.parent.mkdir(parents=True, exist_ok=True)
+    with target.with_suffix(".lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not target.exists():
+            bootstrap(suite, target, *options)
+
+
 class Root:
     def __init__(self, path: pathlib.Path) -> None:
         self.path = path
@@ -94,8 +104,7 @@ def bare_root(suite: str) -> Iterator[Root]:
         path = pathlib.Path(folder, suite)
         if kept := os.environ.get("FARSHORE_TEST_ROOTS"):
             original = pathlib.Path(kept, suite).resolve()
-            if not original.exists():
-                bootstrap(suite, original)
+            bootstrap_once(suite, original)
             subprocess.run(["cp", "-a", original, path], check=True)
         else:
             bootstrap(suite, path)

@@ -80,8 +80,7 @@ def require_hosts() -> None:
 def provide_system(folder: pathlib.Path) -> pathlib.Path:
     name = "host-" + hashlib.sha256(PACKAGES.encode()).hexdigest()[:8]
     system = pathlib.Path(os.environ.get("FARSHORE_TEST_ROOTS") or folder, name).resolve()
-    if not system.exists():
-        debian_root.bootstrap("bookworm", system, "--include=" + PACKAGES)
+    debian_root.bootstrap_once("bookworm", system, "--include=" + PACKAGES)
     return system
 
 
