@@ -147,7 +147,7 @@ def waiting(farshore, image):
             pod.start(SERVER)
             pod.wait_for_log(SERVER, "waiting at most")
             if is_shared:
-                pod.wait_for_log(WATCHER, "no nats-server process uses the store")
+                pod.wait_for_log(WATCHER, "no nats-server process has the id in --pid-file")
                 for word in ("reload", "ldm"):
                     done = pod.run(SERVER, ["nats-server", f"-sl={word}=/var/run/nats/nats.pid"])
                     check(f"{word} finds the gate by the pid file, and leaves it waiting",
