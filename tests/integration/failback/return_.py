@@ -133,7 +133,8 @@ def shapes(audit):
 def fail_back(scene, before):
     """The streams of every account come home as they were, with every acknowledged message."""
     lab, say = scene.lab, scene.say
-    plan = scene.wait_plan("failback", retry_on=AFTER_RESTART)
+    # G23: the workload has reconnected to the primary, and a delivery in flight stays unacknowledged until its ack wait ends.
+    plan = scene.wait_plan("failback", retry_on=[*AFTER_RESTART, "G23"])
     run = Run(scene, "failback", "--confirm", plan["confirm"], *scene.waivers(plan))
     code, last = run.end(300)
     say.check(code == 0 and last["result"] == "DONE", "failback: %s" % last)
