@@ -256,7 +256,9 @@ class Callout(Trait):
 
     def use(self, lab):
         if problems := settle(lambda: self.log_in(lab, "west"), 10):
-            raise ApiError(problems)
+            logged = [f"{file.stem}: {line}" for file in pathlib.Path(lab.dir).glob("*.log")
+                      for line in file.read_text(errors="replace").splitlines() if "auth" in line.lower()]
+            raise ApiError(problems + logged)
 
     def judge(self, lab, verb, region, is_announced):
         return self.log_in(lab, region) if verb == "failover" else []
