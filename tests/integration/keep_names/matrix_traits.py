@@ -255,7 +255,7 @@ class Callout(Trait):
         return []
 
     def use(self, lab):
-        if problems := settle(lambda: self.log_in(lab, "west"), 10):
+        if problems := settle(lambda: self.log_in(lab, "west"), 30):  # a lost request takes 11 s to time out
             logged = [f"{file.stem}: {line}" for file in pathlib.Path(lab.dir).glob("*.log")
                       for line in file.read_text(errors="replace").splitlines() if "auth" in line.lower()]
             raise ApiError(problems + logged)

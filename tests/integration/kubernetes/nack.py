@@ -3,7 +3,8 @@
 Usage: nack.py FARSHORE
 
 FARSHORE_NACK is a folder with the program `nack` and its `crds.yaml`; see docs/tasks/lab.md.
-Both clusters have NACK's Deployment, and one of them has its objects.
+Both clusters have NACK's Deployment, and one of them has its objects. Only that one runs the program, because NACK's metrics
+port is always 8080.
 """
 import os
 import pathlib
@@ -47,12 +48,14 @@ def urls_of(site: Site, region: str) -> str:
     return ",".join(f"nats://app:app@127.0.0.1:{site.lab.nodes[name]['client_port']}" for name in site.lab.names(region))  # the lab's login
 
 
-def deploy_nack(site: Site, region: str) -> None:
+def deploy_nack(site: Site, region: str, has_objects: bool) -> None:
     site.install_crds(region, nack_folder() / "crds.yaml")
     spec = pod_spec(DEPLOYMENT, 1)
-    spec["template"]["metadata"]["finalizers"] = [FINALIZER]
+    spec["template"]["metadata"]["finalizers"] = [FINALIZER] if has_objects else []
     spec["template"]["spec"]["containers"][0]["image"] = "natsio/jetstream-controller:0.22.4"
     site.clusters[region].put("Deployment", NAMESPACE, DEPLOYMENT, spec=spec)
+    if not has_objects:
+        return
     nack = Operator(site, region, nack_folder() / "nack", "--control-loop", f"--sync-interval={PERIOD_S}s",
                     "--health-probe-bind-address=0", "-s", urls_of(site, region))
     site.repeat(lambda: follow_pods(site, region, nack))
@@ -76,7 +79,7 @@ def publish(site: Site, region: str, number: int) -> None:
 
 def set_up(site: Site, home: str) -> None:
     for region in REGIONS:
-        deploy_nack(site, region)
+        deploy_nack(site, region, has_objects=region == home)
     cluster = site.clusters[home]
     for kind, spec in OBJECTS.items():
         cluster.put(kind, NAMESPACE, kind.lower(), spec=spec)
@@ -110,7 +113,7 @@ def nack_replicas(site: Site) -> list[int]:
 
 def fail_over_and_back(site: Site) -> None:
     site.kill_primary()
-    site.run("failover", "--keep-names")
+    site.run("failover", "--keep-names", waive=("G33:*",))  # this lab has no tail mirrors
     check_streams(site, STANDBY, 1)
     publish(site, STANDBY, 2)
     site.lab.fault("start", PRIMARY)

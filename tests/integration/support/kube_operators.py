@@ -190,14 +190,14 @@ class Site(Scene):
     def check_item(self, name: str) -> Json:
         return next(row for row in json.loads(self.output("check", "--json"))["checks"] if row["id"] == name)
 
-    def start(self, *words: str, **stop: Any) -> Run:
-        plan = self.wait_plan(*words, limit_s=90, waive=["G13", "G39", "G42", "G44", "G45"],
+    def start(self, *words: str, waive: tuple[str, ...] = (), **stop: Any) -> Run:
+        plan = self.wait_plan(*words, limit_s=90, waive=["G13", "G39", "G42", "G44", "G45", *waive],
                               retry_on=AFTER_LOSS + AFTER_RESTART)
         self.say("--", f"`run {words[0]}` waives: {' '.join(self.waivers(plan)[1::2]) or 'nothing'}")
         return Run(self, *words, "--confirm", plan["confirm"], *self.waivers(plan), **stop)
 
-    def run(self, *words: str) -> None:
-        last = self.start(*words).end(300)[1]
+    def run(self, *words: str, waive: tuple[str, ...] = ()) -> None:
+        last = self.start(*words, waive=waive).end(300)[1]
         self.say.check(last["result"] == "DONE", f"`run {' '.join(words)}` ends DONE: {last}")
 
     def kill_primary(self) -> None:
