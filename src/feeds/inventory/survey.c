@@ -423,6 +423,21 @@ static bool add_regions(struct survey *survey)
     return true;
 }
 
+/* A request or a reply may be lost, so the watchers are asked again halfway through the wait. */
+static void await_watchers(struct survey *survey)
+{
+    int64_t begin_ns = clock_mono_ns();
+    bool is_again = false;
+    while (survey_misses_watchers(survey) && !survey_is_stopping(survey) &&
+           clock_mono_ns() - begin_ns < SURVEY_TURN_NS) {
+        if (!is_again && clock_mono_ns() - begin_ns >= SURVEY_TURN_NS / 2) {
+            is_again = true;
+            survey_ask_watchers(survey);
+        }
+        take_events(survey, clock_mono_ns() + STEP_NS);
+    }
+}
+
 static void run_rounds(struct survey *survey)
 {
     nats_queue_watch_links(survey->queue);
@@ -446,9 +461,7 @@ static void run_rounds(struct survey *survey)
         survey_scan_accounts(survey);
     }
     read_rehearsal(survey);
-    while (survey_expects_watchers(survey) && !survey_is_stopping(survey)) {
-        take_events(survey, clock_mono_ns() + STEP_NS);
-    }
+    await_watchers(survey);
     survey_settle_watchers(survey);
     survey_find_system_watchers(survey);
     survey_settle_logins(survey);

@@ -73,8 +73,8 @@ struct survey_ping {
     uint64_t tried;          /* a bit for the view link of each region */
     struct survey_link *way; /* brought the first reply; NULL if none yet */
     int64_t sent_mono_ns, last_mono_ns;
-    int64_t trip_ns;          /* the longest round trip */
-    int64_t watchers_mono_ns; /* when its watchers were asked, over `way` */
+    int64_t trip_ns;         /* the longest round trip */
+    bool are_watchers_asked; /* over `way` */
 };
 
 /* What the servers of the region whose streams are read next hold. */
@@ -147,8 +147,8 @@ void survey_ask_watchers(struct survey *survey);
 void survey_take_watcher(struct survey_link *link, size_t region,
                          const struct nats_message *message);
 
-/* True while a server with a gate may still get its watcher's report. */
-bool survey_expects_watchers(const struct survey *survey);
+/* True if a server with a gate lacks its watcher's report, and could still get it. */
+bool survey_misses_watchers(const struct survey *survey);
 
 /* After the last reply: a watcher that was asked and is silent does not run. */
 void survey_settle_watchers(struct survey *survey);

@@ -5,7 +5,6 @@
  *        a gate is waited for, so a deployment without watchers takes no longer.
  * See:   include/farshore/core/formats/watcher_report.h; core/guards/recovery/check_watchers.c
  */
-#include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/permission.h"
 #include "farshore/core/formats/watcher_report.h"
@@ -23,7 +22,7 @@ void survey_ask_watchers(struct survey *survey)
              permission_allows(json_span_text(link->publish), WATCHER_STATUS_SUBJECT)) &&
             survey_send(link, WATCHER_STATUS_SUBJECT, NULL,
                         &(struct survey_request){.kind = SURVEY_WATCHERS, .region = i})) {
-            survey->asked[i].watchers_mono_ns = clock_mono_ns();
+            survey->asked[i].are_watchers_asked = true;
         }
     }
 }
@@ -74,20 +73,19 @@ static const struct survey_ping *find_request(const struct survey *survey,
     for (size_t i = 0; i < survey->options->region_count; i++) {
         const struct survey_ping *asked = &survey->asked[i];
         if (text_equal(server->region, survey->facts->regions[i].name)) {
-            return asked->watchers_mono_ns != 0 && !asked->way->is_watchers_denied ? asked : NULL;
+            return asked->are_watchers_asked && !asked->way->is_watchers_denied ? asked : NULL;
         }
     }
     return NULL;
 }
 
-bool survey_expects_watchers(const struct survey *survey)
+bool survey_misses_watchers(const struct survey *survey)
 {
     for (uint32_t i = 0; i < survey->facts->server_count; i++) {
         const struct ready_server *server = &survey->facts->servers[i];
         const struct survey_ping *asked = find_request(survey, server);
         if (server->has_gate && server->watcher.is_running != TRI_YES && asked != NULL &&
-            !asked->way->has_no_watchers &&
-            clock_mono_ns() - asked->watchers_mono_ns < SURVEY_TURN_NS) {
+            !asked->way->has_no_watchers) {
             return true;
         }
     }

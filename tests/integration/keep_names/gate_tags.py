@@ -11,10 +11,12 @@ import shlex
 import shutil
 import subprocess
 import sys
+import time
 
 from checks import check, retry
 from deployment import ORIGINS, Deployment
 from guards import AFTER_LOSS
+from matrix_client import Connection
 from operator_mode import write_private
 from servers import die_with_parent
 
@@ -92,6 +94,21 @@ def check_watchers(site):
         for watcher in watchers:
             watcher.terminate()
             watcher.wait()
+    check_lost_request(site, {**report, "server": "east-n1", "region": "east"})
+
+
+def check_lost_request(site, report):
+    """This stand-in for east's watcher ignores what each client asks in its first half second."""
+    first = {}
+    with Connection(site.client("SYS", "east")) as connection:
+        connection.send("SUB farshore.gate.status 2")
+        child = site.spawn("check", "--verbose")
+        while child.poll() is None:
+            request = connection.receive(time.monotonic() + .1)
+            if request and time.monotonic() - first.setdefault(request.reply.rpartition(".")[0], time.monotonic()) > .5:
+                connection.publish(request.reply, json.dumps(report))
+    with open(child.log, encoding="utf-8") as file:
+        check("a watcher that misses a request is asked again", "1 of 2 servers have a working watcher" in (text := file.read()), text)
 
 
 def check_commands(site, commands):
