@@ -164,6 +164,7 @@ def a_mirror_that_keeps_serving_is_opened(site):
     yield
     run = begin(site.machine(), "NOTES", stop=site.killed_at("promote.NOTES"))
     check("the run is killed after the promotion", run.code == KILLED, run.text)
+    retry("the observer to save the promotion", lambda: any(row.get("heir") == "NOTES_MIRROR" for row in site.stored_lines("streams")))
     site.expire_lock()
     site.finish("consumers", "--streams", "NOTES", retry_on=AFTER_LOSS)
     check_open(site, "NOTES_MIRROR")
