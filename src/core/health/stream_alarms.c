@@ -14,6 +14,7 @@
 #include "core/health/mirrors/taken_jobs.h"
 #include "core/health/recovery/harm.h"
 #include "core/health/recovery/moved.h"
+#include "core/health/regions/death.h"
 #include "core/model/wiring.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
@@ -76,9 +77,19 @@ static bool has_step_of(const struct model *model, const struct run_row *run,
            run_first_step_of(run, origin->stream) != ROW_NONE;
 }
 
-/* The servers finish a move that a run has requested, also if that run stops. */
+/* A pod that restarts just after a planned move can send its stream back with a create-or-update. */
+static bool undoes_run(const struct model *model, const struct run_row *run,
+                       const struct stream_row *row, uint32_t region)
+{
+    return run->state == ACT_DONE && (run->traits & RUN_MOVES_LIVE) != 0 &&
+           row->mirror == ROW_NONE && region != ROW_NONE &&
+           text_equal(model->regions[region].name, run->from) &&
+           !was_recorded_before(model, (struct version){0, 6, 0});
+}
+
+/* The servers finish a move that a run has requested, also if that run stops. region is its goal, if known. */
 static bool is_moved_by_run(const struct model *model, const struct stream_row *row,
-                            int64_t earliest_at_ns)
+                            uint32_t region, int64_t earliest_at_ns)
 {
     for (uint32_t i = 0; i < model->run_count; i++) {
         const struct run_row *run = &model->runs[i];
@@ -86,7 +97,8 @@ static bool is_moved_by_run(const struct model *model, const struct stream_row *
         bool is_open = run->state == ACT_RUNNING || run->state == ACT_STOPPED;
         bool is_recent = run->state != ACT_REFUSED &&
                          run->since.at_ns >= wide_add(earliest_at_ns, -RUN_DELAY_NS);
-        if (relocates && (is_open || is_recent) && has_step_of(model, run, row)) {
+        if (relocates && (is_open || is_recent) && has_step_of(model, run, row) &&
+            !undoes_run(model, run, row, region)) {
             return true;
         }
     }
@@ -110,7 +122,8 @@ void alarms_note_move(struct model *model, uint32_t stream, uint32_t region)
         CHANGE(model, SEV_INFO, "stream ", row->stream, " is back in ", to);
     }
     alarms_forget_move(model, row);
-    if (!is_back && !coverage_is_own(row->stream) && !is_moved_by_run(model, row, sampled_at_ns)) {
+    if (!is_back && !coverage_is_own(row->stream) &&
+        !is_moved_by_run(model, row, region, sampled_at_ns)) {
         model_set_text(model, &row->moved_from, model->regions[row->region].name);
         row->moved_at_ns = model->at_ns;
         if (!alarms_can_see_runs(model)) {
@@ -157,7 +170,7 @@ static void evaluate_move(struct model *model, struct stream_row *row)
         row->mirror != ROW_NONE ? &model->streams[model->mirrors[row->mirror].origin] : row;
     int64_t age_ns = wide_add(model->at_ns, -wide_count(row->moved_at_ns));
     if (row->gone_mono_ns != NEVER || (age_ns > MOVE_SHOWN_NS && !origin->is_unprotected) ||
-        is_moved_by_run(model, row, row->moved_at_ns)) {
+        is_moved_by_run(model, row, row->region, row->moved_at_ns)) {
         alarms_forget_move(model, row);
     } else if (!row->is_move_raised && age_ns >= RUN_DELAY_NS && alarms_can_see_runs(model)) {
         row->is_move_raised = true;
@@ -199,7 +212,8 @@ bool alarms_defer_quorum_loss(struct model *model, const char *account, const ch
 {
     uint32_t at = account != NULL ? model_find_stream(model, account, stream) : ROW_NONE;
     struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
-    if (row == NULL || !alarms_is_run_active(model) || !is_moved_by_run(model, row, model->at_ns)) {
+    if (row == NULL || !alarms_is_run_active(model) ||
+        !is_moved_by_run(model, row, ROW_NONE, model->at_ns)) {
         return false;
     }
     if (row->quorum_lost_mono_ns == 0) {

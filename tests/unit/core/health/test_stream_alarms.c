@@ -126,6 +126,16 @@ static void a_run_explains_only_its_own_streams_and_its_own_time(void **state)
     assert_int_equal(alarms().counts[ALARM_MOVED], 1);
 }
 
+static void a_finished_run_does_not_explain_a_move_against_its_direction(void **state)
+{
+    (void)state;
+    post_run("switchover", ACT_RUNNING, moves_orders);
+    move(ORIGIN, RG2, 4);
+    post_run("switchover", ACT_DONE, moves_orders);
+    move(ORIGIN, RG1, 0);
+    assert_int_equal(alarms().counts[ALARM_MOVED], 1);
+}
+
 static void a_run_that_becomes_known_late_or_stops_explains_the_move(void **state)
 {
     (void)state;
@@ -391,6 +401,8 @@ int main(void)
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_move_of_a_stream_without_mirrors_is_shown_for_an_hour,
                                         names_begin, names_end),
+        cmocka_unit_test_setup_teardown(
+            a_finished_run_does_not_explain_a_move_against_its_direction, names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_run_explains_only_its_own_streams_and_its_own_time,
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_run_that_becomes_known_late_or_stops_explains_the_move,
