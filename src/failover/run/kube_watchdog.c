@@ -19,11 +19,14 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/config/config_kube.h"
+#include "farshore/config/disk_check.h"
+#include "farshore/config/state_folder.h"
 #include "farshore/connect/kube_connect.h"
 #include "farshore/core/formats/plan_names.h"
 #include "farshore/core/plan/step_kind.h"
 #include "farshore/core/views/view_kube.h"
 #include "farshore/feeds/kube_object.h"
+#include "farshore/session/run_history.h"
 
 #define STABLE_NS (30 * NS_PER_S) /* for the returned controllers to start, and to try an undo */
 #define OWNERS_MOST 8
@@ -211,6 +214,28 @@ static void send_patch(struct kube_watchdog *dog, const char *region, const stru
 }
 
 /* Send the step's request if the object needs it. The next round reads the result. */
+/* Has a later run on this machine, such as the failback, begun to resume controllers in the old region? */
+static bool is_superseded(const struct journal_state *run)
+{
+    char folder[PLACE_BYTES];
+    struct plan_past past;
+    bool is_found = false;
+    if (run->head.cluster == NULL || !state_folder("runs", folder, sizeof(folder))) {
+        return false;
+    }
+    plan_past_read(folder, run->head.cluster, &past);
+    for (size_t i = 0; i < past.run_count; i++) {
+        const struct journal_state *later = past.runs[i];
+        for (size_t k = 0; later->begun_at_ns > run->begun_at_ns && k < later->step_count; k++) {
+            const struct journal_step *step = &later->steps[k];
+            is_found |= step->plan.kind == DO_KUBE_UNFREEZE && step->state != STEP_NOT_STARTED &&
+                        text_equal(step->plan.region, run->head.from);
+        }
+    }
+    plan_past_end(&past);
+    return is_found;
+}
+
 static void reach_goal(struct kube_watchdog *dog, const char *region, const struct kube_step *step)
 {
     struct kube_goal goal;
@@ -218,7 +243,8 @@ static void reach_goal(struct kube_watchdog *dog, const char *region, const stru
     if (!read_object(dog, region, step) ||
         !kube_goal_read(step, &(struct kube_history){0}, json_span_buf(&dog->response.body),
                         &goal) ||
-        goal.state == KUBE_GOAL_REACHED) {
+        goal.state == KUBE_GOAL_REACHED ||
+        (step->kind != DO_KUBE_UNFREEZE && is_superseded(dog->run))) {
         return;
     }
     dog->is_unsettled = true;

@@ -73,7 +73,8 @@ def publish(site: Site, region: str, number: int) -> None:
     wire = Wire(site.port(region))
     for name, subject in SUBJECTS.items():
         ack = wire.request(subject % number, wait_s=10) or {}
-        site.say.check((ack.get("stream"), ack.get("seq")) == (name, number), f"{name} stores message {number}: {ack}")
+        count = site.ask(f"STREAM.INFO.{name}")["state"]["messages"]  # a failover leaves a gap in a bucket's sequence
+        site.say.check((ack.get("stream"), count) == (name, number), f"{name} stores message {number}: {ack}")
     wire.close()
 
 
@@ -124,7 +125,7 @@ def fail_over_and_back(site: Site) -> None:
     site.run("failback")
     check_streams(site, PRIMARY, 2)
     publish(site, PRIMARY, 3)
-    site.say.check(nack_replicas(site) == [1, 1], "NACK runs again in both clusters")
+    site.say.check((replicas := nack_replicas(site)) == [1, 1], f"NACK runs again in both clusters: {replicas}")
 
 
 def in_standby(site: Site) -> None:

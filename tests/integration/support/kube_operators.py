@@ -194,6 +194,7 @@ class Site(Scene):
         plan = self.wait_plan(*words, limit_s=90, waive=["G13", "G39", "G42", "G44", "G45", *waive],
                               retry_on=AFTER_LOSS + AFTER_RESTART)
         self.say("--", f"`run {words[0]}` waives: {' '.join(self.waivers(plan)[1::2]) or 'nothing'}")
+        self.say("--", f"its steps: {' '.join(step['id'] for step in plan['steps'])}")
         return Run(self, *words, "--confirm", plan["confirm"], *self.waivers(plan), **stop)
 
     def run(self, *words: str, waive: tuple[str, ...] = ()) -> None:
