@@ -150,7 +150,7 @@ enum gate_identity gate_identify(const struct gate_store *live, const char *regi
         return GATE_IS_ORIGIN;
     }
     /* A failover creates the successor in another region. */
-    if (found.is_older && text_equal(found.newest->region, region)) {
+    if (found.newest != NULL && found.is_older && text_equal(found.newest->region, region)) {
         return was_proven ? GATE_IS_OTHER : GATE_IS_UNKNOWN;
     }
     if (is_listed) {
