@@ -20,7 +20,7 @@ static int begin(void **state)
     copies[0] = (struct plan_copy){"APP", "AGENTESE_MIRROR", .excess = 30, .is_trusted = true};
     copies[1] = (struct plan_copy){"APP",       "EVENTS_MIRROR",  .tail = "TAIL",
                                    .excess = 2, .tail_excess = 3, .is_trusted = true};
-    facts = (struct plan_facts){.copies = {true, copies, 2}};
+    facts = (struct plan_facts){.copies = {.is_asked = true, .rows = copies, .count = 2}};
     return 0;
 }
 
@@ -135,7 +135,7 @@ static void across_domains_only_a_mirror_of_the_other_domain_is_changed(void **s
     wired_begin(&wired);
     wired_seconds(&wired, 8);
     copies[0] = (struct plan_copy){"APP", "ORDERS", .excess = 2, .is_trusted = true};
-    facts = (struct plan_facts){.copies = {true, copies, 1}};
+    facts = (struct plan_facts){.copies = {.is_asked = true, .rows = copies, .count = 1}};
     const struct plan_request request = {.verb = VERB_REPAIR};
     struct plan *made = plan_make(wired.world.model, &facts, &request, alloc_heap());
     assert_int_equal(made->stream_count, 1);
