@@ -33,8 +33,7 @@
 #define CLOSE_MS 100
 #define MAX_MSGS 4096
 #define MAX_BYTES (256 * 1024 * 1024)
-#define PING_NS (2 * NS_PER_S) /* a later reply does not count */
-#define SCOUTS 5               /* as many as a large region has servers */
+#define SCOUTS 5 /* as many as a large region has servers */
 #define PING_ALL_BODY "{\"js-enabled-only\":true}"
 #define FIRST_SCOUTS_NS (2 * NS_PER_S)
 
@@ -271,7 +270,7 @@ static void ping_pool(struct gate_pool *pool, const char *body, bool is_narrow)
                                            .body = asks_all ? PING_ALL_BODY : body};
         const struct nats_request_options options = {.replies = asks_all ? NATS_REPLIES_MANY
                                                                          : NATS_REPLIES_ONE,
-                                                     .timeout_ns = PING_NS,
+                                                     .timeout_ns = GATE_PING_NS,
                                                      .tag = &no_round,
                                                      .tag_bytes = sizeof(no_round)};
         if (atomic_load(&link->nats.is_up) && (asks_all || link->end == END_OWN_REGION)) {
@@ -347,13 +346,14 @@ static bool take_pong(struct gate_query *query, const struct nats_event *event,
     }
     int64_t proof_ns = crossed_ns(link);
     if (proof_ns > contact->relayed_ns) {
-        contact->since_ns = proof_ns - contact->relayed_ns > PING_NS ? proof_ns : contact->since_ns;
+        contact->since_ns =
+            proof_ns - contact->relayed_ns > GATE_PING_NS ? proof_ns : contact->since_ns;
         contact->relayed_ns = proof_ns;
         return true;
     }
     if (is_inside && is_own && sent_ns > contact->own_ns &&
         text_equal(reply.server.name, query->server)) {
-        if (contact->alone_ns <= contact->relayed_ns || sent_ns - contact->own_ns > PING_NS) {
+        if (contact->alone_ns <= contact->relayed_ns || sent_ns - contact->own_ns > GATE_PING_NS) {
             contact->alone_ns = sent_ns;
             contact->noticed_ns = event->mono_ns;
         }

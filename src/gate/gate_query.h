@@ -11,6 +11,7 @@
 
 /* A watcher pings each second, so contact that is older than this was interrupted. */
 #define GATE_CALM_NS INT64_C(1500000000)
+#define GATE_PING_NS INT64_C(2000000000) /* a later reply to a ping does not count */
 
 struct gate_query;
 

@@ -19,6 +19,7 @@
 #include "farshore/base/system.h"
 #include "farshore/config/secret.h"
 #include "farshore/connect/config_files.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/gate/gate.h"
 #include "farshore/gate/gate_print.h"
 #include "farshore/gate/gate_process.h"
@@ -30,7 +31,6 @@
 
 #define CALM_STEP_NS NS_PER_S
 #define URGENT_STEP_NS (200 * NS_PER_MS)
-#define ALONE_NS (700 * NS_PER_MS)      /* for the other regions to respond, also through scouts */
 #define CONNECT_NS (10 * NS_PER_S)      /* between attempts to fetch a login */
 #define QUIET_NS (5 * NS_PER_S)         /* a problem that passes sooner is not logged */
 #define FINISH_NS (5 * NS_PER_S)        /* for the replies that an unfinished stop needs */
@@ -319,6 +319,20 @@ static bool may_be_failed_over(struct watcher *watcher)
     return !is_safe;
 }
 
+/*
+ * The lease may have ended while this watcher or its server was paused. So the other regions get as
+ * long as a ping lasts, unless that would prolong a short lease. Only the own server's replies count
+ * that time: they queue behind those of the other regions, and end while either process is paused.
+ */
+static bool is_cut_off(const struct watcher *watcher, int64_t now_ns)
+{
+    const struct gate_contact *contact = gate_query_contact(watcher->query);
+    int64_t needed_ns = wide_least(GATE_PING_NS, watcher->report.self_fence_ns / 4);
+    return contact->alone_ns > watcher->lease_ns &&
+           contact->own_ns - contact->noticed_ns >= needed_ns &&
+           now_ns - contact->own_ns < GATE_PROOF_NS;
+}
+
 static void check_lease(struct watcher *watcher, int64_t now_ns)
 {
     const struct gate_options *options = watcher->options;
@@ -332,11 +346,9 @@ static void check_lease(struct watcher *watcher, int64_t now_ns)
     }
     watcher->lease_ns =
         contact->relayed_ns > watcher->lease_ns ? contact->relayed_ns : watcher->lease_ns;
-    bool is_alone = contact->alone_ns > watcher->lease_ns &&
-                    now_ns - contact->noticed_ns >= ALONE_NS &&
-                    now_ns - contact->own_ns < GATE_PROOF_NS;
-    if (watcher->pid == 0 ||
-        (!is_marked && (!is_alone || now_ns - watcher->lease_ns < watcher->report.self_fence_ns))) {
+    bool has_ended =
+        now_ns - watcher->lease_ns >= watcher->report.self_fence_ns && is_cut_off(watcher, now_ns);
+    if (watcher->pid == 0 || !(is_marked || has_ended)) {
         return;
     }
     watcher->lease_ns = now_ns;

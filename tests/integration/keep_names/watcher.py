@@ -192,6 +192,22 @@ def check_route_without_way_out(site):
     site.wait_for_meta_leader()
 
 
+def check_slow_replies_after_pause(site):
+    """The lease ends while the watcher is paused. On a busy machine, the other regions then take a second to respond."""
+    watcher = watch(site, EAST, *with_config(site, gate={"self_fence": "8s"}, verdict={"hold": "20s"}))
+    wait_until_sound(site)
+    watcher.send_signal(signal.SIGSTOP)
+    time.sleep(9)
+    with frozen(*others(site)):
+        watcher.send_signal(signal.SIGCONT)
+        time.sleep(1.3)
+    time.sleep(3)
+    check("a watcher that was paused waits for slow replies", site.running[EAST].poll() is None, log_of(site, EAST))
+    watcher.terminate()
+    watcher.wait()
+    site.wait_for_meta_leader()
+
+
 def check_self_fence(site):
     fencing = with_config(site, gate={"self_fence": "3s"})
     watch(site, EAST, *fencing)
@@ -222,6 +238,7 @@ def without_failover(farshore):
         check_unreadable_meta_state(site)
         check_without_arbiter(site)
         check_route_without_way_out(site)
+        check_slow_replies_after_pause(site)
         check_misconfigured(site)
         check_self_fence(site)
 
