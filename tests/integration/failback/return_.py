@@ -12,6 +12,7 @@ by_run   `farshore run return` brings the region back. It is killed on its way a
 by_hand  On nats-server 2.9, the commands that `plan return` prints do that.
 single   A stream with one replica returns.
 """
+import functools
 import os
 import shutil
 import signal
@@ -22,6 +23,7 @@ import time
 
 import plays
 import released
+from checks import retry
 from failover_scene import Run
 from guards import AFTER_LOSS, AFTER_RESTART
 from labs import PRODUCTION, Watch, moment
@@ -130,11 +132,25 @@ def shapes(audit):
             for row in audit["streams"]}
 
 
+def wait_for_redeliveries(lab, say):
+    """The workload reconnects when the primary is back, and a delivery in flight then holds its ack floor until the ack wait ends."""
+    def has_passed(client, stream, sequence):
+        reply = client.request("$JS.API.CONSUMER.LIST." + stream, {}) or {}
+        return not reply.get("missing") and all(row["num_ack_pending"] == 0 or row["ack_floor"]["stream_seq"] >= sequence
+                                                for row in reply["consumers"])
+
+    for account, origin in lab.origins():
+        client, stream = app(lab, "rg2", account), origin + "_MIRROR"
+        last = retry(f"the state of {stream}", lambda client=client, stream=stream: (
+            client.request("$JS.API.STREAM.INFO." + stream, {}) or {}).get("state"))["last_seq"]
+        say.wait(f"the consumers of {stream} have no old message in flight", functools.partial(has_passed, client, stream, last), 90)
+
+
 def fail_back(scene, before):
     """The streams of every account come home as they were, with every acknowledged message."""
     lab, say = scene.lab, scene.say
-    # G23: the workload has reconnected to the primary, and a delivery in flight stays unacknowledged until its ack wait ends.
-    plan = scene.wait_plan("failback", retry_on=[*AFTER_RESTART, "G23"])
+    wait_for_redeliveries(lab, say)
+    plan = scene.wait_plan("failback", retry_on=AFTER_RESTART)
     run = Run(scene, "failback", "--confirm", plan["confirm"], *scene.waivers(plan))
     code, last = run.end(300)
     say.check(code == 0 and last["result"] == "DONE", "failback: %s" % last)
