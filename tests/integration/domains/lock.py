@@ -115,12 +115,15 @@ def partition(farshore, _stop_at):
         site.wait_until_mirrored()
         check("the observer has written", all(wait_for_state(site, region, "orders.") for region in REGIONS))
         east = ("--from", "east", "--streams", "ORDERS")
+        site.observer.kill()  # it reaches both sides, and a process that takes over its verdict PARTITION refuses the failover
         site.stall_link()
         with only_reaching(site, "west"):
             result = site.act("failover", "--assert-death", "a mistake", env=state_folder(site, "west"), waive=["G4", "G60"],
                               retry_on=AFTER_LOSS)
             check("one operator fails over, and is told of the other lock",
                   result.get("result") == "DONE" and "did not hold the lock in east" in result["text"], result)
+        site.start_observer()  # only from it can the other operator learn of the promotion
+        site.wait_until_saved()
         with only_reaching(site, "east"):
             env = state_folder(site, "east")
             plan = site.json("plan", "consumers", "--streams", "ORDERS", env=env)
