@@ -98,7 +98,7 @@ def main():
     replicated, stranded, size = 2000, 1000, 10000
     with Site(sys.argv[1], streams=11) as site:
         counts = site.strand(replicated, stranded, size, few=10)  # too many to be read without a consumer
-        site.set_distance(regions=0, operator=0.3)
+        site.set_distance(regions=0, operator=0.5)  # so that the counting outlasts the 2 s between two lines of progress
         with overheard(site) as requests:
             plan, run = site.reconcile()
         site.check_counts(counts)
