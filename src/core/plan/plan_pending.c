@@ -79,6 +79,16 @@ static bool has_unconfirmed_stream(const struct model *model, uint32_t region)
     return false;
 }
 
+/* A slow first connection is worth waiting for only if there is no plan without it. */
+static bool may_report(const struct model *model, const struct plan *plan, uint32_t region)
+{
+    const struct region_row *row = &model->regions[region];
+    if (row->conn == CONN_CONNECTING && row->conn_reason == NULL && plan->lack != NULL) {
+        return true;
+    }
+    return (row->last_mono_ns == NEVER && row->conn == CONN_UP) || judge_answers(model, region);
+}
+
 /* A plan from a part of the reports would leave streams out, or stop for a lack that is none. */
 static const char *find_unreported(const struct model *model, const struct plan *plan,
                                    uint32_t from)
@@ -88,8 +98,7 @@ static const char *find_unreported(const struct model *model, const struct plan 
         bool is_dying = i == from && verb_has(plan->verb, VERB_NEEDS_DEATH);
         bool is_needed =
             from != ROW_NONE ? i == from || text_equal(row->name, plan->to) : row->is_configured;
-        bool is_connected = row->last_mono_ns == NEVER && row->conn == CONN_UP;
-        if (is_needed && !is_dying && (is_connected || judge_answers(model, i)) &&
+        if (is_needed && !is_dying && may_report(model, plan, i) &&
             (!judge_has_reported(model, i) || (i == from && has_unconfirmed_stream(model, i)))) {
             return row->name;
         }

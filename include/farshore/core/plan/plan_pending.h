@@ -9,8 +9,8 @@
 /* Only the first four are pending while the old region is alive. */
 struct plan_pending {
     bool needs_probes; /* a flip to the standby does not know yet whether clients can write there */
-    bool needs_streams;      /* the servers of the new region have not reported their streams yet */
-    const char *unreported;  /* a region that responds, and whose reports are incomplete; or NULL */
+    bool needs_streams;     /* the servers of the new region have not reported their streams yet */
+    const char *unreported; /* a region whose reports are incomplete, and still expected; or NULL */
     const char *slow_server; /* a surviving server that has only just fallen silent; or NULL */
     bool needs_verdict;      /* no observer runs, and the old region is silent but not DOWN yet */
     bool needs_handover;     /* an observer runs, but its last verdict was too old to take over */

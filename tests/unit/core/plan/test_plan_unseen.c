@@ -412,6 +412,24 @@ static void a_plan_between_live_regions_waits_for_a_slow_server_of_either(void *
     assert_null(pending().slow_server);
 }
 
+static void a_region_is_waited_for_until_its_first_connection_fails(void **state)
+{
+    static const enum plan_verb verbs[] = {VERB_SWITCHOVER, VERB_RECONCILE, VERB_FAILBACK};
+    struct event conn = {.type = EVT_CONN, .u.conn = {.region = "rg2", .state = CONN_CONNECTING}};
+    (void)state;
+    world_begin(&world, 7);
+    world_post(&world, &conn);
+    world_conn(&world, "rg1", CONN_LOST);
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+        make(&plan_world_told,
+             &(struct plan_request){.verb = verbs[i], .from = "rg1", .to = "rg2"});
+        assert_has(pending().unreported, "rg2");
+    }
+    conn.u.conn.reason = "connection refused";
+    world_post(&world, &conn);
+    assert_null(pending().unreported);
+}
+
 static void a_survivor_that_only_the_observer_has_just_seen_is_waited_for(void **state)
 {
     (void)state;
@@ -498,6 +516,7 @@ int main(void)
                                   end),
         cmocka_unit_test_teardown(a_survivor_that_only_the_observer_has_just_seen_is_waited_for,
                                   end),
+        cmocka_unit_test_teardown(a_region_is_waited_for_until_its_first_connection_fails, end),
         cmocka_unit_test_teardown(a_late_verdict_of_the_observer_is_waited_for, end),
         cmocka_unit_test_teardown(a_healthy_region_is_not_waited_for, end),
         cmocka_unit_test_teardown(a_deleted_origin_is_not_waited_for, end),
