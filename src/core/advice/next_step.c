@@ -195,7 +195,9 @@ static bool fits_returning(const struct step_region *region)
 
 static bool fits_partition(const struct step_region *region)
 {
-    return region->verdict == VERDICT_PARTITION && step_region_is_concerned(region);
+    bool is_reported = region->verdict == VERDICT_UNREACHABLE && region->was_apart;
+    return (region->verdict == VERDICT_PARTITION || is_reported) &&
+           step_region_is_concerned(region);
 }
 
 static bool fits_unreachable(const struct step_region *region)

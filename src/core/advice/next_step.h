@@ -43,7 +43,7 @@ struct step_region {
     bool is_unseen;                      /* it never responded to this process */
     bool is_lost;                        /* at this moment; a FLAPPING region may be up or not */
     bool is_starting;                    /* it was lost, and has just returned */
-    bool was_apart;                      /* SUSPECT, but other regions lost it while it was alive */
+    bool was_apart;                      /* we lost it, and other regions did while it was alive */
     bool has_failed_over;                /* view_has_failed_over() */
     bool is_fenced;                      /* by a run, since it fell silent */
     bool is_gated;                       /* moved_is_gated() */

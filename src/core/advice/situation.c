@@ -679,7 +679,8 @@ static void read_region(const struct model *model, uint32_t index, struct role_p
     view_verdict(model, index, &verdict);
     out->hold_left_ns = verdict.hold_left_ns;
     out->clear_left_ns = verdict.clear_left_ns;
-    out->was_apart = row->verdict == VERDICT_SUSPECT && row->was_apart;
+    out->was_apart =
+        (row->verdict == VERDICT_SUSPECT || row->verdict == VERDICT_UNREACHABLE) && row->was_apart;
     out->has_failed_over = view_has_failed_over(model, index);
     out->is_starting = row->verdict == VERDICT_DEGRADED && row->back_mono_ns != NEVER &&
                        model_age(model, row->back_mono_ns) < START_NS;

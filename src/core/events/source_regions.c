@@ -221,6 +221,7 @@ static const struct state_field region_columns[] = {
     COLUMN_ADDED("is_retired", is_retired, STATE_BOOL),
     COLUMN_ADDED("configured_domain", wiring.configured_domain, STATE_TEXT),
     COLUMN_ADDED("is_reset_watched", is_reset_watched, STATE_BOOL),
+    COLUMN_ADDED("reported_mono_ns", reported_mono_ns, STATE_TIME),
     COLUMN_ADDED("outage_host", outage.host, STATE_TEXT),
     COLUMN_ADDED("outage_died_at_ns", outage.died_at_ns, STATE_I64),
     COLUMN_ADDED("outage_died_mono_ns", outage.died_mono_ns, STATE_TIME),

@@ -120,6 +120,7 @@ struct region_row {
     int64_t others_mono_ns;    /* since when a class other than A watches it; NEVER */
     int64_t watched_mono_ns;   /* when such a class last did; NEVER */
     int64_t past_mono_ns;      /* when a handover was applied; NEVER */
+    int64_t reported_mono_ns;  /* when the observer saw it alive and cut off; 0 if not last time */
     int64_t trouble_mono_ns;   /* when it was last unhealthy; NEVER */
     int64_t cut_mono_ns;       /* since when some witness has lost it; NEVER */
     int64_t alone_mono_ns;     /* since when only this process reaches it; NEVER */

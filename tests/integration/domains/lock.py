@@ -115,9 +115,15 @@ def partition(farshore, _stop_at):
         site.wait_until_mirrored()
         check("the observer has written", all(wait_for_state(site, region, "orders.") for region in REGIONS))
         east = ("--from", "east", "--streams", "ORDERS")
-        site.observer.kill()  # it reaches both sides, and a process that takes over its verdict PARTITION refuses the failover
         site.stall_link()
+        check("the observer, which reaches both sides, reports the partition",
+              retry("its verdict", lambda: "PARTITION" in read_key(site, "west", "STATE", "observer"), 60))
         with only_reaching(site, "west"):
+            plan = site.json("plan", "failover", "--assert-death", "a mistake", "--for", "25s", env=state_folder(site, "west"))
+            death = next(guard for guard in plan["guards"] if guard["id"] == "G1")
+            check("no assertion overrides it, even long after the command has started",
+                  death["state"] == "STOP" and "split brain" in death["text"], death)
+            site.observer.kill()
             result = site.act("failover", "--assert-death", "a mistake", env=state_folder(site, "west"), waive=["G4", "G60"],
                               retry_on=AFTER_LOSS)
             check("one operator fails over, and is told of the other lock",

@@ -61,7 +61,7 @@ struct evt_verdict {
 };
 
 /* A region's verdict history from another process. The model accepts it only if it is at most 3 s
- * old and the model has not evaluated the region yet. */
+ * old and the model has not evaluated the region yet. A partition counts at any time. */
 struct evt_past {
     const char *region;
     enum verdict verdict;

@@ -26,11 +26,14 @@ static const char *from_name(const struct guard_ctx *ctx)
     return ctx->plan->from;
 }
 
-/* A retired region is as dead as one that is DOWN. */
+/* A retired region is as dead as one that is DOWN, and one that only the observer reaches is partitioned. */
 static enum verdict verdict_of(const struct guard_ctx *ctx)
 {
-    enum verdict verdict = ctx->model->regions[ctx->from].verdict;
-    return verdict == VERDICT_RETIRED ? VERDICT_DOWN : verdict;
+    const struct region_row *row = &ctx->model->regions[ctx->from];
+    if (row->verdict == VERDICT_UNREACHABLE && row->was_apart) {
+        return VERDICT_PARTITION;
+    }
+    return row->verdict == VERDICT_RETIRED ? VERDICT_DOWN : row->verdict;
 }
 
 /* True if the plan only fences, and all its origins were replaced by promoted mirrors. */

@@ -506,6 +506,24 @@ bool judge_awaits_past(const struct model *model, uint32_t region)
            (written_ns == NEVER || model_age(model, written_ns) > PAST_FRESH_NS);
 }
 
+/*
+ * A partition may cut this process off too, and then looks like a death. So the observer's report that
+ * the region is alive and cut off counts whenever it comes. Its other verdicts may lag behind a death.
+ */
+static void note_report(const struct model *model, struct region_row *row,
+                        const struct evt_past *event, int64_t then_ns)
+{
+    bool is_alive = (event->verdict == VERDICT_DEGRADED || event->verdict == VERDICT_FLAPPING) &&
+                    event->silent_ns < 0;
+    bool is_apart = event->verdict == VERDICT_PARTITION || (is_alive && event->was_apart);
+    if ((row->reported_mono_ns != 0 && then_ns < row->reported_mono_ns) ||
+        was_recorded_before(model, (struct version){0, 6, 0})) {
+        return;
+    }
+    row->reported_mono_ns = is_apart ? then_ns : 0;
+    row->was_apart = row->was_apart || witness_is_reported(model, row);
+}
+
 void apply_past(struct model *model, const struct event *any)
 {
     const struct evt_past *event = &any->u.past;
@@ -518,6 +536,7 @@ void apply_past(struct model *model, const struct event *any)
     int64_t then_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS);
     bool is_own =
         event->verdict == VERDICT_UNREACHABLE; /* the sender's link failed, not the region */
+    note_report(model, row, event, then_ns);
     /* The clear time also applies to a region that looks healthy here. */
     if (event->trouble_ns >= 0 && (!is_own || !is_judged(row))) {
         row->trouble_mono_ns = wide_later(row->trouble_mono_ns,

@@ -142,8 +142,9 @@ static uint32_t put_sources(const struct model *model, struct region_row *row,
         }
         seen |= bit;
         put(row, listed++ == 0 ? "" : ", ");
-        put(row, witness->kind == WITNESS_PROBE ? model->probes[witness->index].name
-                                                : model->regions[witness->source].name);
+        put(row, witness->kind == WITNESS_PROBE      ? model->probes[witness->index].name
+                 : witness->kind == WITNESS_OBSERVER ? "the observer"
+                                                     : model->regions[witness->source].name);
     }
     return listed;
 }

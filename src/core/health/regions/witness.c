@@ -27,6 +27,8 @@
 /* A probe that hangs ends by its own time-out before this. */
 #define RECONNECT_NS (700 * NS_PER_MS)
 #define PROBE_FRESH_NS (5 * NS_PER_S)
+#define REPORT_FRESH_NS (15 * NS_PER_S) /* the observer's heartbeat is read every 10 s */
+#define OBSERVER_SOURCE (WITNESS_THIRD + 31)
 
 int64_t witness_fresh_ns(const struct model *model)
 {
@@ -496,11 +498,39 @@ static size_t collect_third(const struct model *model, uint32_t region, struct w
             continue;
         }
         struct witness *witness = witness_add(out, &count, WITNESSES_MOST, WITNESS_PROBE, CLASS_C,
-                                              WITNESS_THIRD + i % 32);
+                                              WITNESS_THIRD + i % 31);
         if (witness != NULL) {
             witness->index = i;
             witness_set_probe(model, probe, witness);
         }
+    }
+    return count;
+}
+
+/* The observer's last reply may be older than its report by as long as a sign of life is fresh. */
+static int64_t reported_life_ns(const struct model *model, const struct region_row *row)
+{
+    return wide_minus(row->reported_mono_ns, witness_fresh_ns(model));
+}
+
+bool witness_is_reported(const struct model *model, const struct region_row *row)
+{
+    return row->reported_mono_ns != 0 && reported_life_ns(model, row) > row->last_mono_ns &&
+           witness_is_within(model, row->reported_mono_ns, REPORT_FRESH_NS);
+}
+
+static size_t collect_observer(const struct model *model, uint32_t region, struct witness *out,
+                               size_t count)
+{
+    const struct region_row *row = &model->regions[region];
+    struct witness *witness =
+        witness_is_reported(model, row)
+            ? witness_add(out, &count, WITNESSES_MOST, WITNESS_OBSERVER, CLASS_C, OBSERVER_SOURCE)
+            : NULL;
+    if (witness != NULL) {
+        witness->says = SAYS_UP;
+        witness->sample_mono_ns = row->reported_mono_ns;
+        witness->life_mono_ns = reported_life_ns(model, row);
     }
     return count;
 }
@@ -524,6 +554,7 @@ static size_t collect_others(const struct model *model, uint32_t region, struct 
         }
     }
     count = collect_relay(model, region, out, count);
+    count = collect_observer(model, region, out, count);
     return collect_third(model, region, out, count);
 }
 
@@ -554,7 +585,9 @@ void witness_words(const struct model *model, const struct witness *witnesses, s
         bool is_probe = witness->kind == WITNESS_PROBE;
         int64_t apart_ns = is_probe ? model->probes[witness->index].interval_ns : 0;
         out[i] = (struct witness_word){
-            .fresh_ns = wide_clamp(apart_ns, 0, PROBE_APART_NS) / 2 * LIFE_HALVES,
+            .fresh_ns = witness->kind == WITNESS_OBSERVER
+                            ? REPORT_FRESH_NS + witness_fresh_ns(model)
+                            : wide_clamp(apart_ns, 0, PROBE_APART_NS) / 2 * LIFE_HALVES,
             .class = witness->class,
             .says = witness->kind == WITNESS_KUBERNETES ? SAYS_NOTHING : witness->says,
             .source = witness->source,

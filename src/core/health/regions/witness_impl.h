@@ -24,6 +24,7 @@ enum witness_kind {
     WITNESS_GATEWAY,    /* source's gateways to the region */
     WITNESS_MIRRORS,    /* mirrors in source of streams in the region */
     WITNESS_PEERS,      /* the meta leader in source, of the region's peers */
+    WITNESS_OBSERVER,   /* the observer, which reaches a region that is cut off from the others */
     WITNESS_CONTROL,    /* index: the control's row */
     WITNESS_CANARY,     /* source: a region's own connection as a canary of our link */
 };
@@ -87,6 +88,9 @@ bool witness_counts_write(const struct model *model, const struct write_row *row
 
 /* For how long a write probe's result counts. Probes are rarer while all regions are OK. */
 int64_t witness_write_fresh_ns(const struct model *model, const struct write_row *row);
+
+/* True if the observer has lately seen the region alive and cut off, after our own last reply. */
+bool witness_is_reported(const struct model *model, const struct region_row *row);
 
 /* In a fixed order: class A first. Returns how many. */
 size_t witness_collect(const struct model *model, uint32_t region,

@@ -247,7 +247,8 @@ enum verdict witness_own_link(const struct model *model)
 bool witness_is_draining(const struct model *model, uint32_t region)
 {
     struct witness witnesses[WITNESSES_MOST];
-    bool is_unreachable = model->regions[region].verdict == VERDICT_UNREACHABLE;
+    const struct region_row *row = &model->regions[region];
+    bool is_unreachable = row->verdict == VERDICT_UNREACHABLE && !row->was_apart;
     size_t count = is_unreachable ? witness_collect(model, region, witnesses) : 0;
     for (size_t i = 0; i < count; i++) {
         if (witnesses[i].kind == WITNESS_PEERS && witnesses[i].of > 0 && witnesses[i].count == 0) {

@@ -107,6 +107,9 @@ static void name_of_witness(const struct model *model, uint32_t region,
     case WITNESS_PEERS:
         PUT(name, "meta leader ", there, " of ", here);
         break;
+    case WITNESS_OBSERVER:
+        PUT(name, "observer");
+        break;
     case WITNESS_CONTROL:
         PUT(name, "control ", model->probes[witness->index].name);
         break;
@@ -232,6 +235,9 @@ static void detail_of(const struct model *model, uint32_t region, const struct w
         break;
     case WITNESS_PEERS:
         put_of(out, out_bytes, witness->count, witness->of, " peers in contact");
+        break;
+    case WITNESS_OBSERVER:
+        put_ago(model, out, out_bytes, "reported it up and cut off ", witness->sample_mono_ns);
         break;
     }
 }

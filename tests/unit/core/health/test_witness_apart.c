@@ -156,6 +156,99 @@ static void nor_is_it_for_who_takes_over_from_us(void **state)
     never_down_for(30);
 }
 
+/* ---- only the observer reaches it ---- */
+
+/* The partition has cut this process off from rg1 too, so by its own signals rg1 has died. */
+static int begin_on_the_far_side(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    configure();
+    world.leader = 6;
+    world_seconds(&world, 5);
+    set_cut(true);
+    lose_it_too();
+    world_seconds(&world, 6);
+    assert_int_equal(verdict_of("rg1"), VERDICT_SUSPECT);
+    return 0;
+}
+
+static void observer_reports(enum verdict verdict, int64_t age_ns)
+{
+    struct event past = {.type = EVT_PAST};
+    past.u.past = (struct evt_past){.region = "rg1",
+                                    .verdict = verdict,
+                                    .age_ns = age_ns,
+                                    .silent_ns = verdict == VERDICT_SUSPECT ? 0 : -1,
+                                    .watched_ns = -1,
+                                    .was_apart = true};
+    world_post(&world, &past);
+}
+
+/* A console reads the observer's heartbeat every 10 s. */
+static void observer_keeps_reporting(enum verdict verdict)
+{
+    observer_reports(verdict, NS_PER_S);
+    never_down_for(3);
+    for (unsigned second = 3; second < 40; second++) {
+        if (second % 10 == 0) {
+            observer_reports(verdict, NS_PER_S);
+        }
+        world_second(&world);
+        assert_int_equal(verdict_of("rg1"), VERDICT_UNREACHABLE);
+    }
+}
+
+static void a_region_that_the_observer_reaches_is_alive(void **state)
+{
+    (void)state;
+    struct step_view step;
+    observer_keeps_reporting(VERDICT_PARTITION);
+    assert_non_null(strstr(world_region(&world, "rg1").reason, "reachable from the observer"));
+    view_step(world.model, &step);
+    assert_non_null(strstr(step.text, "cut off from the others"));
+    observer_keeps_reporting(VERDICT_FLAPPING);
+}
+
+static void it_is_suspect_once_the_observer_has_lost_it_too(void **state)
+{
+    (void)state;
+    observer_keeps_reporting(VERDICT_PARTITION);
+    observer_reports(VERDICT_SUSPECT, NS_PER_S);
+    world_second(&world);
+    assert_int_equal(verdict_of("rg1"), VERDICT_SUSPECT);
+    never_down_for(30);
+}
+
+static void it_is_suspect_once_the_observer_has_stopped(void **state)
+{
+    (void)state;
+    observer_keeps_reporting(VERDICT_PARTITION);
+    never_down_for(30);
+    assert_int_equal(verdict_of("rg1"), VERDICT_SUSPECT);
+}
+
+/* Across JetStream domains, each region has a bucket of its own. */
+static void an_older_report_does_not_replace_a_newer_one(void **state)
+{
+    (void)state;
+    observer_keeps_reporting(VERDICT_PARTITION);
+    observer_reports(VERDICT_PARTITION, NS_PER_S);
+    observer_reports(VERDICT_OK, 60 * NS_PER_S);
+    world_seconds(&world, 5);
+    assert_int_equal(verdict_of("rg1"), VERDICT_UNREACHABLE);
+}
+
+static void a_report_from_before_the_death_does_not_delay_down(void **state)
+{
+    (void)state;
+    observer_reports(VERDICT_PARTITION, 7 * NS_PER_S);
+    world_seconds(&world, 8);
+    assert_int_equal(verdict_of("rg1"), VERDICT_DOWN);
+}
+
+/* ---- deaths and probes ---- */
+
 static void a_death_after_the_others_had_it_back_is_one(void **state)
 {
     (void)state;
@@ -259,6 +352,7 @@ static void who_is_silent_itself_is_no_witness_against_it(void **state)
 }
 
 #define APART(test) cmocka_unit_test_setup_teardown(test, begin_apart, end)
+#define FAR_SIDE(test) cmocka_unit_test_setup_teardown(test, begin_on_the_far_side, end)
 
 int main(void)
 {
@@ -272,6 +366,11 @@ int main(void)
         cmocka_unit_test(who_is_silent_itself_is_no_witness_against_it),
         cmocka_unit_test(the_probe_of_a_deleted_stream_does_not_degrade_its_region),
         APART(a_death_after_the_others_had_it_back_is_one),
+        FAR_SIDE(a_region_that_the_observer_reaches_is_alive),
+        FAR_SIDE(it_is_suspect_once_the_observer_has_lost_it_too),
+        FAR_SIDE(it_is_suspect_once_the_observer_has_stopped),
+        FAR_SIDE(an_older_report_does_not_replace_a_newer_one),
+        FAR_SIDE(a_report_from_before_the_death_does_not_delay_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
