@@ -486,9 +486,16 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
         watch->is_begun = true; /* the lag is not reported before the copy has begun */
         watch->begun_ns = watch->led_ns;
         watch->first_copied = watch->copied = copied;
+        watch->backlog = at->messages;
+        watch->least_missing = at->missing;
     } else if (at->missing > 0 && copied > watch->copied) {
+        /* A replica that only keeps up with the publishers brings the move no closer to its end. */
+        if (copied <= watch->backlog || at->missing < watch->least_missing) {
+            watch->progress_ns = watch->led_ns;
+        }
         watch->copied = copied;
-        watch->progress_ns = watch->led_ns;
+        watch->least_missing =
+            at->missing < watch->least_missing ? at->missing : watch->least_missing;
     }
     if (watch->led_ns - watch->reported_ns >= REPORT_NS) {
         watch->reported_ns = watch->led_ns;

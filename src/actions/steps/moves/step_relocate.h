@@ -56,6 +56,8 @@ struct watch {
     int64_t blocked_ns;  /* since when the leader has waited for a consumer, or was last woken */
     struct move_ends *ends;
     uint64_t first_copied, copied; /* messages */
+    uint64_t backlog;              /* the stream's messages when the copy began */
+    uint64_t least_missing;        /* since then */
     unsigned losses;               /* times that the stream lost its leader */
     unsigned returns;              /* times that an old replica led again after that */
     unsigned wakes;                /* updates that were sent to wake the leader */

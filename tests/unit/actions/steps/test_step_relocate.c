@@ -398,6 +398,32 @@ static void a_stalled_move_stops_the_run_and_goes_on(void **state)
     assert_non_null(strstr(world.err.text, "nothing was copied"));
 }
 
+/* Six minutes of a move in which each poll finds ten more messages, and `gain` fewer to copy. */
+static enum fs_status run_with_publishers(int lag, int gain)
+{
+    static char texts[180][256];
+    const char *infos[183] = {AT_HOME};
+    for (int i = 0; i < 180; i++) {
+        (void)snprintf(texts[i], sizeof(texts[i]),
+                       "{\"config\":{\"num_replicas\":1,\"placement\":{\"cluster\":\"west\"}},"
+                       "\"state\":{\"messages\":%d},\"cluster\":{" WEST
+                       ",\"replicas\":[{\"lag\":%d}]}}",
+                       5000 + 10 * i, lag - gain * i);
+        infos[i + 1] = texts[i];
+    }
+    infos[181] = ARRIVED;
+    return run(infos);
+}
+
+static void new_messages_are_not_progress_of_a_stalled_move(void **state)
+{
+    (void)state;
+    assert_int_equal(run_with_publishers(1, 0), ST_REFUSED);
+    assert_non_null(strstr(world.err.text, "keeps its old replicas"));
+    assert_int_equal(run_with_publishers(4000, -1), ST_OK); /* it still copies the old messages */
+    assert_int_equal(run_with_publishers(200, 1), ST_OK);   /* it catches up with the new ones */
+}
+
 static void a_stream_above_its_own_limit_is_not_moved(void **state)
 {
     (void)state;
@@ -676,6 +702,7 @@ int main(void)
         cmocka_unit_test_setup(it_is_not_cancelled_after_a_new_replica_has_led, begin),
         cmocka_unit_test_setup(without_the_lock_the_operator_gets_the_request, begin),
         cmocka_unit_test_setup(a_stalled_move_stops_the_run_and_goes_on, begin),
+        cmocka_unit_test_setup(new_messages_are_not_progress_of_a_stalled_move, begin),
         cmocka_unit_test_setup(a_stream_above_its_own_limit_is_not_moved, begin),
         cmocka_unit_test_setup(a_stream_that_arrives_empty_stops_the_run, begin),
         cmocka_unit_test_setup(ordered_consumers_on_old_replicas_are_deleted, begin),
