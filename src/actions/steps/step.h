@@ -320,6 +320,8 @@ enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct j
 
 /* If this STREAM.INFO of the step's stream shows many consumers, wait until they have their replicas. */
 void step_await_consumers(const struct step_ctx *ctx, struct json_span info);
+/* Wait until each follower reports that it has stored the messages which this STREAM.INFO shows. */
+void step_await_followers(struct step_ctx *ctx, const struct stream_info *info);
 
 /* ---- adopt_presets.c ---- */
 

@@ -1,6 +1,6 @@
 /*
  * consumer_replicas.c - wait until the servers have started the replicas of a stream's consumers,
- * and of a restored stream.
+ * and of a stream that was restored or scaled up.
  *
  * Why:   a stream that is scaled up gets a Raft group for each consumer. A server applies the meta
  *        group's entries in order, so a fence that follows hundreds of them takes many seconds to
@@ -79,7 +79,7 @@ void step_await_consumers(const struct step_ctx *ctx, struct json_span info)
     }
 }
 
-/* ---- after a restore ---- */
+/* ---- after a restore or a scale-up ---- */
 
 /* False if the server does not report its streams. */
 static bool is_behind(struct step_ctx *ctx, const char *server, uint64_t last_seq)
@@ -93,7 +93,7 @@ static bool is_behind(struct step_ctx *ctx, const char *server, uint64_t last_se
     return has_less;
 }
 
-static void await_followers(struct step_ctx *ctx, const struct stream_info *info)
+void step_await_followers(struct step_ctx *ctx, const struct stream_info *info)
 {
     struct wait wait = step_wait(ctx, WAIT_FOLLOWERS);
     if (info->state.messages == 0 ||
@@ -116,7 +116,7 @@ void restore_await_replicas(struct step_ctx *ctx)
     struct stream_info info;
     if (step_query_info(ctx, ctx->step->stream, &reply, &info) == STEP_CHECK_YES &&
         info.cluster.name.length > 0 && stream_config_api_level(&info.config) < SETTLED_LEVEL) {
-        await_followers(ctx, &info);
+        step_await_followers(ctx, &info);
         if (info.consumer_count > 0) {
             await_replicas(ctx, info.config.num_replicas, info.consumer_count);
             wait_sleep(DELAY_ASSIGNED_NS);

@@ -36,6 +36,7 @@
 
 #define BEGIN_NS (30 * NS_PER_S) /* wait for the clone's first message */
 #define SKIP_NS (10 * NS_PER_S)
+#define STORED_AT_ONCE (1 << 20) /* bytes, which a follower stores long before the promotion */
 #define SILENT_NS (3 * NS_PER_S) /* longer than an idle origin's heartbeat */
 
 #define REPLICAS_BEHIND "the mirror's replicas have not caught up yet"
@@ -327,6 +328,11 @@ static enum step_check check_complete(struct step_ctx *ctx, const struct stream_
     }
     if (!is_replicated(ctx, info)) {
         return step_report(ctx, STEP_CHECK_NO, REPLICAS_BEHIND);
+    }
+    /* The leader counts a follower as current once it has sent the last message (2.15.3), while up
+     * to 64 MB still wait there to be stored. */
+    if (state_of(ctx)->start == MIRROR_COPIES_SINGLE && info->state.bytes > STORED_AT_ONCE) {
+        step_await_followers(ctx, info);
     }
     step_await_consumers(ctx, info->raw);
     return step_keep_mirrored(ctx, info->state.last_seq);

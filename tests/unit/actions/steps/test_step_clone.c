@@ -11,6 +11,7 @@
 
 static enum fs_status link_status;
 static const char *origin_info; /* NULL: the reply is a mirror's */
+static int follower_seq;        /* what the follower has stored, at its last JSZ */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
@@ -22,11 +23,19 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
                                struct api_reply *reply, struct err *err)
 {
     (void)api;
-    (void)request;
     (void)err;
     api_reply_end(reply);
     strbuf_init(&reply->body, alloc_heap());
     reply->outcome = OUTCOME_OK;
+    if (strstr(request->subject, "JSZ") != NULL) {
+        follower_seq += 300;
+        strbuf_printf(&reply->body,
+                      "{\"data\":{\"account_details\":[{\"name\":\"APP\",\"stream_detail\":["
+                      "{\"name\":\"M\",\"config\":{},\"state\":{\"messages\":%d,\"bytes\":9,"
+                      "\"first_seq\":1,\"last_seq\":%d}}]}]}}",
+                      follower_seq, follower_seq);
+        return ST_OK;
+    }
     strbuf_put(&reply->body,
                origin_info != NULL
                    ? origin_info
@@ -93,11 +102,38 @@ static void before_2_11_a_buckets_mirror_begins_with_all_replicas(void **state)
                      MIRROR_COPIES_SINGLE);
 }
 
+/* The leader reports a follower as current as soon as it has sent it the last message. */
+static void a_copy_that_will_answer_gets_waits_for_its_followers_to_store_it(void **state)
+{
+    (void)state;
+    const struct plan_step step = {.kind = DO_CLONE,
+                                   .account = "APP",
+                                   .stream = "M",
+                                   .expect = "A",
+                                   .body = "{\"num_replicas\":2}",
+                                   .values = {{PLAN_CATCH_UP, "true"}},
+                                   .value_count = 1};
+    struct step_value *values = NULL;
+    struct step_ctx ctx = {.step = &step, .body = step.body, .values = &values};
+    origin_info =
+        "{\"config\":{\"allow_direct\":true,\"num_replicas\":2,\"mirror\":{\"name\":\"A\"}},"
+        "\"state\":{\"messages\":900,\"bytes\":90000000,\"first_seq\":1,\"last_seq\":900},"
+        "\"cluster\":{\"leader\":\"n1\",\"replicas\":[{\"name\":\"n2\",\"current\":true}]}}";
+    assert_int_equal(step_begin(&ctx, &(struct err){0}), ST_OK);
+    assert_true(step_values_add(&values, &step, STEP_MIRRORED, "900")); /* needs no journal */
+    assert_int_equal(step_ops_clone.check(&ctx), STEP_CHECK_YES);
+    assert_int_equal(follower_seq, 900);
+    step_values_free(&values);
+    origin_info = NULL;
+    step_end(&ctx);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_step_says_whether_the_mirror_has_connected),
         cmocka_unit_test(before_2_11_a_buckets_mirror_begins_with_all_replicas),
+        cmocka_unit_test(a_copy_that_will_answer_gets_waits_for_its_followers_to_store_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
