@@ -31,6 +31,15 @@ def check_drill(root: Root) -> None:
     assert done.returncode == 0, f"the drill exited with {done.returncode}"
 
 
+def install_server(root: Root, suite: str) -> None:
+    """Debian 13's nats-server 2.10 drops messages in some moves, which rightly fails the drill, so a newer one stands in."""
+    if suite == "bookworm":
+        root.install("nats-server")
+    else:
+        server = subprocess.check_output([SOURCE / "scripts/servers", "2.15"], text=True).strip()
+        shutil.copy(server, root.path / "usr/sbin/nats-server")
+
+
 def check_advice_without_a_server(root: Root) -> None:
     """Both commands say how to get a server, in a way that works for both."""
     for command, code in (("lab up", 1), ("drill region-loss", 3)):
@@ -82,14 +91,15 @@ def static_files() -> None:
             if arch == NATIVE:
                 shutil.copy(file, root.path / "usr/local/bin" / program)
         assert "LICENSES.txt" in [file.name for file in files], files
-        root.install("nats-server")
+        install_server(root, "trixie")
         check_drill(root)
 
 
 def install_from_clone(suite: str) -> None:
     with bare_root(suite) as root:
         subprocess.run(["git", "clone", "--quiet", "--depth=1", SOURCE.as_uri(), root.path / "src"], check=True)
-        root.install("ccache nats-server")
+        root.install("ccache")
+        install_server(root, suite)
         root.as_root("""cd /src
             scripts/deps build
             cmake --preset release -DFS_TESTS=OFF -DFS_WERROR=ON -DCMAKE_C_COMPILER_LAUNCHER=ccache
