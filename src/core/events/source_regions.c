@@ -221,7 +221,6 @@ static const struct state_field region_columns[] = {
     COLUMN_ADDED("is_retired", is_retired, STATE_BOOL),
     COLUMN_ADDED("configured_domain", wiring.configured_domain, STATE_TEXT),
     COLUMN_ADDED("is_reset_watched", is_reset_watched, STATE_BOOL),
-    COLUMN_ADDED("reported_mono_ns", reported_mono_ns, STATE_TIME),
     COLUMN_ADDED("outage_host", outage.host, STATE_TEXT),
     COLUMN_ADDED("outage_died_at_ns", outage.died_at_ns, STATE_I64),
     COLUMN_ADDED("outage_died_mono_ns", outage.died_mono_ns, STATE_TIME),
@@ -239,6 +238,7 @@ static const struct state_field region_columns[] = {
     COLUMN_ADDED("writes_earlier_poll", writes.earlier_poll, STATE_I64),
     COLUMN_ADDED("writes_peak", writes.peak, STATE_I64),
     COLUMN_ADDED("writes_earlier_peak", writes.earlier_peak, STATE_I64),
+    COLUMN_ADDED("reported_mono_ns", reported_mono_ns, STATE_TIME),
 };
 #undef ROW
 
