@@ -508,7 +508,7 @@ bool judge_awaits_past(const struct model *model, uint32_t region)
 
 /*
  * A partition may cut this process off too, and then looks like a death. So the observer's report that
- * the region is alive and cut off counts whenever it comes. Its other verdicts may lag behind a death.
+ * the region is alive and cut off counts whenever it comes. Its other verdicts may predate a death.
  */
 static void note_report(const struct model *model, struct region_row *row,
                         const struct evt_past *event, int64_t then_ns)
