@@ -63,6 +63,7 @@ static bool is_done(const struct incident_row *row, enum stage stage)
 static bool find_run(const struct stage_ctx *ctx, unsigned traits, struct run_view *out)
 {
     bool is_found = false;
+    *out = (struct run_view){0};
     for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
         struct run_view run;
         if (view_run(ctx->model, place, &run) && (run.traits & traits) != 0 &&
