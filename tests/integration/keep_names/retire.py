@@ -106,6 +106,15 @@ def build(site, region, prefix):
     site.wait_for_meta_leader()
 
 
+def await_compaction(site):
+    """Until the meta leader's log no longer has the removals. A new server that reads its own name there disables JetStream."""
+    def read_log():
+        (groups,) = site.monitor(site.wait_for_meta_leader(), "raftz").values()
+        return groups["_meta_"]["wal"]
+    last = read_log()["last_seq"]
+    retry("the meta leader's snapshot", lambda: read_log()["first_seq"] > last)
+
+
 def replace_in_config(site, region, role, west_role):
     with open(site.config, encoding="utf-8") as file:
         config = json.load(file)
@@ -139,6 +148,7 @@ def same_names(farshore):
     with Deployment(farshore, servers=2, origins=PAIRS) as site:
         fail_over(site)
         retire(site, kept_names(site))
+        await_compaction(site)
         build(site, "east", "east-n")
         time.sleep(5)
         if meta_size(site) < len(site.ports):  # before 2.15, a server can slip in while it catches up
