@@ -7,7 +7,8 @@
  * Rules: a block that the server has rewritten replaces its link at once, because later messages are
  *        appended to it. A new config or index waits: it may be the first step of an erase.
  * Facts: a server deletes a stream by renaming its folder. It changes linked data in place only to
- *        truncate unacknowledged writes, and before 2.11 for a purge to a sequence.
+ *        truncate unacknowledged writes, and before 2.11 for a purge to a sequence. A purge moves the
+ *        newest block out of its folder and back, and later messages are appended to that block.
  * See:   gate_links.h; tests/unit/gate/test_gate_links.c
  */
 #include "farshore/gate/gate_links.h"
@@ -264,6 +265,23 @@ static void note_change(const struct unit *unit, const struct stat *linked, bool
                                                        .is_removed = is_removed};
 }
 
+/* The store has a file at this path again, so no release may take its link. */
+static void cancel_removal(const struct unit *unit, const struct stat *linked)
+{
+    struct gate_links *links = unit->links;
+    for (size_t i = links->change_count; i-- > 0;) {
+        const struct gate_change change = links->changes[i];
+        if (change.is_removed && change.inode == linked->st_ino &&
+            strcmp(change.path, unit->path) == 0) {
+            links->changes[i] = links->changes[--links->change_count];
+            free(change.path);
+        }
+    }
+    if (links->change_count == 0) { /* otherwise the next release counts them */
+        links->held_bytes = 0;
+    }
+}
+
 /* Append each entry of the folder to path, and visit it. Entries that also_fd has are skipped. */
 static void visit_entries(int fd, int also_fd, char path[FILE_PATH_BYTES],
                           void (*visit)(void *context), void *context)
@@ -315,6 +333,9 @@ static void update_entry(void *context)
     bool is_live = unit->fd >= 0 && !(is_consumer && unit->links->is_proven) &&
                    fstatat(unit->fd, inside(unit), &live, 0) == 0;
     bool is_linked = lstat(link_path(unit->links, unit->path, own), &linked) == 0;
+    if (is_live && is_linked && !unit->links->is_leaving) {
+        cancel_removal(unit, &linked);
+    }
     if (is_live ? S_ISDIR(live.st_mode) : is_linked && S_ISDIR(linked.st_mode)) {
         int fd = is_live ? openat(unit->fd, inside(unit), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
         if (is_live && fd < 0) {

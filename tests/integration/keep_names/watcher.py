@@ -357,6 +357,23 @@ def after_failover(farshore):
         check_moves_by_owner(site)
 
 
+def purges(farshore):
+    """A purge moves the newest block away and back. A watcher sees that gap only now and then, so many streams are purged."""
+    names = [f"PURGED{number}" for number in range(100)]
+    with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
+        watch(site, EAST)
+        for name in names:
+            site.add_stream("SHOP", "east", name, subjects=[name])
+            site.publish(name, ["before"], "east")
+        wait_until_sound(site)
+        for name in names:
+            site.ask("STREAM.PURGE." + name)
+            site.publish(name, ["after"], "east")
+        retry("the release of the purged blocks", lambda: "1.blk" not in blocks(site, "set-aside/links/now", "PURGED*"))
+        unlinked = [name for name in names if blocks(site, "set-aside/links/now", name) != {"2.blk"}]
+        check("the block with the later messages stays linked", not unlinked, unlinked)
+
+
 def unfinished_stop(farshore):
     """A limit on the size of files kills the first watcher at its first write, which follows its SIGSTOP."""
     with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
@@ -384,5 +401,5 @@ def unfinished_stop(farshore):
 
 
 if __name__ == "__main__":
-    for part in parts.select([without_failover, after_failover, unfinished_stop, failback]):
+    for part in parts.select([without_failover, after_failover, purges, unfinished_stop, failback]):
         part(sys.argv[1])

@@ -208,6 +208,61 @@ static void only_a_later_proof_releases_a_removed_block(void **state)
     assert_int_equal(scene->links.held_bytes, 0);
 }
 
+/* Rename a file of ORDERS, and report both of its paths. */
+static void move_file(struct scene *scene, const char *from, const char *to)
+{
+    char old_path[FILE_PATH_BYTES], new_path[FILE_PATH_BYTES];
+    assert_int_equal(path_join(old_path, sizeof(old_path), scene->links.root, from, NULL), ST_OK);
+    assert_int_equal(path_join(new_path, sizeof(new_path), scene->links.root, to, NULL), ST_OK);
+    assert_int_equal(rename(old_path, new_path), 0);
+    gate_links_update(&scene->links, from);
+    gate_links_update(&scene->links, to);
+}
+
+/* A purge takes the newest block out of its folder for a moment. */
+static void move_away_and_back(struct scene *scene)
+{
+    move_file(scene, ORDERS "/msgs/2.blk", ORDERS "/__new_msgs__");
+    gate_links_release(&scene->links, 0);
+    move_file(scene, ORDERS "/__new_msgs__", ORDERS "/msgs/2.blk");
+}
+
+static void a_block_that_a_purge_puts_back_stays_linked(void **state)
+{
+    struct scene *scene = *state;
+    move_away_and_back(scene);
+    uint64_t held_bytes = scene->links.held_bytes;
+    gate_links_release(&scene->links, clock_mono_ns());
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/2.blk"), "two");
+    assert_int_equal(held_bytes, 0);
+}
+
+static void a_block_that_is_removed_again_needs_a_new_proof(void **state)
+{
+    struct scene *scene = *state;
+    move_away_and_back(scene);
+    int64_t earlier_ns = clock_mono_ns();
+    erase(scene, ORDERS "/msgs/2.blk");
+    gate_links_update(&scene->links, ORDERS "/msgs/2.blk");
+    gate_links_release(&scene->links, earlier_ns);
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/2.blk"), "two");
+    gate_links_release(&scene->links, clock_mono_ns());
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/2.blk"), "none");
+}
+
+static void an_index_that_is_removed_and_then_written_is_linked(void **state)
+{
+    struct scene *scene = *state;
+    erase(scene, ORDERS "/msgs/index.db");
+    gate_links_update(&scene->links, ORDERS "/msgs/index.db");
+    int64_t earlier_ns = clock_mono_ns();
+    put(scene, ORDERS "/msgs/index.db", "purged");
+    gate_links_update(&scene->links, ORDERS "/msgs/index.db");
+    gate_links_release(&scene->links, earlier_ns);
+    gate_links_release(&scene->links, clock_mono_ns());
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/index.db"), "purged");
+}
+
 static void a_rewritten_block_is_followed_at_once_and_an_index_after_a_proof(void **state)
 {
     struct scene *scene = *state;
@@ -642,6 +697,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(streams_and_their_raft_logs_are_linked),
         TEST(only_a_later_proof_releases_a_removed_block),
+        TEST(a_block_that_a_purge_puts_back_stays_linked),
+        TEST(a_block_that_is_removed_again_needs_a_new_proof),
+        TEST(an_index_that_is_removed_and_then_written_is_linked),
         TEST(a_rewritten_block_is_followed_at_once_and_an_index_after_a_proof),
         TEST(a_pending_change_does_not_follow_the_erase_of_its_stream),
         TEST(a_new_stream_at_the_same_path_replaces_no_link),
