@@ -6,6 +6,7 @@
 
 #include "actions/steps/mirrors/repair_impl.h"
 #include "farshore/base/assert.h"
+#include "farshore/core/formats/stream_info.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -19,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     strbuf_init(&text, alloc_heap());
     if (seq_set_read(info, &set)) {
         seq_set_select(&set, &set, false, INT64_MAX, &excess);
-        FS_ASSERT(excess.total == 0 && set.total == json_u64(info, "state.messages"));
+        FS_ASSERT(excess.total == 0 && set.total == stream_info_of(info).state.messages);
     }
     FS_ASSERT(!copy_compare_settings(config, config, &members, NULL) && members.length == 0);
     (void)copy_compare_settings(config, empty, &members, &text);
