@@ -72,7 +72,7 @@ static void put_config(struct strbuf *config, struct json_out *out)
     static const char *const members[] = {"filter_subject", "filter_subjects", "max_deliver",
                                           "deliver_policy", "opt_start_seq",   "opt_start_time"};
     for (size_t i = 0; i < config->length; i++) { /* the export has one object on each line */
-        if (config->text[i] == '\n' || config->text[i] == '\r') {
+        if ((unsigned char)config->text[i] < ' ') {
             config->text[i] = ' ';
         }
     }
