@@ -288,9 +288,19 @@ class Responder:
         self.site.note(f"{status['summary']}; NEXT: {status['next']['text']}")
 
     def rescue(self):
-        """Waits until NEXT offers a rescue, and runs it."""
+        """Waits until NEXT offers a rescue, and runs it.
+
+        Without an observer, NEXT names the failover, which waits for the hold and begins with the rescue. That part runs alone here,
+        so that the auditor can read the mirrors before they are promoted.
+        """
+        def read_command():
+            step = self.machine.status()["next"]
+            line = step.get("command") or ""
+            is_unobserved = step["step"] == "wait" and self.site.observer.poll() is not None
+            return line.replace(" plan failover", " plan rescue") if is_unobserved else line
+
         self.progressed, self.deadline, self.causes = time.monotonic(), time.monotonic() + 120, ["the outage"]
-        while not (" plan rescue" in (line := self.machine.status()["next"].get("command") or "") and self.paste(line)):
+        while not (" plan rescue" in (line := read_command()) and self.paste(line)):
             if time.monotonic() > self.deadline:
                 sys.exit(f"NEXT does not lead to a rescue: {line}")
             self.site.pause(1)
