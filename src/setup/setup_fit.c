@@ -402,6 +402,15 @@ static bool needs_opt_in(const struct setup_state *state, const struct setup_mir
            !setup_names_origin(&state->may_take_jobs, row);
 }
 
+/*
+ * A queue's mirror reads through a consumer with all the queue's replicas. The servers refuse that one
+ * while a removed server's replica has no replacement.
+ */
+static bool refuses_consumers(const struct ready_stream *origin)
+{
+    return setup_is_queue(origin) && origin->leader != NULL && origin->peers < origin->replicas;
+}
+
 static int64_t limit_with(const struct setup_claim *claim, int64_t headroom)
 {
     return setup_smaller(claim->max_bytes, round_up(reduced_limit(claim->bytes, headroom)));
@@ -492,6 +501,11 @@ static void fit_rows(const struct setup_state *state, const struct ledgers *ledg
                       "a mirror removes the jobs that arrive while the queue has no consumer; to "
                       "accept that, list the queue under copies.auto_mirror_may_take_jobs");
             row->needs_opt_in = true;
+        } else if (refuses_consumers(row->origin)) {
+            row->state = SETUP_MIRROR_FAILED;
+            text_copy(row->why, sizeof(row->why),
+                      "the origin has fewer servers than replicas, so no mirror can connect; try "
+                      "again when the removed server has rejoined or has been replaced");
         } else if (row->tail_of != NULL && state->tail_bytes > 0) {
             entry.claim.max_bytes = row->max_bytes = state->tail_bytes;
             entry.claim.fills_up = true;

@@ -1016,6 +1016,36 @@ static void the_observer_copies_a_work_queue_only_by_the_opt_in(void **state)
     expect_text("R&D's/JOBS is unprotected, without a tail mirror");
 }
 
+/* With three replicas in its config, a leader, and these followers. */
+static void add_replicated(const char *name, const char *retention, const char *followers)
+{
+    char page[512];
+    (void)snprintf(page, sizeof(page),
+                   "{`streams`:[{`config`:{`name`:`%s`,`subjects`:[`j`],`retention`:`%s`,"
+                   "`num_replicas`:3},`cluster`:{`name`:`east`,`leader`:`e`,`replicas`:[%s]},"
+                   "`state`:{`last_seq`:0}}]}",
+                   name, retention, followers);
+    take_page(page);
+    give_consumers(name, WORKER);
+}
+
+static void a_queue_gets_no_mirror_while_it_lacks_a_server(void **state)
+{
+    (void)state;
+    take_servers("2.15.3", 9000, 9000);
+    add_replicated("A", "workqueue", "{`name`:`f`}");
+    add_replicated("B", "interest", "{`name`:`f`}");
+    add_replicated("C", "limits", "{`name`:`f`}");
+    add_replicated("D", "workqueue", "{`name`:`f`},{`name`:`g`,`offline`:true}");
+    find_mirrors();
+    assert_int_equal(setup.mirrors.count, 4);
+    assert_int_equal(setup.mirrors.rows[0].state, SETUP_MIRROR_FAILED);
+    assert_int_equal(setup.mirrors.rows[1].state, SETUP_MIRROR_FAILED);
+    assert_int_equal(setup.mirrors.rows[2].state, SETUP_MIRROR_MISSING);
+    assert_int_equal(setup.mirrors.rows[3].state, SETUP_MIRROR_MISSING);
+    expect_text("the origin has fewer servers than replicas");
+}
+
 static void print_nack(bool has_existing)
 {
     find_mirrors();
@@ -1132,6 +1162,7 @@ int main(void)
         TEST(the_servers_bound_an_account_without_limits),
         TEST(a_tail_mirror_leaves_budget_for_later_streams),
         TEST(the_observer_copies_a_work_queue_only_by_the_opt_in),
+        TEST(a_queue_gets_no_mirror_while_it_lacks_a_server),
         TEST(only_the_operator_may_publish_to_a_future_stream),
         TEST(only_a_new_lock_gets_an_account_of_its_own),
         TEST(the_unit_runs_an_installed_program),
