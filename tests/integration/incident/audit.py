@@ -252,6 +252,8 @@ def check_tight(books):
     outage = books.outage
     if not outage or books.name not in outage.least_loss or books.is_lock or books.filled or "objects" in books.entry:
         return
+    if books.entry.get("moment") in ("away", "returned", "homing"):  # the plan was about a deleted stream of this name
+        return
     lacked = sum(map(books.is_unreplicated, books.written))
     lacked += sum(is_unreplicated_change(books, outage, event) for event in books.events["set"])
     lacked += sum(outage.at - outage.unseen_s - IN_FLIGHT_S < event["sent"] < outage.planned_at for event in books.events["unanswered"])

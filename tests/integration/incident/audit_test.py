@@ -474,6 +474,14 @@ class Doctored(unittest.TestCase):
         self.outage.unseen_s = 35
         self.expect()
 
+    def test_tight_compares_a_plan_only_with_the_stream_that_it_was_about(self):
+        self.outage.planned_at, self.outage.least_loss, self.outage.loss["ORDERS"] = 105, {"ORDERS": 0}, 60
+        (entry,) = (entry for entry in self.evidence.streams if entry["name"] == "ORDERS")
+        entry["moment"] = "late"
+        self.expect("tight ORDERS")
+        entry["moment"] = "away"
+        self.expect()
+
     def overwrite(self, entry=None):
         """The key k got #0 and #1 before the crash, of which the mirror had #0. The key d was set and then deleted."""
         entry = entry or {**bucket("PREFS", 1), "is_overwritten": True}
