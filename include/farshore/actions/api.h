@@ -6,7 +6,7 @@
  * subjects and requires only a permit.
  *
  * A request without a reply is UNKNOWN: the server may have applied it, or may apply it later.
- * Nothing here sends a request twice.
+ * Nothing here sends such a request again.
  *
  * Thread  any but the event loop's, because calls block. Concurrent calls are safe.
  */
@@ -166,10 +166,6 @@ struct api_right {
     /* Called once the intent is on the disk. Unless ST_OK, nothing is sent. NULL: no wait. */
     enum fs_status (*await_copy)(void *context, bool is_required, struct err *err);
     bool needs_copy;
-    /* Called directly before the request is sent, for another change that must precede it without a
-     * wait for the disk in between. Unless ST_OK, nothing is sent. May be NULL. */
-    enum fs_status (*lead)(void *context, struct err *err);
-    void *lead_context;
     struct drop drop; /* why the change may remove messages */
     void *context;
 };
@@ -184,6 +180,23 @@ struct api_right {
 enum fs_status api_change(struct api *api, const struct api_right *right,
                           const struct api_request *request, struct api_reply *reply,
                           struct err *err);
+
+/* The arguments of api_change(). */
+struct api_call {
+    struct api *api;
+    const struct api_right *right;
+    const struct api_request *request;
+};
+
+/*
+ * Delete a stream and create another of its name, so that the name is missing as briefly as possible.
+ * Both intents are journaled before the delete, and both results after the create. The create is
+ * repeated for a moment while the servers refuse it with API_NAME_IN_USE.
+ *
+ * Returns  as api_change() for the create, whose reply this is. The delete may have been sent in any case.
+ */
+enum fs_status api_replace_stream(struct api_call delete_call, struct api_call create_call,
+                                  struct api_reply *reply, struct err *err);
 
 /* ---- which stream a name means (api_identity.c) ---- */
 

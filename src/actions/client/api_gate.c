@@ -10,6 +10,7 @@
 #include "farshore/actions/lock.h"
 #include "farshore/actions/own_regions.h"
 #include "farshore/base/text.h"
+#include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
 
 enum fs_status api_check_request(const struct api_right *right, const char *subject,
@@ -46,9 +47,20 @@ static enum fs_status check_passing(const struct api_right *right,
                : status;
 }
 
-enum fs_status api_pass(const struct api_right *right, const struct api_passing *passing,
-                        struct api_reply *reply, struct err *err)
+/* A change on its way through the gate. */
+struct change {
+    const struct api_right *right;
+    const struct api_passing *passing;
+    struct api_reply *reply;
+    uint64_t number;      /* of its intent; 0 until that is on the disk */
+    const char *obstacle; /* the journal's answer if the latest check has failed */
+};
+
+/* Journal the intent, and prove that the change may be sent. */
+static enum fs_status prepare_change(struct change *change, struct err *err)
 {
+    const struct api_right *right = change->right;
+    const struct api_passing *passing = change->passing;
     uint64_t number = 0;
     enum fs_status status = check_passing(right, passing, err);
     if (status != ST_OK) {
@@ -64,50 +76,64 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
         return status;
     }
     api_reach(right, "intent");
-    const char *obstacle = "nothing was sent: the journal's copy did not get the intent";
-    reply->is_namesake = false;
+    change->number = number;
+    change->obstacle = "nothing was sent: the journal's copy did not get the intent";
+    change->reply->is_namesake = false;
     if (right->await_copy != NULL) {
         status = right->await_copy(right->context, right->needs_copy, err);
     }
     if (status == ST_OK && passing->prove != NULL) {
-        obstacle = reply->text;
-        status = passing->prove(passing->context, reply, err);
+        change->obstacle = change->reply->text;
+        status = passing->prove(passing->context, change->reply, err);
     }
-    if (status == ST_OK && right->lead != NULL) {
-        obstacle = "nothing was sent: the request before it failed";
-        status = right->lead(right->lead_context, err);
-    }
+    return status;
+}
+
+/* It does not touch the journal. */
+static enum fs_status send_change(struct change *change, struct err *err)
+{
+    const struct api_passing *passing = change->passing;
+    change->obstacle =
+        "nothing was sent: the lock was lost, or the confirmation is no longer valid";
+    enum fs_status status = check_passing(change->right, passing, err);
     if (status == ST_OK) {
-        obstacle = "nothing was sent: the lock was lost, or the confirmation is no longer valid";
-        status = check_passing(right, passing, err);
+        status = passing->send(passing->context, change->reply, err);
+        api_reach(change->right, "sent");
     }
-    if (status == ST_OK) {
-        status = passing->send(passing->context, reply, err);
-        api_reach(right, "sent");
-    }
+    return status;
+}
+
+static void journal_result(const struct change *change, enum fs_status status)
+{
+    const struct api_reply *reply = change->reply;
     struct journal_answer answer = {.outcome = reply->outcome,
                                     .code = reply->code,
                                     .text = reply->text,
                                     .took_ns = reply->took_ns};
-    /* from the checks above, never from send() */
+    /* from the checks, never from send() */
     if (status == ST_REFUSED || status == ST_TIMEOUT) {
-        answer = (struct journal_answer){.outcome = OUTCOME_REFUSED, .text = obstacle};
+        answer = (struct journal_answer){.outcome = OUTCOME_REFUSED, .text = change->obstacle};
     }
-    (void)journal_answer(right->journal, number, &answer, NULL);
+    if (change->number != 0) {
+        (void)journal_answer(change->right->journal, change->number, &answer, NULL);
+    }
+}
+
+enum fs_status api_pass(const struct api_right *right, const struct api_passing *passing,
+                        struct api_reply *reply, struct err *err)
+{
+    struct change change = {.right = right, .passing = passing, .reply = reply};
+    enum fs_status status = prepare_change(&change, err);
+    status = status == ST_OK ? send_change(&change, err) : status;
+    journal_result(&change, status);
     return status;
 }
 
 /* ---- NATS requests ---- */
 
-struct request {
-    struct api *api;
-    const struct api_right *right;
-    const struct api_request *request;
-};
-
 static enum fs_status prove_request(void *context, struct api_reply *reply, struct err *err)
 {
-    const struct request *request = context;
+    const struct api_call *request = context;
     struct err why = {0}, undropped = {0};
     const struct drop *drop = &request->right->drop;
     /* The proof of a purge reads its stream again, and that reply also shows the stream's identity. */
@@ -133,22 +159,61 @@ static enum fs_status prove_request(void *context, struct api_reply *reply, stru
 
 static enum fs_status send_request(void *context, struct api_reply *reply, struct err *err)
 {
-    const struct request *request = context;
+    const struct api_call *request = context;
     return api_send(request->api, request->request, reply, err);
+}
+
+static struct api_passing passing_of(struct api_call *call)
+{
+    return (struct api_passing){.region = call->request->region,
+                                .needs_own_lock = own_regions_are_many(call->api),
+                                .subject = call->request->subject,
+                                .body = call->request->body,
+                                .send = send_request,
+                                .prove = prove_request,
+                                .context = call,
+                                .is_nats = true};
 }
 
 enum fs_status api_change(struct api *api, const struct api_right *right,
                           const struct api_request *request, struct api_reply *reply,
                           struct err *err)
 {
-    struct request context = {api, right, request};
-    const struct api_passing passing = {.region = request->region,
-                                        .needs_own_lock = own_regions_are_many(api),
-                                        .subject = request->subject,
-                                        .body = request->body,
-                                        .send = send_request,
-                                        .prove = prove_request,
-                                        .context = &context,
-                                        .is_nats = true};
+    struct api_call call = {api, right, request};
+    const struct api_passing passing = passing_of(&call);
     return api_pass(right, &passing, reply, err);
+}
+
+/* A refusal has changed nothing, so the create's one intent covers each attempt. */
+static enum fs_status send_when_name_is_free(struct change *create, struct err *err)
+{
+    struct wait wait = wait_begin(WAIT_NAME_FREED);
+    enum fs_status status = ST_OK;
+    wait_sleep(DELAY_ORDER_NS);
+    do {
+        status = send_change(create, err);
+    } while (status == ST_OK && create->reply->code == API_NAME_IN_USE && wait_retry(&wait));
+    return status;
+}
+
+enum fs_status api_replace_stream(struct api_call delete_call, struct api_call create_call,
+                                  struct api_reply *reply, struct err *err)
+{
+    const struct api_passing deleting = passing_of(&delete_call);
+    const struct api_passing creating = passing_of(&create_call);
+    struct api_reply delete_reply = {0};
+    struct change deletion = {
+        .right = delete_call.right, .passing = &deleting, .reply = &delete_reply};
+    struct change create = {.right = create_call.right, .passing = &creating, .reply = reply};
+    enum fs_status status = prepare_change(&create, err);
+    if (status == ST_OK) {
+        create.obstacle = "nothing was sent: the request before it failed";
+        enum fs_status deleted = prepare_change(&deletion, err);
+        deleted = deleted == ST_OK ? send_change(&deletion, err) : deleted;
+        status = deleted == ST_OK ? send_when_name_is_free(&create, err) : deleted;
+        journal_result(&deletion, deleted);
+    }
+    journal_result(&create, status);
+    api_reply_end(&delete_reply);
+    return status;
 }

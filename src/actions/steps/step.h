@@ -446,11 +446,10 @@ enum fs_status step_check_history(struct step_ctx *ctx, struct err *err);
 
 /* ---- step_clone.c ---- */
 
-/* Send the first create of a later CLONE step of the stream, with `lead` (api_right) directly before
- * it. The step itself does the rest, and reports a refusal. */
-enum fs_status step_clone_early(const struct step_ctx *ctx, const struct plan_step *clone,
-                                enum fs_status (*lead)(void *context, struct err *err),
-                                void *context, struct err *err);
+/* Send this step's delete, and directly after it the first create of a later CLONE step of the stream.
+ * That step does the rest, and reports a refusal. */
+enum fs_status step_clone_early(const struct step_ctx *ctx, const struct api_request *deletion,
+                                const struct plan_step *clone, struct err *err);
 
 /* ---- step_unreserve.c ---- */
 

@@ -7,6 +7,7 @@ Usage: declaring.py FARSHORE STOP_AT
 """
 import json
 import sys
+import time
 
 from checks import check, retry
 from deployment import ACCOUNT
@@ -67,9 +68,9 @@ class Site(Incident):
         link.close()
         return taken
 
-    def fail_over(self, name, step=None, action=None):
+    def fail_over(self, name, step=None, action=None, line="outcome"):
         """Runs the stream's failover, and calls action once the step is done."""
-        machine, hold = self.machine(), step and Hold(self, step)
+        machine, hold = self.machine(), step and Hold(self, step, line)
         run = machine.begin("failover", "--streams", name, waive=["G23:" + name, "G33:SHARED"], retry_on=AFTER_LOSS, hold=hold)
         if hold:
             check(f"the run reaches {step}", run.code is None, run.text)
@@ -157,11 +158,12 @@ def newer_config(site):
 
 
 def bucket_keeps_its_name(site):
-    """A watcher ends for good if it reconnects while no stream has the name."""
+    """A watcher ends for good if it reconnects while no stream has the name. A slow disk must not prolong that time."""
     def reconnect():
+        time.sleep(1)  # so that the servers have applied the delete
         info = site.request("$JS.API.STREAM.INFO.KV_WATCHED")
         check("the bucket exists as soon as its origin is deleted", info.get("cluster", {}).get("name") == "west", info)
-    site.fail_over("KV_WATCHED", "erase.KV_WATCHED", reconnect)
+    site.fail_over("KV_WATCHED", "erase.KV_WATCHED", reconnect, line="answer")
 
 
 def interest_before_the_consumer(site):

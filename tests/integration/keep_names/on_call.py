@@ -246,12 +246,12 @@ def status_problems(status, goal, standing_warning=None):
 
 
 class Hold:
-    """Holds a run before it writes the outcome of a step."""
+    """Holds a run before it writes the outcome of a step, or at another line of Incident.killed_at()."""
 
-    def __init__(self, site, step):
+    def __init__(self, site, step, line="outcome"):
         self.site, self.fifo, self.file = site, os.path.join(site.dir, f"hold-{next(site.numbers)}"), None
         os.mkfifo(self.fifo)
-        self.env = {**site.killed_at(step), "FS_STOP_HOLD": self.fifo}
+        self.env = {**site.killed_at(step, line), "FS_STOP_HOLD": self.fifo}
 
     def catches(self, run, seconds=600):
         """False if the run ended without reaching the step."""
@@ -322,7 +322,13 @@ class Incident(Deployment):
             timer[1]()
 
     def killed_at(self, step, line="outcome"):
-        """The environment of a run that is killed after the step's intent, so that nothing was sent, or before its outcome."""
+        """The environment of a run that is killed after the step's intent, so that nothing was sent, or before its outcome.
+
+        With the line "answer", it is killed before it writes the first answer that follows that intent.
+        """
+        if line == "answer":
+            return {"LD_PRELOAD": self.stop_at, "FS_STOP_AFTER": f'"step":"{step}","epoch":', "FS_STOP_TEXT": '"kind":"answer"',
+                    "FS_STOP_WHERE": "before"}
         text, where = (f'"step":"{step}","epoch":', "behind") if line == "intent" else (f'"kind":"outcome","step":"{step}"', "before")
         return {"LD_PRELOAD": self.stop_at, "FS_STOP_TEXT": text, "FS_STOP_WHERE": where}
 

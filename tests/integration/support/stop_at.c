@@ -9,6 +9,7 @@
  *        the process is killed.
  *        With FS_CLOCK_OFF_S, the process also reads a wall clock that is so many seconds ahead.
  * Rules: nothing of it is in the product. The first such write counts, or the one after FS_STOP_SKIP of them.
+ *        With FS_STOP_AFTER, only the writes after the first one that has that text count.
  */
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -61,6 +62,17 @@ static void stop(void)
     (void)close(fd);
 }
 
+static bool follows_first_line(const void *bytes, size_t count)
+{
+    static atomic_bool is_written;
+    const char *first = getenv("FS_STOP_AFTER");
+    if (first == NULL || atomic_load(&is_written)) {
+        return true;
+    }
+    atomic_store(&is_written, memmem(bytes, count, first, strlen(first)) != NULL);
+    return false;
+}
+
 ssize_t write(int fd, const void *bytes, size_t count)
 {
     static atomic_long seen;
@@ -71,7 +83,7 @@ ssize_t write(int fd, const void *bytes, size_t count)
     const char *where = getenv("FS_STOP_WHERE");
     memcpy(&next, &symbol, sizeof(next));
     if (text == NULL || where == NULL || count < 5 || memcmp(bytes, "{\"n\":", 5) != 0 ||
-        memmem(bytes, count, text, strlen(text)) == NULL ||
+        !follows_first_line(bytes, count) || memmem(bytes, count, text, strlen(text)) == NULL ||
         atomic_fetch_add(&seen, 1) != (skip != NULL ? strtol(skip, NULL, 10) : 0)) {
         return next(fd, bytes, count);
     }

@@ -536,9 +536,8 @@ static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, stru
     return status == ST_OK ? create_whole(ctx, first_seq, reply, err) : status;
 }
 
-enum fs_status step_clone_early(const struct step_ctx *ctx, const struct plan_step *clone,
-                                enum fs_status (*lead)(void *context, struct err *err),
-                                void *context, struct err *err)
+enum fs_status step_clone_early(const struct step_ctx *ctx, const struct api_request *deletion,
+                                const struct plan_step *clone, struct err *err)
 {
     struct step_clone state = {0};
     struct step_ctx own = {.api = api_for_step(ctx->api, clone->kind),
@@ -554,16 +553,17 @@ enum fs_status step_clone_early(const struct step_ctx *ctx, const struct plan_st
     strbuf_init(&body, alloc_heap());
     own.right.step = clone->id;
     own.right.await_copy = NULL;
-    own.right.lead = lead;
-    own.right.lead_context = context;
     enum fs_status status = prepare(&own, &first_seq, &is_single, err);
     status = status == ST_OK ? put_config(&own, first_seq, is_single, &body, err) : status;
     own.body = body.text;
-    status = status == ST_OK ? step_send(&own, &reply, err) : status;
-    own.right.lead = NULL;
-    struct wait wait = wait_begin(WAIT_NAME_FREED);
-    while (status == ST_OK && reply.code == API_NAME_IN_USE && wait_retry(&wait)) {
-        status = step_send(&own, &reply, err);
+    const struct api_request request = {
+        .region = clone->region, .subject = clone->subject, .body = body.text};
+    if (status == ST_OK) {
+        status = api_replace_stream((struct api_call){ctx->api, &ctx->right, deletion},
+                                    (struct api_call){own.api, &own.right, &request}, &reply, err);
+    }
+    if (status == ST_OK && reply.outcome == OUTCOME_REFUSED) {
+        status = step_send(&own, &reply, err); /* which repairs a config that the servers refuse */
     }
     api_reply_end(&reply);
     strbuf_destroy(&body);

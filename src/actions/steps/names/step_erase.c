@@ -220,20 +220,6 @@ static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, s
 
 /* ---- ERASE ---- */
 
-static enum fs_status send_unanswered(void *context, struct err *err)
-{
-    struct step_ctx *ctx = context;
-    struct api_reply reply = {0};
-    const struct api_request request = {.region = ctx->step->region,
-                                        .subject = ctx->step->subject,
-                                        .expects_silence = true,
-                                        .is_unanswered = true};
-    enum fs_status status = api_change(ctx->api, &ctx->right, &request, &reply, err);
-    api_reply_end(&reply);
-    wait_sleep(DELAY_ORDER_NS);
-    return status;
-}
-
 /* True if the next step is a CLONE that needs only one request. */
 static bool precedes_plain_clone(const struct step_ctx *ctx)
 {
@@ -253,7 +239,11 @@ static enum fs_status delete_origin(struct step_ctx *ctx, struct api_reply *repl
     if (!stream_is_bucket(ctx->step->stream) || copy->has_cloned || !precedes_plain_clone(ctx)) {
         return step_send(ctx, reply, err);
     }
-    enum fs_status status = step_clone_early(ctx, ctx->step + 1, send_unanswered, ctx, err);
+    const struct api_request request = {.region = ctx->step->region,
+                                        .subject = ctx->step->subject,
+                                        .expects_silence = true,
+                                        .is_unanswered = true};
+    enum fs_status status = step_clone_early(ctx, &request, ctx->step + 1, err);
     if (status != ST_OK) {
         return status;
     }
