@@ -31,6 +31,11 @@ int64_t clock_mono_ms(void)
     return clock_mono_ns() / NS_PER_MS;
 }
 
+int64_t clock_cpu_ns(void)
+{
+    return read_clock(CLOCK_THREAD_CPUTIME_ID);
+}
+
 struct timespec clock_after_ns(int64_t ns)
 {
     int64_t until_ns = clock_mono_ns() + ns;

@@ -50,7 +50,7 @@
 #define EXIT_NONE_RUNNING 1
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3
-#define REREAD_FACTOR 10 /* rereading a large journal takes at most a tenth of the time */
+#define REREAD_FACTOR 10 /* rereading a large journal takes at most a tenth of a core */
 
 static volatile sig_atomic_t is_ended;
 
@@ -263,12 +263,12 @@ static void check_for_new_fences(struct keep *keep)
     const struct journal_state *known = keep->later != NULL ? keep->later : keep->logged;
     struct journal_state *logged = NULL;
     size_t count = keep_count_fences(known, STEP_DONE);
-    int64_t begun_ns = clock_mono_ns();
+    int64_t begun_ns = clock_mono_ns(), cpu_ns = clock_cpu_ns();
     if (count == keep_count_fences(known, STEP_NOT_STARTED)) {
         return;
     }
     bool is_read = read_run_journal(keep, &logged, NULL) == ST_OK && logged != NULL;
-    keep->reread_ns = begun_ns + REREAD_FACTOR * (clock_mono_ns() - begun_ns);
+    keep->reread_ns = begun_ns + REREAD_FACTOR * (clock_cpu_ns() - cpu_ns);
     if (is_read && keep_count_fences(logged, STEP_DONE) > count &&
         keep_copy_fences(logged, STEP_DONE, NULL) > 0) {
         keep->next = logged;

@@ -206,16 +206,15 @@ static void open_links(struct gate_linker *linker)
     linker->links.has_removed = true; /* perhaps by an earlier process */
 }
 
-/* When a task that began then is due again. It takes at most a tenth of the time. */
-static int64_t next_turn(int64_t began_ns, int64_t pause_ns)
+/* When a task is due again that began at that CPU time. It takes at most a tenth of a core. */
+static int64_t next_turn(int64_t began_cpu_ns, int64_t pause_ns)
 {
-    int64_t now_ns = clock_mono_ns();
-    return now_ns + pause_ns + 9 * (now_ns - began_ns);
+    return clock_mono_ns() + pause_ns + 9 * (clock_cpu_ns() - began_cpu_ns);
 }
 
 static void judge(struct gate_linker *linker, int64_t before_ns)
 {
-    int64_t began_ns = clock_mono_ns();
+    int64_t began_ns = clock_mono_ns(), cpu_ns = clock_cpu_ns();
     struct gate_judging *judging = &linker->judging;
     uint64_t held = linker->links.held_bytes + judging->left_bytes;
     /* These have been judged once, and not found to be failed over. */
@@ -234,23 +233,23 @@ static void judge(struct gate_linker *linker, int64_t before_ns)
     if (is_early && bytes > judging->left_bytes) {
         linker->links.released_early_bytes += bytes - judging->left_bytes;
     }
-    linker->judge_ns = next_turn(began_ns, SETTLE_NS / 2);
+    linker->judge_ns = next_turn(cpu_ns, SETTLE_NS / 2);
 }
 
 static void tend_links(struct gate_linker *linker, int64_t now_ns, bool was_proven)
 {
     struct gate_links *links = &linker->links;
-    int64_t before_ns = atomic_load(&linker->proof_ns) - SETTLE_NS;
+    int64_t before_ns = atomic_load(&linker->proof_ns) - SETTLE_NS, cpu_ns = clock_cpu_ns();
     if ((links->problem.status != ST_OK || linker->changes_fd < 0) && now_ns >= linker->repair_ns) {
         if (linker->changes_fd < 0) {
             open_changes(linker);
         }
         update_all(linker);
-        linker->repair_ns = next_turn(now_ns, linker->changes_fd < 0 ? POLL_NS : REPAIR_NS);
+        linker->repair_ns = next_turn(cpu_ns, linker->changes_fd < 0 ? POLL_NS : REPAIR_NS);
     }
     if (links->is_proven ? !was_proven : now_ns >= linker->consumers_ns) {
         gate_links_update_consumers(links);
-        linker->consumers_ns = next_turn(now_ns, NS_PER_S / 2);
+        linker->consumers_ns = next_turn(cpu_ns, NS_PER_S / 2);
     }
     if (((links->has_removed || linker->judging.left > 0) && now_ns >= linker->judge_ns) ||
         (linker->judging.unidentified > 0 && now_ns >= linker->judge_ns + IDENTIFY_NS)) {

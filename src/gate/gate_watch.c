@@ -35,7 +35,7 @@
 #define QUIET_NS (5 * NS_PER_S)         /* a problem that passes sooner is not logged */
 #define FINISH_NS (5 * NS_PER_S)        /* for the replies that an unfinished stop needs */
 #define INSPECT_NS (30 * NS_PER_S)      /* a server may write a new format at any later snapshot */
-#define INSPECT_SHARE 500               /* a large store is read for 1/500 of the time */
+#define INSPECT_SHARE 500               /* reading a large store takes 1/500 of a core */
 #define RETEST_NS NS_PER_MINUTE         /* between tests of new connections with unchanged files */
 #define RETEST_QUIET_NS (15 * NS_PER_S) /* longer than open connections take to notice an outage */
 #define FIRST_ROUND_NS NS_PER_S
@@ -132,13 +132,13 @@ static void kill_server(struct watcher *watcher)
 /* ---- looking for a failover ---- */
 
 /* A file that the server is writing looks damaged, so damage counts once every read finds it. */
-static bool has_lasting_damage(struct watcher *watcher, int64_t began_ns)
+static bool has_lasting_damage(struct watcher *watcher, int64_t began_cpu_ns)
 {
     int64_t now_ns = clock_mono_ns();
     bool is_damaged = watcher->store.damage.status != ST_OK;
     watcher->damaged_ns = !is_damaged ? 0 : watcher->damaged_ns != 0 ? watcher->damaged_ns : now_ns;
     bool is_lasting = is_damaged && now_ns - watcher->damaged_ns >= QUIET_NS;
-    int64_t took_ns = now_ns - began_ns;
+    int64_t took_ns = clock_cpu_ns() - began_cpu_ns;
     watcher->inspect_ns =
         now_ns + (!is_damaged ? INSPECT_NS + INSPECT_SHARE * took_ns
                               : NS_PER_S + (is_lasting ? INSPECT_SHARE : 1) * took_ns);
@@ -148,14 +148,14 @@ static bool has_lasting_damage(struct watcher *watcher, int64_t began_ns)
 static bool read_store(struct watcher *watcher)
 {
     const struct gate_options *options = watcher->options;
-    int64_t began_ns = clock_mono_ns();
+    int64_t began_cpu_ns = clock_cpu_ns();
     struct err err = {0};
     gate_store_end(&watcher->store);
     bool is_read = gate_store_locate(&watcher->store, options->store, &err) == ST_OK;
     watcher->store.lock_account = text_unless_empty(watcher->report.lock_account);
     is_read = is_read && gate_store_read(&watcher->store, options->key, &err) == ST_OK;
     const char *other = gate_find_other_region(&watcher->store, options);
-    bool is_damaged = has_lasting_damage(watcher, began_ns);
+    bool is_damaged = has_lasting_damage(watcher, began_cpu_ns);
     if (is_read && watcher->store.is_unknown) {
         (void)err_set(&err, ST_UNSUPPORTED, "this farshore does not know the store's format");
     } else if (is_read && other != NULL) {
@@ -275,13 +275,14 @@ static void end_round(struct watcher *watcher, int64_t now_ns)
                now_ns - contact->relayed_ns < GATE_PROOF_NS) {
         watcher->is_unchecked = watcher->has_acted = false;
     }
+    /* Listing all streams costs the servers time. Beyond the round's limit, this process was paused. */
+    int64_t took_ns = wide_least(now_ns - watcher->round_ns, watcher->round_limit_ns);
+    watcher->next_round_ns = is_complete ? now_ns + NS_PER_S + 4 * took_ns : 0;
     bool is_slow = !is_complete && gate_replies_count_others(replies) > 0;
     watcher->round_limit_ns = !is_slow ? FIRST_ROUND_NS
                               : watcher->round_limit_ns < LONGEST_ROUND_NS
                                   ? 2 * watcher->round_limit_ns
                                   : LONGEST_ROUND_NS;
-    /* Listing all streams costs the servers time. */
-    watcher->next_round_ns = is_complete ? now_ns + NS_PER_S + 4 * (now_ns - watcher->round_ns) : 0;
     watcher->round_ns = 0;
     gate_replies_end(replies);
     forget_store(watcher);

@@ -18,7 +18,7 @@
 #include "farshore/net/worker.h"
 
 #define PAUSE_NS NS_PER_S
-#define PAUSE_TIMES 50     /* the plan's time */
+#define PAUSE_TIMES 50     /* the plan's CPU time */
 #define QUICK_NS NS_PER_MS /* a plan that the loop can make itself */
 
 static bool is_same(const struct preview *a, const struct preview *b)
@@ -46,8 +46,9 @@ static void publish(struct session_preview *self, const struct preview *found)
 
 static void find_timed(struct session_preview *self, const struct model *model)
 {
-    int64_t began_ns = clock_mono_ns();
+    int64_t began_ns = clock_mono_ns(), cpu_ns = clock_cpu_ns();
     find_obstacle(model, self->config, &self->found);
+    self->cost_ns = clock_cpu_ns() - cpu_ns;
     self->is_quick = clock_mono_ns() - began_ns < QUICK_NS;
 }
 
@@ -61,9 +62,8 @@ static void run_preview(void *context)
 static void on_preview_done(void *context)
 {
     struct session_preview *self = context;
-    int64_t took_ns = clock_mono_ns() - self->started_ns;
     session_preview_end(self);
-    self->plan_ns = self->started_ns + wide_later(PAUSE_NS, PAUSE_TIMES * took_ns);
+    self->plan_ns = self->started_ns + wide_later(PAUSE_NS, PAUSE_TIMES * self->cost_ns);
     publish(self, &self->found);
 }
 

@@ -19,10 +19,11 @@ struct session_preview {
     struct preview published;
     uint64_t changes;           /* model_changes() when the command was chosen */
     int64_t choose_ns, plan_ns; /* monotonic: when to choose and to plan again */
-    struct worker *worker;      /* NULL if idle; a running one owns the next three */
+    struct worker *worker;      /* NULL if idle; a running one owns the next four */
     const struct model *copy;
     struct preview found;
     bool is_quick;      /* the last plan of `command` was */
+    int64_t cost_ns;    /* that plan's CPU time */
     int64_t started_ns; /* monotonic */
 };
 

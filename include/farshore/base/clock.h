@@ -14,6 +14,10 @@
 int64_t clock_mono_ns(void);
 int64_t clock_mono_ms(void);
 
+/* The CPU time that the calling thread has used. Pace repeated work by it: by the other clocks, a
+ * process that was stopped during the work would wait for a multiple of that pause. */
+int64_t clock_cpu_ns(void);
+
 /* The monotonic time ns from now, as a deadline for timed waits and joins. */
 struct timespec clock_after_ns(int64_t ns);
 

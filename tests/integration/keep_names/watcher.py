@@ -6,6 +6,7 @@ A region is cut off by freezing all others. gate_fetch.py has a frozen region, a
 """
 import concurrent.futures
 import contextlib
+import fcntl
 import glob
 import json
 import os
@@ -374,6 +375,25 @@ def purges(farshore):
         check("the block with the later messages stays linked", not unlinked, unlinked)
 
 
+def delayed(farshore):
+    """A watcher that was held up in its work does not take that time for the cost of the work, and rest for a multiple of it."""
+    with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
+        removed = os.path.join(site.dir, EAST, "set-aside/links/removed")
+        watch(site, EAST)
+        site.add_stream("SHOP", "east", "BRIEF", subjects=["brief"])
+        site.publish("brief", ["one"], "east")
+        wait_until_sound(site)
+        retry("the links", lambda: blocks(site, "set-aside/links/now", "BRIEF"))
+        os.makedirs(removed, exist_ok=True)
+        lock = os.open(removed, os.O_RDONLY)
+        fcntl.flock(lock, fcntl.LOCK_EX)  # as a gate does while it judges the removed streams
+        site.ask("STREAM.DELETE.BRIEF")
+        retry("the removal", lambda: os.listdir(removed))
+        time.sleep(20)
+        os.close(lock)
+        retry("the release of the deleted stream", lambda: not os.listdir(removed))
+
+
 def unfinished_stop(farshore):
     """A limit on the size of files kills the first watcher at its first write, which follows its SIGSTOP."""
     with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
@@ -401,5 +421,5 @@ def unfinished_stop(farshore):
 
 
 if __name__ == "__main__":
-    for part in parts.select([without_failover, after_failover, purges, unfinished_stop, failback]):
+    for part in parts.select([without_failover, after_failover, purges, delayed, unfinished_stop, failback]):
         part(sys.argv[1])
