@@ -493,7 +493,7 @@ static void fit_rows(const struct setup_state *state, const struct ledgers *ledg
         struct entry entry = {.row = row, .claim = claim_of(row)};
         if (row->tail_of != NULL && has_failed_mirror(state, row)) {
             row->state = SETUP_MIRROR_SKIPPED;
-            text_copy(row->why, sizeof(row->why), "its mirror does not fit");
+            text_copy(row->why, sizeof(row->why), "its mirror is not created");
             row->lacks_mirror = true;
         } else if (needs_opt_in(state, row)) {
             row->state = SETUP_MIRROR_SKIPPED;

@@ -472,7 +472,7 @@ static void what_does_not_fit_is_named_with_its_numbers(void **state)
         add_busy("A", 8, cases[i].members);
         take_limits(0, cases[i].info);
         find_mirrors();
-        expect_text("skipped  R&D's/A gets no tail mirror: its mirror does not fit");
+        expect_text("skipped  R&D's/A gets no tail mirror: its mirror is not created");
         strbuf_reset(&out);
         setup_report_misfits(&setup, &out);
         expect_text("failed   mirror R&D's/A_MIRROR of A (west): it does not fit: ");
