@@ -113,6 +113,9 @@ struct wait_time {
 #define WAIT_RECONFIGURING WAIT_UP_TO(30000, 500)
 /* The meta group changes one peer at a time. */
 #define WAIT_PEER_CHANGE WAIT_UP_TO(10000, 200)
+/* After dead servers were flagged offline: until clients have given up their earlier requests, which
+ * takes the libraries 5 s by default. */
+#define WAIT_FLAGGED_OFFLINE WAIT_ATTEMPTS(3, 5500)
 /* For the time at which a long run removes a dead server out of turn. The run's end gives the limit. */
 #define WAIT_SHRINK_DUE WAIT_EVERY(100)
 /* For a removed server to be a member again. The plan gives the limit. */

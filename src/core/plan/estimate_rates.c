@@ -57,7 +57,7 @@ static const struct kind_rate {
     [DO_CLEAR] = {300, 10, 2},
     [DO_LEAD] = {2000, 6, 0},
     [DO_REMOVE_PEER] = {1000, 6, 1},
-    [DO_SHRINK] = {300, 9, 2},
+    [DO_SHRINK] = {5800, 9, 2},
     [DO_REJOIN] = {10, 6, 1},
     [DO_FLIP] = {3000, 0, 0}, /* until all authoritative servers have the change */
     [DO_KUBE_VERIFY] = {2000, 2, 0},

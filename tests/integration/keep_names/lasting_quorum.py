@@ -12,10 +12,12 @@ import parts
 from checks import check, retry
 from deployment import ACCOUNT, ORIGINS, Deployment
 from guards import AFTER_LOSS, AFTER_RESTART
+from matrix_client import Connection
 from operator_mode import write_private
 from servers import server_version
 
 RESCUE_S = 300
+REQUEST_S = 5  # the client libraries' default timeout
 
 
 class TwoRegions(Deployment):
@@ -132,6 +134,32 @@ def denied(farshore):
         check("with the permission, `rescue` removes a server before the quorum ends", len(site.members()) == 5)
 
 
+def reconnect_watchers(site, stream, run):
+    """Asks for an ephemeral consumer five times a second until the run has ended. Yields the responses that are in time."""
+    body = json.dumps({"stream_name": stream, "config": {"ack_policy": "none", "num_replicas": 1, "mem_storage": True}})
+    with Connection(site.client(ACCOUNT, "west")) as link:
+        sent = {}
+        while run.poll() is None:
+            reply, now = f"{link.inbox}.watcher{len(sent)}", time.monotonic()
+            sent[reply] = now
+            link.publish("$JS.API.CONSUMER.CREATE." + stream, body, reply=reply)
+            while message := link.receive(now + 0.2):
+                if time.monotonic() < sent[message.subject] + REQUEST_S and not message.status:
+                    yield json.loads(message.payload)
+
+
+def waiting_clients(farshore):
+    """The removal deletes the server's ephemeral consumers. A client that still waits for one gets the response to that delete."""
+    with TwoRegions(farshore) as site:
+        site.add_stream(ACCOUNT, "east", "LEFT", subjects=["left"], num_replicas=3)
+        site.crash("LEFT")
+        plan = site.plan("failover", "--waive", "G4", retry_on=AFTER_LOSS)
+        run = site.spawn(*site.run_words("failover", plan, "--waive", "G4", waive=["G4", "G33:*"]))
+        codes = {response.get("error", {}).get("err_code", response["type"]) for response in reconnect_watchers(site, "LEFT", run)}
+        check("the run removes a server", run.returncode == 0 and len(site.members()) == 5)
+        check("clients get only the errors after which a KV watcher tries again", codes and codes <= {10008, 10023}, codes)
+
+
 def long_run(farshore):
     with TwoRegions(farshore) as site:
         released = os.path.join(site.dir, "released")
@@ -152,7 +180,7 @@ def long_run(farshore):
 
 
 if __name__ == "__main__":
-    for part in parts.select([round_trip, denied, long_run]):
+    for part in parts.select([round_trip, denied, waiting_clients, long_run]):
         if server_version() < (2, 15):
             print("a rescue needs nats-server 2.15: skipped")
             sys.exit(77)

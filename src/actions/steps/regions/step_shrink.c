@@ -5,6 +5,9 @@
  * How:   the record of the removal is stored first, so that every process keeps expecting the server.
  * Facts: at the removal, the meta leader gives the server's replicas to any server of its region that is
  *        not flagged offline yet. A removed server that runs is admitted again after five minutes.
+ *        The leader also deletes the server's ephemeral consumers, and sends the response to each delete
+ *        to the client that asked for the consumer. A KV watcher that still waits for one then ends.
+ *        Once the servers are flagged, new requests get an error after which a watcher tries again.
  * See:   core/plan/regions/plan_shrink.c; run_shrink.c; tests/integration/keep_names/lasting_quorum.py
  */
 #include <openssl/evp.h>
@@ -188,7 +191,7 @@ static enum fs_status prepare_removal(struct step_ctx *ctx, struct err *err)
     if (status == ST_OK) {
         status = store_record(ctx, plan_step_value(ctx->step, PLAN_REMOVED), err);
     }
-    for (struct wait wait = wait_begin(WAIT_PEER_CHANGE); status == ST_OK;) {
+    for (struct wait wait = wait_begin(WAIT_FLAGGED_OFFLINE); status == ST_OK;) {
         status = prove_removable(ctx, &reply, &members, err);
         if (status != ST_OK || members.unflagged == 0) {
             break;
