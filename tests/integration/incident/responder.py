@@ -288,7 +288,7 @@ class Responder:
         self.site.note(f"{status['summary']}; NEXT: {status['next']['text']}")
 
     def rescue(self):
-        """Waits until NEXT offers a rescue, and runs it.
+        """Waits until NEXT offers a rescue, and runs it. The rescue of an earlier incident may still last, and NEXT then offers none.
 
         Without an observer, NEXT names the failover, which waits for the hold and begins with the rescue. That part runs alone here,
         so that the auditor can read the mirrors before they are promoted.
@@ -299,8 +299,12 @@ class Responder:
             is_unobserved = step["step"] == "wait" and self.site.observer.poll() is not None
             return line.replace(" plan failover", " plan rescue") if is_unobserved else line
 
+        def is_rescued():
+            leader = self.site.find_leader(self.site.regions["west"])
+            return leader and self.site.monitor(leader, "jsz")["meta_cluster"].get("rescue")
+
         self.progressed, self.deadline, self.causes = time.monotonic(), time.monotonic() + 120, ["the outage"]
-        while not (" plan rescue" in (line := read_command()) and self.paste(line)):
+        while not (self.paste(line) if " plan rescue" in (line := read_command()) else is_rescued()):
             if time.monotonic() > self.deadline:
                 sys.exit(f"NEXT does not lead to a rescue: {line}")
             self.site.pause(1)
