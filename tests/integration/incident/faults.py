@@ -97,7 +97,7 @@ Fault = collections.namedtuple("Fault", "moment kind step delay_s")  # see Sched
 
 # ---- before the outage ----
 
-OLD_LIMIT = 1000
+OLD_LIMIT = 3000  # ORDERS gets about six messages a second, and the day with its audit can last minutes
 OBSERVER_DEAD_S = 35
 
 
