@@ -35,9 +35,14 @@ static void put_step(struct strbuf *out, const struct journal_step *step)
     put_text(out, "undo", plan->undo);
     put_text(out, "undo_subject", plan->undo_subject);
     put_text(out, "undo_body", plan->undo_body);
+    put_text(out, "counts", step->counts);
     strbuf_put(out, ",\"values\":{\"\":null");
     for (size_t i = 0; i < plan->value_count; i++) {
         put_text(out, plan->values[i].name, plan->values[i].json);
+    }
+    strbuf_put(out, "},\"read_values\":{\"\":null");
+    for (size_t i = 0; i < step->value_count; i++) {
+        put_text(out, step->values[i].name, step->values[i].json);
     }
     strbuf_put(out, "}}\n");
 }
@@ -62,7 +67,10 @@ static void print_journal(const struct journal_state *journal)
     put_text(&out, "cluster", head->cluster);
     put_text(&out, "copy", head->copy);
     put_text(&out, "planned_outcome", head->outcome);
+    put_text(&out, "planned_counts", head->outcome_counts);
     put_text(&out, "accepted", head->accepted);
+    put_text(&out, "text", journal->text);
+    put_text(&out, "counts", journal->counts);
     strbuf_put(&out, "}\n");
     for (size_t i = 0; i < journal->step_count; i++) {
         put_step(&out, &journal->steps[i]);

@@ -1,5 +1,5 @@
 /*
- * test_formats.c - today's decoders read what 0.4.0 and 0.5.0 stored, and what 0.4.0's watchers send.
+ * test_formats.c - today's decoders read what 0.4.0 to 0.6.0 stored, and what 0.4.0's watchers send.
  *
  * The make_fixtures scripts in tests/integration/released say how each file came about.
  */
@@ -9,13 +9,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/actions/journal_state.h"
 #include "farshore/actions/orphan_snapshots.h"
 #include "farshore/actions/tail_import.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/copy_compare.h"
+#include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/formats/lock_value.h"
+#include "farshore/core/formats/meta_members.h"
 #include "farshore/core/formats/orphan.h"
+#include "farshore/core/formats/outcome_counts.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/core/formats/promoted.h"
 #include "farshore/core/formats/reduced_mirror.h"
@@ -27,6 +31,7 @@
 
 #define OF_0_4_0 FS_FIXTURES "/2a889339/"
 #define OF_0_5_0 FS_FIXTURES "/eee7351d/"
+#define OF_0_6_0 FS_FIXTURES "/09adbdd6/"
 #define FILE_BYTES (64 << 10)
 #define MIRRORED 10 /* messages of each stream */
 #define STRANDED 6  /* more messages of ORDERS, of which the stream later refuses the last */
@@ -268,6 +273,68 @@ static void a_mirror_with_a_lowered_limit_has_its_full_limit_and_its_record(void
     assert_int_equal(record.after_seq, 3);
 }
 
+static void the_record_of_a_removed_server_names_it_and_its_region(void **state)
+{
+    const struct json_span config = json_get(read_fixture(OF_0_6_0 "notes.json"), REPLACED_STREAM);
+    char record[REMOVED_RECORD_BYTES];
+    struct removed_server removed;
+    (void)state;
+
+    assert_true(removed_server_find(config, record));
+    assert_true(removed_server_read(record, &removed));
+    assert_string_equal(removed.server, "east-n3");
+    assert_string_equal(removed.region, "east");
+    assert_int_equal(removed.members, 3);
+}
+
+/* The list has hashes, so a change of the hash would let a failover remove that server. */
+static void a_saved_server_lists_the_stream_of_its_sole_durable(void **state)
+{
+    const char *text = read_fixture(OF_0_6_0 "bucket/servers.jsonl").text;
+    size_t servers = 0;
+    (void)state;
+
+    while (text != NULL && (text = strstr(text, "\n{")) != NULL) { /* skips the header */
+        text++;
+        const struct json_span line = json_span(text, strcspn(text, "\n"));
+        const char *list = text_of(line, "sole_durables");
+        assert_int_equal(sole_durables_have(list, "APP", "ORDERS"),
+                         json_is_text(line, "server", "east-n1"));
+        assert_false(sole_durables_have(list, "APP", "SCRATCH"));
+        servers++;
+    }
+    assert_int_equal(servers, 6);
+}
+
+static void a_recreated_ephemeral_consumer_is_recognised(void **state)
+{
+    (void)state;
+    assert_true(ephemeral_is_recreated(json_get(read_fixture(OF_0_6_0 "notes.json"), "dashboard")));
+}
+
+/* Reads no text, so that the numbers can only come from `counts`. */
+static struct outcome_counts read_outcome(const char *path)
+{
+    struct journal_state *journal = NULL;
+
+    assert_int_equal(journal_read(path, &journal, NULL), ST_OK);
+    assert_int_equal(journal->state, RUN_DONE);
+    const struct outcome_counts counts = outcome_counts_read(journal->counts, "");
+    journal_state_free(journal);
+    return counts;
+}
+
+static void the_journals_have_the_numbers_of_their_outcomes(void **state)
+{
+    const struct outcome_counts failover = read_outcome(OF_0_6_0 "failover.journal");
+    const struct outcome_counts switchover = read_outcome(OF_0_6_0 "switchover.journal");
+    (void)state;
+
+    assert_true(failover.streams == 2 && failover.has_estimate);
+    assert_true(failover.lost.low == 0 && failover.lost.high == 4);
+    assert_true(switchover.streams == 1 && !switchover.has_estimate);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -282,6 +349,10 @@ int main(void)
         cmocka_unit_test(the_observers_snapshots_are_counted),
         cmocka_unit_test(the_record_of_a_comparison_counts_only_for_its_origin),
         cmocka_unit_test(a_mirror_with_a_lowered_limit_has_its_full_limit_and_its_record),
+        cmocka_unit_test(the_record_of_a_removed_server_names_it_and_its_region),
+        cmocka_unit_test(a_saved_server_lists_the_stream_of_its_sole_durable),
+        cmocka_unit_test(a_recreated_ephemeral_consumer_is_recognised),
+        cmocka_unit_test(the_journals_have_the_numbers_of_their_outcomes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

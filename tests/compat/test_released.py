@@ -5,6 +5,7 @@ Usage: test_released.py FARSHORE PRINT_BUCKET RESUME_JOURNAL [unittest arguments
 """
 import hashlib
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -18,7 +19,7 @@ from released import FIXTURES, GOLDENS, TESTS, output_of, parse_documents, read_
 FARSHORE, PRINT_BUCKET, RESUME_JOURNAL = (Path(argument).resolve() for argument in sys.argv[1:4])
 RECORDING = FIXTURES / "failover.frec"
 FIXTURES_0_3_0, FIXTURES_0_4_0 = TESTS / "fixtures" / "7597419c", TESTS / "fixtures" / "2a889339"
-FIXTURES_0_5_0 = TESTS / "fixtures" / "eee7351d"
+FIXTURES_0_5_0, FIXTURES_0_6_0 = TESTS / "fixtures" / "eee7351d", TESTS / "fixtures" / "09adbdd6"
 
 
 class Case(unittest.TestCase):
@@ -40,6 +41,19 @@ class Case(unittest.TestCase):
         rest = iter(today.splitlines())
         for line in old.splitlines():
             self.assertTrue(line in rest, f"missing: {line}")
+
+    def assert_same_figures(self, recording):
+        """Today's JSON export has the keys and figures of the release's, which is beside the recording. Returns today's."""
+        today = json.loads(output_of(FARSHORE, "export", recording, "--format", "json"))
+        old = json.loads(recording.with_suffix(".json").read_text())
+        keys = released.keys_of("export", [old]).keys()
+
+        def figures(document):
+            return [(path, value) for path, value in released.walk(document, "export")
+                    if path in keys and not isinstance(value, (dict, list, str))]
+        self.assertEqual(keys - released.keys_of("export", [today]).keys(), set())
+        self.assertEqual(figures(today), figures(old))
+        return today
 
 
 class Recording(Case):
@@ -105,15 +119,38 @@ class ObserverRecordings(Case):
             self.assertIn(text, page)
 
     def test_the_export_of_the_failover_has_the_released_figures(self):
-        today = json.loads(output_of(FARSHORE, "export", FIXTURES_0_5_0 / "failover.frec", "--format", "json"))
-        old = json.loads((FIXTURES_0_5_0 / "failover.json").read_text())
-        keys = released.keys_of("export", [old]).keys()
+        self.assert_same_figures(FIXTURES_0_5_0 / "failover.frec")
 
-        def figures(document):
-            return [(path, value) for path, value in released.walk(document, "export")
-                    if path in keys and not isinstance(value, (dict, list, str))]
-        self.assertEqual(keys - released.keys_of("export", [today]).keys(), set())
-        self.assertEqual(figures(today), figures(old))
+
+class RecordingsWithGateways(Case):
+    """In 0.6.0, observers see a failover that removes a server, a switchover, and two quiet regions until a snapshot is due."""
+
+    def assert_has_rows(self, name, *options):
+        old = (FIXTURES_0_6_0 / f"{name}.csv").read_text()
+        self.assertIn(",gateway east->west,msgs_per_s,", old)
+        self.assert_in_order(output_of(FARSHORE, "export", FIXTURES_0_6_0 / f"{name}.frec", "--format", "csv", *options), old)
+
+    def test_they_are_intact(self):
+        for name in ("failover.frec", "switchover.frec", "snapshot.frec"):
+            self.assertIn("intact", output_of(FARSHORE, "verify", "--frames", FIXTURES_0_6_0 / name))
+
+    def test_the_exports_of_the_runs_have_the_released_figures(self):
+        (incident,) = self.assert_same_figures(FIXTURES_0_6_0 / "failover.frec")["incidents"]
+        runs = incident["actions"] + self.assert_same_figures(FIXTURES_0_6_0 / "switchover.frec")["actions"]
+        self.assertEqual([(run["verb"], run["result"], run["steps"][-1]["id"]) for run in runs],
+                         [("failover", "DONE", "remove-peer"), ("switchover", "DONE", "await-mirrors")])
+
+    def test_the_csvs_of_the_runs_have_the_released_rows(self):
+        self.assert_has_rows("failover", "--every", "10s")
+        self.assert_has_rows("switchover", "--every", "5s")
+
+    def test_the_snapshot_gives_the_released_rows(self):
+        """An export that begins at a snapshot reads no earlier event."""
+        self.assert_has_rows("snapshot", "--from", "2027-01-04T12:57:10.950Z", "--every", "60s")
+
+    def test_the_replay_shows_the_loss_of_the_gateway(self):
+        lines = output_of(FARSHORE, "replay", "--plain", FIXTURES_0_6_0 / "failover.frec")
+        self.assertEqual(re.findall(r"gateway west -> east +\w+ -> (\w+)", lines), ["UP", "DEGRADED", "DOWN"])
 
 
 class SetAside(Case):
@@ -147,12 +184,18 @@ class Journal(Case):
         head, *steps = parse_documents(process.stdout)
         self.assert_has(head, {"lines": len(lines), "broken_line": 0, "torn_bytes": 0, "chain": lines[-1]["chain"]})
         self.assert_has(head, {key: value for key, value in lines[0].items() if key not in ("n", "at", "kind", "format", "steps", "chain")})
+        if lines[-1]["kind"] == "end":
+            self.assert_has(head, {key: lines[-1].get(key) for key in ("text", "counts")})
         done = {line["step"] for line in lines if line["kind"] == "outcome" and line["outcome"] == "OK"}
         for step, stored in zip(steps, lines[0]["steps"], strict=True):
             self.assert_has(step.pop("values"), stored.pop("values", {}))
             self.assert_has(step, stored)
             self.assertEqual(step["state"] == "DONE", step["id"] in done)
             self.assertEqual(step["sent"], sum(line["kind"] == "intent" and line["step"] == step["id"] for line in lines))
+            own = [line for line in lines if line.get("step") == step["id"]]
+            self.assert_has(step["read_values"], {line["name"]: line["value"] for line in own if line["kind"] == "value"})
+            counts = [line.get("counts") for line in own if line["kind"] == "outcome"]
+            self.assertEqual(step["counts"], counts[-1] if counts else None)
         return [step["id"] for step in steps if step["id"] not in done], process
 
     def test_a_stopped_run_is_read_and_resumed(self):
@@ -177,6 +220,18 @@ class Journal(Case):
             left, process = self.read_and_resume(self.copy_of(name, FIXTURES_0_5_0))
             self.assertEqual((left, process.returncode), ([], 1))
 
+    def test_the_runs_of_version_0_6_0_are_read(self):
+        for name in ("setup.journal", "failover.journal", "switchover.journal"):
+            left, process = self.read_and_resume(self.copy_of(name, FIXTURES_0_6_0))
+            self.assertEqual((left, process.returncode), ([], 1))
+
+    def test_a_failover_of_version_0_6_0_is_resumed_before_it_removes_the_server(self):
+        path = self.copy_of("failover.journal", FIXTURES_0_6_0)
+        text = path.read_bytes()
+        path.write_bytes(text[:text.rindex(b"\n", 0, text.index(b'"step":"remove-peer"')) + 1])
+        left, process = self.read_and_resume(path)
+        self.assertEqual((left, process.returncode, process.stderr), (["remove-peer"], 0, ""))
+
 
 class Bucket(Case):
     # The model writes these lines of the event log itself: they are not stored in the bucket.
@@ -197,13 +252,73 @@ class Bucket(Case):
         for line, old_line in zip((line for line in today if (line["type"], line.get("of")) in tables), old, strict=True):
             self.assert_has(line, old_line)
 
-    def test_the_values_of_version_0_5_0_are_decoded_with_every_field(self):
-        for key in ("observer", "streams", "consumers", "servers", "verdicts"):
-            path = FIXTURES_0_5_0 / "bucket" / f"{key}.jsonl"
+    def assert_decoded_with_every_field(self, folder, *keys):
+        for key in keys:
+            path = folder / "bucket" / f"{key}.jsonl"
             _, *stored = parse_documents(path.read_text())
             _, *today = parse_documents(output_of(PRINT_BUCKET, path))
             for line, old_line in zip(today[:len(stored)], stored, strict=True):  # the model follows
                 self.assert_has(line, old_line)
+
+    def test_the_values_of_version_0_5_0_are_decoded_with_every_field(self):
+        self.assert_decoded_with_every_field(FIXTURES_0_5_0, "observer", "streams", "consumers", "servers", "verdicts")
+
+    def test_the_values_of_version_0_6_0_are_decoded_with_every_field(self):
+        self.assert_decoded_with_every_field(FIXTURES_0_6_0, "observer", "streams", "consumers", "positions", "servers", "verdicts")
+
+    def rows_of_0_6_0(self, table, *keys):
+        """Of the model that the saved servers, the saved streams and these keys give."""
+        paths = (FIXTURES_0_6_0 / "bucket" / f"{key}.jsonl" for key in ("observer", "servers", "streams", *keys))
+        return [line for line in parse_documents(output_of(PRINT_BUCKET, *paths)) if (line["type"], line.get("of")) == ("state", table)]
+
+    def test_the_positions_of_version_0_6_0_include_the_ephemeral_consumer(self):
+        def positions(key):
+            return {row["name"]: (row["ack_seq"], row["delivered_seq"], row["pending"]) for row in self.rows_of_0_6_0("consumer", key)}
+        durables = {"worker": (4, 6, 4), "audit": (1, 1, 9)}
+        self.assertEqual(positions("consumers"), durables)
+        self.assertEqual(positions("positions"), {**durables, "dashboard": (7, 7, 3)})
+
+    def test_the_values_of_version_0_6_0_say_where_the_sole_replicas_are(self):
+        sole = json.loads((FIXTURES_0_6_0 / "notes.json").read_text())["sole_servers"]
+        self.assertEqual({row["stream"]: row.get("sole_server") for row in self.rows_of_0_6_0("stream")},
+                         {"ORDERS": None, "SCRATCH": sole["SCRATCH"]})
+        self.assertEqual([row["name"] for row in self.rows_of_0_6_0("server") if row["sole_durables"] != "-"], [sole["audit"]])
+
+
+class HostFolders(Case):
+    """What `setup folders --with-operator` of 0.6.0 wrote, beside the configuration and the logins that it read."""
+
+    CONFIGS = (("gate-east/etc/gate.yaml", "gate"), ("gate-west/etc/gate.yaml", "gate"), ("observer/etc/farshore.yaml", "observer"))
+
+    def setUp(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.root = shutil.copytree(FIXTURES_0_6_0 / "hosts", folder / "hosts") / "farshore.d"
+        for path in folder.rglob("*"):
+            path.chmod(0o700 if path.is_dir() else 0o600)
+
+    def assert_released_meaning(self):
+        for name, kind in self.CONFIGS:
+            path = self.root / name
+            self.assertIn(": OK", output_of(FARSHORE, "config", "check", "--config", path))  # as the install scripts do
+            shown = output_of(FARSHORE, "--config", path.name, "config", "show", cwd=path.parent)
+            self.assert_in_order(shown, (FIXTURES_0_6_0 / f"{kind}.shown.yaml").read_text())
+
+    def test_their_configurations_have_the_released_meaning(self):
+        self.assert_released_meaning()
+
+    def test_the_commands_of_their_units_exist(self):
+        units = "".join(path.read_text() for pattern in ("*/*.service", "*/*.conf") for path in self.root.glob(pattern))
+        commands = re.findall(r"^ExecStart\w*=\S+/farshore ([a-z ]+) (--.*)$", units, re.MULTILINE)
+        self.assertEqual({command for command, _ in commands}, {"gate", "gate watch", "observe"})
+        for command, options in commands:
+            self.assertLessEqual({flag + "=" for flag in options.split()[::2]}, released.flags_of(FARSHORE, command))
+
+    def test_writing_them_again_keeps_the_logins_and_the_choice_of_the_operators(self):
+        for name, _ in self.CONFIGS:
+            shutil.rmtree((self.root / name).parent)
+        output_of(FARSHORE, "--config", "farshore.yaml", "setup", "folders", cwd=self.root.parent)
+        self.assert_released_meaning()
+        self.assertEqual((self.root / "gate-east/etc/view.user").read_text(), "farshore-gate\n")
 
 
 class Files(Case):

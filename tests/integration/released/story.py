@@ -13,7 +13,7 @@ from matrix_client import Connection  # noqa: E402
 from on_call import STREAMS  # noqa: E402
 
 FIXTURES_0_3_0, FIXTURES_0_4_0 = TESTS / "fixtures" / "7597419c", TESTS / "fixtures" / "2a889339"
-FIXTURES_0_5_0 = TESTS / "fixtures" / "eee7351d"
+FIXTURES_0_5_0, FIXTURES_0_6_0 = TESTS / "fixtures" / "eee7351d", TESTS / "fixtures" / "09adbdd6"
 ORIGINS = {name: STREAMS[name] for name in ("ORDERS", "JOBS")}
 CONSUMERS = {"ORDERS": "worker", "JOBS": "runner"}
 SUBJECTS = {"ORDERS": "orders.new", "JOBS": "jobs.mail"}
