@@ -10,10 +10,8 @@
 """
 import base64
 import functools
-import glob
 import json
 import os
-import shutil
 import subprocess
 import sys
 import time
@@ -221,13 +219,6 @@ class Deployment(Testbed):
         """The events that the observer has stored under this key."""
         reply = self.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
         return [json.loads(line) for line in base64.b64decode(reply.get("message", {}).get("data", "")).splitlines()]
-
-    def forget_meta_state(self, region):
-        """As `plan return` prescribes for one replica. Otherwise the old consumers can end the applications' Consume."""
-        for name in self.regions[region]:
-            (folder,) = glob.glob(os.path.join(self.dir, name, "jetstream", "*", "_js_", "_meta_"))
-            for part in ("msgs", "snapshots"):
-                shutil.rmtree(os.path.join(folder, part))
 
     # ---- farshore ----
 

@@ -19,6 +19,7 @@ applications, and in labs.py `farshore lab up` starts the servers.
 """
 import atexit
 import contextlib
+import glob
 import json
 import os
 import shutil
@@ -94,6 +95,7 @@ class Testbed:
     """
 
     merges_output = False  # whether the stdout of farshore() includes standard error
+    store_limit = "2GB"  # each server's max_file
 
     def __init__(self, regions=None, accounts=("ORDERS", "BILLING"), has_tls=True, more_config="", jetstream="", farshore=None,
                  domains=None, hub=None):
@@ -175,7 +177,7 @@ class Testbed:
         if self.has_placement:
             text += f'server_tags: ["region:{region}"]\n'
         domain = f"domain: {self.domains[region]}, " if self.domains else ""
-        max_file = "0" if self.has_placement and region == "arbiter" else "2GB"
+        max_file = "0" if self.has_placement and region == "arbiter" else self.store_limit
         return text + f'jetstream {{{domain}store_dir: "{self.dir}/{name}", max_mem: 64MB, max_file: {max_file}\n{jetstream}\n}}\n'
 
     def links_config(self, region, name):
@@ -330,6 +332,13 @@ class Testbed:
 
         with self.client("SYS" if self.operator else "sys", region) as system:
             retry("the meta leader in " + region, is_there)
+
+    def forget_meta_state(self, region):
+        """As `plan return` prescribes for one replica. Otherwise the old consumers can end the applications' Consume."""
+        for name in self.regions[region]:
+            (folder,) = glob.glob(os.path.join(self.dir, name, "jetstream", "*", "_js_", "_meta_"))
+            for part in ("msgs", "snapshots"):
+                shutil.rmtree(os.path.join(folder, part))
 
     # ---- clients ----
 
