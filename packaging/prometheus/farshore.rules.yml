@@ -72,6 +72,17 @@ groups:
           description: 'Run "farshore status" to see which server, link or probe fails.'
           runbook: docs/on-call/symptoms.md#degraded
 
+      # A gateway to a silent region drains nothing either. Verdicts 2 to 6 have alerts of their own.
+      - alert: FarshoreLinkCongested
+        expr: farshore_link_congested == 1 unless ignoring (from, to, region, role) (farshore_region_verdict >= 2 <= 6)
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The link from {{ $labels.from }} to {{ $labels.to }} is congested.'
+          description: 'Messages wait 5 s or longer on a gateway connection, so requests across it time out.'
+          runbook: docs/on-call/symptoms.md#congested
+
       # 1 to 3 are no responders, timeout and error. One region that accepts the write is enough,
       # if its result is recent: the last result through a dead region stays.
       - alert: FarshoreWritesFailing

@@ -44,8 +44,10 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     struct region_view *regions = self->regions;
     struct run_view run;
     struct approval_view approval;
+    struct run_step_view failed;
     struct alarms_view alarms;
     struct dns_alarm_view dns;
+    struct link_view link;
     struct rescue_view rescue;
     struct meta_view meta;
     struct session_view session;
@@ -64,8 +66,10 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
         .regions = regions,
         .run = view_run(model, RUN_ELSEWHERE, &run) && run.run != NULL ? &run : NULL,
         .approval = view_approval(model, &approval) ? &approval.step : NULL,
+        .failed_step = view_failed_step(model, RUN_ELSEWHERE, &failed) ? &failed : NULL,
         .alarms = &alarms,
         .dns = &dns,
+        .congested = view_congested_link(model, &link) ? &link : NULL,
         .rescue = &rescue,
         .readiness = self->readiness,
         .has_no_connection = session.connections_up == 0,

@@ -298,6 +298,7 @@ bool tracker_update(struct tracker *tracker, const struct tracker_input *input)
         update_harm(tracker, input, kind);
     }
     tracker_update_dns(tracker, input);
+    tracker_update_link(tracker, input);
     tracker_update_quorum(tracker, input);
     tracker_update_check(tracker, input);
     tracker_update_run(tracker, input);

@@ -60,6 +60,8 @@ struct tracker {
     enum notice_severity dns_severity;
     int64_t dns_wrong_mono_ns;
 
+    struct topic link;
+
     struct topic quorum;
     const char *quorum_state;    /* reported last; NULL: no incident is open */
     int64_t quorum_held_mono_ns; /* when the quorum was last not known to be lost */
@@ -95,6 +97,10 @@ void tracker_update_check(struct tracker *tracker, const struct tracker_input *i
 /* ---- tracker_dns.c ---- */
 
 void tracker_update_dns(struct tracker *tracker, const struct tracker_input *input);
+
+/* ---- tracker_link.c ---- */
+
+void tracker_update_link(struct tracker *tracker, const struct tracker_input *input);
 
 /* ---- tracker_quorum.c ---- */
 

@@ -17,6 +17,8 @@
 enum phase {
     PHASE_RUNNING,
     PHASE_WAITING,
+    PHASE_NO_WRITES,
+    PHASE_STEP_FAILED,
     PHASE_DONE,
     PHASE_STOPPED,
     PHASE_REFUSED,
@@ -33,6 +35,10 @@ static const struct {
 } phases[] = {
     [PHASE_RUNNING] = {"RUNNING", "has started", "", NOTICE_WARNING, false, false},
     [PHASE_WAITING] = {"WAITING", "is WAITING for approval", "", NOTICE_WARNING, false, false},
+    [PHASE_NO_WRITES] = {"NO_WRITES", "is running, and a stream accepts NO WRITES", "",
+                         NOTICE_CRITICAL, false, false},
+    [PHASE_STEP_FAILED] = {"STEP_FAILED", "is running, and a step has FAILED", "", NOTICE_CRITICAL,
+                           false, false},
     [PHASE_DONE] = {"DONE", "is DONE", "", NOTICE_INFO, true, true},
     [PHASE_STOPPED] = {"STOPPED", "has STOPPED", "", NOTICE_CRITICAL, false, false},
     [PHASE_REFUSED] = {"REFUSED", "was REFUSED", "", NOTICE_WARNING, true, false},
@@ -45,6 +51,28 @@ static const struct {
                         "Another run began before the observer read this run's result.",
                         NOTICE_WARNING, true, false},
 };
+
+static bool is_reported(const struct tracker *tracker, const struct run_step_view *approval)
+{
+    return tracker->approval[0] != '\0' &&
+           strncmp(tracker->approval, approval->text, strlen(tracker->approval)) == 0;
+}
+
+/* A request for an approval is posted once, whatever else goes wrong. */
+static enum phase phase_of_running(const struct tracker *tracker, const struct tracker_input *input)
+{
+    if (input->approval != NULL && !is_reported(tracker, input->approval)) {
+        return PHASE_WAITING;
+    }
+    if (input->alarms != NULL && input->alarms->counts[ALARM_NO_WRITES] > 0 &&
+        run_is_planned(input->run->traits)) {
+        return PHASE_NO_WRITES;
+    }
+    if (input->failed_step != NULL && input->failed_step->for_ns >= TRACKER_STEP_NS) {
+        return PHASE_STEP_FAILED;
+    }
+    return input->approval != NULL ? PHASE_WAITING : PHASE_RUNNING;
+}
 
 static enum phase phase_of(struct tracker *tracker, const struct tracker_input *input)
 {
@@ -64,9 +92,7 @@ static enum phase phase_of(struct tracker *tracker, const struct tracker_input *
     case ACT_RUNNING:
         break;
     }
-    return input->run->is_lost       ? PHASE_LOST
-           : input->approval != NULL ? PHASE_WAITING
-                                     : PHASE_RUNNING;
+    return input->run->is_lost ? PHASE_LOST : phase_of_running(tracker, input);
 }
 
 /* An id begins with the run's start, "20261123T031244Z". Returns 0 if it does not. */
@@ -119,6 +145,18 @@ static bool is_in(const struct tracker *tracker, enum phase phase)
     return text_equal(tracker->run.state, phases[phase].state);
 }
 
+/* The phases that come and go while the run's own state stays RUNNING. */
+static bool is_passing(enum phase phase)
+{
+    return phase == PHASE_WAITING || phase == PHASE_NO_WRITES || phase == PHASE_STEP_FAILED;
+}
+
+static bool is_in_passing(const struct tracker *tracker)
+{
+    return is_in(tracker, PHASE_WAITING) || is_in(tracker, PHASE_NO_WRITES) ||
+           is_in(tracker, PHASE_STEP_FAILED);
+}
+
 /* Move tracker->run to a phase. With is_known, the change only closes an incident that may be open. */
 static void enter(struct tracker *tracker, const struct tracker_input *input, enum phase phase,
                   int64_t at_ns, bool is_known)
@@ -136,6 +174,14 @@ static void enter(struct tracker *tracker, const struct tracker_input *input, en
               has_result ? input->run->text : phases[phase].advice);
     if (phase == PHASE_WAITING) {
         describe_approval(tracker, input->approval);
+    } else if (phase == PHASE_NO_WRITES) {
+        alarm_print(notice->detail, &input->alarms->first[ALARM_NO_WRITES],
+                    input->alarms->counts[ALARM_NO_WRITES] - 1);
+    } else if (phase == PHASE_STEP_FAILED) {
+        const struct run_step_view *step = input->failed_step;
+        (void)snprintf(notice->detail, sizeof(notice->detail), "%.200s: %.500s", step->id,
+                       step->text != NULL ? step->text
+                                          : name_of(&names_act_step_state, step->state));
     }
     print_summary(notice, phase == PHASE_RUNNING && notice->previous[0] != '\0'
                               ? "is running again"
@@ -163,14 +209,14 @@ static void begin_run(struct tracker *tracker, const struct tracker_input *input
 {
     bool is_first = !tracker->runs.is_tracked;
     int64_t start_at_ns = started_at(input->run->run);
-    if (!is_first && (is_in(tracker, PHASE_RUNNING) || is_in(tracker, PHASE_WAITING))) {
+    if (!is_first && (is_in(tracker, PHASE_RUNNING) || is_in_passing(tracker))) {
         enter(tracker, input, PHASE_REPLACED, input->at_ns, false);
     }
     tracker->run = (struct notice){.kind = NOTICE_RUN};
     text_copy(tracker->run.subject, sizeof(tracker->run.subject), input->run->run);
     describe(&tracker->run.run, input->run);
-    /* It is unknown whether the previous observer saw a waiting approval, so that is always reported. */
-    bool is_known = is_first && phase != PHASE_WAITING && at_ns <= news_since(tracker);
+    /* It is unknown whether the previous observer saw a passing phase, so that is always reported. */
+    bool is_known = is_first && !is_passing(phase) && at_ns <= news_since(tracker);
     /* The id has whole seconds. */
     bool is_start_known = is_known || (is_first && start_at_ns + NS_PER_S <= news_since(tracker));
     tracker->runs.peak = is_start_known ? phases[PHASE_RUNNING].severity : NOTICE_INFO;
@@ -189,8 +235,8 @@ void tracker_update_run(struct tracker *tracker, const struct tracker_input *inp
     enum phase phase = phase_of(tracker, input);
     int64_t at_ns =
         phase == PHASE_LOST ? input->at_ns - run->contact_ns + RUN_LOST_NS : run->since_at_ns;
-    if (phase == PHASE_WAITING || (phase == PHASE_RUNNING && is_in(tracker, PHASE_WAITING) &&
-                                   text_equal(tracker->run.subject, run->run))) {
+    if (is_passing(phase) || (phase == PHASE_RUNNING && is_in_passing(tracker) &&
+                              text_equal(tracker->run.subject, run->run))) {
         at_ns = input->at_ns; /* the run's own state has not changed */
     }
     if (phase == PHASE_LOST && input->mono_ns - tracker->run_silent_mono_ns < TRACKER_LOST_NS) {
@@ -203,8 +249,7 @@ void tracker_update_run(struct tracker *tracker, const struct tracker_input *inp
     } else if (!is_in(tracker, phase)) {
         describe(&tracker->run.run, run); /* another operator may have resumed it */
         enter(tracker, input, phase, at_ns, false);
-    } else if (phase == PHASE_WAITING &&
-               strncmp(tracker->approval, input->approval->text, strlen(tracker->approval)) != 0) {
+    } else if (phase == PHASE_WAITING && !is_reported(tracker, input->approval)) {
         /* Another request. A receiver would drop a second WAITING in a row as a duplicate. */
         enter(tracker, input, PHASE_RUNNING, at_ns, false);
         enter(tracker, input, phase, at_ns, false);

@@ -32,6 +32,14 @@ struct review_step {
     int64_t index, code, took_ns;
 };
 
+/* The streams that had the alarm NO WRITES during a run. */
+struct review_stall {
+    char *stream;              /* the first; NULL none */
+    uint32_t streams;          /* the most at one time */
+    struct instant begin, end; /* of all stalls together */
+    int64_t stalled_ns;        /* for which any stream was stalled */
+};
+
 struct review_action {
     char *run, *verb, *from, *to, *operator_name, *host, *reason, *sentence, *text, *counts;
     enum act_state state;
@@ -47,6 +55,8 @@ struct review_action {
     char *applications;
     struct instant applications_at;
     bool are_applications_back;
+    struct review_stall stall;
+    struct review_step first_failure; /* only id, text and when; kept if the step is retried */
 };
 
 /* Collect a run or step event, and follow the applications after any other. */

@@ -13,7 +13,7 @@
 #define NOTICE_STATE_BYTES 24
 #define NOTICE_TEXT_BYTES 768
 
-/* All but the last are in the order of config_webhook_events. */
+/* Up to NOTICE_CHECK, these are in the order of config_webhook_events. */
 enum notice_kind {
     NOTICE_VERDICT,
     NOTICE_BLIND, /* the observer reaches no region */
@@ -23,6 +23,7 @@ enum notice_kind {
     NOTICE_QUEUE,  /* an alarm: a mirror takes the jobs of a work queue */
     NOTICE_QUORUM, /* the meta quorum ends with its rescue, or has ended after a failover */
     NOTICE_CHECK,  /* the scheduled check: a failover would not work, or is at risk */
+    NOTICE_LINK,   /* a link is congested */
     NOTICE_TEST,
 };
 

@@ -24,29 +24,37 @@
 #define TRACKER_LOST_NS                                                                            \
     (3 * INT64_C(1000000000)) /* the lock is released before the run's end is read */
 
+/* A run that stops this soon after a step has failed gets one notice, STOPPED, and not two. */
+#define TRACKER_STEP_NS (2 * INT64_C(1000000000))
+
 /* How long DNS may be wrong before a notice. The model may learn of a flip one poll late. */
 #define TRACKER_DNS_NS (12 * INT64_C(1000000000))
 
 /* How long the meta quorum may be lost before a notice. A restarted server is back by then. */
 #define TRACKER_QUORUM_NS (10 * INT64_C(1000000000))
 
+/* By then an observer that has started has measured whether a link is still congested. */
+#define TRACKER_LINK_NS (30 * INT64_C(1000000000))
+
 /* The present. Everything is borrowed for one call. */
 struct tracker_input {
     int64_t mono_ns, at_ns;
     const struct region_view *regions; /* the configured ones */
     size_t region_count;
-    const struct run_view *run;            /* the newest; NULL none */
-    const struct run_step_view *approval;  /* the one that this run waits for; NULL none */
-    const struct alarms_view *alarms;      /* NULL none */
-    const struct dns_alarm_view *dns;      /* NULL none */
-    const struct rescue_view *rescue;      /* NULL none */
-    const struct check_history *readiness; /* NULL none */
-    bool has_no_connection;                /* the view login is connected to no region */
-    enum tri has_quorum;                   /* of the meta group */
-    bool has_failed_over;                  /* view_has_failed_over() of any region */
-    bool is_acting;                        /* view_run_redirects_clients() */
-    bool has_bucket;                       /* without it, observers do not know of each other */
-    bool is_standing_by;                   /* another observer is active, and was seen lately */
+    const struct run_view *run;              /* the newest; NULL none */
+    const struct run_step_view *approval;    /* the one that this run waits for; NULL none */
+    const struct run_step_view *failed_step; /* as of view_failed_step(); NULL none */
+    const struct alarms_view *alarms;        /* NULL none */
+    const struct dns_alarm_view *dns;        /* NULL none */
+    const struct link_view *congested;       /* the worst link; NULL none */
+    const struct rescue_view *rescue;        /* NULL none */
+    const struct check_history *readiness;   /* NULL none */
+    bool has_no_connection;                  /* the view login is connected to no region */
+    enum tri has_quorum;                     /* of the meta group */
+    bool has_failed_over;                    /* view_has_failed_over() of any region */
+    bool is_acting;                          /* view_run_redirects_clients() */
+    bool has_bucket;                         /* without it, observers do not know of each other */
+    bool is_standing_by;                     /* another observer is active, and was seen lately */
     int64_t confirmed_at_ns; /* when the bucket last accepted this observer's write; 0 never */
 };
 

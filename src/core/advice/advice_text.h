@@ -69,6 +69,7 @@ void step_text_empty_logs(const struct step_region *region, struct step_view *ou
 void step_text_obstacle(const struct step_region *region, struct step_view *out);
 void step_text_disabled(const struct step_region *region, struct step_view *out);
 void step_text_no_writes(const struct step_region *region, struct step_view *out);
+void step_text_congested(const struct step_region *region, struct step_view *out);
 void step_text_cancel(const struct step_region *region, struct step_view *out);
 void step_text_misplaced(const struct step_region *region, struct step_view *out);
 void step_text_paused(const struct step_region *region, struct step_view *out);

@@ -98,6 +98,13 @@ void step_text_no_writes(const struct step_region *region, struct step_view *out
     }
 }
 
+void step_text_congested(const struct step_region *region, struct step_view *out)
+{
+    SAY(out, "find what floods the link from ", region->name, " to ", region->now->congested.to,
+        ", such as a new mirror or a moving stream");
+    COST(out, "until then requests across it time out, and mirrors lag");
+}
+
 void step_text_cancel(const struct step_region *region, struct step_view *out)
 {
     out->verb = "failover";

@@ -643,6 +643,11 @@ static bool fits_refused_messages(const struct step_region *region)
            unrecovered_count_refusing(region->now->model, &first) > 0;
 }
 
+static bool fits_congested(const struct step_region *region)
+{
+    return text_equal(region->now->congested.from, region->name);
+}
+
 static bool fits_move(const struct step_region *region)
 {
     return region->role == ROLE_PRIMARY && strategy_has_verb(region->now->strategy, VERB_LEADER) &&
@@ -702,7 +707,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_CRIT, fits_nowhere, step_text_nowhere, OF_DEPLOYMENT},
     {STEP_WATCH, SEV_CRIT, fits_no_quorum, step_text_no_quorum, OF_DEPLOYMENT},
     {STEP_RESTART, SEV_CRIT, fits_disabled, step_text_disabled, 0},
-    {STEP_WATCH, SEV_CRIT, fits_no_writes, step_text_no_writes, 0},
+    {STEP_WATCH, SEV_CRIT, fits_no_writes, step_text_no_writes, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_CRIT, fits_diverted, step_text_diverted, CAUSED_BY_RUNS},
     {STEP_FLIP, SEV_CRIT, fits_flip_of_no_writes, step_text_flip, 0},
     {STEP_WATCH, SEV_CRIT, fits_jobs_taken, step_text_jobs_taken, CAUSED_BY_RUNS},
@@ -741,6 +746,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_harm, step_text_harm, 0},
     {STEP_WAIT, SEV_WARN, fits_starting, step_text_starting, 0},
     {STEP_WATCH, SEV_WARN, fits_trouble, step_text_trouble, 0},
+    {STEP_WATCH, SEV_WARN, fits_congested, step_text_congested, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_WARN, fits_unplanned, step_text_unplanned, 0},
     {STEP_WATCH, SEV_WARN, fits_unprotected, step_text_unprotected, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_WARN, fits_leaderless, step_text_leaderless, CAUSED_BY_RUNS},

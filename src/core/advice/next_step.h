@@ -171,6 +171,7 @@ struct situation {
     struct coverage_view coverage;
     struct stranded stranded;
     struct alarms_view alarms;
+    struct link_view congested; /* its `from` is NULL if no link is */
     const char *concern; /* next_step() sets it: the advice's reason, to follow "but"; NULL none */
     uint32_t region_count;
     struct step_region regions[SITUATION_REGIONS];

@@ -981,6 +981,7 @@ static void read_situation(const struct model *model, struct situation *out)
         read_tailless(model, out);
     }
     view_alarms(model, &out->alarms);
+    (void)view_congested_link(model, &out->congested);
     read_dns(model, out);
     read_runs(model, out);
     read_unfinished(out);

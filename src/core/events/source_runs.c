@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "core/health/regions/death.h"
 #include "core/health/run_effects.h"
 #include "core/util/line.h"
 #include "farshore/base/array.h"
@@ -319,7 +320,10 @@ static void log_step(struct model *model, const struct evt_step *event)
         NOTE_OF(model, TOPIC_STEP, SEV_CRIT, "step ", id, " is UNSURE, and may still take effect",
                 colon, text);
     } else if (event->state == ACT_STEP_REFUSED) {
-        NOTE_OF(model, TOPIC_STEP, SEV_WARN, "step ", id, " was REFUSED", colon, text);
+        bool is_critical = step_has_failed(id, event->state) &&
+                           !was_recorded_before(model, (struct version){0, 7, 0});
+        NOTE_OF(model, TOPIC_STEP, is_critical ? SEV_CRIT : SEV_WARN, "step ", id, " was REFUSED",
+                colon, text);
     } else if (is_running_approval(event) && text[0] != '\0') {
         NOTE_OF(model, TOPIC_STEP, SEV_WARN, "step ", id, " is waiting", colon, text);
     }

@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "core/health/congestion.h"
 #include "core/health/judge.h"
 #include "core/health/regions/witness_impl.h"
 #include "core/model/wiring.h"
@@ -203,6 +204,7 @@ static void apply_gateway(struct model *model, const struct event *any)
         return;
     }
     transfer_count(model, row->region, gateway, event);
+    congestion_take_sample(model, gateway, event);
     if (event->rtt_ns >= 0 && (event->rtt_ns != gateway->rtt_ns || !gateway->is_up)) {
         gateway->rtt_ns = event->rtt_ns;
         gateway->rtt_mono_ns = model->mono_ns;
@@ -388,6 +390,11 @@ static const struct state_field link_columns[] = {
     COLUMN_ARRAY("bar", bar, STATE_CHARS, STEPS),
     COLUMN("bar_step", bar_step, STATE_TIME),
     COLUMN_ADDED("was_connected", was_connected, STATE_BOOL),
+    COLUMN_DERIVED("has_long_backlog", congestion.is_long, STATE_BOOL),
+    COLUMN_DERIVED("backlog_mono_ns", congestion.changed_mono_ns, STATE_TIME),
+    COLUMN_DERIVED("is_congested", congestion.is_on, STATE_BOOL),
+    COLUMN_DERIVED("congested_mono_ns", congestion.since.mono_ns, STATE_TIME),
+    COLUMN_DERIVED("congested_at_ns", congestion.since.at_ns, STATE_I64),
 };
 #undef ROW
 
@@ -511,6 +518,13 @@ static const struct state_field gateway_columns[] = {
     COLUMN_ADDED("counted_uptime_ns", counted.uptime_ns, STATE_TIME),
     COLUMN_ADDED("counted_mono_ns", counted.mono_ns, STATE_TIME),
     COLUMN_ADDED("is_counted", counted.is_set, STATE_BOOL),
+    COLUMN_DERIVED("drained_mono_ns", queue.drained_mono_ns, STATE_TIME),
+    COLUMN_DERIVED("drained_bytes_per_s", queue.bytes_per_s, STATE_I64),
+    COLUMN_DERIVED("backlog_ns", queue.backlog_ns, STATE_I64),
+    COLUMN_DERIVED("has_queue_sample", queue.has_sample, STATE_BOOL),
+    COLUMN_DERIVED("has_drain_rate", queue.has_rate, STATE_BOOL),
+    COLUMN_DERIVED("has_backlog", queue.has_backlog, STATE_BOOL),
+    COLUMN_DERIVED("is_saturated", queue.is_saturated, STATE_BOOL),
 };
 #undef ROW
 

@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#include "congestion.h"
 #include "core/health/regions/death.h"
 #include "core/model/wiring.h"
 
@@ -260,6 +261,7 @@ static void judge_link(struct model *model, struct link_row *link)
                   wiring_link_name(model, link->from, link->to), " ", from, " -> ", to, "  ",
                   name_of(&names_link_state, before), " -> ", name_of(&names_link_state, state));
     }
+    congestion_evaluate(model, link);
     draw_bar(model, link);
 }
 

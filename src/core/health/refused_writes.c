@@ -5,15 +5,18 @@
  *        the failure has outlasted an election. Or JetStream has stopped on most servers of the region,
  *        and the stream has no quorum.
  * Rules: a probe that never succeeded may be at fault itself, so it counts only beside a missing
- *        quorum. Runs, fences and returning regions have their own alarms.
+ *        quorum. Failovers, fences and returning regions have their own alarms. During any other run, only
+ *        the time counts, because the run itself fences streams and changes their leaders.
  * See:   tests/unit/core/health/test_stream_quorum.c
  */
 #include "refused_writes.h"
 
+#include "core/health/regions/death.h"
 #include "core/health/regions/witness_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/health/view_coverage.h"
 #include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_run.h"
 #include "judge.h"
 #include "stream_alarms.h"
 #include "stream_life.h"
@@ -101,6 +104,68 @@ static bool is_refused(const struct model *model, const struct write_row *write,
            model_age(model, write->failing_mono_ns) >= LEADERLESS_NS;
 }
 
+/* ---- during a run ---- */
+
+/* An overdue run counts, because what stalls its streams may stall its heartbeats too. */
+static bool has_planned_run(const struct model *model)
+{
+    int64_t lost_ns = run_sees_heartbeats(model) ? RUN_LOST_NS : RUN_QUIET_NS;
+    bool has_one = false;
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        const struct run_row *run = &model->runs[i];
+        bool is_lost = !run->is_here && model_age(model, run->received_mono_ns) > lost_ns;
+        if (run->state == ACT_RUNNING && !is_lost) {
+            if (!run_is_planned(run->traits)) {
+                return false;
+            }
+            has_one = true;
+        }
+    }
+    return has_one && !was_recorded_before(model, (struct version){0, 7, 0});
+}
+
+/* A probe that has never succeeded proves no write either. */
+static bool has_succeeded_lately(const struct model *model, const struct write_row *write)
+{
+    int64_t last_ns = write_has_failed(write) ? write->failing_mono_ns : write->mono_ns;
+    return write->stream != NULL && model_age(model, last_ns) < RUN_NO_WRITES_NS;
+}
+
+bool refused_writes_is_stalled(const struct model *model, const struct write_row *write)
+{
+    uint32_t region = write->owner_region;
+    if (!write_has_failed(write) || write->stream == NULL || has_succeeded_lately(model, write) ||
+        region == ROW_NONE || model->regions[region].verdict > VERDICT_DEGRADED ||
+        !has_planned_run(model) || !witness_counts_write(model, write, region, write->via)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < model->write_count; i++) {
+        const struct write_row *other = &model->writes[i];
+        if (text_equal(other->subject, write->subject) &&
+            text_equal(other->account_key, write->account_key) &&
+            has_succeeded_lately(model, other)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The run may have fenced it, so it is found by its name and not by its subject. */
+static struct stream_row *find_last_writer(struct model *model, const struct write_row *write)
+{
+    const char *account = view_account_name(model, write->account_key);
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        struct stream_row *row = &model->streams[i];
+        if (row->region == write->owner_region && text_equal(row->stream, write->stream) &&
+            row->gone_mono_ns == NEVER && (account == NULL || text_equal(row->account, account))) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
+/* ---- the flags ---- */
+
 /* Clear the flags, and return whether any was set. */
 static bool clear_flags(struct model *model)
 {
@@ -156,10 +221,24 @@ static void raise_in_region(struct model *model, uint32_t region, struct alarm_l
     }
 }
 
+static void raise_stalled(struct model *model, struct alarm_log *log)
+{
+    for (uint32_t i = 0; i < model->write_count; i++) {
+        const struct write_row *write = &model->writes[i];
+        struct stream_row *row =
+            refused_writes_is_stalled(model, write) ? find_last_writer(model, write) : NULL;
+        if (row != NULL) {
+            raise_alarm(model, row, log);
+        }
+    }
+}
+
 void refused_writes_evaluate(struct model *model)
 {
     struct alarm_log log = {0}, *news = clear_flags(model) ? NULL : &log;
+    raise_stalled(model, news);
     if (alarms_is_run_active(model)) {
+        alarms_log_rest(model, &log);
         return;
     }
     for (uint32_t i = 0; i < model->write_count; i++) {

@@ -8,6 +8,7 @@
  *        - The run has not stopped, and still reports.
  *        - No server or link has failed lately, except in the region that the run gives up.
  *        - A problem has not lasted too long. If it does, its line is unfolded after all.
+ *          Failing writes get less time in a planned run than in a failover (refused_writes.h).
  *        Another process's run is reported late, so a line is evaluated again during SETTLE_NS.
  * See:   docs/tasks/monitoring.md "A run's intended effects"; tests/unit/core/health/test_run_effects.c
  */
@@ -23,6 +24,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/step_stream.h"
 #include "farshore/core/views/view_account.h"
+#include "refused_writes.h"
 
 #define SEEN_NS (12 * NS_PER_S)   /* by then every poll has shown a step's changes */
 #define SETTLE_NS (6 * NS_PER_S)  /* for a late report, or a frozen server's silence */
@@ -486,7 +488,8 @@ static int64_t problem_limit_ns(const struct model *model, const struct change_r
     if (line->effect == EFFECT_WRITE_STATE && row < model->write_count) {
         const struct write_row *write = &model->writes[row];
         bool is_probed = model_age(model, write->mono_ns) <= MISSES * model->interval_ns;
-        return is_probed && write->result != WRITE_TAKEN ? RUN_PAUSE_MOST_NS : -1;
+        int64_t limit_ns = refused_writes_is_stalled(model, write) ? 0 : RUN_PAUSE_MOST_NS;
+        return is_probed && write->result != WRITE_TAKEN ? limit_ns : -1;
     }
     if (line->effect == EFFECT_SOURCE_STATE && row < model->sourcing.count) {
         return model->sourcing.rows[row].state != MIRROR_CAUGHT_UP ? RUN_STALL_MOST_NS : -1;
@@ -638,6 +641,17 @@ static uint32_t find_run_of_signals(const struct model *model, uint32_t region,
     return run;
 }
 
+static bool has_stalled_writes(const struct model *model, uint32_t region)
+{
+    for (uint32_t i = 0; i < model->write_count; i++) {
+        const struct write_row *row = &model->writes[i];
+        if (row->owner_region == region && refused_writes_is_stalled(model, row)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void run_effect_of_verdict(struct model *model, uint32_t region, enum verdict before,
                            struct change_row *line, const struct witness *witnesses, size_t count)
 {
@@ -650,6 +664,10 @@ void run_effect_of_verdict(struct model *model, uint32_t region, enum verdict be
     }
     bool is_blip = row->verdict == VERDICT_DEGRADED && !row->is_blip_news;
     uint32_t run = is_blip ? find_run_of_signals(model, region, witnesses, count) : 0;
+    if (is_blip && has_stalled_writes(model, region)) {
+        row->is_blip_news = true; /* it has lasted already */
+        run = ROW_NONE;
+    }
     if (run != 0) {
         row->blip_run = run != ROW_NONE ? run : 0;
     }

@@ -20,6 +20,14 @@ struct transfer_tables {
     uint32_t count, capacity;
 };
 
+/* How an outbound gateway connection drains (congestion.c). All zero before the first sample. */
+struct gateway_queue {
+    int64_t drained_mono_ns; /* when bytes were last seen to have left, or none waited */
+    int64_t bytes_per_s, backlog_ns;
+    bool has_sample, has_rate, has_backlog;
+    bool is_saturated; /* bytes waited all the while that bytes_per_s was measured */
+};
+
 /* A server's gateways, leaf node connections or routes to a region. Times are NEVER before there is one. */
 struct gateway_row {
     uint32_t remote; /* region */
@@ -35,6 +43,7 @@ struct gateway_row {
     int64_t prev_msgs, prev_mono_ns; /* of the sample before, for a rate */
     bool is_spoke;                   /* this server made the leaf node connection */
     struct gateway_counters counted;
+    struct gateway_queue queue;
 };
 
 /* What a server reports of its leaf node connections or routes. */
@@ -127,6 +136,13 @@ bool watcher_has_any_replied(const struct model *model);
 /* Its watcher has responded, or it has a gate in a deployment with watchers. Gates work without. */
 bool watcher_is_expected(const struct model *model, const struct server_row *server);
 
+struct link_congestion {
+    bool is_long; /* the worst backlog, since changed_mono_ns */
+    bool is_on;   /* the same, once that has lasted */
+    int64_t changed_mono_ns;
+    struct since since; /* of is_on */
+};
+
 struct link_row {
     uint32_t from, to; /* regions */
     enum link_state state;
@@ -135,6 +151,7 @@ struct link_row {
     char bar[STEPS];        /* worst of each step: '#', '+', '.', '?' ; ' ' none */
     int64_t bar_step;
     bool was_connected; /* by leaf node connections or routes, since the start */
+    struct link_congestion congestion;
 };
 
 struct peer_row {
@@ -189,6 +206,8 @@ void server_note_removed(struct model *model, const char *account, const char *r
 /* The row of a server's connections to a region, added when new; NULL without memory. */
 struct gateway_row *server_take_gateway(struct model *model, struct server_row *row,
                                         uint32_t remote);
+/* The server's connection to a region; NULL unless it is up. */
+const struct gateway_row *server_outbound(const struct server_row *row, uint32_t remote);
 
 /* The row of a name, added when new; ROW_NONE when there is no room or no region. */
 uint32_t server_take(struct model *model, const char *name, const char *cluster);

@@ -165,6 +165,16 @@ void server_move(struct model *model, uint32_t server, uint32_t region)
     insert_in_order(model, server);
 }
 
+const struct gateway_row *server_outbound(const struct server_row *row, uint32_t remote)
+{
+    for (uint32_t i = 0; i < row->gateway_count; i++) {
+        if (row->gateways[i].remote == remote && row->gateways[i].is_up) {
+            return &row->gateways[i];
+        }
+    }
+    return NULL;
+}
+
 struct gateway_row *server_take_gateway(struct model *model, struct server_row *row,
                                         uint32_t remote)
 {

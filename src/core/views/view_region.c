@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "core/health/congestion.h"
 #include "core/health/regions/witness_impl.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
@@ -172,16 +173,6 @@ const struct link_row *shown_link(const struct model *model, size_t index)
     return link;
 }
 
-static const struct gateway_row *outbound_of(const struct server_row *row, uint32_t remote)
-{
-    for (uint32_t i = 0; i < row->gateway_count; i++) {
-        if (row->gateways[i].remote == remote && row->gateways[i].is_up) {
-            return &row->gateways[i];
-        }
-    }
-    return NULL;
-}
-
 static int64_t rate_of(const struct gateway_row *gateway)
 {
     if (gateway->prev_mono_ns == NEVER) {
@@ -223,7 +214,7 @@ static void sum_outbounds(const struct model *model, const struct link_row *link
         bool is_fresh = model_age(model, row->gateways_mono_ns) <= MISSES * model->interval_ns;
         bool is_answering = row->state == SERVER_UP && is_fresh;
         out->servers += is_answering ? 1 : 0;
-        const struct gateway_row *gateway = outbound_of(row, link->to);
+        const struct gateway_row *gateway = server_outbound(row, link->to);
         if (gateway == NULL) {
             continue;
         }
@@ -245,6 +236,11 @@ static void sum_outbounds(const struct model *model, const struct link_row *link
         value_of(model, rates[is_up ? 0 : 1], mono_ns, MISSES * model->interval_ns, is_up);
     out->pending_bytes =
         value_of(model, pendings[is_up ? 0 : 1], mono_ns, MISSES * model->interval_ns, is_up);
+    struct link_load load = congestion_load(model, link);
+    out->backlog_ns = value_of(model, load.backlog_ns, load.backlog_ns >= 0 ? mono_ns : NEVER,
+                               MISSES * model->interval_ns, true);
+    out->bytes_per_s = value_of(model, load.bytes_per_s, load.bytes_per_s >= 0 ? mono_ns : NEVER,
+                                MISSES * model->interval_ns, true);
 }
 
 void view_link(const struct model *model, size_t index, struct link_view *out)
@@ -257,12 +253,32 @@ void view_link(const struct model *model, size_t index, struct link_view *out)
     out->for_ns = wide_later(model->mono_ns - link->since.mono_ns, 0);
     out->since_at_ns = link->since.at_ns;
     sum_outbounds(model, link, out);
+    out->is_congested = link->congestion.is_on                   ? TRI_YES
+                        : out->backlog_ns.trust != TRUST_UNKNOWN ? TRI_NO
+                                                                 : TRI_UNKNOWN;
+    const struct since *since = link_shows_congestion(out) ? &link->congestion.since : &link->since;
+    out->shown_for_ns = wide_later(model->mono_ns - since->mono_ns, 0);
+    out->shown_since_at_ns = since->at_ns;
     for (size_t i = 0; i < STEPS; i++) {
         out->history[i] = link->bar[i];
         if (link->bar[i] == ' ') {
             out->history[i] = '?'; /* before the first sample, or during our own stall */
         }
     }
+}
+
+bool view_congested_link(const struct model *model, struct link_view *out)
+{
+    *out = (struct link_view){0};
+    for (size_t i = 0, count = view_links(model); i < count; i++) {
+        struct link_view link;
+        if (shown_link(model, i)->congestion.is_on) {
+            view_link(model, i, &link);
+            *out =
+                out->from == NULL || link.backlog_ns.number > out->backlog_ns.number ? link : *out;
+        }
+    }
+    return out->from != NULL;
 }
 
 bool view_is_calm(const struct model *model)

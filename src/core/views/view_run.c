@@ -344,6 +344,37 @@ bool view_approval(const struct model *model, struct approval_view *out)
     return false;
 }
 
+bool step_has_failed(const char *id, enum act_step_state state)
+{
+    if (id == NULL || (state != ACT_STEP_UNSURE && state != ACT_STEP_REFUSED)) {
+        return false;
+    }
+    enum phase phase = step_class_of(id).phase;
+    return phase != PHASE_FREEZE && phase != PHASE_UNFREEZE && phase != PHASE_SECRETS;
+}
+
+bool view_failed_step(const struct model *model, enum run_place place, struct run_step_view *out)
+{
+    struct run_view run;
+    bool is_running = view_run(model, place, &run) && run.state == ACT_RUNNING && !run.is_lost;
+    if (!is_running || run.unsure + run.refused == 0) {
+        return false;
+    }
+    const struct run_row *row = run_at(model, place == RUN_HERE);
+    const struct run_step_row *first = NULL;
+    for (const struct run_step_row *step = row->steps; step < row->steps + run.known; step++) {
+        bool is_new = step->since.mono_ns > wide_add(row->since.mono_ns, -NS_PER_S);
+        if (is_new && step_has_failed(step->id, step->state) &&
+            (first == NULL || step->since.mono_ns < first->since.mono_ns)) {
+            first = step;
+        }
+    }
+    if (first != NULL) {
+        view_run_step(model, place, (uint32_t)(first - row->steps), out);
+    }
+    return first != NULL;
+}
+
 /* Describe the lock's holder when its run is unknown. */
 static void put_holder(struct acting_view *out, const struct holder_view *holder)
 {
@@ -402,8 +433,9 @@ void view_acting(const struct model *model, struct acting_view *out)
         out->is_acting = shown->state == ACT_RUNNING && !shown->is_lost; /* else advice is wanted */
         out->hides_advice = out->is_acting && !lock_run_is_brief(shown->run);
         struct run_step_view step;
-        out->needs_approval =
-            find_approval(model, out->is_here ? RUN_HERE : RUN_ELSEWHERE, shown, &step);
+        enum run_place place = out->is_here ? RUN_HERE : RUN_ELSEWHERE;
+        out->needs_approval = find_approval(model, place, shown, &step);
+        out->failed_step = view_failed_step(model, place, &step) ? step.id : NULL;
         out->severity =
             out->is_acting && !shown->is_overdue && !out->needs_approval ? SEV_INFO : SEV_WARN;
         put_summary(out, shown);

@@ -333,6 +333,10 @@ static void put_action(struct json_out *out, const struct review_action *action)
     }
     json_close(out, ']');
     json_int(out, "more", (int64_t)action->step_tally.more);
+    json_text(out, "first_failed_step", action->first_failure.id);
+    json_time(out, "first_failed_at", action->first_failure.when.at_ns);
+    json_int(out, "stalled_streams", action->stall.streams);
+    json_int(out, "stalled_ms", action->stall.stalled_ns / NS_PER_MS);
     json_close(out, '}');
 }
 

@@ -65,6 +65,9 @@ const struct review_loss *markdown_loss_rows(const struct review_incident *incid
 
 /* ---- the rest; the incident is NULL if the time range has none ---- */
 
+/* One item of a list, for a run whose stall.stream is set. */
+void markdown_stall(const struct review_action *action, struct strbuf *out);
+
 /* The section with a row for each run, and the folded one with their steps. */
 void markdown_runs(const struct review *review, const struct review_incident *incident,
                    struct strbuf *out);

@@ -176,13 +176,16 @@ static void add_lines(struct rows *all, const struct review_line *lines, size_t 
     }
 }
 
-static bool has_run_after(const struct review *review, const struct review_incident *incident,
-                          struct instant when)
+/* Did a run of the incident cause the later one: as it intended, or by stalling a stream? */
+static bool is_caused_by_run(const struct review *review, const struct review_incident *incident,
+                             const struct review_incident *later)
 {
     for (size_t i = 0; i < review->action_tally.count; i++) {
         const struct review_action *action = &review->actions[i];
-        if (review_is_of(action, incident) &&
-            (!is_set(action->end) || instant_after(action->end, when) >= 0)) {
+        bool is_stall =
+            action->stall.stream != NULL && instant_after(later->begin, action->begin) >= 0;
+        if (review_is_of(action, incident) && (later->blip != BLIP_NONE || is_stall) &&
+            (!is_set(action->end) || instant_after(action->end, later->begin) >= 0)) {
             return true;
         }
     }
@@ -200,8 +203,7 @@ static struct rows find_lines(const struct review *review, const struct review_i
     for (size_t i = 0; i < review->incident_tally.count; i++) {
         const struct review_incident *row = &review->incidents[i];
         if (incident == NULL || row == incident ||
-            (row > incident && row->blip != BLIP_NONE &&
-             has_run_after(review, incident, row->begin))) {
+            (row > incident && is_caused_by_run(review, incident, row))) {
             add_lines(&all, row->lines, row->line_tally.count, since);
             all.dropped += row->main_tally.more + (only_news ? 0 : row->minor_tally.more);
         }

@@ -149,6 +149,23 @@ static void put_applications(const struct review *review, const struct review_in
     strbuf_put(out, ".\n");
 }
 
+/* The longest stall of a run, such as that of a failback long after the outage. */
+static void put_stall(const struct review *review, const struct review_incident *incident,
+                      struct strbuf *out)
+{
+    const struct review_action *worst = NULL;
+    for (size_t i = 0; i < review->action_tally.count; i++) {
+        const struct review_action *action = &review->actions[i];
+        if (review_is_of(action, incident) &&
+            action->stall.stalled_ns > (worst != NULL ? worst->stall.stalled_ns : 0)) {
+            worst = action;
+        }
+    }
+    if (worst != NULL) {
+        markdown_stall(worst, out);
+    }
+}
+
 static void put_impact(const struct review *review, const struct review_incident *incident,
                        struct strbuf *out)
 {
@@ -160,6 +177,7 @@ static void put_impact(const struct review *review, const struct review_incident
     } else {
         strbuf_put(out, "not measured, because the recording has no write probes.\n");
     }
+    put_stall(review, incident, out);
     put_applications(review, incident, out);
     if (review->has_probes) {
         strbuf_put(out, "- The regions' own endpoints: ");

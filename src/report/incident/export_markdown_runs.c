@@ -46,6 +46,55 @@ static void put_result(const struct review_action *action, struct strbuf *out)
     strbuf_destroy(&result);
 }
 
+void markdown_stall(const struct review_action *action, struct strbuf *out)
+{
+    const struct review_stall *stall = &action->stall;
+    strbuf_put(out, "- During the ");
+    markdown_text(out, action->verb);
+    strbuf_put(out, ", ");
+    markdown_code(out, stall->stream);
+    if (stall->streams > 1) {
+        strbuf_put(out, " and ");
+        phase_put_count(stall->streams - 1, "other stream", out);
+    }
+    strbuf_put(out, stall->streams > 1 ? " accepted **no writes for up to "
+                                       : " accepted **no writes for ");
+    markdown_length(out, stall->stalled_ns);
+    strbuf_put(out, "** in all, between ");
+    markdown_clock(out, stall->begin);
+    strbuf_put(out, " and ");
+    markdown_clock(out, stall->end);
+    strbuf_put(out, ".\n");
+}
+
+/* A run's outcome shows neither a stall, nor a failure that a resumed run has overcome. */
+static void put_troubles(const struct review *review, const struct review_incident *incident,
+                         struct strbuf *out)
+{
+    size_t before = out->length, count = 0;
+    for (size_t i = 0; i < review->action_tally.count; i++) {
+        const struct review_action *action = &review->actions[i];
+        if (!is_shown(action, incident) || count++ >= RUNS_SHOWN) {
+            continue;
+        }
+        if (action->stall.stream != NULL) {
+            markdown_stall(action, out);
+        }
+        if (action->first_failure.id != NULL) {
+            put_named(out, "- The first step of the ", action->verb);
+            strbuf_put(out, " that **failed** was ");
+            markdown_code(out, action->first_failure.id);
+            if (is_set(action->first_failure.when)) {
+                strbuf_put(out, ", at ");
+                markdown_clock(out, action->first_failure.when);
+            }
+            put_named(out, ": ", action->first_failure.text);
+            strbuf_put(out, "\n");
+        }
+    }
+    strbuf_put(out, out->length > before ? "\n" : "");
+}
+
 void markdown_runs(const struct review *review, const struct review_incident *incident,
                    struct strbuf *out)
 {
@@ -74,6 +123,7 @@ void markdown_runs(const struct review *review, const struct review_incident *in
     }
     strbuf_put(out, count > 0 ? "\n" : "");
     markdown_more(out, count > RUNS_SHOWN ? count - RUNS_SHOWN : 0, "runs");
+    put_troubles(review, incident, out);
     if (review->cannot_see_runs) {
         strbuf_put(out, "This recording could not see the runs of other farshore processes. ");
     } else if (count == 0) {

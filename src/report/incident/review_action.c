@@ -15,7 +15,9 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/incident.h"
 #include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/health/view_alarms.h"
 #include "farshore/core/plan/verb.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_applications.h"
 #include "farshore/core/views/view_run.h"
 #include "review_impl.h"
@@ -161,6 +163,10 @@ static void take_step(struct review *review, const struct evt_step *event, struc
     } else if (row->state != event->state) { /* a journal has no times; keep a known one */
         row->when = (struct instant){0};
     }
+    if (action->first_failure.id == NULL && step_has_failed(event->id, event->state)) {
+        action->first_failure = (struct review_step){
+            .id = copy_text(event->id), .text = copy_text(event->text), .when = row->when};
+    }
     row->state = event->state;
     row->code = event->code;
     row->took_ns = event->took_ns;
@@ -187,6 +193,29 @@ static void take_applications(struct review *review, const struct model *model, 
     row->are_applications_back = view.is_working;
 }
 
+/* The alarm is raised RUN_NO_WRITES_NS after the last write, so a new stall counts from then. */
+static void take_stall(struct review *review, const struct model *model, struct instant now)
+{
+    struct review_action *action = &review->actions[review->action_tally.count - 1];
+    struct review_stall *stall = &action->stall;
+    struct alarms_view alarms;
+    if (action->state != ACT_RUNNING || !run_is_planned(run_traits_of(action->verb))) {
+        return;
+    }
+    view_alarms(model, &alarms);
+    uint32_t streams = alarms.counts[ALARM_NO_WRITES];
+    if (streams == 0) {
+        return;
+    }
+    if (stall->stream == NULL) {
+        stall->stream = copy_text(alarms.first[ALARM_NO_WRITES].stream);
+        stall->begin = stall->end = instant_before(now, RUN_NO_WRITES_NS);
+    }
+    stall->stalled_ns += wide_clamp(instant_after(now, stall->end), 0, RUN_NO_WRITES_NS);
+    stall->streams = streams > stall->streams ? streams : stall->streams;
+    stall->end = now;
+}
+
 void review_take_action(struct review *review, const struct model *model, const struct event *event,
                         struct instant now)
 {
@@ -201,6 +230,9 @@ void review_take_action(struct review *review, const struct model *model, const 
         }
     } else if (review->action_tally.count > 0) {
         take_applications(review, model, now);
+        if (event->type == EVT_TICK) {
+            take_stall(review, model, now);
+        }
     }
 }
 
@@ -221,6 +253,9 @@ void review_free_actions(struct review *review)
             free(row->steps[s].counts);
         }
         free(row->steps);
+        free(row->stall.stream);
+        free(row->first_failure.id);
+        free(row->first_failure.text);
     }
     free(review->actions);
 }

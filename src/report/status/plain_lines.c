@@ -76,8 +76,8 @@ static void print_regions(const struct model *model, int64_t at_ns, struct strbu
         struct link_view row;
         view_link(model, i, &row);
         snprintf(text, sizeof(text), "link %s->%s %s, %u of %u servers", row.from, row.to,
-                 name_of(&names_link_state, row.state), row.servers_up, row.servers);
-        plain_line_print(out, at_ns, severity_of_link(row.state), text);
+                 link_label(&row), row.servers_up, row.servers);
+        plain_line_print(out, at_ns, link_severity(&row), text);
     }
 }
 

@@ -137,6 +137,9 @@ static void json_links(const struct status_input *in, struct json_out *out)
         json_int(out, "servers_known", row.servers_known);
         json_text(out, "kind", name_of(&names_link_kind, view_link_kind(model, i)));
         json_bool(out, "indirect", view_link_is_indirect(model, i));
+        json_value(out, "bytes_per_s", row.bytes_per_s);
+        json_value_ms(out, "backlog_ms", row.backlog_ns);
+        json_tri(out, "congested", row.is_congested);
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -145,27 +148,27 @@ static void json_links(const struct status_input *in, struct json_out *out)
 static void text_links(const struct status_input *in, struct strbuf *out)
 {
     const struct model *model = in->model;
-    static const char *const heads[] = {"LINK", "STATE",   ">SEEN FOR", ">OUTBOUNDS",
-                                        ">RTT", ">MSGS/S", ">PENDING",  NULL};
+    static const char *const heads[] = {"LINK",    "STATE",    ">SEEN FOR", ">OUTBOUNDS", ">RTT",
+                                        ">MSGS/S", ">BYTES/S", ">PENDING",  ">BACKLOG",   NULL};
     struct status_rows rows;
     char text[160];
     rows_begin(&rows, in, heads);
     for (size_t i = 0; i < view_links(model); i++) {
         struct link_view row;
         view_link(model, i, &row);
-        if (!rows_take(&rows, row.state == LINK_UP || view_link_is_indirect(model, i))) {
+        if (!rows_take(&rows, link_severity(&row) == SEV_OK || view_link_is_indirect(model, i))) {
             continue;
         }
         snprintf(text, sizeof(text), "%s->%s", row.from, row.to);
         table_cell(&rows.table, text);
-        table_cell(&rows.table, view_link_is_indirect(model, i)
-                                    ? "not direct"
-                                    : name_of(&names_link_state, row.state));
-        cell_clock(&rows.table, row.for_ns);
+        table_cell(&rows.table, view_link_is_indirect(model, i) ? "not direct" : link_label(&row));
+        cell_clock(&rows.table, row.shown_for_ns);
         cell_ratio(&rows.table, row.servers_up, row.servers);
         cell_value(&rows.table, row.rtt_ns, duration_print_rtt);
         cell_value(&rows.table, row.msgs_per_s, number_print_grouped);
-        cell_value(&rows.table, row.pending_bytes, number_print_grouped);
+        cell_value(&rows.table, row.bytes_per_s, number_print_short);
+        cell_value(&rows.table, row.pending_bytes, number_print_short);
+        cell_value(&rows.table, row.backlog_ns, duration_print_lag);
     }
     rows_end(&rows, "link", out);
 }
@@ -175,6 +178,10 @@ static const struct metric link_metrics[] = {
     {"farshore_link_servers_up", "Servers with an outbound gateway to the other region", NULL},
     {"farshore_link_servers", "Responding servers at the link's source", NULL},
     {"farshore_link_rtt_seconds", "Median round-trip time of the outbound gateways", NULL},
+    {"farshore_link_throughput_bytes_per_second", "Bytes that leave the outbound gateways", NULL},
+    {"farshore_link_backlog_seconds", "How long a message waits on the worst outbound gateway",
+     NULL},
+    {"farshore_link_congested", "1 while that backlog stays at 5 s or more", NULL},
     {0},
 };
 
@@ -185,7 +192,9 @@ static struct metric_row read_link(const struct model *model, size_t i)
     return (struct metric_row){
         .labels = {{"from", "to"}, {row.from, row.to}},
         .samples = {prom_count((int64_t)row.state), prom_count(row.servers_up),
-                    prom_count(row.servers), prom_value(row.rtt_ns, true)},
+                    prom_count(row.servers), prom_value(row.rtt_ns, true),
+                    prom_value(row.bytes_per_s, false), prom_value(row.backlog_ns, true),
+                    prom_tri(row.is_congested)},
     };
 }
 
@@ -203,9 +212,9 @@ static void evaluate_links(const struct model *model, struct judgement *out)
     for (size_t i = 0; i < view_links(model); i++) {
         struct link_view link;
         view_link(model, i, &link);
-        if (link.state == LINK_DOWN || link.state == LINK_DEGRADED) {
+        if (link_severity(&link) >= SEV_WARN) {
             snprintf(what, sizeof(what), "link %s->%s", link.from, link.to);
-            status_raise(out, STATUS_WARNING, what, name_of(&names_link_state, link.state));
+            status_raise(out, STATUS_WARNING, what, link_label(&link));
         } else if (link.state == LINK_UNKNOWN && status_region_answers(model, link.from) &&
                    !view_link_is_indirect(model, i)) {
             snprintf(what, sizeof(what), "link %s->%s", link.from, link.to);

@@ -2,7 +2,7 @@
  * panel_links.c - gateway links, every ordered pair of regions.
  *
  * Why:   a region that cannot be reached and a link that is down look alike from one end.
- * How:   a page with one row a link: round trip, pending, traffic and the last minute.
+ * How:   a page with one row a link: round trip, backlog, traffic and the last minute.
  * Rules: a link that was seen once stays on the screen as DOWN.
  */
 #include <stdio.h>
@@ -21,6 +21,7 @@
 #define STATE_COLS 21 /* DEGRADED for 1:02:33 */
 #define SERVERS_COLS 9
 #define VALUE_COLS 9
+#define THROUGHPUT_COLS 12
 
 static int pair_cols(const struct screen *screen, const struct area *area, int most)
 {
@@ -40,7 +41,7 @@ static int pair_cols(const struct screen *screen, const struct area *area, int m
 /* Which optional columns fit beside name, state and round trip. */
 struct link_columns {
     int name_cols;
-    bool has_history, has_servers, has_traffic;
+    bool has_history, has_backlog, has_servers, has_traffic, has_throughput;
 };
 
 static struct link_columns columns_of(const struct screen *screen, const struct area *area)
@@ -51,8 +52,11 @@ static struct link_columns columns_of(const struct screen *screen, const struct 
     int left = area->cols - 3 - at.name_cols - STATE_COLS - VALUE_COLS;
 
     at.has_history = left >= VIEW_HISTORY + 3;
-    at.has_servers = left >= VIEW_HISTORY + 3 + SERVERS_COLS;
-    at.has_traffic = left >= VIEW_HISTORY + 3 + SERVERS_COLS + 2 * VALUE_COLS;
+    left -= VIEW_HISTORY + 3;
+    at.has_backlog = left >= VALUE_COLS;
+    at.has_servers = left >= VALUE_COLS + SERVERS_COLS;
+    at.has_traffic = left >= 3 * VALUE_COLS + SERVERS_COLS;
+    at.has_throughput = left >= 3 * VALUE_COLS + SERVERS_COLS + THROUGHPUT_COLS;
     return at;
 }
 
@@ -67,9 +71,15 @@ static void draw_heads(const struct area *area, const struct link_columns *at)
     if (at->has_servers) {
         line_field_right(&line, ROLE_HEAD, SERVERS_COLS, "SERVERS");
     }
+    if (at->has_backlog) {
+        line_field_right(&line, ROLE_HEAD, VALUE_COLS, "BACKLOG");
+    }
     if (at->has_traffic) {
         line_field_right(&line, ROLE_HEAD, VALUE_COLS, "PENDING");
         line_field_right(&line, ROLE_HEAD, VALUE_COLS, "SENT");
+    }
+    if (at->has_throughput) {
+        line_field_right(&line, ROLE_HEAD, THROUGHPUT_COLS, "THROUGHPUT");
     }
     line_put(&line, ROLE_HEAD, at->has_history ? "   LAST 60s" : "");
 }
@@ -96,10 +106,10 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
         line_put(&line, ROLE_DIM, "no direct link is known");
         return;
     }
-    line_state(&line, severity_of_link(view.state), link_word(view.state));
-    if (view.state != LINK_UP) {
+    line_state(&line, link_severity(&view), link_word(&view));
+    if (link_severity(&view) != SEV_OK) {
         line_put(&line, ROLE_TEXT, " for ");
-        line_clock(&line, ROLE_TEXT, view.for_ns);
+        line_clock(&line, ROLE_TEXT, view.shown_for_ns);
     }
     line_to(&line, 3 + at->name_cols + STATE_COLS);
     line_value(&line, FORM_RTT, VALUE_COLS, &view.rtt_ns);
@@ -107,9 +117,15 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
         (void)snprintf(text, sizeof(text), "%u/%u", view.servers_up, view.servers_known);
         line_field_right(&line, ROLE_TEXT, SERVERS_COLS, text);
     }
+    if (at->has_backlog) {
+        line_value(&line, FORM_LAG, VALUE_COLS, &view.backlog_ns);
+    }
     if (at->has_traffic) {
         line_value(&line, FORM_SHORT, VALUE_COLS, &view.pending_bytes);
         line_value(&line, FORM_RATE, VALUE_COLS, &view.msgs_per_s);
+    }
+    if (at->has_throughput) {
+        line_value(&line, FORM_THROUGHPUT, THROUGHPUT_COLS, &view.bytes_per_s);
     }
     if (at->has_history) {
         line.at += 3;
@@ -152,7 +168,7 @@ static size_t count_bad(const struct model *model, size_t from, size_t to)
 
     for (size_t i = from; i < to; i++) {
         view_link(model, i, &view);
-        count += severity_of_link(view.state) != SEV_OK ? 1 : 0;
+        count += link_severity(&view) != SEV_OK ? 1 : 0;
     }
     return count;
 }
@@ -264,8 +280,8 @@ static void link_detail(const struct screen *screen, const struct ui_identity *i
         detail_gone(detail);
         return;
     }
-    detail_state(detail, severity_of_link(view.state), link_word(view.state), view.for_ns,
-                 view.since_at_ns);
+    detail_state(detail, link_severity(&view), link_word(&view), view.shown_for_ns,
+                 view.shown_since_at_ns);
     line = detail_next(detail, "connected");
     line_tally_of(&line, ROLE_TEXT, view.servers_up, view.servers);
     line_put(&line, ROLE_TEXT, " responding servers; ");
@@ -274,6 +290,8 @@ static void link_detail(const struct screen *screen, const struct ui_identity *i
     detail_value(detail, "round trip", FORM_RTT, &view.rtt_ns);
     detail_value(detail, "sent", FORM_RATE, &view.msgs_per_s);
     detail_value(detail, "pending", FORM_BYTES, &view.pending_bytes);
+    detail_value(detail, "backlog", FORM_LAG, &view.backlog_ns);
+    detail_value(detail, "throughput", FORM_THROUGHPUT, &view.bytes_per_s);
     links_transfer_detail(screen->model, view.from, view.to, detail);
     line = detail_next(detail, "last 60s");
     line_history(&line, view.history);

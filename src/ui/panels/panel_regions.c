@@ -217,7 +217,7 @@ static void hint_segments(const struct screen *screen, struct segment out[HINTS]
 
     for (size_t i = 0; i < view_links(screen->model); i++) {
         view_link(screen->model, i, &link);
-        bool is_broken = link.state == LINK_DOWN || link.state == LINK_DEGRADED;
+        bool is_broken = link_severity(&link) >= SEV_WARN;
         broken += is_broken && !view_link_is_indirect(screen->model, i) ? 1 : 0;
     }
     bool needs_warning = broken > 0 && screen->facts->trouble == 0;

@@ -288,9 +288,24 @@ static int draw_box(const struct screen *screen, const struct area *box, size_t 
     return 2 + y + (servers > 0 ? 1 + servers : 0);
 }
 
-/* "OK rtt 84ms", "DOWN": one direction of the link. */
+/* Of a link's two directions, the higher figures that are known. */
+struct link_peaks {
+    struct value bytes_per_s, backlog_ns;
+    bool is_congested;
+};
+
+static void raise_peak(struct value *peak, struct value value)
+{
+    if (value.trust != TRUST_UNKNOWN &&
+        (peak->trust == TRUST_UNKNOWN || value.number > peak->number)) {
+        *peak = value;
+    }
+}
+
+/* "OK rtt 84ms", "DOWN": one direction of the link, which also raises the peaks. */
 static enum theme_role link_text(const struct model *model, const char *from, const char *to,
-                                 bool has_rtt, char *out, size_t out_bytes)
+                                 bool has_rtt, struct link_peaks *peaks, char *out,
+                                 size_t out_bytes)
 {
     struct link_view link;
     char rtt[VALUE_TEXT_BYTES] = "";
@@ -304,12 +319,15 @@ static enum theme_role link_text(const struct model *model, const char *from, co
             text_copy(out, out_bytes, "indirect");
             return ROLE_DIM;
         }
-        if (has_rtt && link.state == LINK_UP && link.rtt_ns.trust != TRUST_UNKNOWN) {
+        raise_peak(&peaks->bytes_per_s, link.bytes_per_s);
+        raise_peak(&peaks->backlog_ns, link.backlog_ns);
+        peaks->is_congested = peaks->is_congested || link.is_congested == TRI_YES;
+        if (has_rtt && link_severity(&link) == SEV_OK && link.rtt_ns.trust != TRUST_UNKNOWN) {
             (void)value_text(rtt, FORM_RTT, &link.rtt_ns);
         }
-        (void)snprintf(out, out_bytes, "%s%s%s", link_word(link.state),
-                       rtt[0] != '\0' ? " rtt " : "", rtt);
-        return role_of_severity(severity_of_link(link.state));
+        (void)snprintf(out, out_bytes, "%s%s%s", link_word(&link), rtt[0] != '\0' ? " rtt " : "",
+                       rtt);
+        return role_of_severity(link_severity(&link));
     }
     text_copy(out, out_bytes, "UNKNOWN");
     return ROLE_UNKNOWN;
@@ -321,6 +339,25 @@ static void put_centred(const struct area *area, int y, enum theme_role role, co
                    text);
 }
 
+/* The throughput above the arrows, after the link's kind if there is space, and the backlog below them. */
+static void draw_peaks(const struct area *area, const char *kind, const struct link_peaks *peaks)
+{
+    char value[VALUE_TEXT_BYTES];
+    char text[VALUE_TEXT_BYTES + 16];
+
+    (void)value_text(value, FORM_THROUGHPUT, &peaks->bytes_per_s);
+    (void)snprintf(text, sizeof(text), "%s %s", kind, value);
+    put_centred(area, 0, ROLE_HEAD,
+                peaks->bytes_per_s.trust == TRUST_UNKNOWN ? kind
+                : area->cols >= LINK_COLS                 ? text
+                                                          : value);
+    if (peaks->backlog_ns.trust != TRUST_UNKNOWN) {
+        (void)value_text(value, area->cols >= LINK_COLS ? FORM_LAG : FORM_AGE, &peaks->backlog_ns);
+        (void)snprintf(text, sizeof(text), "backlog %s", value);
+        put_centred(area, 3, peaks->is_congested ? ROLE_WARN : ROLE_HEAD, text);
+    }
+}
+
 static void draw_link(const struct screen *screen, const struct region_boxes *boxes,
                       const struct area *area)
 {
@@ -328,13 +365,16 @@ static void draw_link(const struct screen *screen, const struct region_boxes *bo
     struct region_view ends[2];
     char state[64];
     char text[sizeof(state) + 2];
+    struct link_peaks peaks = {.bytes_per_s.trust = TRUST_UNKNOWN,
+                               .backlog_ns.trust = TRUST_UNKNOWN};
+    const char *kind = topology == TOPOLOGY_LEAF_NODES        ? "leaf link"
+                       : topology == TOPOLOGY_STRETCH_CLUSTER ? "routes"
+                       : topology == TOPOLOGY_UNKNOWN || topology == TOPOLOGY_ACCOUNT_ONLY
+                           ? "link"
+                           : "gateway";
 
-    put_centred(area, 0, ROLE_HEAD,
-                topology == TOPOLOGY_LEAF_NODES                                     ? "leaf link"
-                : topology == TOPOLOGY_STRETCH_CLUSTER                              ? "routes"
-                : topology == TOPOLOGY_UNKNOWN || topology == TOPOLOGY_ACCOUNT_ONLY ? "link"
-                                                                                    : "gateway");
     if (!view_has_system_account(screen->model)) {
+        put_centred(area, 0, ROLE_HEAD, kind);
         put_centred(area, 1, ROLE_DIM, "not visible");
         return;
     }
@@ -342,13 +382,14 @@ static void draw_link(const struct screen *screen, const struct region_boxes *bo
     view_region(screen->model, boxes->region[1], &ends[1]);
     for (int side = 0; side < 2; side++) {
         enum theme_role role = link_text(screen->model, ends[side].name, ends[1 - side].name,
-                                         area->cols >= LINK_COLS, state, sizeof(state));
+                                         area->cols >= LINK_COLS, &peaks, state, sizeof(state));
         area_repeat(area, 0, 1 + side, role, 0, glyph_text(area, GLYPH_RULE), area->cols);
         (void)area_put(area, side == 0 ? area->cols - 1 : 0, 1 + side, role, 0,
                        side == 0 ? ">" : "<");
         (void)snprintf(text, sizeof(text), " %s ", state);
         put_centred(area, 1 + side, role, text);
     }
+    draw_peaks(area, kind, &peaks);
 }
 
 static int draw_boxes(const struct screen *screen, const struct region_boxes *boxes,

@@ -172,7 +172,8 @@ void top_next_draw(const struct top_facts *facts, const struct area *area, int r
     if (facts->acting.needs_approval) {
         line_put(&line, ROLE_CRIT, is_replay ? "APPROVAL  " : " APPROVAL  ");
     } else if (facts->acting.hides_advice) {
-        line_put(&line, ROLE_WARN, is_replay ? "RUNNING  " : " RUNNING  ");
+        line_put(&line, facts->acting.failed_step != NULL ? ROLE_CRIT : ROLE_WARN,
+                 is_replay ? "RUNNING  " : " RUNNING  ");
     } else {
         line_put(&line, facts->step.severity <= SEV_INFO ? ROLE_HEAD : ROLE_TITLE,
                  is_replay ? "ADVISED  " : " NEXT  ");

@@ -299,6 +299,22 @@ static void add_at_risk(const struct top_facts *facts, struct headline *out)
     }
 }
 
+/* A gateway to a silent region drains nothing either, but then the verdict is the news. */
+static void add_congestion(const struct top_facts *facts, struct headline *out)
+{
+    const struct link_view *link = &facts->congested;
+    char backlog[VALUE_TEXT_BYTES];
+
+    if (link->from == NULL ||
+        (facts->trouble > 0 && facts->troubled[0].verdict > VERDICT_DEGRADED)) {
+        return;
+    }
+    (void)value_text(backlog, FORM_LAG, &link->backlog_ns);
+    segment_set_brief(add(out, SEV_WARN, RANK_URGENT, "link %s -> %s is CONGESTED, backlog %s",
+                          link->from, link->to, backlog),
+                      RANK_BRIEF, "link CONGESTED");
+}
+
 /* What fails, where the streams are now, and what a failover would lose. */
 static void add_impact(const struct top_facts *facts, struct headline *out)
 {
@@ -313,6 +329,12 @@ static void add_impact(const struct top_facts *facts, struct headline *out)
                   rescue_print_end(end, &facts->rescue));
     }
     add_harm(facts, out);
+    if (facts->acting.failed_step != NULL) {
+        segment_set_brief(
+            add(out, SEV_CRIT, RANK_URGENT, "step %s FAILED", facts->acting.failed_step),
+            RANK_BRIEF, "a step FAILED");
+    }
+    add_congestion(facts, out);
     uint32_t unfinished = facts->alarms.counts[ALARM_UNFINISHED];
     if (unfinished > 0) {
         segment_set_brief(add(out, SEV_CRIT, RANK_IMPACT, "%u stream%s UNFINISHED", unfinished,
@@ -404,7 +426,9 @@ static void add_all_ok(const struct top_facts *facts, struct headline *out)
     if (facts->retired != NULL) {
         (void)add(out, SEV_WARN, RANK_STAYS, "%s is RETIRED", facts->retired);
     }
-    if (facts->moved.region != NULL || facts->retired != NULL) {
+    bool is_misleading = facts->congested.from != NULL || facts->acting.failed_step != NULL ||
+                         facts->alarms.counts[ALARM_NO_WRITES] > 0;
+    if (facts->moved.region != NULL || facts->retired != NULL || is_misleading) {
         return;
     }
     if (facts->watched.name == NULL) {

@@ -44,8 +44,11 @@ static bool has_run_news(struct ui_bell *bell, const struct model *model)
 {
     struct run_view runs[RUN_PLACES], own;
     struct approval_view approval;
+    struct acting_view acting;
     bool is_news = has_begun(&bell->needs_approval, view_approval(model, &approval));
 
+    view_acting(model, &acting);
+    is_news |= has_begun(&bell->has_failed_step, acting.failed_step != NULL);
     view_runs(model, runs);
     const struct run_view *other = &runs[RUN_ELSEWHERE];
     bool is_halted = other->run != NULL && other->contact_ns < RUN_OPEN_NS &&

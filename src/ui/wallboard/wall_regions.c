@@ -37,17 +37,16 @@ static void read_link(const struct wall *wall, struct wall_link *out)
         view_link(model, i, &link);
         if ((text_equal(link.from, a) && text_equal(link.to, b)) ||
             (text_equal(link.from, b) && text_equal(link.to, a))) {
-            bool is_worse =
-                worst.from == NULL || severity_of_link(link.state) > severity_of_link(worst.state);
+            bool is_worse = worst.from == NULL || link_severity(&link) > link_severity(&worst);
             worst = is_worse && wall->facts.has_data ? link : worst;
             out->kind = name_of(&names_link_kind, view_link_kind(model, i));
         }
     }
-    out->state = link_word(worst.state);
-    out->severity = severity_of_link(worst.state);
+    out->state = link_word(&worst);
+    out->severity = link_severity(&worst);
     out->glyph = glyphs[worst.state];
     out->rtt_ns = worst.rtt_ns;
-    if (worst.state == LINK_DOWN || worst.state == LINK_UNKNOWN) {
+    if (worst.state == LINK_DOWN || worst.state == LINK_UNKNOWN || link_shows_congestion(&worst)) {
         out->rtt_ns.trust = TRUST_UNKNOWN;
     }
 }

@@ -229,6 +229,12 @@ static void print_form(char *out, enum value_form form, int64_t number)
         (void)number_print_short(out, number);
         (void)strcat(out, "/s");
         break;
+    case FORM_THROUGHPUT:
+        if (number_print_short(out, number) > 4 && out[2] == '.') {
+            memmove(out + 2, out + 4, strlen(out + 4) + 1); /* two digits are enough */
+        }
+        (void)strcat(out, "B/s");
+        break;
     case FORM_CPU:
         print_cpu(out, number);
         break;

@@ -18,14 +18,15 @@
 
 /* How a value's number is written. */
 enum value_form {
-    FORM_COUNT, /* 1,204 */
-    FORM_SHORT, /* 18.2k */
-    FORM_RTT,   /* 2.1ms, of nanoseconds */
-    FORM_LAG,   /* 2.9s, of nanoseconds */
-    FORM_AGE,   /* 38s, of nanoseconds */
-    FORM_BYTES, /* 1.2 MiB */
-    FORM_RATE,  /* 210/s */
-    FORM_CPU,   /* 12.5%, of thousandths of a percent */
+    FORM_COUNT,      /* 1,204 */
+    FORM_SHORT,      /* 18.2k */
+    FORM_RTT,        /* 2.1ms, of nanoseconds */
+    FORM_LAG,        /* 2.9s, of nanoseconds */
+    FORM_AGE,        /* 38s, of nanoseconds */
+    FORM_BYTES,      /* 1.2 MiB */
+    FORM_RATE,       /* 210/s */
+    FORM_THROUGHPUT, /* 2.1MB/s, 12MB/s */
+    FORM_CPU,        /* 12.5%, of thousandths of a percent */
 };
 
 #define VALUE_TEXT_BYTES 48

@@ -217,9 +217,9 @@ const char *server_word(enum server_state state)
     return state == SERVER_UP ? "OK" : name_of(&names_server_state, state);
 }
 
-const char *link_word(enum link_state state)
+const char *link_word(const struct link_view *link)
 {
-    return state == LINK_UP ? "OK" : name_of(&names_link_state, state);
+    return link_severity(link) == SEV_OK ? "OK" : link_label(link);
 }
 
 const char *verdict_word(enum verdict verdict)

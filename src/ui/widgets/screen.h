@@ -102,7 +102,7 @@ void key_pretty(const char *key, char *out, size_t out_bytes);
 
 /* The display names of states; healthy is "OK". */
 const char *server_word(enum server_state state);
-const char *link_word(enum link_state state);
+const char *link_word(const struct link_view *link);
 const char *verdict_word(enum verdict verdict);
 
 /* The word of a state, in the role of its severity. */

@@ -51,6 +51,7 @@ struct top_facts {
     int64_t healthy_for_ns;      /* since all regions became healthy */
     struct region_view watched;  /* DEGRADED, but only by a blip; its name is NULL if none is */
     const char *retired;         /* a retired region; NULL none */
+    struct link_view congested;  /* its `from` is NULL if no link is */
     struct moved_problem moved;
     struct alarms_view alarms;
     char watchers[WATCHER_WARNING_BYTES]; /* the warning about them; "" none */

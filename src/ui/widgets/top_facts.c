@@ -131,6 +131,7 @@ void top_facts_read(const struct model *model, struct top_facts *out)
         out->controls_up += controls[i].says == SAYS_UP ? 1 : 0;
     }
     read_regions(model, out);
+    (void)view_congested_link(model, &out->congested);
     view_moved_problem(model, &out->moved);
     (void)view_watcher_warning(model, out->watchers);
     worst = worst_region(model);

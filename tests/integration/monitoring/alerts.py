@@ -54,6 +54,8 @@ CASES: list[tuple[str, dict[str, str | None]]] = [
     ("RegionDown DnsPointsAtDeadRegion", {VERDICT: "0+0x39 6"}),
     ("RegionDegraded", {VERDICT: "1"}),
     ("RegionSuspect", {VERDICT: "2"}),
+    ("LinkCongested", {'farshore_link_congested{from="rg2",to="rg1"}': "1"}),
+    ("RegionSuspect", {VERDICT: "2", 'farshore_link_congested{from="rg2",to="rg1"}': "1"}),
     ("RegionFlapping", {VERDICT: "3"}),
     ("RegionPartitioned", {VERDICT: "4"}),
     ("RegionUnreachable", {VERDICT: "5"}),

@@ -198,15 +198,18 @@ void world_gateways(struct world *world, unsigned server)
             continue;
         }
         struct event event = {.type = EVT_GATEWAY};
-        event.u.gateway = (struct evt_gateway){.server = names[server],
-                                               .cluster = world_region_name(server),
-                                               .remote = regions[to],
-                                               .direction = GATEWAY_OUTBOUND,
-                                               .peer_id = "NX",
-                                               .rtt_ns = 2 * WORLD_MS,
-                                               .msgs = (int64_t)world->seq,
-                                               .uptime_ns = world->gateways_up_ns,
-                                               .is_configured = true};
+        event.u.gateway =
+            (struct evt_gateway){.server = names[server],
+                                 .cluster = world_region_name(server),
+                                 .remote = regions[to],
+                                 .direction = GATEWAY_OUTBOUND,
+                                 .peer_id = "NX",
+                                 .rtt_ns = 2 * WORLD_MS,
+                                 .msgs = (int64_t)world->seq,
+                                 .bytes = server == 0 ? world->out_bytes : 0,
+                                 .pending_bytes = server == 0 ? world->pending_bytes : 0,
+                                 .uptime_ns = world->gateways_up_ns,
+                                 .is_configured = true};
         world_post(world, &event);
         end.u.gateways.outbound++;
         int64_t msgs = world->inbound_msgs[to][server / 3];

@@ -47,6 +47,7 @@ struct world {
     bool followers_list_peers;           /* while there is no leader, as from 2.15 on */
     unsigned unnamed;                    /* peers of the meta group that nobody names */
     int64_t gateways_up_ns;              /* uptime that servers say; 0: by when we began */
+    int64_t out_bytes, pending_bytes;    /* of the first server's gateways */
     int64_t inbound_msgs[3][3];          /* that came in from, to, so far; 0: none are listed */
     const char *version;                 /* of all servers; NULL: 2.15.2 */
     const char *versions[WORLD_SERVERS]; /* of single servers; NULL: that one */

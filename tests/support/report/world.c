@@ -107,6 +107,9 @@ static void put_gateways(struct world *world, const char *server, const char *re
                                                    .peer_id = "PEER",
                                                    .rtt_ns = 2100 * NS_PER_US,
                                                    .msgs = (int64_t)world->origin_seq,
+                                                   .pending_bytes = strcmp(server, "rg1-n1") == 0
+                                                                        ? world->stuck_bytes
+                                                                        : 0,
                                                    .uptime_ns = world->mono_ns,
                                                    .is_configured = true}});
         }

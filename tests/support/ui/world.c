@@ -195,6 +195,7 @@ static void put_gateways(struct world *world, int region, int server)
             continue;
         }
         outbound++;
+        bool is_clogged = world->clogged_s > 0 && region == 0 && to == 1;
         world_put(world, (struct event){
                              .type = EVT_GATEWAY,
                              .u.gateway = {.server = world_server_name(world, region, server),
@@ -205,7 +206,8 @@ static void put_gateways(struct world *world, int region, int server)
                                            .rtt_ns = (to == 2 || region == 2 ? 84 : 12) * NS_PER_MS,
                                            .msgs = second * (40 + region * 7),
                                            .bytes = second * 4000,
-                                           .pending_bytes = 0,
+                                           .pending_bytes =
+                                               is_clogged ? (second - world->clogged_s) * 4000 : 0,
                                            .uptime_ns = second * NS_PER_S,
                                            .is_configured = true}});
     }

@@ -50,6 +50,7 @@ struct world {
     int64_t gone_ns[WORLD_REGIONS]; /* since it was killed */
     struct world_probe probe[4];
     int probes;
+    int64_t clogged_s;   /* from this second on, rg1's gateways to rg2 drain nothing; 0 never */
     int leader_region;   /* -1: no meta leader */
     int streams_every_s; /* how often streams answer; 0: each second */
     int mirrors;

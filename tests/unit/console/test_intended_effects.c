@@ -251,7 +251,7 @@ static void record_pause(const char *step, unsigned seconds)
 static void expect_pause(bool is_intended)
 {
     struct review review;
-    assert_int_equal(play(path, &review), is_intended ? 2 : 4);
+    assert_int_equal(play(path, &review), is_intended ? 2 : 5); /* also for NO WRITES */
     assert_int_equal(review.incident_tally.count, 2);
     assert_int_equal(review.incidents[1].blip == BLIP_INTENDED, is_intended);
     assert_int_equal(review_count_incidents(&review), is_intended ? 1 : 2);
@@ -269,14 +269,14 @@ static void expect_pause(bool is_intended)
 static void an_intended_pause_is_no_second_incident(void **state)
 {
     (void)state;
-    record_pause("fence.ORDERS", 16);
+    record_pause("fence.ORDERS", 9);
     expect_pause(true);
 }
 
 static void a_pause_that_lasts_too_long_is_a_second_incident(void **state)
 {
     (void)state;
-    record_pause("fence.ORDERS", 50);
+    record_pause("fence.ORDERS", 16);
     expect_pause(false);
 }
 

@@ -200,13 +200,27 @@ static void a_degraded_region_pages_once_it_refuses_writes(void **state)
     EXPECT(scene, 600, "rg1=OK ", "-rg1 ");
 }
 
+static void congestion_is_a_warning_unless_a_region_is_silent(void **state)
+{
+    struct scene *scene = settled(state);
+    const struct link_view link = {.from = "rg2", .to = "rg1"};
+    scene->input.congested = &link;
+    EXPECT(scene, 600, "congested=CONGESTED ", "");
+    assert_string_equal(scene->last.summary, "The link from rg2 to rg1 is CONGESTED");
+    scene->input.congested = NULL;
+    EXPECT(scene, 5, "congested=ENDED ", "");
+    set(scene, 0, VERDICT_SUSPECT);
+    scene->input.congested = &link;
+    EXPECT(scene, 5, "rg1=SUSPECT ", "");
+}
+
 static void a_restart_in_an_outage_does_not_resolve_it(void **state)
 {
     struct scene *scene = *state;
     inherit(scene, VERDICT_DOWN, 20);
     inherit(scene, VERDICT_OK, 500); /* an older recording */
     set(scene, 0, VERDICT_SUSPECT);
-    EXPECT(scene, HOLD_S, "", "-blind -rg2 ");
+    EXPECT(scene, HOLD_S, "", "-blind -rg2 -congested ");
     set(scene, 0, VERDICT_DOWN);
     EXPECT(scene, 2, "rg1=DOWN ", "+rg1 ");
 }
@@ -239,7 +253,7 @@ static void a_replaced_observer_is_silent_until_it_takes_over(void **state)
     set(scene, 0, VERDICT_OK);
     EXPECT(scene, 30, "", "");
     scene->input.is_standing_by = false;
-    EXPECT(scene, 10, "rg1=OK ", "-blind -rg1 -rg2 ");
+    EXPECT(scene, 10, "rg1=OK ", "-blind -rg1 -rg2 -congested ");
 }
 
 static void a_blind_observer_pages_for_itself_and_resolves_that_on_standby(void **state)
@@ -275,6 +289,46 @@ static void short_runs_have_a_start_and_an_end(void **state)
     EXPECT(scene, 5, "run=RUNNING ", "");
     set_run(scene, "20010909T014700Z-promote-0003", ACT_STOPPED);
     EXPECT(scene, 5, "run=UNKNOWN run=RUNNING run=STOPPED ", "+run ");
+}
+
+static void a_stalled_stream_pages_at_once_except_in_a_failover(void **state)
+{
+    struct scene *scene = settled(state);
+    struct alarms_view alarms = {.counts[ALARM_NO_WRITES] = 1};
+    alarms.first[ALARM_NO_WRITES] = (struct alarm_view){
+        .kind = ALARM_NO_WRITES, .stream = "ORDERS", .region = "rg1", .why = "it has no leader"};
+    set_run(scene, "20010909T014650Z-failback-0001", ACT_RUNNING);
+    EXPECT(scene, 5, "run=RUNNING ", "");
+    scene->input.alarms = &alarms;
+    EXPECT(scene, 2, "run=NO_WRITES ", "+run ");
+    assert_string_equal(scene->last.detail,
+                        "stream ORDERS in rg1 accepts no writes: it has no leader");
+    EXPECT(scene, 100, "", "");
+    scene->input.approval = &(struct run_step_view){.id = "approve.dns", .text = "type this"};
+    EXPECT(scene, 100, "run=WAITING run=NO_WRITES ", "+run ");
+    scene->input.approval = NULL;
+    scene->input.alarms = NULL;
+    EXPECT(scene, 2, "run=RUNNING ", "");
+    scene->run.state = ACT_DONE;
+    EXPECT(scene, 2, "run=DONE ", "-run ");
+    set_run(scene, "20010909T015650Z-failover-0002", ACT_RUNNING);
+    scene->run.traits = run_traits_of("failover");
+    scene->input.alarms = &alarms;
+    EXPECT(scene, 100, "run=RUNNING ", "");
+}
+
+static void a_failed_step_pages_before_its_run_stops(void **state)
+{
+    struct scene *scene = settled(state);
+    struct run_step_view step = {.id = "move.ORDERS", .text = "timed out"};
+    set_run(scene, "20010909T014650Z-failback-0001", ACT_RUNNING);
+    scene->input.failed_step = &step;
+    EXPECT(scene, 2, "run=RUNNING ", "");
+    step.for_ns = TRACKER_STEP_NS;
+    EXPECT(scene, 100, "run=STEP_FAILED ", "+run ");
+    assert_string_equal(scene->last.detail, "move.ORDERS: timed out");
+    set_run(scene, "20010909T015650Z-failback-0002", ACT_DONE);
+    EXPECT(scene, 2, "run=UNKNOWN run=RUNNING run=DONE ", "-run -run ");
 }
 
 static void a_dead_run_pages_until_it_is_done(void **state)
@@ -480,7 +534,10 @@ int main(void)
         TEST(a_replaced_observer_is_silent_until_it_takes_over),
         TEST(a_blind_observer_pages_for_itself_and_resolves_that_on_standby),
         TEST(regions_that_all_stay_suspect_page_too),
+        TEST(congestion_is_a_warning_unless_a_region_is_silent),
         TEST(short_runs_have_a_start_and_an_end),
+        TEST(a_stalled_stream_pages_at_once_except_in_a_failover),
+        TEST(a_failed_step_pages_before_its_run_stops),
         TEST(a_dead_run_pages_until_it_is_done),
         TEST(each_approval_request_is_posted_once),
         TEST(a_run_that_the_previous_observer_saw_is_not_repeated),

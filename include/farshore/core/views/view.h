@@ -91,8 +91,29 @@ struct link_view {
     struct value rtt_ns;     /* median of the outbounds; stale between pings */
     struct value msgs_per_s; /* sent by `from`'s outbounds */
     struct value pending_bytes;
+    struct value bytes_per_s; /* that leave the outbounds */
+    struct value backlog_ns;  /* how long a message waits on the worst outbound */
+    enum tri is_congested;    /* that backlog stays long; `state` does not depend on it */
+    int64_t shown_for_ns,
+        shown_since_at_ns;          /* of the congestion if that is shown, else of `state` */
     char history[VIEW_HISTORY + 1]; /* '#' up, '+' degraded, '.' down, '?' unknown; oldest first */
 };
+
+/* People read CONGESTED in place of OK or UP. A worse state keeps its own word. */
+static inline bool link_shows_congestion(const struct link_view *link)
+{
+    return link->state == LINK_UP && link->is_congested == TRI_YES;
+}
+
+static inline const char *link_label(const struct link_view *link)
+{
+    return link_shows_congestion(link) ? "CONGESTED" : name_of(&names_link_state, link->state);
+}
+
+static inline enum severity link_severity(const struct link_view *link)
+{
+    return link_shows_congestion(link) ? SEV_WARN : severity_of_link(link->state);
+}
 
 struct meta_view {
     const char *leader;        /* NULL unless a server recently claimed it, with a quorum */
@@ -162,6 +183,8 @@ void view_server(const struct model *model, size_t index, struct server_view *ou
 /* Ordered pairs of regions that have or should have a gateway. */
 size_t view_links(const struct model *model);
 void view_link(const struct model *model, size_t index, struct link_view *out);
+/* The congested link with the longest backlog. False, and `from` is NULL, if there is none. */
+bool view_congested_link(const struct model *model, struct link_view *out);
 
 /* Of several JetStream domains (view_topology.h): the living one that most needs attention. */
 void view_meta(const struct model *model, struct meta_view *out);

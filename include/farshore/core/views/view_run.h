@@ -24,6 +24,8 @@
 #define RUN_QUIET_NS (600 * INT64_C(1000000000)) /* the same, without heartbeats */
 /* then another process's open run is ignored */
 #define RUN_OPEN_NS (24 * 3600 * INT64_C(1000000000))
+/* No planned run explains a stream that has accepted no writes for this long. */
+#define RUN_NO_WRITES_NS (10 * INT64_C(1000000000))
 
 struct run_phases;
 
@@ -57,6 +59,12 @@ struct run_view {
     uint32_t current; /* the first that is RUNNING, UNSURE or REFUSED; `known`: none */
     bool is_parallel; /* several steps are open, or later ones are done: `current` is no progress */
 };
+
+/* Any run but a failover or a part of one, whose streams are down anyway. */
+static inline bool run_is_planned(unsigned traits)
+{
+    return (traits & (RUN_FAILS_OVER | RUN_FENCES_FROM)) == 0;
+}
 
 /* Convert between a plan's from/to and the direction of the writes. They differ only in a failback,
  * whose `from` is the region that the streams return to. A second call undoes the first. */
@@ -118,15 +126,25 @@ struct approval_view {
 /* False: no run waits, or the one that did has stopped reporting. */
 bool view_approval(const struct model *model, struct approval_view *out);
 
+/*
+ * Is this a failure that stops its run in the end? Some Kubernetes steps may be optional, such as pausing a
+ * controller in a dead region, and their events do not say so.
+ */
+bool step_has_failed(const char *id, enum act_step_state state);
+
+/* The step that failed first since the run began or was resumed. False unless the run is still running. */
+bool view_failed_step(const struct model *model, enum run_place place, struct run_step_view *out);
+
 #define ACTING_TEXT_BYTES 224
 
 /* A one-line summary of the active run. */
 struct acting_view {
-    bool is_acting;         /* a run is active, and has reported recently */
-    bool hides_advice;      /* it is not the observer's brief run, which other runs wait for */
-    bool is_here;           /* the text is about our own run */
-    bool needs_approval;    /* that run waits for a second person; SEV_WARN */
-    enum severity severity; /* SEV_OK no run; SEV_INFO active; SEV_WARN lost or stopped */
+    bool is_acting;          /* a run is active, and has reported recently */
+    bool hides_advice;       /* it is not the observer's brief run, which other runs wait for */
+    bool is_here;            /* the text is about our own run */
+    bool needs_approval;     /* that run waits for a second person; SEV_WARN */
+    const char *failed_step; /* its id, as of view_failed_step(); NULL none */
+    enum severity severity;  /* SEV_OK no run; SEV_INFO active; SEV_WARN lost or stopped */
     /* "ana on bastion-2: failover rg1 -> rg2, step 3 of 12"; "" if no run is active or open. */
     char text[ACTING_TEXT_BYTES];
     char brief[64]; /* "ana: failover 3/12" */

@@ -1,4 +1,5 @@
 fs_test(account_api SUPPORT core/world)
+fs_test(congestion SUPPORT core/world)
 fs_test(dns SUPPORT core/answers_world core/world)
 fs_test(dns_doubt SUPPORT core/answers_world core/world)
 fs_test(dns_hidden SUPPORT core/answers_world core/world)

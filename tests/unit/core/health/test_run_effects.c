@@ -9,6 +9,7 @@
 #include "farshore/base/alloc.h"
 #include "farshore/core/advice/view_incident.h"
 #include "farshore/core/events/snapshot.h"
+#include "farshore/core/views/view_run.h"
 #include "support/core/names_world.h"
 
 static const char *const no_steps[] = {NULL};
@@ -139,23 +140,93 @@ static void a_pause_of_writes_folds_under_the_line_of_its_run(void **state)
     assert_false(is_folded(" is DONE"));
 }
 
-static void a_pause_that_lasts_too_long_is_news_and_so_is_its_end(void **state)
+static void ten_seconds_without_writes_are_an_alarm_and_their_end_is_news(void **state)
 {
     (void)state;
     pause_writes_in("switchover", "fence.ORDERS");
+    streams[ORIGIN].subjects = "_FENCED.ORDERS.>";
+    probe(5, WRITE_NO_RESPONDERS);
+    expect_pause(true);
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
+    probe(2, WRITE_NO_RESPONDERS);
+    expect_pause(false);
+    assert_int_equal(world_region(&world, "rg1").blip, BLIP_NONE);
+    assert_string_equal(alarms().first[ALARM_NO_WRITES].stream, "ORDERS");
+    probe(20, WRITE_NO_RESPONDERS);
+    expect_one_line("stream ORDERS in rg1 accepts no writes", SEV_CRIT);
+    streams[ORIGIN].subjects = "orders.>";
+    probe(2, WRITE_TAKEN);
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
+    assert_false(is_folded("no responders -> accepted"));
+}
+
+static void the_alarm_is_raised_although_the_heartbeats_stall_too(void **state)
+{
+    (void)state;
+    pause_writes_in("switchover", "fence.ORDERS");
+    colleague.is_silent = true;
+    probe(9, WRITE_NO_RESPONDERS);
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 1);
+}
+
+static void a_stream_that_accepts_writes_through_another_region_has_no_alarm(void **state)
+{
+    (void)state;
+    pause_writes_in("switchover", "fence.ORDERS");
+    for (int i = 0; i < 15; i++) {
+        world_post(&world, &(struct event){.type = EVT_WRITE,
+                                           .u.write = {.via = "rg2",
+                                                       .subject = "orders.farshore-probe",
+                                                       .result = WRITE_TAKEN,
+                                                       .stream = "ORDERS"}});
+        probe(1, WRITE_NO_RESPONDERS);
+    }
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
+}
+
+static void a_failover_explains_a_longer_pause_and_raises_no_alarm(void **state)
+{
+    (void)state;
+    pause_writes_in("failover", "fence.ORDERS");
     probe(20, WRITE_NO_RESPONDERS);
     expect_pause(true);
     probe(12, WRITE_NO_RESPONDERS);
     expect_pause(false);
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
     probe(1, WRITE_TAKEN);
     expect_pause(false);
     assert_false(is_folded("no responders -> accepted") || is_folded("DEGRADED -> OK"));
 }
 
+static const char *failed_step(void)
+{
+    struct acting_view acting;
+    view_acting(world.model, &acting);
+    return acting.failed_step != NULL ? acting.failed_step : "";
+}
+
+static void the_first_failed_step_is_critical_while_its_run_goes_on(void **state)
+{
+    (void)state;
+    begin_run("failback", "move.ORDERS");
+    report_step(1, "kube-freeze.rg1.app", ACT_STEP_REFUSED); /* which may be optional */
+    assert_string_equal(failed_step(), "");
+    expect_one_line("step kube-freeze.rg1.app was REFUSED", SEV_WARN);
+    report_step(2, "move.EVENTS", ACT_STEP_REFUSED);
+    probe(3, WRITE_TAKEN);
+    report_step(0, "move.ORDERS", ACT_STEP_UNSURE);
+    assert_string_equal(failed_step(), "move.EVENTS");
+    expect_one_line("step move.EVENTS was REFUSED", SEV_CRIT);
+    report_run(ACT_STOPPED);
+    probe(3, WRITE_TAKEN);
+    report_run(ACT_RUNNING);
+    assert_string_equal(failed_step(), "");
+}
+
 static void a_pause_that_outlasts_its_steps_is_news(void **state)
 {
     (void)state;
-    pause_writes_in("switchover", "fence.ORDERS");
+    pause_writes_in("failover", "fence.ORDERS");
     report_step(0, "fence.ORDERS", ACT_STEP_DONE);
     probe(14, WRITE_NO_RESPONDERS);
     expect_pause(false);
@@ -299,7 +370,7 @@ static void a_step_that_is_unknown_here_may_pause_any_stream(void **state)
 {
     (void)state;
     probe(2, WRITE_TAKEN);
-    begin_run("switchover", "fence.EVENTS");
+    begin_run("failover", "fence.EVENTS");
     colleague.steps = 3000;
     report_run(ACT_RUNNING);
     probe(20, WRITE_NO_RESPONDERS);
@@ -636,7 +707,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_pause_of_writes_folds_under_the_line_of_its_run),
-        TEST(a_pause_that_lasts_too_long_is_news_and_so_is_its_end),
+        TEST(ten_seconds_without_writes_are_an_alarm_and_their_end_is_news),
+        TEST(the_alarm_is_raised_although_the_heartbeats_stall_too),
+        TEST(a_stream_that_accepts_writes_through_another_region_has_no_alarm),
+        TEST(a_failover_explains_a_longer_pause_and_raises_no_alarm),
+        TEST(the_first_failed_step_is_critical_while_its_run_goes_on),
         TEST(a_pause_that_outlasts_its_steps_is_news),
         TEST(a_run_that_stops_explains_nothing_more),
         TEST(a_run_that_falls_silent_explains_nothing_more),

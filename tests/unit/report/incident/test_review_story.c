@@ -115,6 +115,44 @@ static void a_recording_that_could_not_see_runs_says_so(void **state)
     assert_null(strstr(page.text, "No run was recorded"));
 }
 
+/* The story's own probe goes through rg2, and so does not count for the verdict of rg1. */
+static void probe_in_rg1(int seconds, const char *writer)
+{
+    story.writer = writer;
+    for (int i = 0; i < seconds; i++) {
+        world_put(&story.world,
+                  (struct event){.type = EVT_WRITE,
+                                 .u.write = {.via = "rg1",
+                                             .subject = "agentese.farshore-probe",
+                                             .result = writer != NULL ? WRITE_TAKEN : WRITE_TIMEOUT,
+                                             .stream = writer}});
+        story_run(&story, 1);
+    }
+}
+
+static void the_stall_and_the_failed_step_of_a_failback_are_in_its_outages_post_mortem(void **state)
+{
+    (void)state;
+    outage(90, true, 600);
+    put_run("failback", ACT_RUNNING, 0);
+    probe_in_rg1(2, "AGENTESE");
+    probe_in_rg1(40, NULL);
+    world_put(&story.world, (struct event){.type = EVT_STEP,
+                                           .u.step = {.run = "20261123T031244Z-failback-9f3a",
+                                                      .id = "move.AGENTESE",
+                                                      .state = ACT_STEP_REFUSED,
+                                                      .text = "timed out"}});
+    probe_in_rg1(2, "AGENTESE");
+    put_step("failback", 0, "move.AGENTESE", NULL);
+    put_run("failback", ACT_DONE, 0);
+    (void)finish();
+    const char *stall =
+        strstr(page.text, "- During the failback, `AGENTESE` accepted **no writes for 39.");
+    assert_true(stall != NULL && stall < strstr(page.text, "## Times and objectives"));
+    expect_text("The first step of the failback that **failed** was `move.AGENTESE`, at ");
+    expect_text("| **critical** | stream AGENTESE in rg1 accepts no writes");
+}
+
 static void a_healthy_minute_separates_two_outages(void **state)
 {
     (void)state;
@@ -331,6 +369,7 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         TEST(a_healthy_minute_separates_two_outages),
+        TEST(the_stall_and_the_failed_step_of_a_failback_are_in_its_outages_post_mortem),
         TEST(a_recording_that_could_not_see_runs_says_so),
         TEST(a_region_that_fails_again_within_seconds_has_one_outage),
         TEST(a_later_incident_leaves_an_outage_its_aftermath),

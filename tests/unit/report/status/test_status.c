@@ -103,6 +103,30 @@ static void all_is_well(void **state)
     world_end(&world);
 }
 
+static void a_congested_link_is_a_warning_and_its_state_stays_up(void **state)
+{
+    (void)state;
+    struct world world;
+    char why[256];
+    world_begin(&world);
+    world_run(&world, 10);
+    world.stuck_bytes = 30000000;
+    world_run(&world, 16);
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
+    assert_non_null(strstr(why, "link rg1->rg2 CONGESTED"));
+    strbuf_init(&out, alloc_heap());
+    status_text(world.model, LAG_WARN_NS, NULL, false, &out);
+    put_json(world.model);
+    status_prometheus(world.model, LAG_WARN_NS, &out);
+    assert_non_null(strstr(out.text, "rg1->rg2  CONGESTED"));
+    assert_non_null(strstr(out.text, "\"from\":\"rg1\",\"to\":\"rg2\",\"state\":\"UP\""));
+    assert_non_null(strstr(out.text, "\"backlog_ms\":15000,\"congested\":true"));
+    assert_non_null(strstr(out.text, "farshore_link_congested{from=\"rg1\",to=\"rg2\"} 1\n"));
+    assert_non_null(strstr(out.text, "farshore_link_state{from=\"rg1\",to=\"rg2\"} 1\n"));
+    strbuf_destroy(&out);
+    world_end(&world);
+}
+
 static void a_silent_region_is_a_warning_and_then_critical(void **state)
 {
     (void)state;
@@ -463,6 +487,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nothing_answers_is_unknown),
         cmocka_unit_test(all_is_well),
+        cmocka_unit_test(a_congested_link_is_a_warning_and_its_state_stays_up),
         cmocka_unit_test(a_silent_region_is_a_warning_and_then_critical),
         cmocka_unit_test(links_that_a_living_region_does_not_tell_are_unknown),
         cmocka_unit_test(an_event_is_not_hidden_by_what_is_unknown),

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "farshore/base/duration.h"
 #include "farshore/core/events/events_account_api.h"
 #include "farshore/ui/ui.h"
 
@@ -74,6 +75,41 @@ static void a_healthy_screen_is_green_and_offers_no_action(void **state)
     assert_false(shows(2, "["));
     assert_false(shows(35, "failover"));
     assert_false(shows(-1, "EVIDENCE"));
+}
+
+static void a_congested_link_is_never_called_ok(void **state)
+{
+    (void)state;
+    look(120, 36, "");
+    assert_true(shows(-1, "gateway 12kB/s") && shows(-1, "backlog 0.0s"));
+    world.clogged_s = world.mono_ns / NS_PER_S;
+    world_run(&world, 16);
+    look(120, 36, "");
+    assert_true(shows(1, "link rg1 -> rg2 is CONGESTED, backlog 15.0s"));
+    assert_false(shows(1, "OK"));
+    assert_int_equal(grid_cell(&ui->grid, 119, 1)->role, ROLE_HEADLINE_WARN);
+    assert_true(shows(2, "find what floods the link from rg1 to rg2"));
+    look(80, 24, "");
+    assert_true(shows(4, " CONGESTED >") && shows(6, "backlog 15s"));
+    look(80, 24, "l");
+    assert_true(shows(-1, "CONGESTED for 00:05") && shows(-1, "BACKLOG"));
+}
+
+static void a_failed_step_makes_the_headline_red_while_its_run_goes_on(void **state)
+{
+    (void)state;
+    world_act(&world, ACT_RUNNING);
+    look(120, 36, "");
+    assert_int_equal(grid_cell(&ui->grid, 119, 1)->role, ROLE_HEADLINE_WARN);
+    world_put(&world, (struct event){.type = EVT_STEP,
+                                     .u.step = {.run = "20261124T030130Z-failover-9f3a",
+                                                .id = "fence.EVENTS",
+                                                .index = 2,
+                                                .state = ACT_STEP_REFUSED}});
+    look(120, 36, "");
+    assert_true(shows(1, "step fence.EVENTS FAILED"));
+    assert_false(shows(1, "OK"));
+    assert_int_equal(grid_cell(&ui->grid, 119, 1)->role, ROLE_HEADLINE_CRIT);
 }
 
 static void put_in_world(void *context, struct event event)
@@ -337,6 +373,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_healthy_start_is_one_event_and_the_log_has_all, begin,
                                         end),
         cmocka_unit_test_setup_teardown(a_warning_in_healthy_regions_is_named_in_the_headline,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(a_congested_link_is_never_called_ok, begin, end),
+        cmocka_unit_test_setup_teardown(a_failed_step_makes_the_headline_red_while_its_run_goes_on,
                                         begin, end),
         cmocka_unit_test_setup_teardown(single_probes_are_only_in_the_log, begin, end),
         cmocka_unit_test_setup_teardown(without_the_system_account_no_server_or_link_is_claimed,

@@ -101,6 +101,25 @@ static void a_stalled_mirror_turns_the_banner_red(void **state)
     world_destroy(&world);
 }
 
+static void a_congested_link_is_on_the_board(void **state)
+{
+    static struct world world;
+
+    (void)state;
+    world_init(&world, 3);
+    world_start(&world);
+    world_run(&world, 20);
+    world.clogged_s = world.mono_ns / NS_PER_S;
+    world_run(&world, 16);
+    struct ui *ui = open_wall(120, 36, NULL);
+    (void)ui_draw(ui, world.model);
+    for (int y = 0; y < 36; y++)
+        assert_true(holds(ui, "link rg1 -> rg2 is CONGESTED") && holds(ui, "- CONGESTED -"));
+    assert_false(holds(ui, "regions are OK"));
+    ui_destroy(ui);
+    world_destroy(&world);
+}
+
 static void a_dead_standby_leaves_the_service_unprotected(void **state)
 {
     static struct world world;
@@ -602,6 +621,7 @@ int main(void)
         cmocka_unit_test(an_observer_that_cannot_be_read_is_not_seen),
         cmocka_unit_test(a_board_that_cannot_read_the_buckets_marks_its_figure),
         cmocka_unit_test(the_on_call_comes_from_the_configuration),
+        cmocka_unit_test(a_congested_link_is_on_the_board),
         cmocka_unit_test(every_other_key_does_nothing),
         cmocka_unit_test(the_same_model_gives_the_same_board),
     };
