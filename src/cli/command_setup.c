@@ -403,6 +403,13 @@ static bool is_brief(const struct setup_ctx *ctx)
     return ctx->args->unattended || ctx->args->erase_replaced;
 }
 
+/* A terminal shows only the latest line. */
+static void print_progress(const char *text)
+{
+    printf("copying  %s%s", text, isatty(STDOUT_FILENO) != 0 ? "\033[K\r" : "\n");
+    (void)fflush(stdout);
+}
+
 static struct setup_creation creation_of(struct setup_ctx *ctx, const struct permit *permit,
                                          const char *reason)
 {
@@ -411,6 +418,7 @@ static struct setup_creation creation_of(struct setup_ctx *ctx, const struct per
                                    .permit = permit,
                                    .state = state,
                                    .hold_ns = is_brief(ctx) ? LOCK_BRIEF_NS : 0,
+                                   .on_progress = is_brief(ctx) ? NULL : print_progress,
                                    .head = {.run = ctx->run,
                                             .verb = "setup",
                                             .from = state->facts.primary,
@@ -628,6 +636,7 @@ static int set_up(struct setup_ctx *ctx)
     if (permit != NULL) {
         status = create(ctx, permit);
         permit_free(permit);
+        strbuf_put(&ctx->out, isatty(STDOUT_FILENO) != 0 ? "\033[K" : ""); /* the progress */
         setup_report(state, &ctx->out);
     }
     if (status == ST_OK && !ctx->args->repair) {
@@ -719,6 +728,7 @@ static int take_config(struct setup_ctx *ctx, struct config *config)
         ctx->state.wants_tails = ctx->state.erases_origins;
     }
     ctx->state.accept = config_accept_list(config);
+    ctx->state.lacks_catchup_limit = config->link.catchup_bytes == 0;
     facts->lock_region = lock != NULL ? lock->name : NULL;
     const char *lack = has_login ? find_missing_setting(ctx, config)
                                  : "a login in nats.operator.app for each account";

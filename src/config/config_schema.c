@@ -437,6 +437,25 @@ static const struct config_key copies_keys[] = {
 static const struct config_map copies_map = {"copies", copies_keys, ARRAY_COUNT(copies_keys),
                                              sizeof(struct config_copies)};
 
+static const struct config_key link_keys[] = {
+    {.name = "mbit_per_s",
+     .kind = KIND_INT,
+     .offset = AT(config_link, mbit_per_s),
+     .least = 1,
+     .most = 1000000,
+     .help =
+         "the bandwidth in each direction, for the time that a plan states (what earlier copies "
+         "from this machine showed)"},
+    {.name = "max_outstanding_catchup",
+     .kind = KIND_SIZE,
+     .offset = AT(config_link, catchup_bytes),
+     .least = 1,
+     .help = "the value that this setting has on every server, since none reports it; 8MiB is "
+             "recommended (not set)"},
+};
+static const struct config_map link_map = {"link", link_keys, ARRAY_COUNT(link_keys),
+                                           sizeof(struct config_link)};
+
 static const struct config_key lock_keys[] = {
     {.name = "region",
      .kind = KIND_NAME,
@@ -856,8 +875,8 @@ const struct name_table config_webhook_types = {webhook_words, ARRAY_COUNT(webho
 static const char *const severity_words[] = {"info", "warning", "critical"};
 const struct name_table config_webhook_severities = {severity_words, ARRAY_COUNT(severity_words)};
 
-static const char *const event_words[] = {"verdict", "blind", "run",    "return",
-                                          "dns",     "queue", "quorum", "check"};
+static const char *const event_words[] = {"verdict", "blind",  "run",   "return", "dns",
+                                          "queue",   "quorum", "check", "link"};
 const struct name_table config_webhook_events = {event_words, ARRAY_COUNT(event_words)};
 
 #define SECRET_IN(type, key, member, from, text)                                                   \
@@ -916,8 +935,8 @@ static const struct config_key webhook_keys[] = {
      .item = KIND_NAME,
      .offset = AT(config_webhook, events),
      .place_offset = AT(config_webhook, events_place),
-     .help =
-         "what is posted: any of verdict, blind, run, return, dns, queue, quorum and check (all)"},
+     .help = "what is posted: any of verdict, blind, run, return, dns, queue, quorum, check and "
+             "link (all)"},
     {.name = "min_severity",
      .kind = KIND_WORD,
      .offset = AT(config_webhook, min_severity),
@@ -1033,6 +1052,7 @@ static const struct config_key top_keys[] = {
     SECTION("failback", failback, failback_map, "what a failback does beside moving streams"),
     SECTION("copies", copies, copies_map,
             "how mirrors follow their origins' limits, purges and deletes"),
+    SECTION("link", link, link_map, "the network between the regions"),
     SECTION("lock", lock, lock_map, "the lock that allows one run at a time"),
     SECTION("verify", verify, verify_map, "how a promotion is verified"),
     SECTION("recording", recording, recording_map,

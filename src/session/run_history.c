@@ -87,6 +87,21 @@ static void take_rates(struct plan_past *past, const struct journal_state *logge
     rate_meter_end(&meter, &past->measured);
 }
 
+/* The journal of a setup names its cluster only here, because it is no run that moved streams. */
+static void take_setup_rate(struct plan_past *past, const struct journal_state *logged,
+                            const char *cluster)
+{
+    int64_t *rate = &past->measured.bytes_per_s[COPY_BETWEEN_REGIONS];
+    for (size_t i = 0; logged->step_count > 0 && i < logged->steps[0].value_count; i++) {
+        const struct journal_value *value = &logged->steps[0].values[i];
+        struct json_span json = json_span_text(value->json);
+        if (*rate == 0 && text_equal(value->name, MEASURED_LINK_VALUE) &&
+            json_is_text(json, "cluster", cluster)) {
+            *rate = wide_signed(json_u64(json, "bytes_per_s"));
+        }
+    }
+}
+
 bool plan_past_cluster_of(const struct journal_state *logged, char out[PAST_CLUSTER_BYTES])
 {
     const struct journal_step *setup = logged->step_count > 0 ? &logged->steps[0] : NULL;
@@ -125,6 +140,7 @@ void plan_past_read(const char *folder, const char *cluster, struct plan_past *o
                 take_originals(out, logged);
                 take_rates(out, logged);
             } else {
+                take_setup_rate(out, logged, cluster);
                 journal_state_free(logged);
             }
         }

@@ -5,6 +5,7 @@
  * How:   every request passes api_change(). The origin is read again under the lock, because the
  *        confirmation may have taken minutes. STREAM.INFO of the mirror decides the outcome.
  * Rules: the journal names no cluster, so that plans do not take it for a run that moved streams.
+ *        The wait for the link can take hours, so it is between rounds, when a failover gets the lock.
  * See:   setup_create.h; src/actions/steps/mirrors/mirror_start.c for why some mirrors start with one replica
  */
 #include "farshore/setup/setup_create.h"
@@ -16,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/actions/link_pace.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/mirror_direct.h"
 #include "farshore/actions/mirror_link.h"
@@ -33,9 +35,11 @@
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/feeds/survey.h"
 #include "farshore/setup/setup_query.h"
 #include "farshore/setup/setup_tail.h"
+#include "setup_pace.h"
 
 #define HEARTBEAT_NS NS_PER_S /* of a mirror's consumer */
 #define SUBJECT_MOST_BYTES (SETUP_NAME_BYTES + 64)
@@ -53,9 +57,11 @@ struct step_texts {
     char id[32];
     char subject[SUBJECT_MOST_BYTES];
     struct setup_mirror *mirror;
+    bool is_tried;
 };
 
 struct mirror_ctx {
+    struct setup_pace *pace;
     const struct setup_facts *facts;
     struct setup_mirror *mirror;
     struct api *api, *origin_api; /* in the mirror's account, and in the origin's */
@@ -256,14 +262,19 @@ static void await_skip(struct mirror_ctx *ctx)
     }
 }
 
-static bool is_uninterrupted(void *context, struct json_span info)
+static bool is_interrupted(void)
 {
-    (void)context;
-    (void)info;
     sigset_t pending;
-    return sigpending(&pending) != 0 ||
-           !(sigismember(&pending, SIGINT) || sigismember(&pending, SIGTERM) ||
-             sigismember(&pending, SIGHUP));
+    return sigpending(&pending) == 0 &&
+           (sigismember(&pending, SIGINT) == 1 || sigismember(&pending, SIGTERM) == 1 ||
+            sigismember(&pending, SIGHUP) == 1);
+}
+
+static bool is_uninterrupted(void *pace, struct json_span info)
+{
+    (void)info;
+    setup_pace_poll(pace);
+    return !is_interrupted();
 }
 
 /* After a signal the mirror is deleted, because the next setup would leave it with one replica. */
@@ -271,7 +282,7 @@ static enum fs_status await_copy(struct mirror_ctx *ctx, struct err *err)
 {
     const struct setup_mirror *mirror = ctx->mirror;
     if (ctx->facts->far != NULL ||
-        mirror_direct_await(ctx->api, mirror->region, mirror->name, is_uninterrupted, NULL)) {
+        mirror_direct_await(ctx->api, mirror->region, mirror->name, is_uninterrupted, ctx->pace)) {
         return ST_OK;
     }
     ctx->right.drop = (struct drop){DROP_COPY, mirror->origin->name, mirror->region};
@@ -438,14 +449,6 @@ static enum fs_status create_tail(struct mirror_ctx *ctx, struct err *err)
     return ST_OK;
 }
 
-static bool is_interrupted(void)
-{
-    sigset_t pending;
-    return sigpending(&pending) == 0 &&
-           (sigismember(&pending, SIGINT) == 1 || sigismember(&pending, SIGTERM) == 1 ||
-            sigismember(&pending, SIGHUP) == 1);
-}
-
 /* Each further mirror of the account would wait for the same link. */
 static void fail_account(const struct step_texts *texts, size_t count,
                          const struct setup_mirror *failed)
@@ -461,13 +464,20 @@ static void fail_account(const struct step_texts *texts, size_t count,
     }
 }
 
-/* Steps that may run at once: those of one kind, in one account and region. */
-struct batch {
+/* One hold of the lock. */
+struct round {
     const struct setup_creation *creation;
+    struct setup_pace *pace;
     struct api_right right;
-    const struct step_texts *texts;
+    int64_t until_ns;         /* monotonic */
+    atomic_bool is_link_full; /* a mirror has had to wait for the next round */
+};
+
+/* Steps that may run at once: those of one kind, and across domains in one account and region. */
+struct batch {
+    struct round *round;
+    struct step_texts *texts;
     size_t count;
-    int64_t until_ns; /* monotonic */
     bool is_link_proven;
     atomic_size_t next;
     atomic_bool has_failed;
@@ -478,19 +488,21 @@ static enum fs_status create_one(const struct batch *batch, const struct step_te
                                  struct err *err)
 {
     struct setup_mirror *mirror = step->mirror;
-    struct api *api = batch->creation->api;
-    struct mirror_ctx ctx = {.facts = mirror->facts,
+    struct api *api = batch->round->creation->api;
+    struct mirror_ctx ctx = {.pace = batch->round->pace,
+                             .facts = mirror->facts,
                              .mirror = mirror,
                              .api = api_in_account(api, mirror->account->key),
                              .origin_api = api_in_account(api, mirror->origin->account),
                              .is_link_proven = batch->is_link_proven,
-                             .right = batch->right};
+                             .right = batch->round->right};
     enum fs_status status = ST_OK;
     ctx.right.step = step->id;
     ready_facts_begin(&ctx.reads, alloc_heap());
     if (mirror->state == SETUP_MIRROR_MISSING) {
         status = mirror->tail_of != NULL ? create_tail(&ctx, err) : create_mirror(&ctx, err);
     }
+    setup_pace_finish(ctx.pace, mirror);
     if (ctx.is_link_at_fault) {
         fail_account(batch->texts, batch->count, mirror);
     }
@@ -506,21 +518,51 @@ static enum fs_status create_one(const struct batch *batch, const struct step_te
     return status;
 }
 
+static bool lacks_mirror(const struct setup_state *state, const struct setup_mirror *tail)
+{
+    for (size_t i = 0; state->wants_mirrors && i < state->mirrors.count; i++) {
+        const struct setup_mirror *row = &state->mirrors.rows[i];
+        if (row->origin == tail->origin && row->state == SETUP_MIRROR_MISSING) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* False if the step must wait for the next round. */
+static bool await_turn(struct round *round, const struct setup_mirror *mirror)
+{
+    if (mirror->tail_of != NULL) {
+        return !lacks_mirror(round->creation->state, mirror);
+    }
+    int64_t wait_ns = round->is_link_full ? 0 : WAIT_LINK_TURN_LOCKED.limit_ns;
+    if (!setup_pace_await(round->pace, mirror, wait_ns)) {
+        round->is_link_full = true;
+        return false;
+    }
+    return true;
+}
+
 /* Run the next step. NULL if there is none, or none may begin. */
 static const struct step_texts *run_next(struct batch *batch)
 {
     struct err err = {0};
     size_t at = atomic_fetch_add(&batch->next, 1);
     if (at >= batch->count || atomic_load(&batch->has_failed) ||
-        clock_mono_ns() >= batch->until_ns) {
+        clock_mono_ns() >= batch->round->until_ns) {
         return NULL;
     }
-    enum fs_status status = is_interrupted() ? err_set(&err, ST_REFUSED, "interrupted")
-                                             : create_one(batch, &batch->texts[at], &err);
+    struct step_texts *step = &batch->texts[at];
+    if (step->is_tried || !await_turn(batch->round, step->mirror)) {
+        return step;
+    }
+    step->is_tried = true;
+    enum fs_status status =
+        is_interrupted() ? err_set(&err, ST_REFUSED, "interrupted") : create_one(batch, step, &err);
     if (status != ST_OK && !atomic_exchange(&batch->has_failed, true)) {
         (void)err_set(&batch->err, status, "%s", err.text);
     }
-    return &batch->texts[at];
+    return step;
 }
 
 static void *run_rest(void *context)
@@ -552,17 +594,19 @@ static void run_batch(struct batch *batch)
 
 static bool is_same_batch(const struct setup_mirror *a, const struct setup_mirror *b)
 {
-    return a->account == b->account && text_equal(a->region, b->region) &&
-           (a->tail_of == NULL) == (b->tail_of == NULL);
+    bool has_same_link =
+        a->facts->far == NULL || (a->account == b->account && text_equal(a->region, b->region));
+    return has_same_link && (a->tail_of == NULL) == (b->tail_of == NULL);
 }
 
-static enum fs_status create_all(const struct setup_creation *creation, struct api_right right,
-                                 const struct step_texts *texts, size_t count, struct err *err)
+static enum fs_status create_all(struct round *round, struct step_texts *texts, size_t count,
+                                 struct err *err)
 {
-    int64_t until_ns = creation->hold_ns > 0 ? clock_mono_ns() + creation->hold_ns : INT64_MAX;
+    int64_t hold_ns = round->creation->hold_ns;
+    round->until_ns = hold_ns > 0 ? clock_mono_ns() + hold_ns : INT64_MAX;
+    round->is_link_full = false;
     for (size_t first = 0; first < count;) {
-        struct batch batch = {
-            .creation = creation, .right = right, .texts = &texts[first], .until_ns = until_ns};
+        struct batch batch = {.round = round, .texts = &texts[first]};
         while (first + batch.count < count &&
                is_same_batch(texts[first].mirror, texts[first + batch.count].mirror)) {
             batch.count++;
@@ -641,8 +685,42 @@ struct lock_options setup_lock_options(const struct setup_creation *creation)
                                  .permit = creation->permit};
 }
 
+/* Give up the lock until the first mirror that is left has its turn. Each step reads its origin again,
+ * so one that a run has moved meanwhile gets no mirror. */
+static enum fs_status await_round(struct round *round, const struct step_texts *texts,
+                                  const struct lock_options *locking, struct err *err)
+{
+    lock_give(round->right.lock);
+    round->right.lock = NULL;
+    while (texts->is_tried) {
+        texts++;
+    }
+    while (!setup_pace_await(round->pace, texts->mirror, WAIT_LINK_TURN.pause_ns)) {
+        if (is_interrupted()) {
+            return err_set(err, ST_REFUSED, "interrupted");
+        }
+    }
+    return lock_take(&round->right.lock, locking, err);
+}
+
+static enum fs_status create_in_rounds(struct round *round, struct step_texts *texts, size_t count,
+                                       const struct lock_options *locking, struct err *err)
+{
+    const struct setup_creation *creation = round->creation;
+    round->pace = setup_pace_open(creation);
+    enum fs_status status = create_all(round, texts, count, err);
+    while (status == ST_OK && round->is_link_full && creation->hold_ns == 0) {
+        status = await_round(round, texts, locking, err);
+        status = status == ST_OK ? create_all(round, texts, count, err) : status;
+    }
+    setup_pace_journal(round->pace, round->right.journal, texts[0].id);
+    setup_pace_close(round->pace);
+    return status == ST_OK && has_reservations(creation) ? reserve_all(creation, round->right, err)
+                                                         : status;
+}
+
 static enum fs_status create_locked(const struct setup_creation *creation, struct journal *journal,
-                                    const struct step_texts *texts, size_t count, struct err *err)
+                                    struct step_texts *texts, size_t count, struct err *err)
 {
     const struct lock_options locking = setup_lock_options(creation);
     const struct run_copy_options copying = {.api = creation->api,
@@ -650,17 +728,16 @@ static enum fs_status create_locked(const struct setup_creation *creation, struc
                                              .region = locking.region,
                                              .run = locking.run,
                                              .path = journal_path(journal)};
-    struct api_right right = {.permit = creation->permit, .journal = journal};
+    struct round round = {.creation = creation,
+                          .right = {.permit = creation->permit, .journal = journal}};
     struct run_copy *copy = NULL;
     struct err why = {0};
     char summary[64];
     size_t created = 0;
-    enum fs_status status = lock_take(&right.lock, &locking, &why);
+    enum fs_status status = lock_take(&round.right.lock, &locking, &why);
     if (status == ST_OK) {
         (void)run_copy_begin(&copy, &copying, NULL); /* the local journal file is authoritative */
-        status = create_all(creation, right, texts, count, &why);
-        status = status == ST_OK && has_reservations(creation) ? reserve_all(creation, right, &why)
-                                                               : status;
+        status = create_in_rounds(&round, texts, count, &locking, &why);
     }
     for (size_t i = 0; i < count; i++) {
         created += texts[i].mirror->state == SETUP_MIRROR_CREATED ? 1 : 0;
@@ -668,39 +745,50 @@ static enum fs_status create_locked(const struct setup_creation *creation, struc
     (void)snprintf(summary, sizeof(summary), "%zu of %zu mirrors created", created, count);
     (void)journal_end(journal, created == count, status == ST_OK ? summary : why.text, NULL, NULL);
     (void)run_copy_end(copy, NULL);
-    lock_give(right.lock);
+    lock_give(round.right.lock);
     return status == ST_OK ? ST_OK : err_set(err, status, "cannot create mirrors: %s", why.text);
 }
 
-/* Append steps after the first `count`, and return the new count. */
-static size_t add_steps(struct setup_mirrors *mirrors, struct plan_step *steps,
-                        struct step_texts *texts, size_t count)
+/* Append the missing mirrors after the first `count`, and return the new count. */
+static size_t add_missing(struct setup_mirrors *mirrors, struct step_texts *texts, size_t count)
 {
     for (size_t i = 0; i < mirrors->count; i++) {
-        struct setup_mirror *mirror = &mirrors->rows[i];
-        if (mirror->state != SETUP_MIRROR_MISSING) {
-            continue;
+        if (mirrors->rows[i].state == SETUP_MIRROR_MISSING) {
+            texts[count++].mirror = &mirrors->rows[i];
         }
-        struct step_texts *own = &texts[count];
-        own->mirror = mirror;
-        (void)snprintf(own->id, sizeof(own->id), "mirror.%zu", count + 1);
-        text_copy(own->subject, sizeof(own->subject), JS_SUBJECT(JS_STREAM_CREATE, mirror->name));
-        steps[count++] = (struct plan_step){
-            .kind = DO_MIRROR,
-            .id = own->id,
-            .title = mirror->tail_of != NULL ? "create a tail mirror beside the origin"
-                                             : "create a mirror in the other region",
-            .account = mirror->account->name,
-            .account_key = mirror->account->key,
-            .stream = mirror->name,
-            .region = mirror->region,
-            .subject = own->subject,
-            .body = mirror->config.text,
-            .expect = mirror->origin->name,
-            .expect_region = mirror->far_account != NULL ? mirror->origin->region : NULL,
-            .undo = "delete the mirror"};
     }
     return count;
+}
+
+/* Those that need no turn on the link keep their order. */
+static int smallest_first(const void *left, const void *right)
+{
+    const struct setup_mirror *a = ((const struct step_texts *)left)->mirror;
+    const struct setup_mirror *b = ((const struct step_texts *)right)->mirror;
+    int64_t a_bytes = wide_later(a->origin->bytes, LINK_NEGLIGIBLE_BYTES);
+    int64_t b_bytes = wide_later(b->origin->bytes, LINK_NEGLIGIBLE_BYTES);
+    return a_bytes != b_bytes ? (a_bytes > b_bytes) - (a_bytes < b_bytes) : (a > b) - (a < b);
+}
+
+static struct plan_step step_of(struct step_texts *own, size_t index)
+{
+    const struct setup_mirror *mirror = own->mirror;
+    (void)snprintf(own->id, sizeof(own->id), "mirror.%zu", index + 1);
+    text_copy(own->subject, sizeof(own->subject), JS_SUBJECT(JS_STREAM_CREATE, mirror->name));
+    return (struct plan_step){
+        .kind = DO_MIRROR,
+        .id = own->id,
+        .title = mirror->tail_of != NULL ? "create a tail mirror beside the origin"
+                                         : "create a mirror in the other region",
+        .account = mirror->account->name,
+        .account_key = mirror->account->key,
+        .stream = mirror->name,
+        .region = mirror->region,
+        .subject = own->subject,
+        .body = mirror->config.text,
+        .expect = mirror->origin->name,
+        .expect_region = mirror->far_account != NULL ? mirror->origin->region : NULL,
+        .undo = "delete the mirror"};
 }
 
 enum fs_status setup_create_mirrors(const struct setup_creation *creation, struct err *err)
@@ -723,9 +811,15 @@ enum fs_status setup_create_mirrors(const struct setup_creation *creation, struc
         goto out;
     }
     for (struct setup_state *one = state; one != NULL && one->wants_mirrors; one = one->far) {
-        count = add_steps(&one->mirrors, steps, texts, count);
+        count = add_missing(&one->mirrors, texts, count);
     }
-    count = state->wants_tails ? add_steps(&state->tails, steps, texts, count) : count;
+    if (state->far == NULL) {
+        qsort(texts, count, sizeof(*texts), smallest_first);
+    }
+    count = state->wants_tails ? add_missing(&state->tails, texts, count) : count;
+    for (size_t i = 0; i < count; i++) {
+        steps[i] = step_of(&texts[i], i);
+    }
     steps[count] = (struct plan_step){.kind = DO_SETUP,
                                       .id = RESERVE_STEP,
                                       .title = "reserve the origins' subjects beside their mirrors",

@@ -20,6 +20,7 @@
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/replaced.h"
 #include "farshore/core/formats/self_fence.h"
+#include "farshore/core/plan/plan_rates.h"
 #include "farshore/setup/setup_login_files.h"
 #include "farshore/setup/setup_permissions.h"
 
@@ -290,6 +291,9 @@ static const char helm_settings[] =
     "# Give this file to Helm before or after your values for the chart nats/nats. Your own patches stay in force.\n"
     "# Put gate.yaml, from `farshore setup gate config`, and the files that it names into a folder, and run:\n"
     "#   kubectl -n NAMESPACE create secret generic farshore-gate --from-file=FOLDER\n"
+    "# Recommended in your own values, so that a stream's move does not fill the link ahead of Raft and the clients:\n"
+    "#   config: {jetstream: {merge: {max_outstanding_catchup: << " RECOMMENDED_CATCHUP " >>}}}\n"
+    "# A server cannot reload that setting, so restart the pods one at a time when you add it.\n"
     "farshore:\n"
     "  # Set this to your build of packaging/Containerfile. global.image.registry applies unless it names a registry.\n"
     "  image: \"localhost/farshore:" FARSHORE_VERSION "\"\n"

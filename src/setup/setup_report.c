@@ -14,6 +14,7 @@
 #include "farshore/core/formats/pair_notes.h"
 #include "farshore/core/formats/scaling.h"
 #include "farshore/core/formats/stream_info.h"
+#include "farshore/core/plan/plan_rates.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/setup/setup_tail.h"
 
@@ -486,9 +487,22 @@ static void put_creation(const struct setup_state *state, const char *config, st
     strbuf_destroy(&words);
 }
 
+/* No server reports the setting or reloads it, so no script adds it, and this is only advice. */
+static void put_catchup_advice(const struct setup_state *state, struct strbuf *out)
+{
+    if (state->lacks_catchup_limit && state->wants_mirrors && state->far == NULL) {
+        strbuf_put(out,
+                   "\nRecommended: give each server `jetstream { "
+                   "max_outstanding_catchup: " RECOMMENDED_CATCHUP " }`, at its next restart.\n"
+                   "Otherwise a large stream's move delays clients by about 10 s on 100 Mbit/s. "
+                   "Then set link.max_outstanding_catchup.\n");
+    }
+}
+
 void setup_report_next(const struct setup_state *state, const char *config, struct strbuf *out)
 {
     put_way_out(state, out);
+    put_catchup_advice(state, out);
     if (setup_is_missing(state)) {
         strbuf_put(out, "\nNothing was changed. Next:\n");
         put_creation(state, config, out);

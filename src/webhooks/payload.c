@@ -24,9 +24,7 @@
 
 static const char *event_name(const struct notice *notice)
 {
-    return notice->kind == NOTICE_TEST   ? "test"
-           : notice->kind == NOTICE_LINK ? "link"
-                                         : name_of(&config_webhook_events, notice->kind);
+    return notice->kind == NOTICE_TEST ? "test" : name_of(&config_webhook_events, notice->kind);
 }
 
 static const char *severity_name(const struct notice *notice)

@@ -110,6 +110,7 @@ struct run_options {
     size_t step_count;
     size_t parallel; /* streams at a time; up to 1: all steps in their order, on this thread */
     size_t parallel_moves; /* streams that the servers move at a time, beside those; 0 is 1 */
+    const char *from, *to; /* the regions whose link is paced (link_pace.h); NULL: none is */
     struct run_moves moves;
     int64_t planned_ns; /* UTC: when the servers were read for a new run's plan; 0 is now */
     const struct journal_state

@@ -214,6 +214,12 @@ struct wait_time {
 #define WAIT_RESTORE_ASSIGNED WAIT_UP_TO(2000, 50)
 /* Without progress, for a stream to move to another region. */
 #define WAIT_MOVE WAIT_UP_TO(180000, 100)
+/* Without progress, behind the backlog of a run's own copies: servers repeat catch-ups there. */
+#define WAIT_SLOW_LINK WAIT_UP_TO(300000, 100)
+/* For a step's turn on the link, until its guards are evaluated again. */
+#define WAIT_LINK_TURN WAIT_UP_TO(5000, 250)
+/* For a new mirror's turn on the link, until setup gives up its lock for the wait. */
+#define WAIT_LINK_TURN_LOCKED WAIT_UP_TO(2500, 100)
 /* For a server to learn that a stream has moved away from it. */
 #define WAIT_OLD_REPLICA WAIT_UP_TO(5000, 250)
 /* For the servers to report the space that another move has freed. */

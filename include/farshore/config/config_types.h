@@ -189,6 +189,12 @@ struct config_copies {
     int64_t repair_max_erase;
 };
 
+struct config_link {
+    struct config_place place;
+    int64_t mbit_per_s;    /* in each direction; 0: not given */
+    int64_t catchup_bytes; /* the servers' max_outstanding_catchup; 0: not given */
+};
+
 struct config_verify {
     struct config_place place;
     const char *publish_subject; /* NULL: nothing is published */
@@ -356,6 +362,7 @@ struct config {
     struct config_failover failover;
     struct config_move switchover, failback;
     struct config_copies copies;
+    struct config_link link;
     struct config_lock lock;
     struct config_verify verify;
     struct config_recording recording;

@@ -13,6 +13,8 @@ struct setup_creation {
     const struct permit *permit;
     struct setup_state *state;
     int64_t hold_ns; /* after the lock was held this long, no further mirror is begun; 0 no limit */
+    /* Called about every 2 s while mirrors copy, on any thread but by one at a time. May be NULL. */
+    void (*on_progress)(const char *text);
     struct journal_head head; /* run, verb, operator_ and host are required */
 };
 
@@ -20,8 +22,10 @@ struct lock_options setup_lock_options(const struct setup_creation *creation);
 
 /*
  * Create each wanted mirror that is MISSING, in both regions, then each such tail mirror and
- * reservation, and set its state. One that fails does not stop the others. It does not wait until a
- * mirror has caught up. INT, TERM and HUP take effect once the mirrors that were begun are complete.
+ * reservation, and set its state. One that fails does not stop the others. The small mirrors go first,
+ * and a large one waits, without the lock, until the link has room. With hold_ns it stays MISSING
+ * instead. Nothing waits until the last mirror has caught up. INT, TERM and HUP take effect once the
+ * mirrors that were begun are complete.
  *
  * Returns  ST_OK: each was attempted, or hold_ns has passed. Else the journal or the lock is unavailable, and the rest stay
  *          MISSING.

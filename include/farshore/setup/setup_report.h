@@ -40,6 +40,7 @@ struct setup_state {
     int64_t share;                     /* copies.auto_mirror_share */
     struct config_list may_take_jobs;  /* copies.auto_mirror_may_take_jobs */
     bool erases_origins;               /* strategy_erases_origins() */
+    bool lacks_catchup_limit;          /* link.max_outstanding_catchup is not set */
     int64_t tail_bytes;                /* --tail-mirror-size; 0 not given */
     struct config_list patterns;       /* --streams; none: every stream */
     struct accept_list accept;         /* failover.accept */

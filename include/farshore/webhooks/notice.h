@@ -13,7 +13,7 @@
 #define NOTICE_STATE_BYTES 24
 #define NOTICE_TEXT_BYTES 768
 
-/* Up to NOTICE_CHECK, these are in the order of config_webhook_events. */
+/* Up to NOTICE_LINK, these are in the order of config_webhook_events. */
 enum notice_kind {
     NOTICE_VERDICT,
     NOTICE_BLIND, /* the observer reaches no region */

@@ -33,13 +33,20 @@ enum run_rollback {
     ROLLBACK_FAILED, /* neither stream accepts writes */
 };
 
+/* A turn on the link between the regions. */
+struct link_turn {
+    const struct plan_step *step; /* that crosses the link; NULL before the first */
+    struct link_ticket ticket;
+};
+
 /* The state of a lane (run_graph.h), owned by the worker that runs its current batch. */
 struct run_lane {
     struct step_value *values; /* read at earlier steps */
     struct step_handoff handoff;
-    size_t stopped;  /* the step at which it stopped; RUN_NONE if it has not */
-    bool has_sent;   /* it sent a request in this process */
-    bool has_failed; /* that step failed; else it was skipped, or the run stopped */
+    struct link_turn turn; /* unused in RUN_LANE, whose steps may run side by side */
+    size_t stopped;        /* the step at which it stopped; RUN_NONE if it has not */
+    bool has_sent;         /* it sent a request in this process */
+    bool has_failed;       /* that step failed; else it was skipped, or the run stopped */
     enum run_rollback rollback;
     char *reason, *note; /* failure and rollback messages; NULL if none */
 };
@@ -60,6 +67,7 @@ struct executor {
     struct run_graph graph;
     struct run_lane *lanes;
     struct move_space *space; /* during run_stages(); else NULL */
+    struct link_pace *link;   /* likewise */
     size_t rescue;            /* the plan's rescue step; RUN_NONE */
     int64_t planned_ns;       /* as in struct api_right */
     atomic_bool has_sent;     /* this run sent a request, possibly before it was resumed */
@@ -162,6 +170,13 @@ bool run_is_stopping(const struct executor *exec);
 
 /* Withdraw the announcements of dead servers, if there are any. */
 void run_withdraw(struct executor *exec);
+
+/* ---- run_link.c ---- */
+
+/* Set ctx->ticket if the step needs a turn. A step of RUN_LANE uses `own`, which the caller leaves. */
+void run_link_prepare(struct executor *exec, size_t index, struct link_turn *own,
+                      struct step_ctx *ctx);
+void run_link_finish(const struct step_ctx *ctx);
 
 /* ---- run_consumers.c ---- */
 

@@ -7,6 +7,7 @@
  *        A batch that moves a stream mostly waits for the servers, so it has a worker of its own and
  *        counts against parallel_moves instead. It keeps its place there if it stops halfway.
  *        Below both limits, run_pace.h decides how many batches move a stream or create a mirror.
+ *        Those limits protect the servers. Within a batch, run_link.c protects the link.
  * Rules: a failing stream stops only its own lane. Any other failure halts the run: batches in
  *        progress continue while their guards hold, and no new one starts. Either way, each lane
  *        that stops between a fence and a promotion is rolled back. DNS also waits for the
@@ -30,8 +31,9 @@
 #define LARGE_BYTES (96 * MIB)      /* also assumed of an unknown size */
 #define IN_FLIGHT_BYTES (256 * MIB) /* of the copies in between */
 #define LARGE_COPIES_MOST 2
-#define FOLLOWS_MOST 3   /* farshore's own streams, which move together */
-#define TIMEOUTS_LEAST 3 /* halt after this many, or one per worker if that is more */
+#define LARGE_MOVES_MOST 3 /* one in each direction of the link, and one that prepares its move */
+#define FOLLOWS_MOST 3     /* farshore's own streams, which move together */
+#define TIMEOUTS_LEAST 3   /* halt after this many, or one per worker if that is more */
 /* A reclaim of more data would delay DNS for longer than pods take to start, so it waits for the flip. */
 #define QUICK_RECLAIM_BYTES (1024 * MIB)
 
@@ -208,6 +210,7 @@ static bool run_batch(struct executor *exec, const struct run_batch *batch, bool
         has_begun = has_begun || ((is_move || kind == DO_DETACH) && (is_done || was_sent));
         is_move_left = is_move_left || (is_move && !is_done);
     }
+    link_pace_leave(exec->link, &lane_of(exec, batch->first)->turn.ticket);
     return has_begun && is_move_left;
 }
 
@@ -283,7 +286,8 @@ static bool fits(const struct stage *stage, const struct batch_state *state)
     const struct run_options *options = stage->exec->options;
     bool has_place = state->is_move ? stage->moves + stage->stranded < move_limit(options)
                                     : stage->others == 0 || stage->others < options->parallel;
-    bool has_room = state->bytes >= LARGE_BYTES ? stage->large_copies < LARGE_COPIES_MOST
+    size_t large_most = state->is_move ? LARGE_MOVES_MOST : LARGE_COPIES_MOST;
+    bool has_room = state->bytes >= LARGE_BYTES ? stage->large_copies < large_most
                                                 : stage->bytes + state->bytes <= IN_FLIGHT_BYTES;
     bool is_in_pace = !state->is_paced || stage->pace.running < stage->pace.limit;
     return is_blocked(stage, state) || (has_place && has_room && is_in_pace);
@@ -552,6 +556,7 @@ void run_stages(struct executor *exec)
     struct move_space space;
     move_space_init(&space, clock_mono_ns());
     exec->space = &space;
+    exec->link = link_pace_open(exec->options->api, exec->options->from, exec->options->to);
     if (stage.states == NULL) {
         for (size_t i = 0; i < graph->batch_count; i++) {
             run_kube_release(exec, graph->batches[i].first);
@@ -564,6 +569,8 @@ void run_stages(struct executor *exec)
         free(stage.states);
     }
     run_kube_join(exec);
+    link_pace_close(exec->link);
+    exec->link = NULL;
     exec->space = NULL;
     move_space_end(&space);
 }

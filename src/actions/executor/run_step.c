@@ -38,6 +38,8 @@ struct attempt {
     struct step_ctx ctx;
     struct journal_answer outcome;
     struct wait wait;  /* for the step's retries without progress */
+    int64_t begun_ns;  /* without its wait for the link, since estimates use a step's time */
+    bool is_queued;    /* it has no turn on the link yet */
     bool is_guarded;   /* a guard refused it */
     bool is_of_stream; /* the guard's reason concerns only this stream */
 };
@@ -117,7 +119,10 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
         if (checked == STEP_CHECK_NO_RESPONSE && query_wait_ns < QUERY_MOST_NS) {
             query_wait_ns *= 2; /* the servers may be busy */
         }
-        if (ctx->progress > before) {
+        if (ctx->progress > before && ctx->ticket != NULL) {
+            link_pace_note_progress(ctx->link);
+        }
+        if (ctx->progress > before || link_pace_is_slow(ctx->link)) {
             wait_restart(&wait);
         }
         wait.time.limit_ns =
@@ -249,6 +254,7 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
         .record_replaced = run_record_replaced,
         .executor = exec,
         .space = exec->space,
+        .link = exec->link,
         .bridges = &exec->bridges,
         .spare_threads = options->parallel > 1 ? &exec->spare_threads : NULL,
         .step = step,
@@ -374,9 +380,13 @@ static void note_quorum(struct executor *exec, struct step_ctx *ctx,
 
 /* True while a step may be retried. Half a failover is worse than a slow one, so a run that has
  * changed something retries for max_wait_ns while there is no leader or the lock bucket does not
- * respond; such an attempt changes nothing. Before its first change, a run fails at once. */
+ * respond; such an attempt changes nothing. Before its first change, a run fails at once. The time
+ * behind the run's own backlog does not count. */
 static bool may_wait(struct attempt *attempt)
 {
+    if (link_pace_is_slow(attempt->ctx.link)) {
+        wait_restart(&attempt->wait);
+    }
     attempt->wait.time.limit_ns =
         api_stretch(attempt->ctx.api, attempt->exec->options->max_wait_ns);
     return attempt->exec->has_sent && !wait_is_over(&attempt->wait);
@@ -396,6 +406,25 @@ static enum fs_status check_guards(struct attempt *attempt, struct err *err)
         err_reset(err); /* another guard may object next */
         (void)wait_pause(&attempt->wait);
     }
+}
+
+/* Evaluate the guards until the step has its turn on the link, and once more then. So a step that
+ * waits notices a region's death as soon as one that runs. */
+static enum fs_status check_guards_and_link(struct attempt *attempt, struct err *err)
+{
+    struct step_ctx *ctx = &attempt->ctx;
+    enum fs_status status = check_guards(attempt, err);
+    attempt->is_queued = ctx->ticket != NULL && !link_pace_enter(ctx->link, ctx->ticket, 0);
+    if (status == ST_OK && attempt->is_queued) {
+        step_show_status(ctx, "waiting for its turn on the link, behind other copies");
+    }
+    while (status == ST_OK && attempt->is_queued && !step_is_stopping(ctx)) {
+        attempt->is_queued = !step_await_link(ctx);
+        attempt->begun_ns = clock_mono_ns();
+        wait_restart(&attempt->wait);
+        status = check_guards(attempt, err);
+    }
+    return status;
 }
 
 /* Finish a WITHDRAW step. It runs alone, so is_announced can be read without its mutex. */
@@ -422,9 +451,11 @@ static void try_step(struct attempt *attempt)
     *outcome = (struct journal_answer){.outcome = OUTCOME_REFUSED, .text = ctx->text};
     ctx->is_retryable = false;
     strbuf_init(&body, alloc_heap());
-    attempt->is_guarded = check_guards(attempt, &err) != ST_OK;
-    if (attempt->is_guarded || step_begin(ctx, &err) != ST_OK ||
-        run_fill(ctx, &body, &err) != ST_OK) {
+    attempt->is_guarded = check_guards_and_link(attempt, &err) != ST_OK;
+    if (attempt->is_queued && !attempt->is_guarded) {
+        text_copy(ctx->text, sizeof(ctx->text), "other copies were using the link");
+    } else if (attempt->is_guarded || step_begin(ctx, &err) != ST_OK ||
+               run_fill(ctx, &body, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
     } else {
         ctx->body = body.text;
@@ -526,7 +557,8 @@ static bool was_interrupted(const struct attempt *attempt)
     bool was_waiting = step->is_read
                            ? attempt->outcome.outcome == OUTCOME_REFUSED
                            : step->kind == DO_CLONE && attempt->outcome.outcome != OUTCOME_OK;
-    return was_waiting && !attempt->is_guarded && run_is_stopping(attempt->exec);
+    return (was_waiting || attempt->is_queued) && !attempt->is_guarded &&
+           run_is_stopping(attempt->exec);
 }
 
 /* What the outcome means for the step's lane and for the run. */
@@ -584,7 +616,8 @@ void run_step_in(struct executor *exec, struct run_group *group, size_t index,
     struct step_ctx *ctx = &attempt.ctx;
     struct journal_answer *outcome = &attempt.outcome;
     struct err err = {0};
-    int64_t begun_ns = attempt.wait.begun_ns;
+    struct link_turn turn = {0};
+    attempt.begun_ns = attempt.wait.begun_ns;
     attempt.wait.is_stopping = options->is_stopping;
     ctx->on_status = notify_progress;
     ctx->listener = &attempt;
@@ -595,7 +628,10 @@ void run_step_in(struct executor *exec, struct run_group *group, size_t index,
         run_withdraw(exec); /* only the steps before this one needed the announcements */
     }
     run_identity_open(ctx);
+    run_link_prepare(exec, index, &turn, ctx);
     try_with_retries(&attempt);
+    run_link_finish(ctx);
+    link_pace_leave(exec->link, &turn.ticket);
     run_identity_close(ctx, outcome->outcome == OUTCOME_OK);
     step_end(ctx);
     if (was_interrupted(&attempt)) {
@@ -604,7 +640,7 @@ void run_step_in(struct executor *exec, struct run_group *group, size_t index,
         (void)snprintf(ctx->text, sizeof(ctx->text), "interrupted while it waited (%.400s)", seen);
     }
     (void)text_drop_partial(ctx->text);
-    outcome->took_ns = clock_mono_ns() - begun_ns;
+    outcome->took_ns = clock_mono_ns() - attempt.begun_ns;
     outcome->counts = ctx->counts[0] != '\0' ? ctx->counts : NULL;
     enum fs_status status = journal_outcome(options->journal, step->id, outcome, &err);
     reach(exec, "outcome");

@@ -251,6 +251,9 @@ static void put_steps(struct json_out *json, const struct plan_step *steps, size
             json_int(json, "bytes", step->copy.bytes);
             json_int(json, "messages", step->copy.messages);
         }
+        if (step->link_to != NULL) {
+            json_int(json, "link_bytes", step->link_bytes);
+        }
         if (step->value_count > 0) {
             json_open(json, "values", '{');
             for (size_t k = 0; k < step->value_count; k++) {

@@ -50,7 +50,7 @@ const struct journal_member journal_step_members[] = {
     STEP(stream, false),      STEP(consumer, false),      STEP(region, false),
     STEP(subject, true),      STEP(body, true),           STEP(expect, false),
     STEP(undo, false),        STEP(undo_subject, true),   STEP(undo_body, true),
-    STEP(account_key, false), STEP(expect_region, false),
+    STEP(account_key, false), STEP(expect_region, false), STEP(link_to, false),
 };
 const size_t journal_step_member_count = ARRAY_COUNT(journal_step_members);
 

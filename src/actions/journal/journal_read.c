@@ -16,6 +16,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
 #include "journal_line.h"
 #include "journal_text.h"
 
@@ -95,6 +96,11 @@ static bool add_step(struct begin *begin)
         }
         logged->steps = more;
     }
+    struct plan_step *step = &begin->step;
+    if (step->kind == DO_MOVE && step->link_to == NULL && step->copy.replicas > 0) {
+        step->link_to = step->expect; /* journals before 0.7.0 have only the move's size */
+        step->link_bytes = wide_scale(wide_count(step->copy.bytes), step->copy.replicas, 1);
+    }
     logged->steps[logged->step_count++] =
         (struct journal_step){.plan = begin->step, .state = STEP_NOT_STARTED};
     return true;
@@ -109,6 +115,7 @@ static void read_step(struct json_reader *in, void *target)
         {"replicas", JSON_AS_I64(struct begin, step.copy.replicas)},
         {"bytes", JSON_AS_I64(struct begin, step.copy.bytes)},
         {"messages", JSON_AS_I64(struct begin, step.copy.messages)},
+        {"link_bytes", JSON_AS_I64(struct begin, step.link_bytes)},
         {"values", JSON_AS_MAP(read_step_value)},
         {JSON_AS_CALL(read_step_text)},
     };

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "farshore/actions/api.h"
+#include "farshore/actions/link_pace.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/outcome_counts.h"
@@ -71,6 +72,8 @@ struct step_ctx {
                                       struct err *err); /* for the gates; may be NULL */
     void *executor;
     struct move_space *space;       /* shared by the moves of a run; may be NULL */
+    struct link_pace *link;         /* likewise */
+    struct link_ticket *ticket;     /* NULL unless the step needs a turn on that link */
     atomic_int *spare_threads;      /* for step_each.h; may be NULL */
     struct consumer_lists *lists;   /* shared with the steps beside this one; may be NULL */
     struct stream_bridges *bridges; /* may be NULL for a step that opens none */
@@ -499,6 +502,9 @@ static inline bool step_is_stopping(const struct step_ctx *ctx)
 {
     return ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
 }
+
+/* Wait a few seconds for the step's turn on the link. True if it has one, or needs none. */
+bool step_await_link(const struct step_ctx *ctx);
 
 /* Begin a wait that also ends when the run is asked to stop. */
 static inline struct wait step_wait(const struct step_ctx *ctx, struct wait_time time)

@@ -55,6 +55,17 @@ void step_show_status(const struct step_ctx *ctx, const char *format, ...)
     }
 }
 
+bool step_await_link(const struct step_ctx *ctx)
+{
+    struct wait wait = step_wait(ctx, WAIT_LINK_TURN);
+    while (ctx->ticket != NULL && !link_pace_enter(ctx->link, ctx->ticket, wait.time.pause_ns)) {
+        if (wait_is_over(&wait)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 enum fs_status step_done(struct api_reply *reply, const char *format, ...)
 {
     va_list arguments;

@@ -133,7 +133,8 @@ struct guard {
     GUARD(unrecovered_folders)                                                                     \
     GUARD(versions)                                                                                \
     GUARD(lasting_quorum)                                                                          \
-    GUARD(connection)
+    GUARD(connection)                                                                              \
+    GUARD(link)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

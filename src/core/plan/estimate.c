@@ -4,7 +4,7 @@
  * How:   a stream's steps follow each other, and adjacent ones keep one worker. Streams run side by
  *        side, as far as the workers and the limit for moves allow. A step of the whole run waits
  *        for all steps before it, and all later ones wait for it. Large copies queue for the
- *        bandwidth, and the servers do the remaining work one piece after another.
+ *        bandwidth, of their route or of the link's direction, and the servers do the remaining work one piece after another.
  * Rules: what cannot be predicted makes a time partial. It never counts as zero.
  * See:   include/farshore/core/plan/estimate.h; actions/executor/run_graph.h;
  *        tests/unit/core/estimate/test_estimate.c
@@ -14,6 +14,7 @@
 #include "core/util/store.h"
 #include "estimate_rates.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/plan/plan_kube.h"
 #include "farshore/core/util/wide.h"
@@ -56,6 +57,7 @@ struct estimate_ctx {
     struct estimate_time stage;      /* when the last step that all others wait for has ended */
     int64_t servers_ns;              /* until when the servers are busy */
     int64_t routes_ns[COPY_ROUTES];  /* when the first large copy began; 0 none has */
+    int64_t link_ns[2];              /* until when each direction of the link is taken */
     int64_t workers_ns[2]
                       [PLAN_MOVES_MOST]; /* until when each is busy: for streams, and for moves */
     bool lacks_timeout[PHASES];          /* an unknown step has none */
@@ -114,6 +116,12 @@ static struct step_cost price(struct estimate_ctx *ctx, const struct plan_step *
         cost.is_unknown = tail == NULL || tail->why[0] != '\0';
         cost.copy_ns = cost.is_unknown ? 0 : rates_republish_ns(tail->missing);
         cost.uses_built_in = true;
+        if (step->link_to != NULL) { /* the run reads them all, also those that it then skips */
+            cost.link_bytes = cost.is_unknown
+                                  ? -1
+                                  : wide_scale(step->copy.bytes, wide_signed(tail->messages),
+                                               step->copy.messages);
+        }
     }
     ctx->uses_measured = ctx->uses_measured || cost.uses_measured;
     ctx->uses_built_in = ctx->uses_built_in || cost.uses_built_in;
@@ -222,7 +230,7 @@ static void weigh_batch(struct estimate_ctx *ctx, struct batch batch)
         const struct plan_step *step = &ctx->plan->steps[i];
         const struct step_cost cost = rates_price(ctx->plan, step);
         add(&own_ns, is_of_consumer(step) ? 0 : cost.own_ns);
-        if (rates_is_large(&step->copy)) {
+        if (rates_is_large(&step->copy) && !rates_is_on_link(ctx->plan, step)) {
             struct copies *copies = &ctx->lanes[batch.stream].copies[rates_route_of(step->kind)];
             add(&copies->bytes, step->copy.bytes);
             add(&copies->ns, cost.copy_ns);
@@ -249,6 +257,52 @@ static void queue_copies(struct estimate_ctx *ctx, struct queued *queue)
 
 /* ---- one step ---- */
 
+static void take_route(struct estimate_ctx *ctx, const struct plan_step *step,
+                       const struct step_cost *cost, struct lane *lane)
+{
+    enum copy_route route = rates_route_of(step->kind);
+    struct copies *copies = &lane->copies[route];
+    ctx->routes_ns[route] = ctx->routes_ns[route] > 0 ? ctx->routes_ns[route] : lane->end.ns;
+    add(&copies->done_ns, cost->copy_ns);
+    lane->end.ns = wide_later(wide_add(lane->end.ns, cost->copy_ns),
+                              wide_add(ctx->routes_ns[route], copies->done_ns));
+}
+
+/*
+ * Move the lane's end past the step's data on the link (actions/link_pace.h). A large copy has its
+ * direction to itself. Unless the servers limit their catch-ups, a large move has both, and keeps them
+ * until its stream has a new leader.
+ */
+static void cross_link(struct estimate_ctx *ctx, const struct plan_step *step,
+                       const struct step_cost *cost, int64_t begin_ns, struct lane *lane)
+{
+    const struct plan *plan = ctx->plan;
+    size_t at = text_equal(step->link_to, plan->to) ? 0 : 1;
+    int64_t bandwidth = estimate_bandwidth(plan), *free_ns = &ctx->link_ns[at];
+    add(&ctx->out->link_bytes[at], wide_count(cost->link_bytes));
+    ctx->out->is_link_partial = ctx->out->is_link_partial || cost->link_bytes < 0;
+    if (bandwidth == 0) {
+        lane->end.is_partial =
+            lane->end.is_partial || ctx->out->link_bytes[at] >= ESTIMATE_LINK_LARGE_BYTES;
+        return;
+    }
+    int64_t link_ns = wide_scale(cost->link_bytes, NS_PER_S, bandwidth);
+    int64_t in_flight =
+        plan->rates.link.catchup_bytes > 0 ? plan->rates.link.catchup_bytes : SERVERS_CATCHUP_BYTES;
+    bool is_large = link_ns > LINK_SHORT_BACKLOG_NS;
+    bool floods = is_large && step->kind == DO_MOVE &&
+                  wide_scale(in_flight, NS_PER_S, bandwidth) > LINK_SHORT_BACKLOG_NS;
+    *free_ns = wide_later(*free_ns, is_large ? begin_ns : ctx->stage.ns);
+    *free_ns = wide_later(*free_ns, floods ? ctx->link_ns[1 - at] : 0);
+    add(free_ns, link_ns);
+    lane->end.ns =
+        wide_later(wide_add(lane->end.ns, is_large ? 0 : wide_minus(link_ns, cost->copy_ns)),
+                   wide_add(*free_ns, cost->own_ns));
+    if (floods) {
+        ctx->link_ns[0] = ctx->link_ns[1] = lane->end.ns;
+    }
+}
+
 /* Move the lane's end past the step. */
 static void advance(struct estimate_ctx *ctx, const struct plan_step *step,
                     const struct step_cost *cost, struct lane *lane)
@@ -259,23 +313,22 @@ static void advance(struct estimate_ctx *ctx, const struct plan_step *step,
     lane->consumers = is_consumer ? lane->consumers + 1 : 0;
     ctx->out->compaction_ns = wide_later(ctx->out->compaction_ns, wait_ns);
     add(&lane->end.ns, wait_ns);
+    int64_t begin_ns = lane->end.ns;
     add(&lane->end.ns, is_beside ? 0 : cost->own_ns);
     /* All streams share the threads that create consumers. */
     int64_t shared_ns =
         is_consumer ? cost->own_ns / (ctx->limits.consumers + ctx->limits.streams) : 0;
     add(&ctx->servers_ns, wide_later(cost->servers_ns, shared_ns));
     lane->end.is_partial = lane->end.is_partial || cost->is_unknown;
-    if (!rates_is_large(&step->copy)) {
+    if (!rates_is_large(&step->copy) || rates_is_on_link(ctx->plan, step)) {
         add(&lane->end.ns, cost->copy_ns);
         add(&ctx->servers_ns, cost->copy_ns);
-        return;
+    } else {
+        take_route(ctx, step, cost, lane);
     }
-    enum copy_route route = rates_route_of(step->kind);
-    struct copies *copies = &lane->copies[route];
-    ctx->routes_ns[route] = ctx->routes_ns[route] > 0 ? ctx->routes_ns[route] : lane->end.ns;
-    add(&copies->done_ns, cost->copy_ns);
-    lane->end.ns = wide_later(wide_add(lane->end.ns, cost->copy_ns),
-                              wide_add(ctx->routes_ns[route], copies->done_ns));
+    if (step->link_to != NULL) {
+        cross_link(ctx, step, cost, begin_ns, lane);
+    }
 }
 
 /* Note what the step brings back for the applications of its stream. */

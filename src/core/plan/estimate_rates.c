@@ -124,11 +124,31 @@ static int64_t rtt_or_assumed(int64_t rtt_ns)
     return rtt_ns > 0 ? rtt_ns : ASSUMED_RTT_NS;
 }
 
-static void price_copy(const struct plan_rates *rates, const struct plan_step *step,
+int64_t estimate_bandwidth(const struct plan *plan)
+{
+    const struct plan_rates *rates = &plan->rates;
+    return rates->link.bytes_per_s > 0 ? rates->link.bytes_per_s
+                                       : rates->measured.bytes_per_s[COPY_BETWEEN_REGIONS];
+}
+
+bool rates_is_on_link(const struct plan *plan, const struct plan_step *step)
+{
+    return step->link_to != NULL && estimate_bandwidth(plan) > 0;
+}
+
+static void price_copy(const struct plan *plan, const struct plan_step *step,
                        struct step_cost *cost)
 {
+    const struct plan_rates *rates = &plan->rates;
     enum copy_route route = rates_route_of(step->kind);
     int64_t measured = rates->measured.bytes_per_s[route];
+    if (rates_is_on_link(plan, step)) { /* the servers store the messages as they arrive */
+        cost->copy_ns =
+            wide_scale(weigh(&step->copy), NS_PER_S, copy_bytes_per_s[COPY_WITHIN_REGION]);
+        cost->uses_measured = cost->uses_measured || rates->link.bytes_per_s == 0;
+        cost->is_unknown = step->copy.bytes < 0;
+        return;
+    }
     cost->copy_ns =
         wide_scale(weigh(&step->copy), NS_PER_S, measured > 0 ? measured : copy_bytes_per_s[route]);
     if (measured == 0 && route != COPY_WITHIN_REGION) {
@@ -199,8 +219,9 @@ struct step_cost rates_price(const struct plan *plan, const struct plan_step *st
         int64_t members = step->copy.replicas > 1 ? step->copy.replicas : 0;
         cost.servers_ns = wide_add(cost.servers_ns, wide_scale(members, REPLICA_NS, 1));
     } else if (step->copy.replicas > 0) {
-        price_copy(rates, step, &cost);
+        price_copy(plan, step, &cost);
     }
+    cost.link_bytes = step->link_to != NULL ? step->link_bytes : 0;
     return cost;
 }
 
@@ -231,8 +252,24 @@ void rate_meter_add(struct rate_meter *meter, const struct plan_step *step, int6
     copies->first_ns =
         copies->bytes == 0 || begun_at_ns < copies->first_ns ? begun_at_ns : copies->first_ns;
     copies->last_ns = wide_later(copies->last_ns, ended_at_ns);
-    copies->bytes = wide_add(copies->bytes, weigh(&step->copy));
     copies->kind = step->kind;
+    if (step->link_to == NULL || copies != &meter->copies[COPY_BETWEEN_REGIONS]) {
+        copies->bytes = wide_add(copies->bytes, weigh(&step->copy));
+        return;
+    }
+    copies->bytes = wide_add(copies->bytes, step->link_bytes);
+    meter->link_to = meter->link_to != NULL ? meter->link_to : step->link_to;
+    meter->has_both_ways = meter->has_both_ways || !text_equal(meter->link_to, step->link_to);
+    if (step->link_bytes > meter->largest_bytes) {
+        meter->largest_bytes = step->link_bytes;
+        meter->largest_ns = took_ns;
+    }
+}
+
+/* 0 if the step's fixed time leaves mostly noise. */
+static int64_t net_rate(int64_t bytes, int64_t span_ns, int64_t fixed_ns)
+{
+    return span_ns - fixed_ns >= span_ns / 4 ? wide_scale(bytes, NS_PER_S, span_ns - fixed_ns) : 0;
 }
 
 void rate_meter_end(const struct rate_meter *meter, struct measured_rates *rates)
@@ -252,8 +289,11 @@ void rate_meter_end(const struct rate_meter *meter, struct measured_rates *rates
         int64_t span_ns = copies->last_ns - copies->first_ns;
         int64_t fixed_ns = rates->step_ns[copies->kind] > 0 ? rates->step_ns[copies->kind]
                                                             : rate_of(copies->kind)->ms * NS_PER_MS;
-        if (span_ns - fixed_ns >= span_ns / 4) { /* else the rest is mostly noise */
-            rates->bytes_per_s[route] = wide_scale(copies->bytes, NS_PER_S, span_ns - fixed_ns);
+        int64_t rate = net_rate(copies->bytes, span_ns, fixed_ns);
+        if (route == COPY_BETWEEN_REGIONS) { /* its directions may have taken turns */
+            rate = wide_later(meter->has_both_ways ? rate / 2 : rate,
+                              net_rate(meter->largest_bytes, meter->largest_ns, fixed_ns));
         }
+        rates->bytes_per_s[route] = rate;
     }
 }

@@ -249,6 +249,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan_avoid_scaling(&ctx);
     plan_add_account_keys(&ctx);
     plan_take_sizes(&ctx);
+    plan_take_link(&ctx);
     plan_index_streams(plan);
     plan->awaits_rescue =
         model->meta.has_quorum != TRI_YES && plan_find_step(plan, "rescue") != SIZE_MAX;

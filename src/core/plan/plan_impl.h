@@ -464,6 +464,8 @@ void plan_add_fan_in(struct plan_ctx *ctx, const struct plan_stream *stream,
 void plan_take_kube(struct plan_ctx *whole);
 /* Fills in plan->rates and each step's `copy`, once the steps are added. */
 void plan_take_sizes(struct plan_ctx *ctx);
+/* Then fills in each step's link_to and link_bytes. */
+void plan_take_link(struct plan_ctx *ctx);
 
 /* Add the steps of plan->kube that have this trait: STEP_BEFORE_STREAMS, STEP_BESIDE_STREAMS or STEP_AFTER_STREAMS. */
 void plan_add_kube_steps(struct plan_ctx *ctx, unsigned trait);

@@ -57,6 +57,14 @@ static bool waits_for_copy(const struct model *model, const struct plan_step *st
            stream_config_of_text(step->body).num_replicas > 1;
 }
 
+/* 0 if unknown. A mirror's row has them only in its config. */
+static int64_t replicas_of(const struct stream_row *row)
+{
+    return row == NULL         ? 0
+           : row->replicas > 0 ? row->replicas
+                               : wide_signed(stream_config_of_text(row->raw_config).num_replicas);
+}
+
 /* The replicas that the step writes. Either row may be NULL. */
 static int64_t count_written(const struct plan_step *step, const struct plan_stream *stream,
                              const struct stream_row *target, const struct stream_row *source)
@@ -70,10 +78,7 @@ static int64_t count_written(const struct plan_step *step, const struct plan_str
     if (stream->naming.replicas > 0) {
         return stream->naming.replicas;
     }
-    if (target != NULL && target->replicas > 0) {
-        return target->replicas;
-    }
-    return source != NULL && source->replicas > 0 ? source->replicas : 1;
+    return wide_later(replicas_of(target) > 0 ? replicas_of(target) : replicas_of(source), 1);
 }
 
 static struct copy_size find_copy(const struct model *model, const struct plan_step *step,

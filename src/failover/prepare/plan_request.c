@@ -138,6 +138,9 @@ enum fs_status plan_query_config(const struct options *options, const struct con
     asked->request.self_fence_ns =
         self_fence_lease_ns(config->gate.self_fence_ns, config->regions.count);
     asked->request.max_sequence_gap = config->failover.max_sequence_gap;
+    asked->request.link =
+        (struct link_settings){.bytes_per_s = config->link.mbit_per_s * BYTES_PER_MBIT,
+                               .catchup_bytes = config->link.catchup_bytes};
     asked->request.kube = plan_kube_settings_of(config);
     asked->request.custom = custom_steps_check(config, asked->request.verb, &asked->problems);
     if (asked->request.backup != NULL && asked->request.verb != VERB_RESTORE &&

@@ -312,6 +312,8 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
         .logged = live->logged,
         .parallel = parallel->is_given ? (size_t)parallel->value : choose_parallel(&live->judged),
         .parallel_moves = choose_parallel_moves(live->order.options),
+        .from = live->judged.from,
+        .to = live->judged.to,
         .moves = list_moves(live),
         .planned_ns = live->order.canary == NULL ? live->plan->made_ns : 0,
         .skips = live->order.options->skip.rows,

@@ -8,6 +8,8 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/number.h"
+#include "farshore/core/util/wide.h"
 
 void plan_estimate(const struct plan *plan, struct estimate *out)
 {
@@ -92,9 +94,41 @@ static struct estimate_time roughly(struct estimate_time time)
     return time;
 }
 
+bool plan_estimate_needs_link(const struct estimate *estimate)
+{
+    return wide_later(estimate->link_bytes[0], estimate->link_bytes[1]) >=
+           ESTIMATE_LINK_LARGE_BYTES;
+}
+
+void plan_estimate_put_link(const struct plan *plan, const struct estimate *estimate,
+                            struct strbuf *out)
+{
+    char size[NUMBER_TEXT_BYTES];
+    const char *before = estimate->is_link_partial ? "at least " : "";
+    for (size_t i = 0; i < 2; i++) {
+        if (estimate->link_bytes[i] > 0) {
+            number_print_bytes(size, estimate->link_bytes[i]);
+            STRBUF_PUT(out, before, size, " to ", i == 0 ? plan->to : plan->from);
+            before = " and ";
+        }
+    }
+    int64_t bandwidth = estimate_bandwidth(plan);
+    if (bandwidth == 0) {
+        strbuf_put(out, "; the bandwidth is unknown: set link.mbit_per_s");
+        return;
+    }
+    strbuf_printf(
+        out, ", at %lld Mbit/s (%s)",
+        (long long)wide_later(wide_add(bandwidth, BYTES_PER_MBIT / 2) / BYTES_PER_MBIT, 1),
+        plan->rates.link.bytes_per_s > 0 ? "configured" : "measured");
+}
+
 void plan_estimate_put_brief(const struct estimate *estimate, struct strbuf *out)
 {
-    const struct estimate_time total = roughly(estimate->total), writes = roughly(estimate->writes);
+    /* A link's time is predictable. */
+    const struct estimate_time total =
+        plan_estimate_needs_link(estimate) ? estimate->total : roughly(estimate->total);
+    const struct estimate_time writes = roughly(estimate->writes);
     if (total.is_partial && total.ns < 10 * NS_PER_S) {
         strbuf_put(out, "an unknown time");
         return;
@@ -204,6 +238,21 @@ static void put_streams(const struct plan *plan, const struct estimate_stream *s
     json_close(out, ']');
 }
 
+static void put_link(const struct plan *plan, const struct estimate *estimate, struct json_out *out)
+{
+    int64_t bandwidth = estimate_bandwidth(plan);
+    json_open(out, "link", '{');
+    json_int(out, "bytes_to", estimate->link_bytes[0]);
+    json_int(out, "bytes_from", estimate->link_bytes[1]);
+    json_bool(out, "is_partial", estimate->is_link_partial);
+    json_int_or_null(out, "bytes_per_s", bandwidth > 0, bandwidth);
+    json_text(out, "bandwidth",
+              bandwidth == 0                     ? "unknown"
+              : plan->rates.link.bytes_per_s > 0 ? "configured"
+                                                 : "measured");
+    json_close(out, '}');
+}
+
 void plan_estimate_json(const struct plan *plan, struct json_out *out)
 {
     struct estimate estimate;
@@ -226,6 +275,9 @@ void plan_estimate_json(const struct plan *plan, struct json_out *out)
     }
     if (estimate.phases.steps[PHASE_DNS] > 0) {
         json_age(out, "dns_ttl_ms", estimate.dns_ttl_ns);
+    }
+    if (estimate.link_bytes[0] > 0 || estimate.link_bytes[1] > 0 || estimate.is_link_partial) {
+        put_link(plan, &estimate, out);
     }
     put_phases(&estimate, out);
     if (estimate.consumers.ns > 0) {

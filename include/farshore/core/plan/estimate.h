@@ -24,6 +24,7 @@ struct estimate_limits {
 #define ESTIMATE_STREAMS 64
 #define ESTIMATE_CONSUMERS 128
 #define ESTIMATE_LARGE_BYTES (INT64_C(96) << 20)
+#define ESTIMATE_LINK_LARGE_BYTES INT64_C(32000000) /* from here on, the bandwidth matters */
 extern const struct estimate_limits estimate_default_limits; /* those of `farshore run` */
 
 struct estimate_time {
@@ -51,7 +52,12 @@ struct estimate {
     /* For how long clients may use the old addresses after the DNS phase; 0 without one, -1 unknown. */
     int64_t dns_ttl_ns;
     enum estimate_basis basis;
+    int64_t link_bytes[2]; /* that cross the link to the plan's `to`, and to its `from` */
+    bool is_link_partial;  /* some of those are unknown, and left out */
 };
+
+/* Of the link, in bytes a second and for each direction: as configured, or else measured. 0 unknown. */
+int64_t estimate_bandwidth(const struct plan *plan);
 
 /* Pure. If memory runs out, the phases are still counted, and their times are unknown. */
 void estimate_plan(const struct plan *plan, const struct estimate_limits *limits,
@@ -96,6 +102,9 @@ struct rate_meter {
         int64_t bytes, first_ns, last_ns;
         enum plan_kind kind;
     } copies[COPY_ROUTES];
+    const char *link_to;               /* of the first large copy across the link; borrowed */
+    bool has_both_ways;                /* another went the opposite way */
+    int64_t largest_bytes, largest_ns; /* the largest of them, and its time */
 };
 
 /* Add a step that did its work, rather than find it done. The times may be any numbers. */

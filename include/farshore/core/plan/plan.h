@@ -98,6 +98,7 @@ struct plan_request {
     uint32_t parallel_moves;  /* 0: the default */
     int64_t self_fence_ns;    /* gate.self_fence; 0: off */
     int64_t max_sequence_gap; /* failover.max_sequence_gap; 0: off */
+    struct link_settings link;
 };
 
 /* What an earlier run left of a stream. All zero if the plan is based on the model alone. */

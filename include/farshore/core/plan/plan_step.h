@@ -213,6 +213,9 @@ struct plan_step {
     struct plan_value values[PLAN_VALUES_MOST];
     size_t value_count;
     struct copy_size copy;
+    /* What it sends between the regions, as of planning time. Neither is part of the plan's hash. */
+    const char *link_to; /* the region that receives it; NULL if the step sends nothing */
+    int64_t link_bytes;  /* of all replicas together; -1 if unknown */
 };
 
 /* The key of the step's account, or else its name. NULL for the system account. */

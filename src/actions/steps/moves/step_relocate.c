@@ -85,6 +85,7 @@ void relocate_read_position(const struct step_ctx *ctx, struct json_span info, s
     const struct stream_info view = stream_info_of(info);
     const struct stream_config *config = &view.config;
     uint64_t peers = 1, current = 1;
+    int64_t lag = 0;
     *out = (struct position){
         .is_placed = stream_config_is_placed_in(config, ctx->step->expect),
         .is_in_memory = config->is_in_memory,
@@ -109,8 +110,10 @@ void relocate_read_position(const struct step_ctx *ctx, struct json_span info, s
          stream_peers_next(&peer);) {
         peers++;
         current += peer.is_current ? 1 : 0;
-        out->missing = peer.lag > out->missing ? peer.lag : out->missing;
+        lag = wide_add(lag, wide_signed(peer.lag));
     }
+    out->missing = ((uint64_t)lag + out->replicas - 1) / out->replicas;
+    out->is_copied = lag == 0 && current == 2 * out->replicas;
     out->missing = out->missing < out->messages ? out->missing : out->messages;
     out->is_moving = peers > out->replicas || out->has_desired;
     out->has_quorum = 2 * current > peers;
@@ -197,7 +200,7 @@ static int64_t free_bytes_of(struct json_span jsz, const struct position *at,
     return server_space_free(&space);
 }
 
-/* Concurrent moves share the requests, which go through the step's target region.
+/* Concurrent moves share the requests. They go through that region, so no backlog delays a reply.
  * at: the stream that needs space; NULL if the servers are only counted.
  * enough: so many replies end the wait; 0 if none do. */
 static enum fs_status query_servers(struct step_ctx *ctx, const char *region,
@@ -211,7 +214,7 @@ static enum fs_status query_servers(struct step_ctx *ctx, const char *region,
     if (at != NULL && !at->is_in_memory) {
         query_disks(ctx, &disks);
     }
-    const struct api_request request = {.region = ctx->step->expect,
+    const struct api_request request = {.region = region,
                                         .is_system = true,
                                         .is_gathered = true,
                                         .is_shared = true,
@@ -418,6 +421,12 @@ static enum fs_status claim_space(struct step_ctx *ctx, const struct position *a
     return status;
 }
 
+static enum fs_status refuse_stopped(const struct step_ctx *ctx, struct err *err)
+{
+    return err_set(err, ST_REFUSED, "the run was stopped before %.200s began to move",
+                   ctx->step->stream);
+}
+
 /* Other streams free space when their mirrors leave the target, so give up only once none of them can. */
 static enum fs_status await_space(struct step_ctx *ctx, const struct position *at,
                                   struct move_claim **out, struct err *err)
@@ -431,6 +440,9 @@ static enum fs_status await_space(struct step_ctx *ctx, const struct position *a
     }
     step_show_status(ctx, "not enough free space: waiting for the other moves");
     move_space_count_waiting(ctx->space, 1);
+    if (ctx->ticket != NULL) { /* the other moves need the link to free that space */
+        link_pace_leave(ctx->link, ctx->ticket);
+    }
     struct wait wait = step_wait(ctx, WAIT_MOVE_SPACE);
     while (status == ST_REFUSED && !wait_is_over(&wait)) {
         if (move_space_may_grow(ctx->space)) {
@@ -443,6 +455,9 @@ static enum fs_status await_space(struct step_ctx *ctx, const struct position *a
         status = claim_space(ctx, at, SPACE_OF_ALL, out, err);
     }
     move_space_count_waiting(ctx->space, -1);
+    while (status == ST_OK && !step_await_link(ctx)) {
+        status = step_is_stopping(ctx) ? refuse_stopped(ctx, err) : ST_OK;
+    }
     return status;
 }
 
@@ -492,10 +507,17 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
         /* A replica that only keeps up with the publishers brings the move no closer to its end. */
         if (copied <= watch->backlog || at->missing < watch->least_missing) {
             watch->progress_ns = watch->led_ns;
+            link_pace_note_progress(ctx->link);
         }
         watch->copied = copied;
         watch->least_missing =
             at->missing < watch->least_missing ? at->missing : watch->least_missing;
+    }
+    /* A new replica also counts as current just before its copy begins. */
+    bool is_copied = (watch->is_begun && at->is_copied) ||
+                     (at->is_moving && !watch->is_led_from_source && at->missing == 0);
+    if (is_copied && ctx->ticket != NULL) {
+        link_pace_note_copied(ctx->link, ctx->ticket);
     }
     if (watch->led_ns - watch->reported_ns >= REPORT_NS) {
         watch->reported_ns = watch->led_ns;
@@ -505,10 +527,10 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
 
 /* On 2.12, an old replica may hand over to a new one that is still catching up, repeatedly, until a
  * catch-up request happens to find a leader. The move must not be cancelled then: consumers that
- * have moved would lose their state. */
+ * have moved would lose their state. Behind a backlog, a lost leader is no sign of progress. */
 static void note_leader(struct watch *watch, bool has_leader)
 {
-    if (watch->has_leader && !has_leader && watch->losses++ < LOSSES_MOST) {
+    if (watch->has_leader && !has_leader && !watch->is_link_slow && watch->losses++ < LOSSES_MOST) {
         watch->progress_ns = watch->waiting_ns = watch->led_ns;
     }
     watch->has_leader = has_leader;
@@ -688,7 +710,10 @@ static enum fs_status stop_waiting(const struct step_ctx *ctx, const struct watc
                        "--resume waits for it",
                        step_is_stopping(ctx) ? "the run was interrupted, and " : "", step->stream,
                        step->expect,
-                       step_is_stopping(ctx) ? " yet" : ", and nothing was copied for 3 minutes");
+                       step_is_stopping(ctx) ? " yet"
+                       : watch->is_link_slow ? ", and no replica advanced for 5 minutes on a "
+                                               "congested link"
+                                             : ", and nothing was copied for 3 minutes");
     }
     return err_set(err, ST_REFUSED,
                    "%.60s is led from %.40s, but keeps its old replicas while a consumer is in "
@@ -778,6 +803,32 @@ static void pause_polls(const struct step_ctx *ctx)
     wait_sleep(wide_clamp(paced_ns, WAIT_MOVE.pause_ns, REPORT_NS));
 }
 
+/* An error once the move has had no leader, or has made no progress, for too long. */
+static enum fs_status check_silence(struct step_ctx *ctx, struct watch *watch,
+                                    enum step_check checked, const char *source, struct err *err)
+{
+    bool is_link_slow = link_pace_is_slow(ctx->link);
+    watch->is_link_slow = watch->is_link_slow || is_link_slow;
+    note_leader(watch, checked == STEP_CHECK_YES);
+    int64_t now_ns = clock_mono_ns();
+    int64_t leaderless_ns = api_stretch(ctx->api, LEADERLESS_NS);
+    if (!is_link_slow && now_ns - wide_later(watch->led_ns, watch->regions_ns) >= leaderless_ns) {
+        if (checked == STEP_CHECK_NO) {
+            return err_set(err, ST_REFUSED, "%s", ctx->text);
+        }
+        if (!is_region_up(ctx, source) || !is_region_up(ctx, ctx->step->expect)) {
+            return cancel_move(ctx, watch, source, err);
+        }
+        watch->regions_ns = now_ns;
+        step_show_status(ctx, "the stream has no leader; waiting, because both regions are up");
+    }
+    int64_t limit_ns =
+        watch->is_link_slow ? WAIT_SLOW_LINK.limit_ns : api_stretch(ctx->api, WAIT_MOVE.limit_ns);
+    return step_is_stopping(ctx) || now_ns - watch->progress_ns >= limit_ns
+               ? stop_waiting(ctx, watch, source, err)
+               : ST_OK;
+}
+
 /* Returns ST_END if the stream has come to rest without arriving. */
 static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, struct err *err)
 {
@@ -815,22 +866,9 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
         } else {
             routed.region = text_equal(routed.region, source) ? step->expect : source;
         }
-        note_leader(watch, checked == STEP_CHECK_YES);
-        int64_t now_ns = clock_mono_ns();
-        if (now_ns - wide_later(watch->led_ns, watch->regions_ns) >=
-            api_stretch(ctx->api, LEADERLESS_NS)) {
-            if (checked == STEP_CHECK_NO) {
-                return err_set(err, ST_REFUSED, "%s", ctx->text);
-            }
-            if (!is_region_up(ctx, source) || !is_region_up(ctx, step->expect)) {
-                return cancel_move(ctx, watch, source, err);
-            }
-            watch->regions_ns = now_ns;
-            step_show_status(ctx, "the stream has no leader; waiting, because both regions are up");
-        }
-        if (step_is_stopping(ctx) ||
-            now_ns - watch->progress_ns >= api_stretch(ctx->api, WAIT_MOVE.limit_ns)) {
-            return stop_waiting(ctx, watch, source, err);
+        enum fs_status status = check_silence(ctx, watch, checked, source, err);
+        if (status != ST_OK) {
+            return status;
         }
     }
 }
@@ -858,8 +896,7 @@ static enum fs_status await_compaction(struct step_ctx *ctx, const struct positi
     for (struct wait wait = wait_begin_for(WAIT_STOPPABLE, left_ns); !wait_is_over(&wait);
          (void)wait_pause(&wait)) {
         if (step_is_stopping(ctx)) {
-            return err_set(err, ST_REFUSED, "the run was stopped before %.200s began to move",
-                           ctx->step->stream);
+            return refuse_stopped(ctx, err);
         }
     }
     return ST_OK;

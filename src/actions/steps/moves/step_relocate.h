@@ -26,7 +26,8 @@ struct position {
     bool is_bounded;   /* new messages can displace older ones */
     uint64_t first_seq, last_seq, max_bytes;
     uint64_t consumers, max_consumers;
-    uint64_t messages, bytes, missing; /* missing: the largest lag of a replica */
+    uint64_t messages, bytes, missing; /* missing: the mean lag, so that any replica lowers it */
+    bool is_copied;                    /* it has all old and new replicas, and none lags */
 };
 
 /* What check_kept() compares. */
@@ -66,6 +67,7 @@ struct watch {
     bool has_seen_move;      /* a leader has reported the stream as moving */
     bool is_inbound;         /* the move is known to go to the step's region */
     bool is_led_from_source; /* the last leader was an old replica */
+    bool is_link_slow;       /* the move has waited behind the run's own backlog */
     bool is_held;            /* for longer than RELEASE_NS */
     char holder[NAME_BYTES]; /* a consumer in the old region that must not be deleted; "" if none */
 };

@@ -267,7 +267,7 @@ static void moves_are_bounded_by_their_limit_and_bytes_and_not_by_the_workers(vo
         size_t limit;
         int64_t bytes;
         size_t at_once;
-    } rows[] = {{256, MIB, STREAMS}, {5, MIB, 5}, {1, MIB, 1}, {256, 60 * MIB, 4}, {256, -1, 2}};
+    } rows[] = {{256, MIB, STREAMS}, {5, MIB, 5}, {1, MIB, 1}, {256, 60 * MIB, 4}, {256, -1, 3}};
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         (void)make_plan(state);
         copy_all(DO_MOVE, rows[i].bytes);

@@ -1,0 +1,42 @@
+/*
+ * link_gauge.h - the throughput and backlog of each direction between two regions, from GATEWAYZ.
+ *
+ * A region is 0 or 1, and a direction has the number of the region that receives.
+ */
+#ifndef FARSHORE_ACTIONS_LINK_GAUGE_H
+#define FARSHORE_ACTIONS_LINK_GAUGE_H
+
+#include "farshore/core/util/json_decode.h"
+
+#define LINK_SENDERS_MOST 64 /* further servers of a region are not measured */
+
+/* A server's one outbound connection. Each time is monotonic, and 0 before the first reply. */
+struct link_sender {
+    char id[64];
+    int64_t pending_bytes[2], pending_ns; /* as the sender has reported last, and before that */
+    int64_t arrived_bytes, arrived_ns;    /* as the receiver has counted */
+    int64_t counted_at_ns;                /* the time of that count, by the receiver's clock */
+    int64_t bytes_per_s;
+};
+
+struct link_gauge {
+    const char *regions[2];
+    int64_t answered_ns[2];
+    struct link_sender senders[2][LINK_SENDERS_MOST]; /* by direction */
+};
+
+struct link_load {
+    int64_t bytes_per_s; /* that arrive */
+    int64_t backlog_ns;  /* of the worst connection */
+};
+
+/* Take the GATEWAYZ replies of a region's servers, one on each line. Other regions' are ignored. */
+void link_gauge_take(struct link_gauge *gauge, size_t region, struct json_span replies,
+                     int64_t now_ns);
+
+/* Zero for what no server has reported lately. */
+struct link_load link_gauge_load(const struct link_gauge *gauge, size_t direction, int64_t now_ns);
+
+bool link_gauge_has_both(const struct link_gauge *gauge, int64_t now_ns);
+
+#endif

@@ -1,0 +1,51 @@
+/*
+ * guard_link.c - G73: the pause that servers cause when they copy a large stream without a limit.
+ *
+ * Facts: a leader keeps up to max_outstanding_catchup in flight, 64 MiB by default, and Raft waits behind
+ *        it. The pause is up to twice the link's time for that. No reply of a server has the setting.
+ * See:   docs/reference/link.md "The servers' setting"; tests/unit/core/estimate/test_estimate_link.c
+ */
+#include "core/guards/guard_impl.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/plan/estimate.h"
+#include "farshore/core/util/wide.h"
+
+#define ASSUMED_BYTES_PER_S 12500000 /* 100 Mbit/s */
+
+static void check_link(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    int64_t largest = 0, bandwidth = estimate_bandwidth(plan);
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        largest = plan->steps[i].kind == DO_MOVE ? wide_later(largest, plan->steps[i].link_bytes)
+                                                 : largest;
+    }
+    if (largest < ESTIMATE_LINK_LARGE_BYTES || plan->rates.link.catchup_bytes > 0) {
+        return;
+    }
+    char pause[DURATION_TEXT_BYTES];
+    int64_t pause_ns = wide_scale(2 * wide_least(largest, SERVERS_CATCHUP_BYTES), NS_PER_S,
+                                  bandwidth > 0 ? bandwidth : ASSUMED_BYTES_PER_S);
+    duration_print_age(pause, estimate_round(pause_ns));
+    FIND_REASON(ctx, "catch-up", NULL, NULL, GUARD_GO, 0, "clients may wait ", pause,
+                bandwidth > 0 ? "" : " at 100 Mbit/s",
+                "; limit the servers' max_outstanding_catchup");
+    guard_set_note(ctx);
+    SET_REMEDY(ctx, "Add `max_outstanding_catchup: " RECOMMENDED_CATCHUP "` to each server's "
+                    "`jetstream` block, and restart one server at a time. Then set "
+                    "link.max_outstanding_catchup in farshore's configuration.");
+}
+
+const struct guard guard_link = {
+    .id = "G73",
+    .title = "Large moves",
+    .judge = check_link,
+    .variant = {&strategy_domains, .not_applicable = "no server moves a stream across domains"},
+    .verbs = VERB_MOVES_LIVE | VERB_DEMOTES,
+    .waiver = WAIVE_NEVER,
+    .remedy = "Limit the servers' max_outstanding_catchup.",
+    .go = "No large stream moves, or `link.max_outstanding_catchup` is set.",
+    .note =
+        "A large stream moves, and the servers may lack [the setting](link.md#the-servers-setting) "
+        "that keeps the pause short.",
+};
