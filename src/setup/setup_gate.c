@@ -292,7 +292,7 @@ static const char helm_settings[] =
     "# Put gate.yaml, from `farshore setup gate config`, and the files that it names into a folder, and run:\n"
     "#   kubectl -n NAMESPACE create secret generic farshore-gate --from-file=FOLDER\n"
     "# Recommended in your own values, so that a stream's move does not fill the link ahead of Raft and the clients:\n"
-    "#   config: {jetstream: {merge: {max_outstanding_catchup: << " RECOMMENDED_CATCHUP " >>}}}\n"
+    "#   config: {merge: {jetstream: {max_outstanding_catchup: << " RECOMMENDED_CATCHUP " >>}}}\n"
     "# A server cannot reload that setting, so restart the pods one at a time when you add it.\n"
     "farshore:\n"
     "  # Set this to your build of packaging/Containerfile. global.image.registry applies unless it names a registry.\n"

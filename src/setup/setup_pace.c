@@ -4,7 +4,7 @@
  * Why:   a mirror copies after setup has created it, and also after setup has ended. So the servers'
  *        state says what occupies the link, and a second setup or the observer's next turn waits for it.
  * Rules: a mirror that does not advance gives up its turn, so one stream never holds the others.
- * See:   include/farshore/actions/link_pace.h; tests/integration/keep_names/setup_paced.py
+ * See:   include/farshore/actions/link_pace.h; tests/integration/keep_names/narrow_link.py
  */
 #include "setup_pace.h"
 
