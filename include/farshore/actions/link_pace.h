@@ -25,7 +25,7 @@ enum link_ticket_state {
     TICKET_UNUSED,
     TICKET_WAITING,
     TICKET_SENDING,
-    TICKET_COPIED, /* its data has arrived, but its stream may still need votes across the link */
+    TICKET_COPIED, /* its data has arrived, but the servers still remove its old replicas */
 };
 
 /* One copy's place on the link. The caller owns it, and must not move it until link_pace_leave(). */

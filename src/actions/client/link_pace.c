@@ -10,6 +10,8 @@
  *        in opposite directions only once the first has shown that its backlog stays short.
  * See:   tests/unit/actions/client/test_link_pace.c
  */
+#include "farshore/actions/link_pace.h"
+
 #include <stdlib.h>
 
 #include "farshore/actions/api.h"
@@ -72,7 +74,7 @@ struct traffic {
     int64_t bytes;
 };
 
-/* Where copies cause a long backlog, the next one also waits for the leader change of the last. */
+/* Where copies cause a long backlog, the next one also waits until the last has settled. */
 static struct traffic traffic_of(const struct link_pace *pace, size_t direction)
 {
     struct traffic traffic = {0};

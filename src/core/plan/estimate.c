@@ -270,8 +270,8 @@ static void take_route(struct estimate_ctx *ctx, const struct plan_step *step,
 
 /*
  * Move the lane's end past the step's data on the link (actions/link_pace.h). A large copy has its
- * direction to itself. Unless the servers limit their catch-ups, a large move has both, and keeps them
- * until its stream has a new leader.
+ * direction to itself until its step ends. Unless the servers limit their catch-ups, a large move
+ * has both.
  */
 static void cross_link(struct estimate_ctx *ctx, const struct plan_step *step,
                        const struct step_cost *cost, int64_t begin_ns, struct lane *lane)
@@ -298,9 +298,8 @@ static void cross_link(struct estimate_ctx *ctx, const struct plan_step *step,
     lane->end.ns =
         wide_later(wide_add(lane->end.ns, is_large ? 0 : wide_minus(link_ns, cost->copy_ns)),
                    wide_add(*free_ns, cost->own_ns));
-    if (floods) {
-        ctx->link_ns[0] = ctx->link_ns[1] = lane->end.ns;
-    }
+    *free_ns = is_large ? lane->end.ns : *free_ns;
+    ctx->link_ns[1 - at] = floods ? lane->end.ns : ctx->link_ns[1 - at];
 }
 
 /* Move the lane's end past the step. */

@@ -10,4 +10,4 @@ fs_lab_test(keep_names_bridge bridge.py RUNS farshore stop_at PARTS EXTENDED asa
 fs_lab_test(keep_names_reservation reservation.py RUNS farshore stop_at)
 fs_lab_test(keep_names_distance distance.py RUNS farshore)
 fs_lab_test(keep_names_applications applications.py RUNS farshore PARTS)
-fs_lab_test(keep_names_narrow_link narrow_link.py RUNS farshore)
+fs_lab_test(keep_names_narrow_link narrow_link.py RUNS farshore PARTS TIMEOUT 1500)

@@ -113,7 +113,6 @@ void relocate_read_position(const struct step_ctx *ctx, struct json_span info, s
         lag = wide_add(lag, wide_signed(peer.lag));
     }
     out->missing = ((uint64_t)lag + out->replicas - 1) / out->replicas;
-    out->is_copied = lag == 0 && current == 2 * out->replicas;
     out->missing = out->missing < out->messages ? out->missing : out->messages;
     out->is_moving = peers > out->replicas || out->has_desired;
     out->has_quorum = 2 * current > peers;
@@ -513,10 +512,8 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
         watch->least_missing =
             at->missing < watch->least_missing ? at->missing : watch->least_missing;
     }
-    /* A new replica also counts as current just before its copy begins. */
-    bool is_copied = (watch->is_begun && at->is_copied) ||
-                     (at->is_moving && !watch->is_led_from_source && at->missing == 0);
-    if (is_copied && ctx->ticket != NULL) {
+    /* The leader change takes several round trips without writes, so the next copy waits for it. */
+    if (at->is_moving && !watch->is_led_from_source && at->missing == 0 && ctx->ticket != NULL) {
         link_pace_note_copied(ctx->link, ctx->ticket);
     }
     if (watch->led_ns - watch->reported_ns >= REPORT_NS) {

@@ -27,7 +27,6 @@ struct position {
     uint64_t first_seq, last_seq, max_bytes;
     uint64_t consumers, max_consumers;
     uint64_t messages, bytes, missing; /* missing: the mean lag, so that any replica lowers it */
-    bool is_copied;                    /* it has all old and new replicas, and none lags */
 };
 
 /* What check_kept() compares. */

@@ -112,7 +112,7 @@ static void both_directions_are_used_once_the_backlog_has_stayed_short(void **st
     load_west(5, RATE, 600, true);
     assert_true(enters(&back));
     link_pace_leave(pace, &back);
-    link_pace_note_copied(pace, &there); /* only its leader change is left */
+    link_pace_note_copied(pace, &there); /* only its old replicas are left */
     assert_true(enters(&next));
 }
 
