@@ -86,7 +86,7 @@ static void on_step_progress(void *context, const struct run_news *news)
     }
     bool is_waiting = !news->has_ended && news->text != NULL &&
                       (news->plan->kind == DO_COPY || news->plan->kind == DO_REJOIN ||
-                       news->plan->kind == DO_REVERT ||
+                       news->plan->kind == DO_REVERT || news->plan->link_to != NULL ||
                        step_kind_has(news->plan->kind, STEP_CHANGES_DNS | STEP_KEEPS_NAMES |
                                                            STEP_IN_KUBERNETES | STEP_CUSTOM));
     if (!news->has_ended && (!is_waiting || cmd->options->json)) {

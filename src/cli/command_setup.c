@@ -404,8 +404,11 @@ static bool is_brief(const struct setup_ctx *ctx)
 }
 
 /* A terminal shows only the latest line. */
-static void print_progress(const char *text)
+static void print_progress(const char *text, bool is_first)
 {
+    if (is_first) {
+        puts("Large mirrors take turns. After Ctrl-C they go on, and setup can be repeated.");
+    }
     printf("copying  %s%s", text, isatty(STDOUT_FILENO) != 0 ? "\033[K\r" : "\n");
     (void)fflush(stdout);
 }

@@ -449,7 +449,7 @@ static const struct config_key link_keys[] = {
     {.name = "max_outstanding_catchup",
      .kind = KIND_SIZE,
      .offset = AT(config_link, catchup_bytes),
-     .least = 1,
+     .least = 1024,
      .help = "the value that this setting has on every server, since none reports it; 8MiB is "
              "recommended (not set)"},
 };

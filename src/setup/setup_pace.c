@@ -203,7 +203,7 @@ static void report(const struct setup_pace *pace, const struct copy *copy)
     }
     (void)snprintf(text, sizeof(text), "%s of %s, %s/s, %s left; now %.100s/%.200s", done, all,
                    rate, left, copy->account->name, copy->origin->name);
-    pace->creation->on_progress(text);
+    pace->creation->on_progress(text, pace->reported_ns == pace->begun_ns);
 }
 
 /* ---- the interface ---- */
@@ -228,8 +228,8 @@ void setup_pace_poll(struct setup_pace *pace)
     }
     if (current != NULL && pace->creation->on_progress != NULL &&
         pace->polled_ns - pace->reported_ns >= REPORT_NS) {
-        pace->reported_ns = pace->polled_ns;
         report(pace, current);
+        pace->reported_ns = pace->polled_ns;
     }
     pthread_mutex_unlock(&pace->mutex);
 }
@@ -291,7 +291,9 @@ void setup_pace_journal(struct setup_pace *pace, struct journal *journal, const 
         return;
     }
     (void)time_print_iso(cluster, query_deployment_ns(pace->creation));
-    int64_t per_s = wide_scale(pace->copied_bytes, NS_PER_S, pace->busy_ns);
+    /* The copies' own rate includes their elections, but is all that a link with room shows. */
+    int64_t per_s = wide_later(link_pace_bandwidth(pace->link),
+                               wide_scale(pace->copied_bytes, NS_PER_S, pace->busy_ns));
     (void)journal_value(journal, step, MEASURED_LINK_VALUE,
                         JSON_BODY(JSON_TEXT("cluster", cluster), JSON_INT("bytes_per_s", per_s)),
                         NULL);

@@ -61,6 +61,9 @@ void link_pace_note_copied(struct link_pace *pace, struct link_ticket *ticket);
 /* Give up the ticket's place in any state. It is unused afterwards. */
 void link_pace_leave(struct link_pace *pace, struct link_ticket *ticket);
 
+/* The bytes a second that a direction delivered while it had a backlog; 0 if none had one. */
+int64_t link_pace_bandwidth(struct link_pace *pace);
+
 /*
  * True while silence may be due to the backlog of admitted copies: both regions answer directly, the
  * link delivers, and a replica has advanced within WAIT_SLOW_LINK.

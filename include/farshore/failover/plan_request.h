@@ -39,6 +39,7 @@ struct plan_kube_settings plan_kube_settings_of(const struct config *config);
 
 /* failover.priority; it borrows from the configuration. */
 struct stream_priority plan_priority_of(const struct config *config);
+struct link_settings plan_link_settings_of(const struct config *config);
 
 /* The longest time to observe before planning: --for, or a default that suits the options. */
 int64_t plan_look_ns(const struct options *options);

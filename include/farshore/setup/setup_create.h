@@ -14,7 +14,7 @@ struct setup_creation {
     struct setup_state *state;
     int64_t hold_ns; /* after the lock was held this long, no further mirror is begun; 0 no limit */
     /* Called about every 2 s while mirrors copy, on any thread but by one at a time. May be NULL. */
-    void (*on_progress)(const char *text);
+    void (*on_progress)(const char *text, bool is_first);
     struct journal_head head; /* run, verb, operator_ and host are required */
 };
 

@@ -46,6 +46,8 @@ struct link_pace {
     struct link_ticket *tickets; /* in the order of their admission */
     struct direction directions[2];
     int64_t observed_ns, progress_ns;
+    int64_t full_bytes,
+        full_ns;     /* what arrived while bytes waited at a sender, and in which time */
     int64_t slow_ns; /* when the link last delivered behind a long backlog; 0 never */
     bool has_both, has_thread, is_closing;
 };
@@ -198,6 +200,10 @@ void link_pace_observe(struct link_pace *pace, const struct link_load loads[2], 
         direction->peak_ns = wide_later(direction->peak_ns, loads[i].backlog_ns);
         direction->arrived_bytes =
             wide_add(direction->arrived_bytes, wide_scale(rate, interval_ns, NS_PER_S));
+        if (loads[i].backlog_ns > 0) {
+            pace->full_bytes = wide_add(pace->full_bytes, wide_scale(rate, interval_ns, NS_PER_S));
+            pace->full_ns += interval_ns;
+        }
         if (loads[i].backlog_ns > LINK_SHORT_BACKLOG_NS && rate > 0 && is_in_use(pace, i)) {
             pace->slow_ns = now_ns;
         }
@@ -383,6 +389,17 @@ void link_pace_leave(struct link_pace *pace, struct link_ticket *ticket)
         admit_waiting(pace);
     }
     pthread_mutex_unlock(&pace->mutex);
+}
+
+int64_t link_pace_bandwidth(struct link_pace *pace)
+{
+    if (pace == NULL) {
+        return 0;
+    }
+    pthread_mutex_lock(&pace->mutex);
+    int64_t bytes_per_s = wide_scale(pace->full_bytes, NS_PER_S, pace->full_ns);
+    pthread_mutex_unlock(&pace->mutex);
+    return bytes_per_s;
 }
 
 bool link_pace_is_slow(struct link_pace *pace)

@@ -17,6 +17,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
+#include "farshore/core/formats/run_totals.h"
 #include "farshore/core/formats/step_subjects.h"
 #include "farshore/core/health/view_subjects.h"
 #include "farshore/core/util/wide.h"
@@ -85,7 +86,10 @@ static void notify_progress(void *context, const char *text)
 {
     const struct attempt *attempt = context;
     const struct run_hooks *hooks = &attempt->exec->options->hooks;
-    const struct run_news news = {.step = attempt->index, .plan = attempt->ctx.step, .text = text};
+    const struct run_news news = {.step = attempt->index,
+                                  .plan = attempt->ctx.step,
+                                  .took_ns = clock_mono_ns() - attempt->begun_ns,
+                                  .text = text};
     if (hooks->on_progress != NULL) {
         hooks->on_progress(hooks->context, &news);
     }
@@ -416,7 +420,7 @@ static enum fs_status check_guards_and_link(struct attempt *attempt, struct err 
     enum fs_status status = check_guards(attempt, err);
     attempt->is_queued = ctx->ticket != NULL && !link_pace_enter(ctx->link, ctx->ticket, 0);
     if (status == ST_OK && attempt->is_queued) {
-        step_show_status(ctx, "waiting for its turn on the link, behind other copies");
+        step_show_status(ctx, STEP_AWAITS_LINK);
     }
     while (status == ST_OK && attempt->is_queued && !step_is_stopping(ctx)) {
         attempt->is_queued = !step_await_link(ctx);

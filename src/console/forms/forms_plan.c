@@ -118,6 +118,7 @@ static void take_request(struct forms *forms)
     request->accept = config_accept_list(config);
     request->self_fence_ns = self_fence_lease_ns(config->gate.self_fence_ns, config->regions.count);
     request->max_sequence_gap = config->failover.max_sequence_gap;
+    request->link = plan_link_settings_of(config);
     request->kube = plan_kube_settings_of(config);
     request->custom = custom_steps_check(config, verb, &forms->ask.asked.problems);
     take_waivers(forms);

@@ -279,6 +279,7 @@ void run_confirmed(struct forms *forms, const char *sentence)
     current->ask.asked.request.accept = forms->ask.asked.request.accept;
     current->ask.asked.request.self_fence_ns = forms->ask.asked.request.self_fence_ns;
     current->ask.asked.request.max_sequence_gap = forms->ask.asked.request.max_sequence_gap;
+    current->ask.asked.request.link = forms->ask.asked.request.link;
     current->ask.asked.request.kube = forms->ask.asked.request.kube;
     current->ask.asked.request.custom = forms->ask.asked.request.custom;
     current->ask.asked.request.imports = forms->ask.asked.request.imports;

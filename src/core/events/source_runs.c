@@ -240,6 +240,7 @@ static void apply_run(struct model *model, const struct event *any)
     row->steps_all = wide_count(event->steps);
     row->state = event->state;
     row->has_failed_again = event->has_failed_again;
+    row->link_ns = event->link_ns;
     int64_t contact_ns = model->mono_ns - (event->is_here ? 0 : age_of(event->age_ns));
     row->received_mono_ns = is_new ? contact_ns : wide_later(row->received_mono_ns, contact_ns);
     if (is_new && !event->is_here && model->holder_count > 0 &&
@@ -457,6 +458,7 @@ static const struct event_field run_fields[] = {
     TEXT("sentence", run.sentence),
     BOOL("has_failed_again", run.has_failed_again),
     TEXT("counts", run.counts),
+    I64("link_ns", run.link_ns, UNIT_NS),
 };
 
 static const struct event_field step_fields[] = {
@@ -559,6 +561,7 @@ static const struct state_field run_columns[] = {
     COLUMN_ADDED("totals", raw_totals, STATE_RAW),
     COLUMN_DERIVED("ends_at_ns", ends_at_ns, STATE_I64),
     COLUMN_ADDED("counts", raw_counts, STATE_RAW),
+    COLUMN_DERIVED("link_ns", link_ns, STATE_I64),
 };
 #undef ROW
 

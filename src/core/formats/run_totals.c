@@ -24,8 +24,11 @@ void run_phases_add(struct run_phases *phases, struct counted_step step)
     if (has_failed && failed < PHASE_FAILED_MOST) {
         row->failed[failed] = step.index;
     }
-    if (step.state == ACT_STEP_RUNNING && row->running++ == 0) {
+    bool is_waiting = text_equal(step.text, STEP_AWAITS_LINK);
+    if (step.state == ACT_STEP_RUNNING &&
+        (row->running++ == 0 || (phases->is_active_waiting[at] && !is_waiting))) {
         row->active = step.index;
+        phases->is_active_waiting[at] = is_waiting;
     }
     row->steps++;
     row->done += step.state == ACT_STEP_DONE ? 1 : 0;

@@ -17,6 +17,10 @@
 #define LONG_BACKLOG_NS (5 * NS_PER_S) /* the clients' default timeout */
 #define LASTING_NS (5 * NS_PER_S)      /* before congestion begins or ends */
 
+/* A batch is about half of what waits. Far less is only the skew between the two counters. */
+#define BATCH_LEAST_PART 16
+#define WRITTEN_AT_ONCE_BYTES 65536
+
 static int64_t time_to_send(const struct gateway_queue *queue, int64_t bytes)
 {
     return wide_scale(bytes, NS_PER_S, queue->bytes_per_s);
@@ -50,7 +54,7 @@ void congestion_take_sample(const struct model *model, struct gateway_row *gatew
     int64_t before_bytes = wide_count(gateway->pending_bytes);
     int64_t drained_bytes = wide_add(queued_bytes, before_bytes - pending_bytes);
     bool has_kept_up = before_bytes == 0 || pending_bytes == 0 || drained_bytes >= before_bytes;
-    if (!has_kept_up && drained_bytes <= 0) {
+    if (!has_kept_up && drained_bytes <= before_bytes / BATCH_LEAST_PART) {
         take_wait(queue, pending_bytes, waited_ns);
         return;
     }
@@ -60,7 +64,8 @@ void congestion_take_sample(const struct model *model, struct gateway_row *gatew
     queue->has_rate = queue->has_backlog = true;
     queue->backlog_ns = time_to_send(queue, pending_bytes);
     if (has_kept_up) { /* whatever waits now was queued since the previous sample */
-        queue->backlog_ns = wide_least(queue->backlog_ns, model->interval_ns);
+        queue->backlog_ns = wide_least(
+            queue->backlog_ns, pending_bytes > WRITTEN_AT_ONCE_BYTES ? model->interval_ns : 0);
     }
 }
 

@@ -33,6 +33,7 @@ struct run_row {
     char *raw_counts;         /* the numbers of `text`; NULL none */
     char *raw_totals;         /* of another process's run; NULL if it has reported none */
     struct run_totals totals; /* derived from that */
+    int64_t link_ns;          /* as in evt_run */
     int64_t ends_at_ns;       /* of our own run, by its progress; 0 unknown */
     struct since since;
     int64_t received_mono_ns; /* of its last report, also by this process */

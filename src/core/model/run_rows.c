@@ -194,6 +194,9 @@ void run_set_step_state(struct run_row *run, uint32_t step, enum act_step_state 
 /* The pace of the last seconds swings too much, so the whole time counts, since the start or the resume. */
 int64_t run_extrapolate_end(const struct run_row *run)
 {
+    if (run->link_ns != 0) { /* a few steps take nearly all the time, so their count says nothing */
+        return run->link_ns > 0 ? wide_add(run->since.at_ns, run->link_ns) : 0;
+    }
     struct since last = run->since;
     int64_t done = 0, left = run->step_count - run->counts[ACT_STEP_DONE];
     for (uint32_t i = 0; i < run->step_count; i++) {

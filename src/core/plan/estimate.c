@@ -515,6 +515,12 @@ void estimate_streams_free(const struct plan *plan, const struct fs_alloc *alloc
     alloc_release(alloc, rows, plan->stream_count * sizeof(*rows));
 }
 
+bool estimate_needs_link(const struct estimate *estimate)
+{
+    return wide_later(estimate->link_bytes[0], estimate->link_bytes[1]) >=
+           ESTIMATE_LINK_LARGE_BYTES;
+}
+
 int64_t estimate_gap_ns(const struct plan *plan, const struct plan_stream *stream)
 {
     for (uint32_t i = 0; i < plan->step_count; i++) {

@@ -104,7 +104,8 @@ void view_run_step(const struct model *model, enum run_place place, uint32_t ste
         .counts = row->counts,
     };
     if (row->state == ACT_STEP_RUNNING && out->for_ns > 0) {
-        out->took_ns = out->for_ns;
+        /* Our own step's status has the time until then. Other processes report the sum. */
+        out->took_ns = wide_add(place == RUN_HERE ? row->took_ns : 0, out->for_ns);
     }
 }
 
@@ -115,7 +116,7 @@ void view_run_phases(const struct model *model, enum run_place place, struct run
     for (uint32_t i = 0; run->raw_totals == NULL && i < run->step_count; i++) {
         const struct run_step_row *step = &run->steps[i];
         run_phases_add(out, (struct counted_step){step->id, i, run_step_state(step),
-                                                  step->since.at_ns, step->took_ns});
+                                                  step->since.at_ns, step->took_ns, step->text});
     }
     run_phases_label(out, model->alloc);
 }

@@ -97,6 +97,12 @@ struct stream_priority plan_priority_of(const struct config *config)
                                     config->failover.priority.count};
 }
 
+struct link_settings plan_link_settings_of(const struct config *config)
+{
+    return (struct link_settings){.bytes_per_s = config->link.mbit_per_s * BYTES_PER_MBIT,
+                                  .catchup_bytes = config->link.catchup_bytes};
+}
+
 struct plan_kube_settings plan_kube_settings_of(const struct config *config)
 {
     const struct config_kube_cluster *cluster = NULL;
@@ -138,9 +144,7 @@ enum fs_status plan_query_config(const struct options *options, const struct con
     asked->request.self_fence_ns =
         self_fence_lease_ns(config->gate.self_fence_ns, config->regions.count);
     asked->request.max_sequence_gap = config->failover.max_sequence_gap;
-    asked->request.link =
-        (struct link_settings){.bytes_per_s = config->link.mbit_per_s * BYTES_PER_MBIT,
-                               .catchup_bytes = config->link.catchup_bytes};
+    asked->request.link = plan_link_settings_of(config);
     asked->request.kube = plan_kube_settings_of(config);
     asked->request.custom = custom_steps_check(config, asked->request.verb, &asked->problems);
     if (asked->request.backup != NULL && asked->request.verb != VERB_RESTORE &&

@@ -7,6 +7,7 @@
  * See:   include/farshore/core/events/events_run.h
  */
 #include "farshore/base/clock.h"
+#include "farshore/core/plan/estimate.h"
 #include "farshore/feeds/run_watch.h"
 #include "live_run_impl.h"
 #include <stdio.h>
@@ -24,6 +25,7 @@ struct run_header {
     struct session *session;
     const char *run, *verb, *from, *to, *operator_name, *host, *reason, *sentence, *counts;
     size_t steps;
+    int64_t link_ns;
     bool has_failed_again;
 };
 
@@ -41,6 +43,7 @@ static void put_run(const struct run_header *header, enum act_state state, int64
                                          .is_here = true,
                                          .steps = (int64_t)header->steps,
                                          .age_ns = age_ns,
+                                         .link_ns = header->link_ns,
                                          .text = text,
                                          .reason = header->reason,
                                          .sentence = header->sentence,
@@ -98,9 +101,22 @@ static void put_journal_step(struct session *session, const char *run, size_t in
 
 #define STEPS_PER_CALL 2048 /* which take the loop a few milliseconds */
 
+/* evt_run.link_ns. A resumed run has done an unknown part of its copies. */
+static int64_t link_time_ns(const struct live_run *live)
+{
+    struct estimate estimate = {0};
+    if (live->plan != NULL && !verb_has(live->plan->verb, VERB_LOSES_MESSAGES)) {
+        estimate_plan(&live->judged, &estimate_default_limits, alloc_heap(), &estimate);
+    }
+    return !estimate_needs_link(&estimate)                     ? 0
+           : estimate.total.is_partial || live->logged != NULL ? -1
+                                                               : estimate.total.ns;
+}
+
 static void emit_run(struct live_run *live)
 {
-    const struct run_header header = header_of(live);
+    struct run_header header = header_of(live);
+    header.link_ns = link_time_ns(live);
     if (live->order.options->reread) { /* the run stays stopped */
         put_run(&header, ACT_STOPPED, 0, "only checking the results of its steps");
     } else {

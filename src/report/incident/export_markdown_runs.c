@@ -151,7 +151,7 @@ static void put_phases(const struct review_action *action, struct strbuf *out)
     for (size_t i = 0; action->totals == NULL && i < action->step_tally.count; i++) {
         const struct review_step *step = &action->steps[i];
         run_phases_add(&phases, (struct counted_step){step->id, step->index, step->state,
-                                                      step->when.at_ns, step->took_ns});
+                                                      step->when.at_ns, step->took_ns, NULL});
     }
     run_phases_label(&phases, alloc_heap());
     strbuf_put(out, "| Phase | State | Steps done | Began (UTC) | First to last step "

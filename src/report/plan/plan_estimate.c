@@ -94,12 +94,6 @@ static struct estimate_time roughly(struct estimate_time time)
     return time;
 }
 
-bool plan_estimate_needs_link(const struct estimate *estimate)
-{
-    return wide_later(estimate->link_bytes[0], estimate->link_bytes[1]) >=
-           ESTIMATE_LINK_LARGE_BYTES;
-}
-
 void plan_estimate_put_link(const struct plan *plan, const struct estimate *estimate,
                             struct strbuf *out)
 {
@@ -127,7 +121,7 @@ void plan_estimate_put_brief(const struct estimate *estimate, struct strbuf *out
 {
     /* A link's time is predictable. */
     const struct estimate_time total =
-        plan_estimate_needs_link(estimate) ? estimate->total : roughly(estimate->total);
+        estimate_needs_link(estimate) ? estimate->total : roughly(estimate->total);
     const struct estimate_time writes = roughly(estimate->writes);
     if (total.is_partial && total.ns < 10 * NS_PER_S) {
         strbuf_put(out, "an unknown time");

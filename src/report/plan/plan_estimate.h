@@ -17,9 +17,6 @@ void plan_estimate_put(const struct estimate *estimate, struct strbuf *out);
 /* Append "about 9s; writes resume after 1s", and the DNS TTL if it outlasts the run. */
 void plan_estimate_put_brief(const struct estimate *estimate, struct strbuf *out);
 
-/* True if so much crosses the link that its bandwidth decides the time. */
-bool plan_estimate_needs_link(const struct estimate *estimate);
-
 /* Append "858 MiB to rg2 and 858 MiB to rg1, at 100 Mbit/s (measured)". Some bytes must cross. */
 void plan_estimate_put_link(const struct plan *plan, const struct estimate *estimate,
                             struct strbuf *out);

@@ -221,7 +221,7 @@ static void add_time(struct summary *summary)
     summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "Takes");
     if (estimate->link_bytes[0] > 0 || estimate->link_bytes[1] > 0) {
         plan_estimate_put_link(summary->plan, estimate, out);
-        summary_end_row(summary, plan_estimate_needs_link(estimate) ? SUMMARY_FACT : SUMMARY_DETAIL,
+        summary_end_row(summary, estimate_needs_link(estimate) ? SUMMARY_FACT : SUMMARY_DETAIL,
                         SEV_INFO, "Sends");
     }
     plan_estimate_put(estimate, out);

@@ -206,6 +206,9 @@ static void metrics_links(const struct status_input *in, struct strbuf *out)
 
 /* An unknown link is reported only if its region responds; otherwise the region's verdict covers
  * it. */
+/* A single sample has no backlog in seconds, but this much is 5 s of 50 Mbit/s. */
+#define UNMEASURED_PENDING_BYTES 32000000
+
 static void evaluate_links(const struct model *model, struct judgement *out)
 {
     char what[VIEW_REASON_BYTES];
@@ -215,6 +218,10 @@ static void evaluate_links(const struct model *model, struct judgement *out)
         if (link_severity(&link) >= SEV_WARN) {
             snprintf(what, sizeof(what), "link %s->%s", link.from, link.to);
             status_raise(out, STATUS_WARNING, what, link_label(&link));
+        } else if (link.state == LINK_UP && link.is_congested == TRI_UNKNOWN &&
+                   link.pending_bytes.number >= UNMEASURED_PENDING_BYTES) {
+            snprintf(what, sizeof(what), "link %s->%s", link.from, link.to);
+            status_raise(out, STATUS_WARNING, what, "possibly congested: --for 15s measures it");
         } else if (link.state == LINK_UNKNOWN && status_region_answers(model, link.from) &&
                    !view_link_is_indirect(model, i)) {
             snprintf(what, sizeof(what), "link %s->%s", link.from, link.to);

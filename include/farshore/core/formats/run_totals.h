@@ -15,8 +15,8 @@
 struct phase_total {
     char label[64]; /* "fence 4 origins" */
     int64_t steps, done, running, unsure, refused;
-    int64_t begun_at_ns, ended_at_ns;  /* of the steps whose times are known */
-    int64_t active;                    /* the first step that is RUNNING */
+    int64_t begun_at_ns, ended_at_ns; /* of the steps whose times are known */
+    int64_t active; /* the first step that is RUNNING, and if possible does not await the link */
     int64_t failed[PHASE_FAILED_MOST]; /* the first steps that are UNSURE or REFUSED */
 };
 
@@ -25,13 +25,17 @@ struct run_phases {
     struct phase_total rows[PHASES]; /* in the order of their first steps */
     uint32_t count;
     struct phases counted;
+    bool is_active_waiting[PHASES]; /* of each row, while steps are added */
 };
+
+#define STEP_AWAITS_LINK "waiting for its turn on the link, behind other copies" /* as its text */
 
 struct counted_step {
     const char *id;
     int64_t index;
     enum act_step_state state;
     int64_t since_at_ns, took_ns;
+    const char *text;
 };
 
 /* Add the steps in the order of their plan, and then label the phases. */

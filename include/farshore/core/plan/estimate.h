@@ -56,6 +56,9 @@ struct estimate {
     bool is_link_partial;  /* some of those are unknown, and left out */
 };
 
+/* True if so much crosses the link that its bandwidth decides the time. */
+bool estimate_needs_link(const struct estimate *estimate);
+
 /* Of the link, in bytes a second and for each direction: as configured, or else measured. 0 unknown. */
 int64_t estimate_bandwidth(const struct plan *plan);
 

@@ -10,6 +10,7 @@
 #include "farshore/core/plan/estimate.h"
 #include "farshore/core/util/wide.h"
 
+#define CLIENT_TIMEOUT_NS (5 * NS_PER_S)
 #define ASSUMED_BYTES_PER_S 12500000 /* 100 Mbit/s */
 
 static void check_link(struct guard_ctx *ctx)
@@ -20,20 +21,24 @@ static void check_link(struct guard_ctx *ctx)
         largest = plan->steps[i].kind == DO_MOVE ? wide_later(largest, plan->steps[i].link_bytes)
                                                  : largest;
     }
-    if (largest < ESTIMATE_LINK_LARGE_BYTES || plan->rates.link.catchup_bytes > 0) {
+    int64_t limit = plan->rates.link.catchup_bytes;
+    int64_t in_flight = wide_least(largest, limit > 0 ? limit : SERVERS_CATCHUP_BYTES);
+    int64_t pause_ns =
+        wide_scale(in_flight, 2 * NS_PER_S, bandwidth > 0 ? bandwidth : ASSUMED_BYTES_PER_S);
+    if (largest < ESTIMATE_LINK_LARGE_BYTES || (limit > 0 && pause_ns < CLIENT_TIMEOUT_NS)) {
         return;
     }
     char pause[DURATION_TEXT_BYTES];
-    int64_t pause_ns = wide_scale(2 * wide_least(largest, SERVERS_CATCHUP_BYTES), NS_PER_S,
-                                  bandwidth > 0 ? bandwidth : ASSUMED_BYTES_PER_S);
     duration_print_age(pause, estimate_round(pause_ns));
     FIND_REASON(ctx, "catch-up", NULL, NULL, GUARD_GO, 0, "clients may wait ", pause,
-                bandwidth > 0 ? "" : " at 100 Mbit/s",
-                "; limit the servers' max_outstanding_catchup");
+                bandwidth > 0 ? "" : " at 100 Mbit/s", limit > 0 ? "; lower" : "; limit",
+                " the servers' max_outstanding_catchup");
     guard_set_note(ctx);
-    SET_REMEDY(ctx, "Add `max_outstanding_catchup: " RECOMMENDED_CATCHUP "` to each server's "
-                    "`jetstream` block, and restart one server at a time. Then set "
-                    "link.max_outstanding_catchup in farshore's configuration.");
+    SET_REMEDY(
+        ctx,
+        "Set `max_outstanding_catchup` in each server's `jetstream` block to " RECOMMENDED_CATCHUP
+        ", or less below 35 Mbit/s, and restart one server at a time. Then give "
+        "link.max_outstanding_catchup that value.");
 }
 
 const struct guard guard_link = {
@@ -44,7 +49,8 @@ const struct guard guard_link = {
     .verbs = VERB_MOVES_LIVE | VERB_DEMOTES,
     .waiver = WAIVE_NEVER,
     .remedy = "Limit the servers' max_outstanding_catchup.",
-    .go = "No large stream moves, or `link.max_outstanding_catchup` is set.",
+    .go = "No large stream moves, or `link.max_outstanding_catchup` is set to a value that keeps "
+          "the pause under 5 s.",
     .note =
         "A large stream moves, and the servers may lack [the setting](link.md#the-servers-setting) "
         "that keeps the pause short.",

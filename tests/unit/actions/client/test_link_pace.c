@@ -167,6 +167,16 @@ static void only_a_link_that_delivers_between_live_regions_is_slow(void **state)
     assert_false(link_pace_is_slow(pace));
 }
 
+static void the_bandwidth_is_what_arrives_behind_a_backlog(void **state)
+{
+    (void)state;
+    load_west(5, MB, 0, true);
+    assert_int_equal(link_pace_bandwidth(pace), 0);
+    load_west(5, RATE, 600, true);
+    load_west(5, MB, 0, true);
+    assert_int_equal(link_pace_bandwidth(pace), RATE);
+}
+
 /* ---- the gauge ---- */
 
 /* A reply of the server `id`, which has one connection to the other region, and one from `peer`. */
@@ -230,6 +240,7 @@ int main(void)
         PACE_TEST(a_stream_finishes_its_moves_before_another_begins),
         PACE_TEST(a_copy_that_is_under_way_holds_back_new_ones),
         PACE_TEST(only_a_link_that_delivers_between_live_regions_is_slow),
+        PACE_TEST(the_bandwidth_is_what_arrives_behind_a_backlog),
         cmocka_unit_test(the_backlog_is_the_worst_connections_by_what_its_receiver_counts),
         cmocka_unit_test(a_burst_that_has_just_begun_is_no_backlog),
     };

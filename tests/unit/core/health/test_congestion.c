@@ -101,6 +101,26 @@ static void a_long_backlog_is_congestion_and_changes_no_state(void **state)
     assert_true(world_has_change(&world, "gateway rg1 -> rg2 is no longer congested"));
 }
 
+/* Real servers count some bytes as sent that never count as pending. */
+static void a_skew_between_the_counters_is_no_rate(void **state)
+{
+    (void)state;
+    queue(40 * MB);
+    (void)send_for(20, 5 * MB, 5 * MB);
+    for (int i = 0; i < 60; i++) {
+        world.out_bytes += 50000;
+        assert_in_range(send_for(1, 5 * MB, 5 * MB), 6 * NS_PER_S, 11 * NS_PER_S);
+    }
+}
+
+static void a_few_bytes_on_an_idle_link_are_no_backlog(void **state)
+{
+    (void)state;
+    queue(300);
+    world_second(&world);
+    assert_int_equal(link_out().backlog_ns.number, 0);
+}
+
 static void a_connection_that_drains_nothing_is_congested_once_that_lasts(void **state)
 {
     (void)state;
@@ -178,6 +198,8 @@ int main(void)
         TEST(a_burst_on_an_idle_link_is_no_long_backlog),
         TEST(a_paced_copy_is_not_congested),
         TEST(a_long_backlog_is_congestion_and_changes_no_state),
+        TEST(a_skew_between_the_counters_is_no_rate),
+        TEST(a_few_bytes_on_an_idle_link_are_no_backlog),
         TEST(a_connection_that_drains_nothing_is_congested_once_that_lasts),
         TEST(the_backlog_of_a_new_connection_is_unknown_until_it_is_measured),
         TEST(a_link_that_is_down_is_not_congested),

@@ -151,7 +151,7 @@ static void a_run_is_followed_step_by_step(void **state)
     assert_true(run.begun_at_ns == INT64_C(1795403564000000000));
     view_run_step(world.model, RUN_HERE, 1, &step);
     assert_string_equal(step.id, "promote.A");
-    assert_true(step.took_ns == 2 * NS_PER_S && step.for_ns == 2 * NS_PER_S);
+    assert_true(step.took_ns == 2 * NS_PER_S + 7 * NS_PER_MS && step.for_ns == 2 * NS_PER_S);
     view_run_step(world.model, RUN_HERE, 0, &step);
     assert_true(step.took_ns == 7 * NS_PER_MS);
     tell_step(1, ACT_STEP_UNSURE, 0);

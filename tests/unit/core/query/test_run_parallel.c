@@ -284,9 +284,46 @@ static void another_process_shows_the_runners_totals_and_time_left(void **state)
     assert_string_equal(acting.brief, "ana: failover 300/3,000, about 8m left");
 }
 
+static void a_run_on_a_narrow_link_shows_its_plans_time_and_the_step_that_copies(void **state)
+{
+    static const char *const texts[] = {STEP_AWAITS_LINK, "copied about 1 MiB", "moving"};
+    struct run_phases phases;
+    struct run_step_view step;
+    struct acting_view acting;
+    (void)state;
+    world_begin(&world, 7);
+    world_post(&world, &(struct event){.type = EVT_RUN,
+                                       .u.run = {.run = ID,
+                                                 .verb = "switchover",
+                                                 .operator_name = "ana",
+                                                 .state = ACT_RUNNING,
+                                                 .is_here = true,
+                                                 .steps = 3,
+                                                 .link_ns = 10 * NS_PER_MINUTE}});
+    for (int i = 0; i < 3; i++) {
+        const char id[] = {'m', 'o', 'v', 'e', '.', (char)('A' + i), '\0'};
+        world_post(&world, &(struct event){.type = EVT_STEP,
+                                           .u.step = {.run = ID,
+                                                      .id = id,
+                                                      .index = i,
+                                                      .state = ACT_STEP_RUNNING,
+                                                      .took_ns = 30 * NS_PER_S,
+                                                      .text = texts[i]}});
+    }
+    world_seconds(&world, 2);
+    view_run_phases(world.model, RUN_HERE, &phases);
+    assert_int_equal(phases.rows[0].active, 1);
+    view_run_step(world.model, RUN_HERE, 1, &step);
+    assert_in_range(step.took_ns, 31 * NS_PER_S, 33 * NS_PER_S);
+    view_acting(world.model, &acting);
+    assert_non_null(strstr(acting.brief, "about 10m left"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(
+            a_run_on_a_narrow_link_shows_its_plans_time_and_the_step_that_copies, end),
         cmocka_unit_test_teardown(progress_is_the_number_of_steps_done, end),
         cmocka_unit_test_teardown(another_process_shows_the_runners_totals_and_time_left, end),
         cmocka_unit_test_teardown(every_stream_has_its_own_write_gap, end),
