@@ -67,7 +67,7 @@ struct executor {
     struct run_graph graph;
     struct run_lane *lanes;
     struct move_space *space; /* during run_stages(); else NULL */
-    struct link_pace *link;   /* likewise */
+    struct link_pace *link;   /* may be NULL */
     size_t rescue;            /* the plan's rescue step; RUN_NONE */
     int64_t planned_ns;       /* as in struct api_right */
     atomic_bool has_sent;     /* this run sent a request, possibly before it was resumed */

@@ -62,6 +62,7 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
                               .halted = RUN_NONE,
                               .shrink.index = RUN_NONE};
     exec->spare_threads = STEP_SPARE_THREADS;
+    exec->link = link_pace_open(options->api, options->from, options->to);
     pthread_mutex_init(&exec->mutex, NULL);
     pthread_mutex_init(&exec->announce_mutex, NULL);
     pthread_mutex_init(&exec->moves_mutex, NULL);
@@ -94,6 +95,7 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
 
 void executor_end(struct executor *exec)
 {
+    link_pace_close(exec->link);
     for (size_t i = 0; exec->lanes != NULL && i < exec->graph.lane_count; i++) {
         step_values_free(&exec->lanes[i].values);
         api_reply_end(&exec->lanes[i].handoff.info);

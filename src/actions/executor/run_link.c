@@ -13,7 +13,8 @@
 static size_t find_crossing(const struct executor *exec, size_t index)
 {
     const struct plan_step *steps = exec->options->steps;
-    while (index != RUN_NONE && steps[index].kind == DO_DETACH) {
+    bool is_detach = steps[index].kind == DO_DETACH;
+    while (is_detach && index != RUN_NONE && steps[index].link_to == NULL) {
         index = exec->graph.nodes[index].next;
     }
     return index != RUN_NONE && steps[index].link_to != NULL ? index : RUN_NONE;

@@ -556,7 +556,6 @@ void run_stages(struct executor *exec)
     struct move_space space;
     move_space_init(&space, clock_mono_ns());
     exec->space = &space;
-    exec->link = link_pace_open(exec->options->api, exec->options->from, exec->options->to);
     if (stage.states == NULL) {
         for (size_t i = 0; i < graph->batch_count; i++) {
             run_kube_release(exec, graph->batches[i].first);
@@ -569,8 +568,6 @@ void run_stages(struct executor *exec)
         free(stage.states);
     }
     run_kube_join(exec);
-    link_pace_close(exec->link);
-    exec->link = NULL;
     exec->space = NULL;
     move_space_end(&space);
 }

@@ -7,7 +7,9 @@
 
 #include "actions/executor/run_pace.h"
 #include "farshore/actions/run.h"
+#include "farshore/base/text.h"
 #include "farshore/base/wait.h"
+#include "farshore/core/formats/run_totals.h"
 
 /* The limit after a minute in which `waiting` streams want a place. */
 static size_t settle(int64_t base_ms, int64_t each_ms, size_t waiting)
@@ -141,6 +143,69 @@ static void prompt_servers_get_more_moves_before_any_has_ended(void **state)
     assert_paced(DO_MOVE, 1, false);
 }
 
+/* ---- the link ---- */
+
+static atomic_bool has_link, is_stopping;
+static atomic_size_t waiting_step;
+static char last_outcome[ERR_TEXT_BYTES];
+
+/* The second stream begins once the first has the link. */
+static enum fs_status follow_first(void *context, size_t step, bool *is_of_stream, struct err *err)
+{
+    (void)context, (void)is_of_stream, (void)err;
+    for (struct wait wait = wait_begin(WAIT_UP_TO(20000, 10));
+         step > 0 && !has_link && wait_pause(&wait);) {
+    }
+    return ST_OK;
+}
+
+/* The first stream keeps the link until the other's step has ended. */
+static void hold_link(void *context, char *text, size_t text_bytes)
+{
+    (void)context, (void)text, (void)text_bytes;
+    has_link = true;
+    for (struct wait wait = wait_begin(WAIT_UP_TO(20000, 10)); has_link && wait_pause(&wait);) {
+    }
+}
+
+static void stop_when_waiting(void *context, const struct run_news *news)
+{
+    (void)context;
+    if (text_equal(news->text, STEP_AWAITS_LINK)) {
+        waiting_step = news->step;
+        is_stopping = true;
+    } else if (news->has_ended && news->step > 0) {
+        text_copy(last_outcome, sizeof(last_outcome), news->text);
+        has_link = false;
+    }
+}
+
+static void a_queue_waits_for_the_link_before_it_loses_its_mirror_and_can_be_stopped(void **state)
+{
+    const struct plan_step steps[] = {
+        {.kind = DO_KEEP, .id = "move.A", .account = "APP", .link_to = "west", .link_bytes = -1},
+        {.kind = DO_DETACH, .id = "delete-mirror.B", .account = "APP"},
+        {.kind = DO_KEEP, .id = "source.B", .account = "APP"},
+        {.kind = DO_MOVE, .id = "move.B", .account = "APP", .link_to = "west", .link_bytes = 1},
+    };
+    struct run_report report;
+    (void)state;
+    run_steps(&(struct run_options){.steps = steps,
+                                    .step_count = 4,
+                                    .parallel = 2,
+                                    .from = "east",
+                                    .to = "west",
+                                    .is_stopping = &is_stopping,
+                                    .hooks = {.judge = follow_first,
+                                              .keep = hold_link,
+                                              .on_progress = stop_when_waiting,
+                                              .bytes = no_bytes}},
+              &report);
+    assert_int_equal(waiting_step, 1);
+    assert_string_equal(last_outcome,
+                        "interrupted while it waited (other copies were using the link)");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -149,6 +214,7 @@ int main(void)
         cmocka_unit_test(a_distant_region_does_not_count_as_slow),
         cmocka_unit_test(a_limit_that_is_not_reached_does_not_grow),
         cmocka_unit_test(slow_servers_hold_back_moves_and_copies_but_no_promotion),
+        cmocka_unit_test(a_queue_waits_for_the_link_before_it_loses_its_mirror_and_can_be_stopped),
         cmocka_unit_test(prompt_servers_get_more_moves_before_any_has_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
