@@ -494,7 +494,7 @@ static void put_catchup_advice(const struct setup_state *state, struct strbuf *o
         strbuf_put(out,
                    "\nRecommended: give each server `jetstream { "
                    "max_outstanding_catchup: " RECOMMENDED_CATCHUP " }`, at its next restart.\n"
-                   "Otherwise a large stream's move delays clients by about 10 s on 100 Mbit/s. "
+                   "Otherwise a large stream's move can stall clients until it ends. "
                    "Then set link.max_outstanding_catchup.\n");
     }
 }

@@ -2,7 +2,8 @@
  * guard_link.c - G73: the pause that servers cause when they copy a large stream without a limit.
  *
  * Facts: a leader keeps up to max_outstanding_catchup in flight, 64 MiB by default, and Raft waits behind
- *        it. The pause is up to twice the link's time for that. No reply of a server has the setting.
+ *        it. The pause is up to twice the link's time for that. A backlog of a client's timeout fails
+ *        each retry too, until the copy ends. No reply of a server has the setting.
  * See:   docs/reference/link.md "The servers' setting"; tests/unit/core/estimate/test_estimate_link.c
  */
 #include "core/guards/guard_impl.h"
@@ -23,8 +24,11 @@ static void check_link(struct guard_ctx *ctx)
     }
     int64_t limit = plan->rates.link.catchup_bytes;
     int64_t in_flight = wide_least(largest, limit > 0 ? limit : SERVERS_CATCHUP_BYTES);
-    int64_t pause_ns =
-        wide_scale(in_flight, 2 * NS_PER_S, bandwidth > 0 ? bandwidth : ASSUMED_BYTES_PER_S);
+    int64_t rate = bandwidth > 0 ? bandwidth : ASSUMED_BYTES_PER_S;
+    int64_t pause_ns = wide_scale(in_flight, 2 * NS_PER_S, rate);
+    if (pause_ns >= 2 * CLIENT_TIMEOUT_NS) {
+        pause_ns = wide_later(pause_ns, wide_scale(largest, NS_PER_S, rate));
+    }
     if (largest < ESTIMATE_LINK_LARGE_BYTES || (limit > 0 && pause_ns < CLIENT_TIMEOUT_NS)) {
         return;
     }

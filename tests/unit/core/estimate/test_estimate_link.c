@@ -182,10 +182,10 @@ static void a_large_move_has_a_note_with_its_pause_until_the_setting_is_declared
     put_pair("A", RG1, MB, "");
     expect_note((struct link_settings){0}, NULL);
     put_pair("B", RG1, 100 * MB, "");
-    expect_note((struct link_settings){0}, "wait 11s at 100 Mbit/s;");
-    expect_note((struct link_settings){.bytes_per_s = 30 * BYTES_PER_MBIT}, "wait 40s;");
+    expect_note((struct link_settings){0}, "wait 25s at 100 Mbit/s;");
+    expect_note((struct link_settings){.bytes_per_s = 30 * BYTES_PER_MBIT}, "wait 1m;");
     expect_note((struct link_settings){.catchup_bytes = 8 * MB}, NULL);
-    expect_note((struct link_settings){LINK, 64 * MB}, "wait 11s; lower");
+    expect_note((struct link_settings){LINK, 40 * MB}, "wait 7s; lower");
 }
 
 #define WORLD_TEST(test) cmocka_unit_test_setup_teardown(test, begin, end)
