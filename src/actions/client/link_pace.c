@@ -28,7 +28,8 @@
 
 #define GATHER_NS (400 * NS_PER_MS) /* for the replies of one region */
 #define PROOF_WINDOWS 2             /* the end of a flood can pass for a short backlog, for one */
-#define SETTLE_NS (15 * NS_PER_S)   /* for the elections that a backlog has caused */
+#define SETTLE_NS (60 * NS_PER_S)   /* for buffers on the way, and the elections after a backlog */
+#define CUT_NS (15 * NS_PER_S)      /* without any delivery */
 
 struct direction {
     int64_t best_bytes_per_s;
@@ -45,7 +46,7 @@ struct link_pace {
     pthread_cond_t changed;
     struct link_ticket *tickets; /* in the order of their admission */
     struct direction directions[2];
-    int64_t observed_ns, progress_ns;
+    int64_t observed_ns, progress_ns, delivered_ns;
     int64_t full_bytes,
         full_ns;     /* what arrived while bytes waited at a sender, and in which time */
     int64_t slow_ns; /* when the link last delivered behind a long backlog; 0 never */
@@ -200,6 +201,7 @@ void link_pace_observe(struct link_pace *pace, const struct link_load loads[2], 
         direction->peak_ns = wide_later(direction->peak_ns, loads[i].backlog_ns);
         direction->arrived_bytes =
             wide_add(direction->arrived_bytes, wide_scale(rate, interval_ns, NS_PER_S));
+        pace->delivered_ns = rate > 0 ? now_ns : pace->delivered_ns;
         if (loads[i].backlog_ns > 0) {
             pace->full_bytes = wide_add(pace->full_bytes, wide_scale(rate, interval_ns, NS_PER_S));
             pace->full_ns += interval_ns;
@@ -407,9 +409,10 @@ bool link_pace_is_slow(struct link_pace *pace)
     if (pace == NULL) {
         return false;
     }
-    int64_t now_ns = clock_mono_ns();
     pthread_mutex_lock(&pace->mutex);
-    bool is_slow = pace->has_both && pace->slow_ns != 0 && now_ns - pace->slow_ns < SETTLE_NS &&
+    int64_t now_ns = wide_later(clock_mono_ns(), pace->observed_ns);
+    bool is_slow = now_ns - pace->delivered_ns < CUT_NS && pace->has_both && pace->slow_ns != 0 &&
+                   now_ns - pace->slow_ns < SETTLE_NS &&
                    now_ns - pace->progress_ns < WAIT_SLOW_LINK.limit_ns;
     pthread_mutex_unlock(&pace->mutex);
     return is_slow;

@@ -167,6 +167,23 @@ static void only_a_link_that_delivers_between_live_regions_is_slow(void **state)
     assert_false(link_pace_is_slow(pace));
 }
 
+static void a_backlog_explains_a_minute_of_elections_unless_the_link_is_cut(void **state)
+{
+    (void)state;
+    struct link_ticket move = MOVE("west", 300 * MB);
+    assert_true(enters(&move));
+    load_west(1, RATE, 15000, true);
+    load_west(50, 1000, 0, true);
+    assert_true(link_pace_is_slow(pace));
+    load_west(15, 1000, 0, true);
+    assert_false(link_pace_is_slow(pace));
+    load_west(1, RATE, 15000, true);
+    load_west(20, 0, 15000, true);
+    assert_false(link_pace_is_slow(pace));
+    load_west(240, RATE, 15000, true); /* no replica has advanced for 5 minutes */
+    assert_false(link_pace_is_slow(pace));
+}
+
 static void the_bandwidth_is_what_arrives_behind_a_backlog(void **state)
 {
     (void)state;
@@ -240,6 +257,7 @@ int main(void)
         PACE_TEST(a_stream_finishes_its_moves_before_another_begins),
         PACE_TEST(a_copy_that_is_under_way_holds_back_new_ones),
         PACE_TEST(only_a_link_that_delivers_between_live_regions_is_slow),
+        PACE_TEST(a_backlog_explains_a_minute_of_elections_unless_the_link_is_cut),
         PACE_TEST(the_bandwidth_is_what_arrives_behind_a_backlog),
         cmocka_unit_test(the_backlog_is_the_worst_connections_by_what_its_receiver_counts),
         cmocka_unit_test(a_burst_that_has_just_begun_is_no_backlog),
