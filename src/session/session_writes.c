@@ -283,6 +283,8 @@ static enum fs_status open_writes(const struct feed_env *env, void **out, struct
                                         .interval_ns = env->interval_ns,
                                         .gather_ns = GATHER_NS,
                                         .mode = (enum write_mode)env->config->write_probes,
+                                        .polls_usage = env->options->is_observer &&
+                                                       !config_is_across_domains(env->config),
                                         .connections = count + env->config->regions.count,
                                         .want_view = start_views,
                                         .context = writes};

@@ -40,6 +40,7 @@ struct write_probe_options {
     int64_t
         gather_ns; /* results may wait this long, so that the loop takes a burst of them at once */
     enum write_mode mode;
+    bool polls_usage;   /* also report each account's limits and usage, as EVT_ACCOUNT_USAGE */
     size_t connections; /* the maximum, views included */
     /* Called once, when only write_probe_connect_view() can establish an account. NULL: never. */
     void (*want_view)(void *context);

@@ -3,7 +3,7 @@
  *
  * Why:   a process that starts during an outage has never seen the dead region.
  * Rules: export only what cannot be queried when it is needed: streams other than mirrors, the
- *        consumers of origins, servers and verdicts.
+ *        consumers of origins, the accounts' usage, servers and verdicts.
  * See:   source_handover.c applies them; tests/unit/core/snapshot/test_handover.c
  */
 #include "farshore/core/events/handover.h"
@@ -261,6 +261,18 @@ static void emit_consumers(const struct model *model, bool has_ephemerals,
     }
 }
 
+static void emit_usages(const struct model *model, const struct event_sink *out)
+{
+    for (uint32_t i = 0; i < model->accounts.usage_count; i++) {
+        const struct usage_row *row = &model->accounts.usages[i];
+        struct event event = {.type = EVT_ACCOUNT_USAGE,
+                              .u.account_usage = {.account_key = row->key,
+                                                  .age_ns = model_age_or_none(model, row->mono_ns),
+                                                  .raw = row->raw}};
+        emit(model, out, &event);
+    }
+}
+
 static void emit_servers(const struct model *model, const struct event_sink *out)
 {
     for (uint32_t i = 0; i < model->server_order_count; i++) {
@@ -312,8 +324,11 @@ void hand_over_emit(const struct model *model, enum hand_over_part part,
         hand_over_sources(model, out);
         return;
     case HAND_OVER_CONSUMERS:
-    case HAND_OVER_POSITIONS:
-        emit_consumers(model, part == HAND_OVER_POSITIONS, out);
+        emit_consumers(model, false, out);
+        return;
+    case HAND_OVER_POSITIONS: /* every console reads this part again when a region goes silent */
+        emit_consumers(model, true, out);
+        emit_usages(model, out);
         return;
     case HAND_OVER_SERVERS:
         emit_servers(model, out);
@@ -341,6 +356,7 @@ static const struct {
     {EVT_PAST_SERVER, {AGE(past_server, age_ns), AGE(past_server, push_age_ns)}},
     {EVT_PAST_SOURCE, {AGE(past_source, age_ns), AGE(past_source, reached_age_ns)}},
     {EVT_CONSUMER, {AGE(consumer, age_ns)}},
+    {EVT_ACCOUNT_USAGE, {AGE(account_usage, age_ns)}},
     {EVT_OBSERVER, {AGE(observer, age_ns)}},
     {EVT_RUN, {AGE(run, age_ns)}},
     {EVT_STEP, {AGE(step, age_ns)}},

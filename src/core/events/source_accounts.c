@@ -1,5 +1,5 @@
 /*
- * source_accounts.c - identify accounts by key, and give each a unique display name.
+ * source_accounts.c - identify accounts by key, give each a unique display name, and store their usage.
  *
  * Why:   in operator mode JSZ reports an account's name and key, advisories only its key, and nothing
  *        keeps two accounts from having one name.
@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account.h"
 #include "source.h"
 
@@ -32,6 +33,43 @@ const struct event *accounts_take(struct model *model, const struct event *event
     memcpy((char *)copy + info->account_at, &name, sizeof(name));
     return copy;
 }
+
+static void apply_usage(struct model *model, const struct event *any)
+{
+    const struct evt_account_usage *event = &any->u.account_usage;
+    struct account_table *table = &model->accounts;
+    if (!model_is_name(event->account_key) || event->raw == NULL) {
+        return;
+    }
+    int64_t mono_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS / 2);
+    struct usage_row *row = account_find_usage(table, event->account_key);
+    if (row == NULL && table->usage_count < model->limits.streams &&
+        model_make_room(model, (void **)&table->usages, table->usage_count, &table->usage_capacity,
+                        sizeof(*row))) {
+        row = &table->usages[table->usage_count++];
+        *row = (struct usage_row){.mono_ns = mono_ns};
+        model_set_text(model, &row->key, event->account_key);
+    }
+    if (row != NULL && mono_ns >= row->mono_ns) {
+        row->mono_ns = mono_ns;
+        model_set_raw(model, &row->raw, event->raw);
+    }
+}
+
+static const struct event_field usage_fields[] = {
+    KEY_TEXT("account_key", account_usage.account_key),
+    I64("age_ns", account_usage.age_ns, UNIT_NS),
+    TEXT("raw", account_usage.raw),
+};
+
+static const struct event_info events[] = {
+    {.type = EVT_ACCOUNT_USAGE,
+     .name = "account_usage",
+     BODY(account_usage),
+     FIELDS(usage_fields),
+     .apply = apply_usage,
+     .is_apart = true},
+};
 
 static bool account_adopt(struct model *model, uint32_t row)
 {
@@ -58,6 +96,23 @@ static const struct state_table account_table = {
     .adopt = account_adopt,
 };
 
+#define ROW struct usage_row
+static const struct state_field usage_columns[] = {
+    COLUMN("key", key, STATE_TEXT),
+    COLUMN("raw", raw, STATE_RAW),
+    COLUMN("sample_mono_ns", mono_ns, STATE_TIME),
+};
+#undef ROW
+
+static const struct state_table usage_table = {
+    .id = 52,
+    .name = "account_usage",
+    FIELDS(usage_columns),
+    ARRAY(struct model, accounts.usages, accounts.usage_count, accounts.usage_capacity),
+    LIMIT(limits.streams),
+};
+
 const struct source source_accounts = {
-    TABLES(&account_table),
+    EVENTS(events),
+    TABLES(&account_table, &usage_table),
 };

@@ -115,6 +115,33 @@ static void set_offer(struct search *search, size_t first, const struct plan *ot
     strbuf_destroy(&list);
 }
 
+/* The remedy as a second choice: its first sentence begins with "Or". */
+static const char *put_second(struct guard_report *report, const char *first, const char *remedy)
+{
+    bool is_capital = remedy[0] >= 'A' && remedy[0] <= 'Z';
+    const char initial[] = {(char)(is_capital ? remedy[0] - 'A' + 'a' : remedy[0]), '\0'};
+    return guard_store_parts(report, TEXT_PARTS(first, " Or ", initial, remedy + 1));
+}
+
+/* Giving up the names harms every stream, so a remedy that proposes it begins with the offer. */
+static void advise_offer_first(struct guard_report *report)
+{
+    for (uint32_t i = 0; i < report->count; i++) {
+        struct guard_finding *row = &report->rows[i];
+        if (row->state != GUARD_STOP) {
+            continue;
+        }
+        if (strstr(row->remedy, "--no-keep-names") != NULL) {
+            line_set(row->remedy, sizeof(row->remedy),
+                     put_second(report, "Leave streams out with --except.", row->remedy));
+        }
+        if (row->console_remedy != NULL && strstr(row->console_remedy, "^N") != NULL) {
+            row->console_remedy =
+                put_second(report, "Press ^O to plan the other streams.", row->console_remedy);
+        }
+    }
+}
+
 void guard_find_offer(const struct model *model, const struct plan_facts *facts,
                       const struct plan_request *request, const struct plan *plan,
                       struct guard_report *report)
@@ -143,5 +170,8 @@ void guard_find_offer(const struct model *model, const struct plan_facts *facts,
         continues = rest.worst == GUARD_STOP && except_stopped(&search, others, &rest);
         guard_report_end(&rest);
         plan_destroy(others);
+    }
+    if (report->offer.except != NULL) {
+        advise_offer_first(report);
     }
 }

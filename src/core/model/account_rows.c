@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "farshore/base/text.h"
 #include "farshore/core/views/view_account.h"
 #include "model_impl.h"
 
@@ -44,6 +45,16 @@ const char *view_account_key(const struct model *model, const char *name)
         }
     }
     return name;
+}
+
+struct usage_row *account_find_usage(const struct account_table *table, const char *key)
+{
+    for (uint32_t i = 0; i < table->usage_count; i++) {
+        if (text_equal(table->usages[i].key, key)) {
+            return &table->usages[i];
+        }
+    }
+    return NULL;
 }
 
 /* Show every known account of this name by its key. False when there is none. */

@@ -24,10 +24,22 @@ struct account_row {
     bool is_ambiguous; /* another key has the same name */
 };
 
+/* The newest EVT_ACCOUNT_USAGE of an account. */
+struct usage_row {
+    char *key;
+    char *raw;
+    int64_t mono_ns;
+};
+
 struct account_table {
     struct account_row *rows; /* sorted by key */
     uint32_t count, capacity;
+    struct usage_row *usages;
+    uint32_t usage_count, usage_capacity;
 };
+
+/* NULL if no usage of the account with this key was reported. */
+struct usage_row *account_find_usage(const struct account_table *table, const char *key);
 
 /* Of a stream whose region was away and came back. */
 struct moved_end {

@@ -180,6 +180,7 @@ static bool belongs_to(enum state_key key, enum event_type type)
         {STATE_STREAMS, EVT_PAST_RETURN},
         {STATE_CONSUMERS, EVT_CONSUMER},
         {STATE_POSITIONS, EVT_CONSUMER},
+        {STATE_POSITIONS, EVT_ACCOUNT_USAGE},
         {STATE_SERVERS, EVT_PAST_SERVER},
         {STATE_SERVERS, EVT_WATCHER},
         {STATE_KUBERNETES, EVT_KUBE_LIST},

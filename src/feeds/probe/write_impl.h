@@ -32,6 +32,7 @@ enum write_request_kind {
     WRITE_REQUEST_OWNER,
     WRITE_REQUEST_CONNZ,
     WRITE_REQUEST_ROUTES, /* of the account of the slot */
+    WRITE_REQUEST_USAGE,  /* of the connection's account */
 };
 
 /* The tag of a request: about a slot's subject, or about an account. */
@@ -97,7 +98,8 @@ struct write_conn {
     bool is_connz_denied;            /* of a login that is not a view */
     bool is_details_denied;          /* ACCOUNTZ, of a view */
     int64_t up_ns, retried_ns;
-    uint64_t first_id; /* earlier probes were sent before account_key was established */
+    int64_t usage_due_ns; /* when it may next request its account's usage */
+    uint64_t first_id;    /* earlier probes were sent before account_key was established */
     bool is_up;
     bool is_deaf;     /* it may not subscribe to its inbox */
     bool was_refused; /* its last login was refused */
@@ -113,7 +115,7 @@ struct write_probe {
     struct event_sink sink;
     int64_t interval_ns;
     struct nats_client *client;
-    ev_timer ticker, account_timer;
+    ev_timer ticker, account_timer, usage_timer;
     bool is_stopped, is_calm;
     int64_t round_ns,
         failed_ns; /* when all subjects were last probed, and when a probe last failed */
@@ -178,6 +180,15 @@ void write_take_routes(struct write_probe *probe, int slot, const struct account
 
 /* False if a route takes the slot's subject, or if no connection can find that out. */
 bool write_may_stay_in_account(const struct write_probe *probe, int slot);
+
+/* ---- write_usage.c ---- */
+
+/* Request the limits and usage of each account that is due. */
+void write_poll_usage(struct write_probe *probe, int64_t now_ns);
+/* Post a reply that has them. Thread: nats.c's. */
+void write_read_usage(const struct nats_reply *reply);
+void write_take_usage(const struct write_conn *conn, const struct nats_result *result);
+void write_usage_denied(struct write_conn *conn);
 
 /* ---- write_request.c ---- */
 

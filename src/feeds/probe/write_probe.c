@@ -118,6 +118,13 @@ static void on_account_timer(struct ev_loop *loop, ev_timer *timer, int events)
     write_account_tick(timer->data, clock_mono_ns());
 }
 
+static void on_usage_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    (void)loop;
+    (void)events;
+    write_poll_usage(timer->data, clock_mono_ns());
+}
+
 enum fs_status write_probe_open(struct write_probe **out, const struct write_probe_options *options,
                                 struct err *err)
 {
@@ -140,6 +147,8 @@ enum fs_status write_probe_open(struct write_probe **out, const struct write_pro
     ev_timer_init(&probe->account_timer, on_account_timer, 1.0, 1.0);
     probe->account_timer.data = probe;
     probe->ticker.data = probe;
+    ev_timer_init(&probe->usage_timer, on_usage_timer, 1.0, 1.0);
+    probe->usage_timer.data = probe;
     const struct nats_client_options client = {
         .name = "farshore write probe",
         .max_msgs = INBOX_MSGS,
@@ -159,6 +168,9 @@ enum fs_status write_probe_open(struct write_probe **out, const struct write_pro
     if (status != ST_OK) {
         free(probe);
         return status;
+    }
+    if (options->polls_usage) {
+        ev_timer_start(probe->loop, &probe->usage_timer);
     }
     *out = probe;
     return ST_OK;
@@ -203,6 +215,7 @@ void write_probe_stop(struct write_probe *probe)
     probe->is_stopped = true;
     ev_timer_stop(probe->loop, &probe->ticker);
     ev_timer_stop(probe->loop, &probe->account_timer);
+    ev_timer_stop(probe->loop, &probe->usage_timer);
     nats_client_stop(probe->client);
 }
 

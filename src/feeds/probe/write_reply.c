@@ -137,6 +137,10 @@ static void take_denial(struct write_conn *conn, const struct nats_error *error)
         write_account_denied(conn);
         return;
     }
+    if (strcmp(error->denied_subject, JS_ACCOUNT_INFO) == 0) {
+        write_usage_denied(conn);
+        return;
+    }
     if (write_take_query_denial(conn, error)) {
         return;
     }
@@ -231,6 +235,8 @@ bool write_on_result(void *context, const struct nats_result *result)
     if (tag.about != NULL) {
         const struct account_id *account = result->data;
         write_account_answered(tag.about, text_unless_empty(account->key));
+    } else if (tag.kind == WRITE_REQUEST_USAGE) {
+        write_take_usage(conn, result);
     } else if (probe->slots[tag.slot].hash != tag.subject) {
         return true; /* it is not probed any more */
     } else if (tag.kind == WRITE_REQUEST_CONNZ) {
@@ -260,6 +266,10 @@ void write_on_reply(void *context, const struct nats_reply *reply)
     memcpy(&tag, reply->request->tag, sizeof(tag));
     if (tag.about != NULL) {
         write_account_read(tag.about, reply);
+        return;
+    }
+    if (tag.kind == WRITE_REQUEST_USAGE) {
+        write_read_usage(reply);
         return;
     }
     const struct nats_message *message = reply->message;

@@ -185,7 +185,7 @@ void write_close_window(void *context, const struct nats_request *request)
     struct write_request tag;
     (void)context;
     memcpy(&tag, request->tag, sizeof(tag));
-    if (tag.kind == WRITE_REQUEST_ROUTES) {
+    if (tag.kind == WRITE_REQUEST_ROUTES || tag.kind == WRITE_REQUEST_USAGE) {
         return;
     }
     if (tag.kind == WRITE_REQUEST_CONNZ) {

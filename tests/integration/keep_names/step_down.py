@@ -9,23 +9,30 @@ import sys
 import guards
 import parts
 from checks import check, retry
+from deployment import ACCOUNT
 from on_call import DONE, OWN_STREAMS, STOPPED, STREAMS, Incident
 from servers import server_version
 
 ORIGINS = {name: STREAMS[name] for name in ("ORDERS", "JOBS")}
+USAGE_SECONDS = 13  # the servers exchange an account's usage within 2 s, and the observer polls it every 10 s
+LIMITED = {"has_tails": False, "limits": {"disk_storage": 24_000_000}}
 
 
 def claims_to_lead(site):
     return any(site.monitor(name, "jsz")["meta_cluster"].get("leader") == name for name in site.regions["west"])
 
 
-def crash(site):
-    """Returns a machine, and the first command that a plan prints there."""
+def lose_primary(site):
     site.publish("orders.old", range(20), "east")
     site.move_meta_leader("west")
     site.wait_until_mirrored()
     site.wait_until_saved()
     site.kill("east")
+
+
+def crash(site):
+    """Returns a machine, and the first command that a plan prints there."""
+    lose_primary(site)
     machine = site.machine()
     return machine, retry("a plan that can run", lambda: machine.printed_run(machine.farshore("plan", "failover")))
 
@@ -68,10 +75,28 @@ def run_later(site):
     check_done(site, machine.paste(f"{line} --hash {before['hash']}"))
 
 
-def stop_for_space(site):
-    """The plan cannot know that the account is full, so the run stops after its rescue."""
+def know_saved_limits(site):
+    """Without a meta leader, the plan has the limits that the observer saved, and offers the stream that fits."""
     site.fill("orders.large", 30, 100_000)
+    site.pause(USAGE_SECONDS)
+    lose_primary(site)
+    retry("the step-down", lambda: not claims_to_lead(site))
+    machine = site.machine()
+    offer = retry("an offer", lambda: (plan := machine.plan("failover")).get("offered_except") and plan)
+    check("only ORDERS is excepted", offer["offered_except"] == f"{ACCOUNT}/ORDERS", offer)
+    text = machine.farshore("plan", "failover").text
+    check("--except is the first advice", 0 < text.find("--except") < text.find("--no-keep-names"), text)
+    run = machine.paste(machine.printed_run(machine.farshore("plan", "failover", "--except", "ORDERS")) or "false").wait()
+    check("the failover of JOBS is DONE", run.code == DONE and site.info("JOBS")["cluster"]["name"] == "west", run.text)
+
+
+def stop_for_space(site):
+    """The account fills up when no meta leader can report that, so the run stops after its rescue."""
+    site.fill("orders.large", 20, 100_000)
+    site.ask("STREAM.CREATE.LOCAL", {"name": "LOCAL", "subjects": ["local"], "num_replicas": 3, "placement": {"cluster": "west"}})
     machine, line = crash(site)
+    retry("the step-down", lambda: not claims_to_lead(site))
+    site.publish("local", ["x" * 100_000] * 25)
     for start in (lambda: machine.paste(line).wait(), lambda: machine.resume(machine.last_run())):
         run = start()
         check("the run stops for the account's limit", run.code == STOPPED and "G34" in run.text, run.text)
@@ -82,7 +107,7 @@ def stop_for_space(site):
 
 # For each part, its test and the options of its deployment.
 PARTS = {"at_once": (run_at_once, {}), "own_streams": (restore_own_streams, {}), "later": (run_later, {}),
-         "full_account": (stop_for_space, {"has_tails": False, "limits": {"disk_storage": 24_000_000}})}
+         "saved_limits": (know_saved_limits, LIMITED), "full_account": (stop_for_space, LIMITED)}
 
 if __name__ == "__main__":
     if server_version() < (2, 15):

@@ -49,6 +49,7 @@
     EVENT(EVT_KEY, key, session)                       /* a key and what it meant */            \
     EVENT(EVT_RESIZE, resize, session)                 /* the terminal's size */                \
     EVENT(EVT_FAULT, fault, session)                   /* a fault injected into the lab */      \
+    EVENT(EVT_ACCOUNT_USAGE, account_usage, accounts)  /* an account's limits and usage */      \
     EVENT(EVT_REGION, region, regions)                 /* a region of the config */             \
     EVENT(EVT_CONN, conn, regions)                     /* our connection to a region changed */ \
     EVENT(EVT_ASK, ask, regions)                       /* a request to a region's servers */    \

@@ -85,6 +85,13 @@ struct evt_past_return {
     int64_t past_writes, past_written_ns;
 };
 
+/* An account's JetStream limits and usage. Only an observer polls them. */
+struct evt_account_usage {
+    const char *account_key;
+    int64_t age_ns;
+    const char *raw; /* the reply to $JS.API.INFO */
+};
+
 /* `farshore acknowledge` has ended the alarms about the harm that was seen until then. */
 struct evt_acknowledged {
     const char *user;

@@ -27,7 +27,7 @@ enum hand_over_part {
     HAND_OVER_SERVERS,      /* EVT_PAST_SERVER of each server that answered once */
     HAND_OVER_WORKLOADS,    /* EVT_KUBE_LIST and EVT_KUBE_WORKLOAD of each Kubernetes cluster */
     HAND_OVER_APPLICATIONS, /* the move, lists and past rows of events_applications.h */
-    HAND_OVER_POSITIONS,    /* EVT_CONSUMER of the durable and the ephemeral consumers */
+    HAND_OVER_POSITIONS,    /* EVT_CONSUMER of the ephemeral ones too; EVT_ACCOUNT_USAGE */
     HAND_OVER_PARTS,
 };
 

@@ -155,70 +155,134 @@ const struct guard guard_tails = {
 
 /* ---- storage space ---- */
 
-struct need {
-    int64_t stored; /* bytes stored by all replicas */
-    int64_t streams;
+/* The second copies that count against one limit. */
+struct copy_set {
+    const char *account; /* NULL: all */
+    int64_t replicas;    /* of a tier; 0: any */
+    bool is_in_memory;
 };
 
-/* Sum the space for reclaimed streams with this account and replicas; NULL and 0 match all. */
-static struct need space_needed(const struct plan *plan, bool is_in_memory, const char *account,
-                                int64_t replicas)
+/* The bytes of all replicas of the stream's second copy; -1 if the set has no such copy. */
+static int64_t size_in(const struct copy_set *set, const struct plan_stream *stream)
 {
-    struct need need = {0};
+    const struct plan_naming *naming = &stream->naming;
+    bool is_in = plan_naming_recreates(naming) && naming->is_in_memory == set->is_in_memory &&
+                 (set->account == NULL || text_equal(set->account, stream->account)) &&
+                 (set->replicas == 0 || set->replicas == naming->replicas);
+    return is_in ? wide_scale(wide_count(naming->bytes), naming->replicas, 1) : -1;
+}
+
+/* The sum of the copies that are no larger than `most`. */
+static int64_t space_needed(const struct plan *plan, const struct copy_set *set, int64_t most)
+{
+    int64_t sum = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_naming *naming = &plan->streams[i].naming;
-        if (plan_naming_recreates(naming) && naming->is_in_memory == is_in_memory &&
-            (account == NULL || text_equal(account, plan->streams[i].account)) &&
-            (replicas == 0 || replicas == naming->replicas)) {
-            need.stored = wide_add(need.stored, wide_scale(naming->bytes, naming->replicas, 1));
-            need.streams++;
-        }
+        int64_t size = size_in(set, &plan->streams[i]);
+        sum = wide_add(sum, size <= most ? wide_count(size) : 0);
     }
-    return need;
+    return sum;
 }
 
-/* account is NULL if the servers lack the space. */
-static void find_shortage(struct guard_ctx *ctx, const char *who, const char *account,
-                          int64_t needed, int64_t left)
+/* The highest size up to which all copies fit into `left` together. */
+static int64_t largest_fitting(const struct plan *plan, const struct copy_set *set, int64_t left)
 {
-    const char *name = account != NULL ? account : ctx->plan->to;
+    int64_t low = 0, high = left;
+    while (low < high) {
+        int64_t middle = high - (high - low) / 2;
+        if (space_needed(plan, set, middle) <= left) {
+            low = middle;
+        } else {
+            high = middle - 1;
+        }
+    }
+    return low;
+}
+
+/* Add a STOP about one stream, which its account's limits cause. */
+static void find_over_limit(struct guard_ctx *ctx, const char *kind,
+                            const struct plan_stream *stream, const char *why)
+{
+    int64_t age_ns = plan_usage_of(ctx->model, ctx->facts, stream->account).saved_age_ns;
+    FIND_REASON(ctx, kind, stream->account, stream->origin, GUARD_STOP, wide_count(age_ns),
+                stream->origin, " does not fit: ", why,
+                age_ns >= 0 ? ", as the observer last saw" : "");
+    if (age_ns >= 0) {
+        SET_REMEDY(ctx, "Fail over with --no-keep-names. Or raise the limit, and run `rescue`, so "
+                        "that the next plan can read it.");
+        guard_set_console_remedy(ctx, "Press ^N to fail over without the names. Or raise the "
+                                      "limit, and type :rescue.");
+    }
+}
+
+/* Name the fewest streams without which the others fit: the largest, and of equal ones the plan's last. */
+static void find_surplus(struct guard_ctx *ctx, const struct copy_set *set, int64_t left)
+{
+    const struct plan *plan = ctx->plan;
     struct ready_number need, room;
-    if (needed > left) {
-        FIND_REASON(ctx, "no-room", NULL, name, GUARD_STOP, 0, "the second copies need ",
-                    ready_print_bytes(&need, needed), ", and ", who, name, " has ",
-                    ready_print_bytes(&room, wide_count(left)), " free");
-        guard_set_scope(ctx, (struct guard_scope){.account = account, .is_of_largest = true});
+    int64_t needed = space_needed(plan, set, INT64_MAX);
+    if (left < 0 || needed <= left) {
+        return;
+    }
+    const char *why = GUARD_JOIN(ctx, "the second copies need ", ready_print_bytes(&need, needed),
+                                 ", and account ", set->account, " has ",
+                                 ready_print_bytes(&room, left), " free");
+    int64_t most = largest_fitting(plan, set, left);
+    int64_t spare = left - space_needed(plan, set, most);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        int64_t size = size_in(set, &plan->streams[i]);
+        if (size - 1 == most && size <= spare) {
+            spare -= size;
+        } else if (size > most) {
+            find_over_limit(ctx, "no-room", &plan->streams[i], why);
+        }
     }
 }
 
-static void find_over_limit(struct guard_ctx *ctx, const char *account, struct json_span info,
-                            int64_t replicas)
+static void find_full_account(struct guard_ctx *ctx, const char *account)
 {
-    const struct account_tier tier = account_tier_of(info, replicas);
-    for (int is_in_memory = 0; is_in_memory < 2; is_in_memory++) {
-        int64_t left = tier.free_bytes[is_in_memory];
-        const struct need need =
-            space_needed(ctx->plan, is_in_memory, account, tier.is_tiered ? replicas : 0);
-        struct ready_number count;
-        if (tier.is_missing && need.streams > 0) {
-            FIND_REASON(ctx, "no-tier", NULL, account, GUARD_STOP, 0, "the tier R",
-                        ready_print(&count, replicas), " of account ", account,
-                        " does not exist, and a stream would get that many replicas");
-            guard_set_scope(ctx, (struct guard_scope){.account = account});
-        } else if (left >= 0 && need.stored > 0) {
-            find_shortage(ctx, "account ", account, need.stored, left);
+    int64_t tiers = plan_tier_of(ctx->model, ctx->facts, account, 1).is_tiered ? ACCOUNT_TIERS : 1;
+    for (int64_t replicas = 1; replicas <= tiers; replicas++) {
+        const struct account_tier tier = plan_tier_of(ctx->model, ctx->facts, account, replicas);
+        for (int is_in_memory = 0; is_in_memory < 2; is_in_memory++) {
+            const struct copy_set set = {account, tier.is_tiered ? replicas : 0, is_in_memory};
+            find_surplus(ctx, &set, tier.free_bytes[is_in_memory]);
         }
     }
+}
+
+static bool has_limits(const struct guard_ctx *ctx, const char *account)
+{
+    return plan_usage_of(ctx->model, ctx->facts, account).raw != NULL;
+}
+
+static bool is_first_of_account(const struct plan *plan, uint32_t index)
+{
+    for (uint32_t i = index; i-- > 0;) {
+        if (plan_naming_recreates(&plan->streams[i].naming) &&
+            text_equal(plan->streams[i].account, plan->streams[index].account)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void find_full_accounts(struct guard_ctx *ctx)
 {
-    const struct plan_room *room = &ctx->facts->room;
-    for (size_t i = 0; i < room->usage_count; i++) {
-        struct json_span info = json_span_text(room->usages[i].raw);
-        int64_t tiers = account_tier_of(info, 1).is_tiered ? 5 : 1;
-        for (int64_t replicas = 1; replicas <= tiers; replicas++) {
-            find_over_limit(ctx, room->usages[i].account, info, replicas);
+    struct ready_number count;
+    for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        const struct plan_stream *stream = &ctx->plan->streams[i];
+        const char *account = stream->account;
+        if (!plan_naming_recreates(&stream->naming) || !has_limits(ctx, account)) {
+            continue;
+        }
+        if (plan_tier_of(ctx->model, ctx->facts, account, stream->naming.replicas).is_missing) {
+            find_over_limit(ctx, "no-tier", stream,
+                            GUARD_JOIN(ctx, "the tier R",
+                                       ready_print(&count, stream->naming.replicas), " of account ",
+                                       account, " does not exist"));
+        }
+        if (is_first_of_account(ctx->plan, i)) {
+            find_full_account(ctx, account);
         }
     }
 }
@@ -226,9 +290,14 @@ static void find_full_accounts(struct guard_ctx *ctx)
 /* Report a STOP if the standby's servers lack space. */
 static void find_full_servers(struct guard_ctx *ctx, bool is_in_memory)
 {
+    const char *region = ctx->plan->to;
     struct space_shortage lack;
+    struct ready_number need, room;
     if (plan_space_is_short(ctx->plan, ctx->facts->room.servers, is_in_memory, &lack)) {
-        find_shortage(ctx, lack.who, NULL, lack.needed, lack.left);
+        FIND_REASON(ctx, "no-room", NULL, region, GUARD_STOP, 0, "the second copies need ",
+                    ready_print_bytes(&need, lack.needed), ", and ", lack.who, region, " has ",
+                    ready_print_bytes(&room, wide_count(lack.left)), " free");
+        guard_set_scope(ctx, (struct guard_scope){.is_of_largest = true});
     }
 }
 
@@ -259,34 +328,11 @@ static void find_unplaceable(struct guard_ctx *ctx, int64_t servers)
     }
 }
 
-/* The account's reply to $JS.API.INFO, or NULL. */
-static const char *find_usage(const struct plan_room *room, const char *account)
-{
-    for (size_t i = 0; i < room->usage_count; i++) {
-        if (text_equal(room->usages[i].account, account)) {
-            return room->usages[i].raw;
-        }
-    }
-    return NULL;
-}
-
-static bool is_first_of_account(const struct plan *plan, uint32_t index)
-{
-    for (uint32_t i = index; i-- > 0;) {
-        if (plan_naming_recreates(&plan->streams[i].naming) &&
-            text_equal(plan->streams[i].account, plan->streams[index].account)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static bool has_all_limits(const struct guard_ctx *ctx)
 {
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
-        if (plan_naming_recreates(&stream->naming) &&
-            find_usage(&ctx->facts->room, stream->account) == NULL) {
+        if (plan_naming_recreates(&stream->naming) && !has_limits(ctx, stream->account)) {
             return false;
         }
     }
@@ -299,13 +345,12 @@ static void find_required_limits(struct guard_ctx *ctx)
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
         const struct plan_inheritance *from = &stream->naming.inheritance;
-        const char *usage = from->bytes > 0 ? find_usage(&ctx->facts->room, stream->account) : NULL;
-        if (usage != NULL &&
-            account_tier_of(json_span_text(usage), from->replicas).needs_max_bytes) {
-            FIND_REASON(ctx, "no-room", NULL, stream->account, GUARD_STOP, 0, "account ",
-                        stream->account, " requires max_bytes, and ", ctx->plan->to,
-                        " has no space to reserve that of ", stream->origin, " twice");
-            return;
+        if (from->bytes > 0 &&
+            plan_tier_of(ctx->model, ctx->facts, stream->account, from->replicas).needs_max_bytes) {
+            find_over_limit(ctx, "no-room", stream,
+                            GUARD_JOIN(ctx, "account ", stream->account,
+                                       " requires max_bytes, and ", ctx->plan->to,
+                                       " has no space to reserve that twice"));
         }
     }
 }
@@ -325,8 +370,7 @@ static void find_unknown_limits(struct guard_ctx *ctx, bool is_deferred)
 {
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
-        if (!plan_naming_recreates(&stream->naming) ||
-            find_usage(&ctx->facts->room, stream->account) != NULL ||
+        if (!plan_naming_recreates(&stream->naming) || has_limits(ctx, stream->account) ||
             !is_first_of_account(ctx->plan, i)) {
             continue;
         }
@@ -377,7 +421,8 @@ static void check_second_copy(struct guard_ctx *ctx)
         find_full_servers(ctx, false);
         find_unplaceable(ctx, (int64_t)ctx->facts->room.servers.count);
     }
-    find_unknown_limits(ctx, !plan->assumes_death && plan_find_step(plan, "rescue") != SIZE_MAX);
+    bool is_deferred = !plan->assumes_death && plan_find_step(plan, "rescue") != SIZE_MAX;
+    find_unknown_limits(ctx, is_deferred);
     if (guard_has_found(ctx)) {
         return;
     }
@@ -386,11 +431,16 @@ static void check_second_copy(struct guard_ctx *ctx)
                     "space of the servers is not available without the system account");
         return;
     }
-    int64_t bytes = wide_add(space_needed(plan, false, NULL, 0).stored,
-                             space_needed(plan, true, NULL, 0).stored);
+    int64_t bytes =
+        wide_add(space_needed(plan, &(struct copy_set){.is_in_memory = false}, INT64_MAX),
+                 space_needed(plan, &(struct copy_set){.is_in_memory = true}, INT64_MAX));
     FIND(ctx, GUARD_GO, 0, "the second copies need ", ready_print_bytes(&need, bytes),
          ", and the servers and accounts have enough space",
-         reduces_mirrors(plan) ? "; mirrors get a lower max_bytes until the failback" : "");
+         reduces_mirrors(plan) ? "; mirrors get a lower max_bytes until the failback" : "",
+         plan->awaits_rescue ? "; the run checks the saved limits again after its rescue" : "");
+    if (is_deferred) {
+        guard_set_former_warning(ctx);
+    }
 }
 
 const struct guard guard_second_copy = {
@@ -413,11 +463,15 @@ const struct guard guard_second_copy = {
           "stream that keeps its name. Its `max_bytes` is reserved "
           "[only once](../guide/mirrors.md#space-for-the-second-copy), unless the account "
           "requires that limit.",
-    .not_checked = "The plan begins with a rescue. The run checks the accounts' limits after that, "
-                   "before it changes a stream.",
+    .not_checked =
+        "The plan begins with a rescue, and no observer has saved an account's limits in "
+        "the last 24 hours. The run checks them after the rescue, before it changes a stream.",
     .warn = "The free space is unknown.",
     .stop = "There is less space than that, the account lacks the tier, or fewer servers respond "
-            "than a stream has replicas.",
+            "than a stream has replicas. For a full account, the findings name the fewest streams "
+            "without "
+            "which the others fit. Without a meta leader, the limits are those that the observer "
+            "saved.",
 };
 
 /* ---- other copies ---- */
@@ -674,8 +728,8 @@ static void find_unstarted(struct guard_ctx *ctx, const struct plan_stream *stre
 static int64_t find_consumer_limit(const struct guard_ctx *ctx, const char *account,
                                    const struct stream_config *config)
 {
-    const struct account_tier tier = account_tier_of(
-        json_span_text(find_usage(&ctx->facts->room, account)), wide_signed(config->num_replicas));
+    const struct account_tier tier =
+        plan_tier_of(ctx->model, ctx->facts, account, wide_signed(config->num_replicas));
     int64_t limit = account_tier_consumer_limit(&tier, config->max_consumers), lowest = 0;
     for (uint32_t i = 0; i < ctx->model->server_count; i++) {
         const struct server_row *row = &ctx->model->servers[i];

@@ -344,11 +344,12 @@ const char *plan_list_presets(struct plan *plan, const struct plan_stream *strea
 }
 
 /* The guards fit the consumers again, and need the same facts. */
-static void take_limits(const struct plan_facts *facts, struct plan_stream *stream)
+static void take_limits(const struct plan_ctx *ctx, struct plan_stream *stream)
 {
+    const struct plan_facts *facts = ctx->facts;
     struct plan_naming *naming = &stream->naming;
     naming->account_consumers =
-        plan_tier_of(&facts->room, stream->account, naming->replicas).max_consumers;
+        plan_tier_of(ctx->model, facts, stream->account, naming->replicas).max_consumers;
     for (size_t i = 0; i < facts->record_count; i++) {
         if (facts->records[i].why == NULL) {
             naming->ttl_s = wide_later(naming->ttl_s, facts->records[i].ttl_s);
@@ -362,7 +363,7 @@ void plan_put_consumers(struct plan_ctx *ctx, struct plan_stream *stream, struct
     struct consumer_set set;
     uint64_t replicated = plan_replicated_seq(ctx, stream);
     uint32_t origin = plan_origin_row(ctx->model, stream);
-    take_limits(ctx->facts, stream);
+    take_limits(ctx, stream);
     plan_fit_consumers(ctx->model, stream, plan->alloc, &set);
     note_positions_age(ctx, stream, &set);
     json_open(out, "consumers", '[');

@@ -13,12 +13,15 @@
 #include "plan_space.h"
 
 #include "core/plan/moves/plan_unfinished.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/reduced_mirror.h"
 #include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 
 #define REPLICAS_MOST 5
+#define SAVED_USAGE_NS (24 * 60 * NS_PER_MINUTE) /* an older one counts as unknown */
 #define HEADROOM_LEAST (INT64_C(64) << 10)
 
 /* ---- what the copies need ---- */
@@ -109,20 +112,29 @@ bool plan_space_is_short(const struct plan *plan, struct server_stores servers, 
 
 /* ---- sharing the reservations ---- */
 
-struct account_tier plan_tier_of(const struct plan_room *room, const char *account,
-                                 int64_t replicas)
+struct account_usage plan_usage_of(const struct model *model, const struct plan_facts *facts,
+                                   const char *account)
 {
+    const struct plan_room *room = &facts->room;
     for (size_t i = 0; i < room->usage_count; i++) {
         if (text_equal(room->usages[i].account, account)) {
-            return account_tier_of(json_span_text(room->usages[i].raw), replicas);
+            return (struct account_usage){room->usages[i].raw, -1};
         }
     }
-    return (struct account_tier){0};
+    const struct usage_row *saved =
+        model->meta.has_quorum != TRI_YES && !facts->is_after_rescue
+            ? account_find_usage(&model->accounts, view_account_key(model, account))
+            : NULL;
+    int64_t age_ns = saved != NULL ? model_age_or_none(model, saved->mono_ns) : -1;
+    return age_ns >= 0 && age_ns <= SAVED_USAGE_NS ? (struct account_usage){saved->raw, age_ns}
+                                                   : (struct account_usage){NULL, -1};
 }
 
-bool plan_requires_limit(const struct plan_room *room, const char *account, int64_t replicas)
+struct account_tier plan_tier_of(const struct model *model, const struct plan_facts *facts,
+                                 const char *account, int64_t replicas)
 {
-    return plan_tier_of(room, account, replicas).needs_max_bytes;
+    const char *raw = plan_usage_of(model, facts, account).raw;
+    return raw != NULL ? account_tier_of(json_span_text(raw), replicas) : (struct account_tier){0};
 }
 
 static struct plan_inheritance read_inheritance(const char *mirror_config)
@@ -181,7 +193,8 @@ static void share(struct plan_ctx *ctx, bool is_in_memory)
             const char *config = plan_raws_of(ctx, stream).copy;
             const struct plan_inheritance from = read_inheritance(config);
             if (stream_config_of_text(config).is_in_memory == is_in_memory &&
-                !plan_requires_limit(room, stream->account, from.replicas)) {
+                !plan_tier_of(ctx->model, ctx->facts, stream->account, from.replicas)
+                     .needs_max_bytes) {
                 stream->naming.inheritance = from;
             }
         }

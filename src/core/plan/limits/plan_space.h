@@ -16,11 +16,17 @@ struct space_shortage {
 bool plan_space_is_short(const struct plan *plan, struct server_stores servers, bool is_in_memory,
                          struct space_shortage *out);
 
-/* True if the account refuses a stream without max_bytes. */
-bool plan_requires_limit(const struct plan_room *room, const char *account, int64_t replicas);
-/* The account's limits for such a stream; all zero if they were not reported. */
-struct account_tier plan_tier_of(const struct plan_room *room, const char *account,
-                                 int64_t replicas);
+struct account_usage {
+    const char *raw;      /* the account's reply to $JS.API.INFO; NULL if it is unknown */
+    int64_t saved_age_ns; /* if an observer saved it; -1 if it was queried for this plan */
+};
+
+/* An account's limits and usage: as queried, or while no meta leader can report them, as saved. */
+struct account_usage plan_usage_of(const struct model *model, const struct plan_facts *facts,
+                                   const char *account);
+/* Those for a stream with so many replicas; all zero if they are unknown. */
+struct account_tier plan_tier_of(const struct model *model, const struct plan_facts *facts,
+                                 const char *account, int64_t replicas);
 
 /* Once the plan has its streams: if the servers cannot reserve their max_bytes twice, let the new streams
  * take over the mirrors' reservations (core/formats/reduced_mirror.h). This goes into the streams' records. */

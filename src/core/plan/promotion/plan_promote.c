@@ -61,7 +61,8 @@ const char *plan_corrected_mirror(struct plan_ctx *ctx, const struct plan_stream
     }
     /* Servers reserve max_bytes in full, and the stream that gets the name needs that space. */
     bool needs_limit =
-        plan_requires_limit(&ctx->facts->room, stream->account, (int64_t)mirror.num_replicas);
+        plan_tier_of(ctx->model, ctx->facts, stream->account, (int64_t)mirror.num_replicas)
+            .needs_max_bytes;
     return EDITED(plan, config,
                   {"max_bytes", needs_limit ? plan_print(plan, mirror.max_bytes) : "-1"});
 }

@@ -795,6 +795,87 @@ static void the_second_copy_needs_room_on_servers_and_in_the_account(void **stat
     expect("G34", GUARD_STOP, "needs 3 replicas");
 }
 
+/* Streams of 100, 1,000, 500 and 500 bytes in two regions, the first of which has died. */
+static void lose_quorum_with_usage(const char *saved, int64_t age_ns)
+{
+    struct event event = {.type = EVT_ACCOUNT_USAGE, .u.account_usage = {"APP", age_ns, saved}};
+    world_end(&world);
+    world_begin(&world, 6);
+    world_seconds(&world, 5);
+    put_pair("A", ORIGIN("A", LIMITS), "A_M", MIRROR("A", ""), 1);
+    put_pair("B", ORIGIN("B", LIMITS), "B_M", MIRROR("B", ""), 1);
+    put_pair("C", ORIGIN("C", LIMITS), "C_M", MIRROR("C", ""), 1);
+    put_pair("D", ORIGIN("D", LIMITS), "D_M", MIRROR("D", ""), 1);
+    put_stream("A_M", 3, 81, 90);
+    put_stream("C_M", 3, 41, 90);
+    put_stream("D_M", 3, 41, 90);
+    world_post(&world, &event);
+    plan_world_kill(false);
+    facts.room =
+        (struct plan_room){stores_of("[" SERVER(0) "," SERVER(0) "," SERVER(0) "]"), NULL, 0};
+    make(VERB_FAILOVER, true);
+    assert_true(plan->awaits_rescue);
+}
+
+/* The streams that G34 stops, by their first letters. */
+static const char *stopped_for_space(void)
+{
+    static char names[8];
+    size_t count = 0;
+    for (uint32_t i = 0; i < report.count; i++) {
+        if (strcmp(report.rows[i].id, "G34") == 0 && report.rows[i].state == GUARD_STOP) {
+            names[count++] = report.rows[i].scope.stream[0];
+        }
+    }
+    names[count] = '\0';
+    return names;
+}
+
+#define FREE(bytes) "{\"storage\":0,\"limits\":{\"max_storage\":" #bytes "}}"
+
+static void saved_limits_stop_the_fewest_streams_before_the_rescue(void **state)
+{
+    (void)state;
+    static const char *const rows[][2] = {{FREE(2000), ""},   {FREE(1999), "B"},
+                                          {FREE(1100), "B"},  {FREE(1099), "BD"},
+                                          {FREE(599), "BCD"}, {FREE(99), "ABCD"}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        lose_quorum_with_usage(rows[i][0], 0);
+        assert_string_equal(stopped_for_space(), rows[i][1]);
+    }
+    expect("G34", GUARD_STOP, "as the observer last saw");
+}
+
+static void saved_limits_yield_to_queried_ones_and_expire(void **state)
+{
+    (void)state;
+    const struct plan_usage queried = {"APP", FREE(2000)};
+    lose_quorum_with_usage(FREE(1), 0);
+    facts.room.usages = &queried;
+    facts.room.usage_count = 1;
+    make(VERB_FAILOVER, true);
+    expect("G34", GUARD_GO, "have enough space");
+    lose_quorum_with_usage(FREE(1), 25 * 60 * NS_PER_MINUTE);
+    expect("G34", GUARD_GO, "need a meta leader");
+}
+
+static void the_offer_comes_before_giving_up_the_names(void **state)
+{
+    (void)state;
+    const struct plan_request request = {.verb = VERB_FAILOVER, .keeps_names = true};
+    facts.is_dry = true;
+    facts.lock = (struct plan_lock){.state = LOCK_FREE, .age_ns = -1};
+    facts.journal = (struct plan_journal){.is_writable = TRI_YES, .free_bytes = -1};
+    lose_quorum_with_usage(FREE(1099), 0);
+    guard_find_offer(world.model, &facts, &request, plan, &report);
+    assert_non_null(report.offer.except);
+    assert_string_equal(report.offer.except, "APP/B,APP/D");
+    const struct guard_finding *stop = required_finding("G34");
+    assert_non_null(
+        strstr(stop->console_remedy, "Press ^O to plan the other streams. Or press ^N"));
+    assert_non_null(strstr(stop->remedy, "--except. Or fail over with --no-keep-names"));
+}
+
 static void put_far_mirror(const char *own_mirror)
 {
     struct event event = world_mirror("APP", "X_FAR", "X", WORLD_MS);
@@ -1303,6 +1384,9 @@ int main(void)
         TEST(a_sealed_mirror_leaves_only_its_own_stream_out),
         TEST(a_stream_that_cannot_keep_its_name_is_promoted_and_never_deleted),
         TEST(the_second_copy_needs_room_on_servers_and_in_the_account),
+        TEST(saved_limits_stop_the_fewest_streams_before_the_rescue),
+        TEST(saved_limits_yield_to_queried_ones_and_expire),
+        TEST(the_offer_comes_before_giving_up_the_names),
         TEST(a_mirror_that_is_ahead_fills_the_promoted_one),
         TEST(a_further_mirror_is_nudged_unless_it_has_one_replica),
         TEST(a_fan_in_gets_its_sources_after_they_have_their_names),

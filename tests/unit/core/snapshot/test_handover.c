@@ -173,6 +173,31 @@ static void consumers_come_with_their_floors_and_ages(void **state)
 }
 
 /* What rg2 tells of the stream that was promoted there. */
+static void put_usage(const char *raw)
+{
+    world_post(&world,
+               &(struct event){.type = EVT_ACCOUNT_USAGE, .u.account_usage = {"APP", 0, raw}});
+}
+
+static void an_accounts_usage_comes_with_its_age_and_the_newest_stays(void **state)
+{
+    (void)state;
+    (void)play_outage(0);
+    put_usage("{\"storage\":1}");
+    tell_all(world.model);
+    begin_anew();
+    take_all(7 * NS_PER_S);
+    const struct usage_row *row = account_find_usage(&world.model->accounts, "APP");
+    assert_non_null(row);
+    assert_string_equal(row->raw, "{\"storage\":1}");
+    assert_int_equal(model_age(world.model, row->mono_ns) / NS_PER_S, 7);
+    put_usage("{\"storage\":2}");
+    take_all(7 * NS_PER_S);
+    assert_string_equal(row->raw, "{\"storage\":2}");
+    strbuf_destroy(&told);
+    world_end(&world);
+}
+
 static void put_promoted(void)
 {
     struct event event = {.type = EVT_STREAM_CONFIG,
@@ -383,6 +408,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_fresh_console_knows_verdict_loss_and_config_at_once),
         cmocka_unit_test(consumers_come_with_their_floors_and_ages),
+        cmocka_unit_test(an_accounts_usage_comes_with_its_age_and_the_newest_stays),
         cmocka_unit_test(a_fresh_process_knows_who_took_the_writes_over),
         cmocka_unit_test(without_any_past_the_streams_that_live_are_asked),
         cmocka_unit_test(what_one_saw_itself_is_newer_and_stays),
