@@ -10,6 +10,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/outcome_counts.h"
 #include "tracker_impl.h"
 
 #define NEWS_NS (24 * 60 * NS_PER_MINUTE) /* what no observer saw is reported up to this age */
@@ -118,15 +119,16 @@ static void describe(struct notice_run *out, const struct run_view *run)
     text_copy(out->reason, sizeof(out->reason), run->reason);
 }
 
-static void print_summary(struct notice *notice, const char *words)
+static void print_summary(struct notice *notice, const char *words, const char *left_out)
 {
     const struct notice_run *run = &notice->run;
     char text[sizeof(notice->summary)];
-    (void)snprintf(text, sizeof(text), "The %s%s%s%s%s by %s on %s %s",
+    (void)snprintf(text, sizeof(text), "The %s%s%s%s%s by %s on %s %s%s%s",
                    run->verb[0] != '\0' ? run->verb : "run", run->from[0] != '\0' ? " from " : "",
                    run->from, run->to[0] != '\0' ? " to " : "", run->to,
                    run->operator_name[0] != '\0' ? run->operator_name : "an unknown operator",
-                   run->host[0] != '\0' ? run->host : "an unknown host", words);
+                   run->host[0] != '\0' ? run->host : "an unknown host", words,
+                   left_out[0] != '\0' ? ", except " : "", left_out);
     text_copy(notice->summary, sizeof(notice->summary), text);
 }
 
@@ -183,9 +185,11 @@ static void enter(struct tracker *tracker, const struct tracker_input *input, en
                        step->text != NULL ? step->text
                                           : name_of(&names_act_step_state, step->state));
     }
-    print_summary(notice, phase == PHASE_RUNNING && notice->previous[0] != '\0'
-                              ? "is running again"
-                              : phases[phase].words);
+    const struct outcome_counts counts = outcome_counts_read(input->run->counts, input->run->text);
+    print_summary(notice,
+                  phase == PHASE_RUNNING && notice->previous[0] != '\0' ? "is running again"
+                                                                        : phases[phase].words,
+                  phase == PHASE_DONE ? counts.left_out_names : "");
     if (!is_known || notice->may_be_open) {
         tracker_report(tracker, input, &tracker->runs, notice);
     } else {

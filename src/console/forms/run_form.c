@@ -17,6 +17,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/outcome_counts.h"
 #include "farshore/core/formats/plan_phase.h"
 #include "farshore/core/formats/run_outcome.h"
 #include "farshore/core/formats/run_totals.h"
@@ -271,7 +272,8 @@ static void add_state(const struct run_view *run, struct ui_form *out)
         .severity = severities[run->state], .age_ns = -1, .done = run->done, .total = run->steps};
     struct strbuf text;
 
-    head.severity = run->state == ACT_DONE && rest[0] != '\0' ? SEV_WARN : head.severity;
+    bool has_caveat = rest[0] != '\0' || outcome_counts_read(run->counts, run->text).left_out > 0;
+    head.severity = run->state == ACT_DONE && has_caveat ? SEV_WARN : head.severity;
     text_copy(head.mark, sizeof(head.mark), name_of(&names_act_state, run->state));
     strbuf_init(&text, alloc_heap());
     put_share(run->done, run->steps, &text);
@@ -317,7 +319,7 @@ static void add_gap(const struct model *model, enum run_place place, struct ui_f
     ui_form_add(out, gap.open > 0 ? SEV_WARN : SEV_INFO, "Writes", "", -1, text);
 }
 
-/* After a run that moved streams without a DNS step, warn that clients were not redirected. */
+/* After a run that moved streams without a DNS step, say whether the clients need to be redirected. */
 static void add_clients(const struct model *model, enum run_place place, const struct run_view *run,
                         struct ui_form *out)
 {
@@ -330,7 +332,9 @@ static void add_clients(const struct model *model, enum run_place place, const s
     }
     if (has_moved) {
         ui_form_add(out, SEV_INFO, "DNS", "", -1,
-                    "not changed: point the clients to the new region yourself");
+                    outcome_counts_read(run->counts, run->text).was_dns_there
+                        ? "already pointed to the new region"
+                        : "not changed: point the clients to the new region yourself");
     }
 }
 

@@ -247,7 +247,10 @@ static void take_runs(struct chart *chart, const struct model *model)
             last.for_ns < chart->taken_ns - chart->begun_ns &&
             (last.state == ACT_DONE || last.state == ACT_STOPPED)) {
             bool is_done = last.state == ACT_DONE;
-            add_note(chart, model, is_done ? CHAPTER_RUN : CHAPTER_STOPPED_RUN, last.for_ns,
+            enum chapter_kind kind = !is_done                              ? CHAPTER_STOPPED_RUN
+                                     : (last.traits & RUN_FAILS_OVER) != 0 ? CHAPTER_FAILOVER
+                                                                           : CHAPTER_RUN;
+            add_note(chart, model, kind, last.for_ns,
                      TEXT_PARTS(last.verb, is_done ? "" : " STOPPED"));
         }
     }

@@ -86,7 +86,8 @@ static bool is_covered(const struct chart_note *note, const struct chart_outage 
         return outage->began_at_ns > 0 && after_ns > -SAME_NS &&
                after_ns - SETTLING_NS <= length_ns;
     }
-    for (enum stage stage = 0; note->kind == CHAPTER_RUN && stage < STAGES; stage++) {
+    bool is_done_run = note->kind == CHAPTER_RUN || note->kind == CHAPTER_FAILOVER;
+    for (enum stage stage = 0; is_done_run && stage < STAGES; stage++) {
         int64_t stage_ns = view->stages[stage].after_ns;
         if (stage_ns >= 0 && stage_ns > after_ns - SAME_NS && stage_ns < after_ns + SAME_NS) {
             return true;

@@ -6,7 +6,8 @@
  *        completes takes that run's time, which every console gets. Others take the time at which they were seen.
  *        The observer's times replace a process's own, so that all screens show the same.
  * Rules: a stage that was complete before this process watched has no time. A region that goes down again while
- *        its streams are still elsewhere continues the incident.
+ *        its streams are still elsewhere continues the incident. A run with --except completes its stage, which
+ *        then counts the streams that were left out.
  * See:   include/farshore/core/advice/view_incident.h; tests/unit/core/advice/test_incident_stages.c
  */
 #include "core/events/source.h"
@@ -17,6 +18,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/events/outage_record.h"
+#include "farshore/core/formats/outcome_counts.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_applications.h"
 #include "farshore/core/views/view_kept.h"
@@ -81,6 +83,12 @@ static bool has_stopped(const struct run_view *run)
     return run->state == ACT_STOPPED || run->is_lost;
 }
 
+/* The streams that a completed run has left out on request. */
+static int64_t count_left_out(const struct run_view *run)
+{
+    return run->state == ACT_DONE ? outcome_counts_read(run->counts, run->text).left_out : 0;
+}
+
 /* ---- the stages ---- */
 
 /* The shared time of death replaces this process's own. A death after a return is not the start. */
@@ -108,8 +116,12 @@ static void follow_failover(const struct stage_ctx *ctx)
     struct incident_row *row = ctx->row;
     struct run_view run;
     bool has_run = find_run(ctx, RUN_FAILS_OVER, &run) && text_equal(run.from, region->name);
+    int64_t left_out = has_run ? count_left_out(&run) : 0;
 
     row->has_moved = row->has_moved || region->successor != NULL;
+    if (left_out > 0) { /* the observer may have reported the stage as done already */
+        row->failover_left_out = left_out;
+    }
     if (is_done(row, STAGE_FAILED_OVER) ||
         (step_region_is_up(region) && region->successor == NULL)) {
         return;
@@ -117,7 +129,8 @@ static void follow_failover(const struct stage_ctx *ctx)
     if (has_run && (has_stopped(&run) || run.state == ACT_RUNNING)) {
         set_stage(row, STAGE_FAILED_OVER, has_stopped(&run) ? STAGE_STOPPED : STAGE_PENDING, 0);
     } else if (region->successor != NULL) {
-        set_stage(row, STAGE_FAILED_OVER, region->has_origins ? STAGE_PARTIAL : STAGE_DONE,
+        set_stage(row, STAGE_FAILED_OVER,
+                  region->has_origins && left_out == 0 ? STAGE_PARTIAL : STAGE_DONE,
                   has_run && run.state == ACT_DONE ? run.since_at_ns : ctx->seen_at_ns);
     } else {
         bool is_standby =
@@ -206,9 +219,13 @@ static void follow_protection(const struct stage_ctx *ctx)
     struct run_view run;
     bool has_run = find_run(ctx, RUN_RELOCATES_STREAMS, &run);
     bool has_ended = has_run && run.state == ACT_DONE;
+    int64_t left_out = has_run ? count_left_out(&run) : 0;
 
     if (has_run && (has_stopped(&run) || run.state == ACT_RUNNING)) {
         set_stage(ctx->row, STAGE_PROTECTED, has_stopped(&run) ? STAGE_STOPPED : STAGE_PENDING, 0);
+    } else if (left_out > 0) {
+        set_stage(ctx->row, STAGE_PROTECTED, STAGE_DONE, run.since_at_ns);
+        ctx->row->protection_left_out = left_out;
     } else if (ctx->region->successor != NULL || !now->coverage.is_known ||
                !(has_ended || is_done(ctx->row, STAGE_BACK))) {
         set_stage(ctx->row, STAGE_PROTECTED, STAGE_PENDING, 0);
@@ -523,6 +540,8 @@ static const struct state_field columns[] = {
     COLUMN_ADDED("protected_is_shared", stages[STAGE_PROTECTED].is_shared, STATE_BOOL),
     COLUMN_ADDED("has_failed_back", has_failed_back, STATE_BOOL),
     COLUMN_ADDED("has_demoted", has_demoted, STATE_BOOL),
+    COLUMN_ADDED("failed_over_left_out", failover_left_out, STATE_I64),
+    COLUMN_ADDED("protected_left_out", protection_left_out, STATE_I64),
 };
 #undef ROW
 

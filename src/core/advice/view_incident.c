@@ -101,6 +101,9 @@ bool incident_read(const struct model *model, struct incident_view *out)
             out->objective_ns = stage->objective_ns;
         }
     }
+    struct stage_view *failover = &out->stages[STAGE_FAILED_OVER];
+    failover->left_out = failover->state == STAGE_DONE ? row->failover_left_out : 0;
+    out->stages[STAGE_PROTECTED].left_out = row->protection_left_out;
     out->current = current_of(out);
     read_runs(model, out);
     if (row->has_failed_back || row->has_demoted) {
@@ -194,6 +197,11 @@ void incident_print_stage(char out[STAGE_TEXT_BYTES], const struct incident_view
         incident_stage_time(time, incident, stage);
         line_add(out, STAGE_TEXT_BYTES, time);
     }
+    if (view->left_out > 0) {
+        line_add(out, STAGE_TEXT_BYTES, " (");
+        line_count(out, STAGE_TEXT_BYTES, view->left_out);
+        line_add(out, STAGE_TEXT_BYTES, " left out)");
+    }
     LINE_ADD(out, STAGE_TEXT_BYTES, view->is_late ? " LATE" : "", is_current ? "]" : "");
 }
 
@@ -219,6 +227,7 @@ enum severity incident_stage_severity(const struct incident_view *incident, enum
 {
     const struct stage_view *view = &incident->stages[stage];
     return view->is_late || view->state == STAGE_STOPPED                ? SEV_CRIT
+           : view->left_out > 0                                         ? SEV_WARN
            : view->state == STAGE_DONE                                  ? SEV_OK
            : view->state == STAGE_UNKNOWN                               ? SEV_UNKNOWN
            : view->state == STAGE_PARTIAL || stage == incident->current ? SEV_WARN

@@ -8,6 +8,7 @@
 #include "farshore/core/formats/outcome_counts.h"
 
 #include "farshore/base/number.h"
+#include "farshore/base/text.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
@@ -108,6 +109,9 @@ const char *outcome_counts_json(const struct outcome_counts *counts, char out[CO
         JSON_INT("without_mirror", counts->bare),
         JSON_INT("reconciled_during_run", counts->during_run),
         JSON_BOOL("is_uncounted", counts->is_uncounted),
+        JSON_IF(counts->left_out > 0, JSON_INT("left_out", counts->left_out)),
+        JSON_IF(counts->left_out > 0, JSON_TEXT("left_out_names", counts->left_out_names)),
+        JSON_IF(counts->was_dns_there, JSON_BOOL("was_dns_there", true)),
         JSON_IF(counts->has_estimate, JSON_RANGE("stranded", counts->stranded)),
         JSON_IF(counts->has_estimate, JSON_RANGE("lost", counts->lost)),
         JSON_IF(counts->has_tally, JSON_RAW("tally", copy_tally_json(&counts->tally, tally))));
@@ -123,10 +127,16 @@ struct outcome_counts outcome_counts_read(const char *json, const char *text)
                                     .streams_read = read_count(object, "streams_read"),
                                     .bare = read_count(object, "without_mirror"),
                                     .during_run = read_count(object, "reconciled_during_run"),
+                                    .left_out = read_count(object, "left_out"),
+                                    .was_dns_there = json_is_true(object, "was_dns_there"),
                                     .is_uncounted = json_is_true(object, "is_uncounted"),
                                     .has_estimate = json_has(object, "lost"),
                                     .has_tally = json_has(object, "tally"),
                                     .tally = read_tally(json_get(object, "tally"))};
+    char names[LEFT_OUT_BYTES];
+    if (json_get_text(object, "left_out_names", names, sizeof(names))) {
+        text_copy(counts.left_out_names, sizeof(counts.left_out_names), names);
+    }
     if (counts.has_estimate) {
         counts.stranded = read_range(json_get(object, "stranded"));
         counts.lost = read_range(json_get(object, "lost"));

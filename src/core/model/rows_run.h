@@ -68,6 +68,7 @@ struct incident_row {
         int64_t at_ns;
         bool is_shared; /* the time is the observer's */
     } stages[STAGES];
+    int64_t failover_left_out, protection_left_out; /* streams that those stages' runs excepted */
 };
 
 #define MOVE_ROWS_MOST 500

@@ -21,6 +21,7 @@
 #include "core/util/store.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/move_copy.h"
+#include "farshore/core/plan/plan_outcome.h"
 #include "farshore/core/views/view_return.h"
 #include "plan_impl.h"
 #include "plan_index.h"
@@ -217,6 +218,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->self_fence_ns = !strategy_is_across_domains(plan->strategy) ? request->self_fence_ns : 0;
     plan->options = request->options != NULL ? plan_keep(plan, request->options) : NULL;
     plan->asked = plan_join_asked(plan, request);
+    plan_name_left_out(plan, request);
     plan->made_mono_ns = model->mono_ns;
     plan->made_ns = model->at_ns;
     loss_begin(&plan->loss);

@@ -7,12 +7,18 @@
  */
 #include "farshore/core/plan/plan_outcome.h"
 
+#include <string.h>
+
 #include "core/util/line.h"
 #include "farshore/core/formats/plan_phase.h"
 #include "farshore/core/plan/plan.h"
 #include "farshore/core/plan/verb.h"
 #include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/name_fit.h"
 #include "farshore/core/util/wide.h"
+#include "plan_impl.h"
+
+#define LEFT_OUT_CHARS 48 /* for the names of the streams that were left out */
 
 #define ADD(...) LINE_ADD(out, RUN_OUTCOME_BYTES, __VA_ARGS__)
 
@@ -166,38 +172,81 @@ static void add_partial_reconcile(const struct plan *plan, struct outcome_counts
     }
 }
 
-struct outcome_counts plan_outcome_print(const struct plan *plan, char out[RUN_OUTCOME_BYTES])
+static void add_results(const struct plan *plan, struct outcome_counts *counts, char *out)
 {
     const char *noun = results[plan->verb].noun;
+    if (plan_is_only_dns(plan)) {
+        ADD("DNS points to ", plan_dns_points_to(plan));
+        return;
+    }
+    if (plan->verb == VERB_RECONCILE) {
+        add_partial_reconcile(plan, counts, out);
+    }
+    if (noun == NULL) {
+        ADD(results[plan->verb].result);
+        return;
+    }
+    int64_t count = count_objects(plan, results[plan->verb].phase);
+    if (count == 0) {
+        return;
+    }
+    add_count(out, count, noun, results[plan->verb].result);
+    if (results[plan->verb].phase == PHASE_OTHER) {
+        counts->streams = counts->streams_read = count;
+    }
+    add_uncounted(plan, out);
+    if (verb_has(plan->verb, VERB_LOSES_MESSAGES | VERB_RECLAIMS)) {
+        add_unreplicated(plan, counts, out);
+    }
+}
+
+bool plan_dns_is_there(const struct plan *plan)
+{
+    bool is_there = plan->lead_count > 0;
+    for (uint32_t i = 0; i < plan->lead_count; i++) {
+        is_there = is_there && plan->leads[i].is_there;
+    }
+    return is_there;
+}
+
+void plan_name_left_out(struct plan *plan, const struct plan_request *request)
+{
+    char names[LEFT_OUT_BYTES] = "", first[NAME_FIT_BYTES];
+    size_t named = 1, count = request->excepted_count;
+    if (count == 0) {
+        return;
+    }
+    text_copy(names, LEFT_OUT_CHARS + 1,
+              name_fit(request->excepted[0], NULL, LEFT_OUT_CHARS, "~", first));
+    while (named < count && strlen(names) + strlen(request->excepted[named]) < LEFT_OUT_CHARS) {
+        LINE_ADD(names, sizeof(names), ", ", request->excepted[named++]);
+    }
+    if (named < count) {
+        line_add(names, sizeof(names), " and ");
+        line_count(names, sizeof(names), (int64_t)(count - named));
+        line_add(names, sizeof(names), " more");
+    }
+    plan->left_out = plan_keep_clean(plan, names);
+    plan->left_out_count = (uint32_t)count;
+}
+
+struct outcome_counts plan_outcome_print(const struct plan *plan, char out[RUN_OUTCOME_BYTES])
+{
     struct outcome_counts counts = {0};
     out[0] = '\0';
     if (plan->lack != NULL) {
         return counts;
     }
-    if (plan_is_only_dns(plan)) {
-        ADD("DNS points to ", plan_dns_points_to(plan));
-        return counts;
+    add_results(plan, &counts, out);
+    counts.was_dns_there = plan_dns_is_there(plan);
+    if (plan->left_out != NULL) {
+        counts.left_out = plan->left_out_count;
+        text_copy(counts.left_out_names, sizeof(counts.left_out_names), plan->left_out);
+        ADD(out[0] != '\0' ? ", " : "");
+        add_count(out, counts.left_out, "stream", "left out");
+        ADD(" (", plan->left_out, ")");
     }
-    if (plan->verb == VERB_RECONCILE) {
-        add_partial_reconcile(plan, &counts, out);
-    }
-    if (noun == NULL) {
-        ADD(results[plan->verb].result);
-        return counts;
-    }
-    int64_t count = count_objects(plan, results[plan->verb].phase);
-    if (count == 0) {
-        return counts;
-    }
-    add_count(out, count, noun, results[plan->verb].result);
-    if (results[plan->verb].phase == PHASE_OTHER) {
-        counts.streams = counts.streams_read = count;
-    }
-    add_uncounted(plan, out);
-    if (verb_has(plan->verb, VERB_LOSES_MESSAGES | VERB_RECLAIMS)) {
-        add_unreplicated(plan, &counts, out);
-    }
-    if (!plan->shrink.is_planned &&
+    if (counts.streams > 0 && !plan->shrink.is_planned &&
         (plan->shrink.server != NULL || plan->shrink.obstacle != NULL)) {
         ADD("; " OUTCOME_QUORUM_ENDS);
     }

@@ -328,6 +328,12 @@ static void set_stage_time(const struct chart_outage *outage, enum stage stage,
               view->after_ns >= 0 ? meanings[stage]
               : view->has_loss    ? "done, with loss"
                                   : reasons[view->state]);
+    if (view->left_out > 0) {
+        size_t length = strlen(out->how);
+        (void)snprintf(out->how + length, sizeof(out->how) - length,
+                       ", except %lld stream%s left out", (long long)view->left_out,
+                       view->left_out == 1 ? "" : "s");
+    }
     if (view->after_ns >= 0) {
         out->when = (struct instant){wide_add(outage->began_ns, view->after_ns),
                                      wide_add(outage->began_at_ns, view->after_ns)};

@@ -234,13 +234,9 @@ static void put_custom_steps(const struct plan *plan, struct strbuf *out)
 
 static void put_unchanged_dns(const struct plan *plan, struct strbuf *out)
 {
-    bool is_there = plan->lead_count > 0;
-    for (uint32_t i = 0; i < plan->lead_count; i++) {
-        is_there = is_there && plan->leads[i].is_there;
-    }
     strbuf_printf(out,
-                  is_there ? "; DNS already points to %s"
-                           : "; DNS is not changed: point clients to %s yourself",
+                  plan_dns_is_there(plan) ? "; DNS already points to %s"
+                                          : "; DNS is not changed: point clients to %s yourself",
                   plan_dns_points_to(plan));
 }
 

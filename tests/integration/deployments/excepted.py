@@ -6,7 +6,9 @@ A second copy of BULK would exceed its account's limit.
 
 Usage: excepted.py FARSHORE
 """
+import glob
 import os
+import re
 
 from approval_console import Console
 from checks import expect, retry
@@ -45,6 +47,12 @@ def take_offer_by_keys(site):
         console.tmux("kill-server")
 
 
+def finished_post_mortem(site):
+    recording, = glob.glob(os.path.join(site.dir, "**", "*-observe-*.frec"), recursive=True)
+    page = site.farshore("export", recording, "--format", "markdown").stdout
+    return re.search(r"^\| failover \| [\d:]+Z .*except 2 streams left out", page, re.M) and page
+
+
 def the_others_fail_over(site):
     east, west = site.standard(accounts=ACCOUNTS)
     marker = os.path.join(site.dir, "custom-step")
@@ -65,11 +73,15 @@ def the_others_fail_over(site):
     take_offer_by_keys(site)
     result = site.finish("failover", "--except", offered, waive=["G4", "G33:*", "G38"], retry_on=AFTER_LOSS)
     expect("the result names the streams that stay", "Writes still fail for APP/AUDIT, APP/BULK" in str(result), result)
+    expect("and so does its outcome", "2 streams left out (APP/AUDIT, APP/BULK)" in str(result), result)
     expect("they accept writes under their names", [stream_of(west, "late.a"), stream_of(west, "orders.a")] == ["LATE", "ORDERS"])
     expect("the custom step has run", os.path.exists(marker))
     for name in ("AUDIT", "BULK"):
         config = west.request_ok(f"$JS.API.STREAM.INFO.{name}_MIRROR", {})["config"]
         expect(f"the mirror of {name} is unchanged", config["mirror"]["name"] == name, config)
+
+    page = retry("the failover's time in the post-mortem", lambda: finished_post_mortem(site))
+    expect("the post-mortem names the streams", "`west`, except APP/AUDIT, APP/BULK." in page, page)
 
     site.configure(failover=KEEP_NAMES)
     site.finish("failover", "--streams", "AUDIT", waive=["G33:*"], retry_on=AFTER_LOSS)

@@ -291,6 +291,15 @@ static void short_runs_have_a_start_and_an_end(void **state)
     EXPECT(scene, 5, "run=UNKNOWN run=RUNNING run=STOPPED ", "+run ");
 }
 
+static void a_run_that_is_done_names_the_streams_left_out(void **state)
+{
+    struct scene *scene = settled(state);
+    set_run(scene, "20010909T014650Z-failover-0001", ACT_DONE);
+    scene->run.counts = "{\"left_out\":1,\"left_out_names\":\"APP/BULK\"}";
+    EXPECT(scene, 5, "run=RUNNING run=DONE ", "-run ");
+    assert_non_null(strstr(scene->last.summary, " is DONE, except APP/BULK"));
+}
+
 static void a_stalled_stream_pages_at_once_except_in_a_failover(void **state)
 {
     struct scene *scene = settled(state);
@@ -536,6 +545,7 @@ int main(void)
         TEST(regions_that_all_stay_suspect_page_too),
         TEST(congestion_is_a_warning_unless_a_region_is_silent),
         TEST(short_runs_have_a_start_and_an_end),
+        TEST(a_run_that_is_done_names_the_streams_left_out),
         TEST(a_stalled_stream_pages_at_once_except_in_a_failover),
         TEST(a_failed_step_pages_before_its_run_stops),
         TEST(a_dead_run_pages_until_it_is_done),

@@ -42,6 +42,7 @@ struct stage_view {
     enum stage_state state;
     int64_t after_ns;     /* STAGE_DONE: since the outage began; -1 unknown */
     int64_t objective_ns; /* objectives.stream_rto or api_rto; 0 none */
+    int64_t left_out;     /* STAGE_DONE: except so many streams, which the operator left out */
     bool is_late;         /* it took, or is taking, longer than that */
     bool is_running;      /* the run that completes it is in progress */
     bool has_loss;        /* a partial reconcile: the rest is lost, so no run can complete it */
@@ -81,7 +82,7 @@ void incident_print_stage(char out[STAGE_TEXT_BYTES], const struct incident_view
 void incident_print_clock(char out[STAGE_TEXT_BYTES], const struct incident_view *incident,
                           bool is_short);
 
-/* SEV_OK done, SEV_INFO not begun, SEV_WARN current or partial, SEV_CRIT late or stopped. */
+/* SEV_OK done, SEV_INFO not begun, SEV_WARN current, partial or with streams left out, SEV_CRIT late or stopped. */
 enum severity incident_stage_severity(const struct incident_view *incident, enum stage stage);
 
 #endif

@@ -15,6 +15,7 @@
 #include "farshore/core/formats/run_outcome.h"
 
 #define COUNTS_BYTES 768
+#define LEFT_OUT_BYTES 80
 
 /* What became of unreplicated messages. No message is in two counts. */
 struct copy_tally {
@@ -44,7 +45,10 @@ struct outcome_counts {
     int64_t streams_read; /* of those: a reconcile had a source to read */
     int64_t bare;         /* streams without a mirror that a failover left behind */
     int64_t during_run;   /* streams that a failover reconciled, because their region responded */
-    bool has_estimate;    /* of a failover: the next two */
+    int64_t left_out;     /* streams that --except named */
+    char left_out_names[LEFT_OUT_BYTES]; /* "A, B and 3 more" */
+    bool was_dns_there;                  /* all records pointed to the new region before the run */
+    bool has_estimate;                   /* of a failover: the next two */
     struct message_range stranded, lost;
     bool has_tally;
     bool is_uncounted; /* a copy step has left no tally */

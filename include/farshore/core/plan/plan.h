@@ -184,7 +184,9 @@ struct plan {
     enum plan_recipe recipe; /* as requested, like the members below */
     enum plan_floors floors;
     const char *from, *to, *options;
-    const char *asked;           /* comma-separated names of the requested streams; NULL for all */
+    const char *asked;    /* comma-separated names of the requested streams; NULL for all */
+    const char *left_out; /* the streams of --except, as "A, B and 3 more"; NULL none */
+    uint32_t left_out_count;
     const char *unmatched;       /* failover.priority entries that match no stream, or NULL */
     const char *import_notes;    /* about the files of --import, one on each line; or NULL */
     struct plan_stream *streams; /* sorted by rank, account and name */
@@ -238,6 +240,9 @@ struct plan {
 struct plan *plan_make(const struct model *model, const struct plan_facts *facts,
                        const struct plan_request *request, const struct fs_alloc *alloc);
 void plan_destroy(struct plan *plan);
+
+/* Does it have DNS records, which all point to their new region already? */
+bool plan_dns_is_there(const struct plan *plan);
 
 /* Does it change DNS records and no stream? */
 bool plan_is_only_dns(const struct plan *plan);

@@ -7,6 +7,10 @@
 #include "farshore/core/formats/outcome_counts.h"
 
 struct plan;
+struct plan_request;
+
+/* Set the plan's left_out and left_out_count. */
+void plan_name_left_out(struct plan *plan, const struct plan_request *request);
 
 /*
  * "5 streams failed over, 140-265 messages stranded in rg1, 0 lost"; "" if the plan has nothing to count.

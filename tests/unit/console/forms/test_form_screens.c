@@ -234,6 +234,29 @@ static void progress_has_a_line_for_each_phase(void **state)
     shoot("progress-steps", 120, 36, IN_VIEW("^R phases"));
 }
 
+static void a_failover_is_done_except_the_streams_left_out(void **state)
+{
+    (void)state;
+    make_plan(true, false);
+    world_post(
+        &world,
+        &(struct event){
+            .type = EVT_RUN,
+            .u.run = {.run = RUN,
+                      .verb = "failover",
+                      .from = "rg1",
+                      .to = "rg2",
+                      .is_here = true,
+                      .state = ACT_DONE,
+                      .text =
+                          "1 stream failed over, 0 messages lost, 1 stream left out (APP/EVENTS)",
+                      .counts = "{\"left_out\":1,\"was_dns_there\":true}"}});
+    fill_run_form(false);
+    assert_int_equal(form.lines[0].severity, SEV_WARN);
+    shoot_sizes("done-except",
+                IN_VIEW("DONE", "(APP/EVENTS)", "already pointed to the new region"));
+}
+
 static void a_step_that_failed_is_shown_in_full(void **state)
 {
     (void)state;
@@ -253,6 +276,7 @@ int main(void)
         cmocka_unit_test_teardown(a_form_without_a_plan_has_only_the_reason, end),
         cmocka_unit_test_teardown(a_refused_failover_says_what_to_do, end),
         cmocka_unit_test_teardown(progress_has_a_line_for_each_phase, end),
+        cmocka_unit_test_teardown(a_failover_is_done_except_the_streams_left_out, end),
         cmocka_unit_test_teardown(a_step_that_failed_is_shown_in_full, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -174,6 +174,23 @@ static void of_too_many_chapters_the_outage_stays(void **state)
                                     "detected 0:10,failover 0:37");
 }
 
+static void of_too_many_runs_the_failover_that_was_done_stays(void **state)
+{
+    char id[64];
+
+    (void)state;
+    for (int i = 0; i < 12; i++) {
+        const char *verb = i < 3 ? "failover" : "switchover";
+        (void)snprintf(id, sizeof(id), "20991124T0300%02dZ-%s-9f3a", i, verb);
+        world_put(&world,
+                  (struct event){
+                      .type = EVT_RUN,
+                      .u.run = {.run = id, .verb = verb, .state = i < 2 ? ACT_STOPPED : ACT_DONE}});
+        charted_run(&world, chart, 5);
+    }
+    assert_non_null(strstr(chapters(), "failover STOPPED,failover STOPPED,failover,switchover"));
+}
+
 static void a_later_part_may_be_taken_first(void **state)
 {
     static struct world again;
@@ -209,6 +226,7 @@ int main(void)
         TEST(the_chapters_are_the_stages_of_the_incident_line),
         TEST(trouble_without_an_outage_has_chapters_too),
         TEST(of_too_many_chapters_the_outage_stays),
+        TEST(of_too_many_runs_the_failover_that_was_done_stays),
         TEST(a_later_part_may_be_taken_first),
     };
 

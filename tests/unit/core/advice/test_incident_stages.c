@@ -162,6 +162,66 @@ static void the_time_of_detection_does_not_flip(void **state)
     }
 }
 
+static void end_run(const char *verb, const char *counts)
+{
+    char id[64];
+    (void)snprintf(id, sizeof(id), "20261123T031244Z-%s-9f3a", verb);
+    world_post(&world, &(struct event){.type = EVT_RUN,
+                                       .u.run = {.run = id,
+                                                 .verb = verb,
+                                                 .from = "rg1",
+                                                 .to = "rg2",
+                                                 .state = ACT_DONE,
+                                                 .counts = counts}});
+    pass(8);
+}
+
+/* BULK and its mirror stay as they are. */
+static void fail_over_without_bulk(const char *counts)
+{
+    streams[EXTRA] = (struct replicas){
+        .name = "BULK", .servers = RG1, .leader = 0, .created_ns = 1, .subjects = "bulk.>"};
+    streams[EXTRA_MIRROR] = (struct replicas){
+        .name = "BULK_MIRROR", .servers = RG2, .leader = 3, .created_ns = 2, .origin = "BULK"};
+    pass(20);
+    kill_rg1();
+    post_run("failover", ACT_RUNNING, no_steps);
+    promote_mirror(2);
+    reclaim_name(0);
+    end_run("failover", counts);
+}
+
+static void a_failover_with_streams_left_out_is_done(void **state)
+{
+    (void)state;
+    fail_over_without_bulk("{\"left_out\":1}");
+    assert_string_equal(line(),
+                        "detected T,failover T (T left out),apps ?,[return],reconcile,failback");
+    assert_after(STAGE_FAILED_OVER, 92);
+    post_run("nudge", ACT_DONE, no_steps);
+    pass(2);
+    assert_int_equal(incident().stages[STAGE_FAILED_OVER].left_out, 1);
+}
+
+static void a_failover_of_only_some_streams_is_partial(void **state)
+{
+    (void)state;
+    fail_over_without_bulk("{}");
+    assert_int_equal(incident().stages[STAGE_FAILED_OVER].state, STAGE_PARTIAL);
+}
+
+static void a_demote_with_streams_left_out_ends_the_incident(void **state)
+{
+    (void)state;
+    fail_over();
+    bring_rg1_back();
+    post_run("demote", ACT_RUNNING, no_steps);
+    pass(5);
+    end_run("demote", "{\"left_out\":1}");
+    assert_true(incident().is_over);
+    assert_non_null(strstr(line(), "demote T (T left out)"));
+}
+
 static void a_stopped_failover_is_not_done(void **state)
 {
     (void)state;
@@ -447,6 +507,9 @@ int main(void)
         TEST(a_later_run_does_not_undo_the_reconcile),
         TEST(a_stage_is_running_with_its_run_and_done_within_a_tick),
         TEST(the_time_of_detection_does_not_flip),
+        TEST(a_failover_with_streams_left_out_is_done),
+        TEST(a_failover_of_only_some_streams_is_partial),
+        TEST(a_demote_with_streams_left_out_ends_the_incident),
         TEST(a_stopped_failover_is_not_done),
         TEST(a_recovery_ends_the_incident_and_the_next_outage_is_new),
         TEST(a_failed_return_continues_the_incident),

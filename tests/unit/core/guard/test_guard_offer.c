@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "farshore/core/guards/guard.h"
+#include "farshore/core/plan/plan_outcome.h"
 #include "farshore/core/plan/plan_permissions.h"
 #include "support/core/dns_world.h"
 
@@ -100,6 +101,47 @@ static void the_others_fail_over_with_dns_and_a_warning(void **state)
     assert_string_equal(guard_first_obstacle(&report)->reason.subject, "EVENTS");
 }
 
+static void the_outcome_names_the_streams_that_were_left_out(void **state)
+{
+    char text[RUN_OUTCOME_BYTES], json[COUNTS_BYTES];
+    (void)state;
+    plan_failover(NULL);
+    assert_int_equal(plan_outcome_print(plan, text).left_out, 0);
+    assert_null(strstr(text, "left out"));
+    plan_failover("APP/EVENTS");
+    struct outcome_counts counts = plan_outcome_print(plan, text);
+    assert_non_null(strstr(text, "1 stream failed over, "));
+    assert_non_null(strstr(text, ", 1 stream left out (APP/EVENTS)"));
+    counts = outcome_counts_read(outcome_counts_json(&counts, json), text);
+    assert_int_equal(counts.left_out, 1);
+    assert_string_equal(counts.left_out_names, "APP/EVENTS");
+}
+
+static void the_outcome_does_not_grow_with_the_streams_left_out(void **state)
+{
+    const char *excepted[1200];
+    (void)state;
+    for (size_t i = 0; i < 1200; i++) {
+        excepted[i] = "ANALYTICS/PAGEVIEWS";
+    }
+    plan_failover(NULL);
+    plan_name_left_out(plan, &(struct plan_request){.excepted = excepted, .excepted_count = 1200});
+    assert_string_equal(plan->left_out, "ANALYTICS/PAGEVIEWS, ANALYTICS/PAGEVIEWS and 1,198 more");
+}
+
+static void the_outcome_knows_whether_dns_pointed_there_before(void **state)
+{
+    char text[RUN_OUTCOME_BYTES], json[COUNTS_BYTES];
+    (void)state;
+    plan_failover(NULL);
+    assert_false(plan_outcome_print(plan, text).was_dns_there);
+    for (uint32_t i = 0; i < plan->lead_count; i++) {
+        plan->leads[i].is_there = true;
+    }
+    const struct outcome_counts counts = plan_outcome_print(plan, text);
+    assert_true(outcome_counts_read(outcome_counts_json(&counts, json), text).was_dns_there);
+}
+
 static void a_resumed_run_changes_dns_although_a_mirror_was_left_out(void **state)
 {
     (void)state;
@@ -135,6 +177,9 @@ int main(void)
         TEST(a_stop_about_the_whole_plan_offers_nothing),
         TEST(a_stop_about_each_stream_offers_nothing),
         TEST(the_others_fail_over_with_dns_and_a_warning),
+        TEST(the_outcome_names_the_streams_that_were_left_out),
+        TEST(the_outcome_does_not_grow_with_the_streams_left_out),
+        TEST(the_outcome_knows_whether_dns_pointed_there_before),
         TEST(a_resumed_run_changes_dns_although_a_mirror_was_left_out),
         TEST(a_misspelt_exception_gives_no_plan),
     };
