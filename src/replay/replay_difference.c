@@ -72,8 +72,8 @@ static void diff_regions(const struct model *before, const struct model *after,
                        name_of(&names_verdict, now.verdict));
         if (is_there) {
             (void)snprintf(label, sizeof(label), "  clients in %s", now.name);
-            count_text(&then.clients, left);
-            count_text(&now.clients, right);
+            count_text(&then.shown_clients, left);
+            count_text(&now.shown_clients, right);
             add_if_changed(out, SEV_OK, label, left, right);
         }
     }

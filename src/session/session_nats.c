@@ -78,11 +78,12 @@ static bool is_after_failover(const struct event *event)
     return plan_has_home(raw);
 }
 
-/* One-shot commands and the wallboard get the clients from the observer. */
+/* One-shot commands get the clients from the observer. */
 static bool lists_clients(const struct feed_env *env)
 {
     const char *mode = env->options->mode;
-    return env->options->is_observer || strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0;
+    return env->options->is_observer || strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0 ||
+           strcmp(mode, "wall") == 0;
 }
 
 static bool is_fresh_move(const struct evt_run *run)

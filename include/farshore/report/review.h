@@ -86,7 +86,8 @@ struct review_region {
     struct instant unhealthy, worst_at, down, well; /* first occurrence; for `well`, the last */
     struct instant fault;                           /* when the lab injected a fault */
     char *fault_words;
-    int64_t clients; /* connections before; -1 unknown */
+    int64_t clients;       /* connections before; -1 unknown */
+    int64_t shown_clients; /* the same as the screens showed them, without farshore's own */
 };
 
 enum fault_basis {

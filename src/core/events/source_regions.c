@@ -239,6 +239,11 @@ static const struct state_field region_columns[] = {
     COLUMN_ADDED("writes_peak", writes.peak, STATE_I64),
     COLUMN_ADDED("writes_earlier_peak", writes.earlier_peak, STATE_I64),
     COLUMN_ADDED("reported_mono_ns", reported_mono_ns, STATE_TIME),
+    COLUMN_OF("census", census.values, STATE_I64, .count = SERIES, .is_added = true,
+              .is_derived = true),
+    COLUMN_DERIVED("census_step", census.step, STATE_TIME),
+    COLUMN_DERIVED("census_count", census.count, STATE_NUMBER),
+    COLUMN_DERIVED("census_mono_ns", census_mono_ns, STATE_TIME),
 };
 #undef ROW
 

@@ -128,6 +128,8 @@ struct region_row {
     int64_t flaps[FLAPS];      /* when it was lost, the latest ones; NEVER */
     struct attention attention;
     struct series clients;
+    struct series census; /* the applications' connections; empty unless the last list was whole */
+    int64_t census_mono_ns;
     struct since moved_since;
     struct region_wiring wiring;
     struct region_outage outage;

@@ -80,7 +80,12 @@ static void view_clients(const struct model *model, size_t index, struct region_
         total = row->clients.values[SERIES - 1]; /* of those that answer */
     }
     out->clients = value_of(model, total, newest, SLOW_SAMPLE_NS, is_up);
-    out->clients_delta_60s = series_delta(&row->clients);
+    bool has_census = row->census.count > 0;
+    out->shown_clients = has_census ? value_of(model, row->census.values[SERIES - 1],
+                                               row->census_mono_ns, SLOW_SAMPLE_NS, is_up)
+                                    : out->clients;
+    out->shown_delta_60s = series_delta(has_census ? &row->census : &row->clients);
+    out->shows_own_clients = !has_census && model->applications.move_count > 0;
 }
 
 void view_region(const struct model *model, size_t index, struct region_view *out)

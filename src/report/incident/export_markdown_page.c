@@ -8,6 +8,7 @@
 #include "export_markdown.h"
 
 #include "farshore/base/number.h"
+#include "farshore/core/formats/outcome_counts.h"
 #include "farshore/core/formats/plan_phase.h"
 #include "farshore/core/plan/verb.h"
 
@@ -44,6 +45,24 @@ static const struct review_action *last_failover(const struct review *review,
     return found;
 }
 
+/* Name the streams that a failover of the incident left out on request. */
+static void put_left_out(const struct review *review, const struct review_incident *incident,
+                         struct strbuf *out)
+{
+    for (size_t i = 0; i < review->action_tally.count; i++) {
+        const struct review_action *action = &review->actions[i];
+        const struct outcome_counts counts = outcome_counts_read(action->counts, action->text);
+        if (review_is_of(action, incident) && action->state == ACT_DONE && counts.left_out > 0 &&
+            verb_name_has(action->verb, VERB_LOSES_MESSAGES)) {
+            strbuf_put(out, action == last_failover(review, incident)
+                                ? ", except "
+                                : ". An earlier run left out ");
+            markdown_text(out, counts.left_out_names);
+            return;
+        }
+    }
+}
+
 static void put_summary(const struct export_source *source, const struct review *review,
                         const struct review_incident *incident, struct strbuf *out)
 {
@@ -59,6 +78,7 @@ static void put_summary(const struct export_source *source, const struct review 
                                                     : ". The failover to ");
         markdown_code(out, failover->to != NULL ? failover->to : "?");
         strbuf_put(out, failover->state == ACT_DONE ? "" : " did not finish");
+        put_left_out(review, incident, out);
     }
     strbuf_put(out, is_set(incident->end)
                         ? ". All regions were healthy again at "
@@ -141,7 +161,7 @@ static void put_applications(const struct review *review, const struct review_in
     } else if (region->clients >= 0) {
         markdown_code(out, region->name);
         strbuf_put(out, " had ");
-        phase_put_count(region->clients, "client connection", out);
+        phase_put_count(region->shown_clients, "client connection", out);
         strbuf_put(out, " before the fault; whether each came back is unknown");
     } else {
         strbuf_put(out, "unknown, because the recording has no sample of the clients");

@@ -117,6 +117,7 @@ void review_take_region(struct watch *watch, const struct model *model, size_t i
         row->unhealthy = since;
         bool is_known = !is_reported && region.clients.trust != TRUST_UNKNOWN;
         row->clients = is_known ? region.clients.number : -1;
+        row->shown_clients = region.shown_clients.number;
     }
     if (verdict == VERDICT_DOWN && !is_set(row->down)) {
         row->down = since;

@@ -138,20 +138,22 @@ static void add_clients(const struct model *model, struct facts *facts)
     char count[VALUE_TEXT_BYTES];
     char age[DURATION_TEXT_BYTES];
     char text[160];
-    enum theme_role role = value_text(count, FORM_COUNT, &region->clients);
+    enum theme_role role = value_text(count, FORM_COUNT, &region->shown_clients);
 
     if (!view_has_system_account(model)) {
         (void)add_fact(facts, "servers", ROLE_DIM, NO_SYSTEM_ACCOUNT_TEXT);
         return;
     }
-    if (region->clients.trust == TRUST_UNKNOWN) {
+    if (region->shown_clients.trust == TRUST_UNKNOWN) {
         text_copy(text, sizeof(text), "unknown");
-    } else if (region->clients.trust != TRUST_OK) {
-        (void)duration_print_age(age, region->clients.age_ns);
+    } else if (region->shown_clients.trust != TRUST_OK) {
+        (void)duration_print_age(age, region->shown_clients.age_ns);
         (void)snprintf(text, sizeof(text), "%s (%s ago)", count + 1, age); /* without its "~" */
-    } else if (region->clients_delta_60s != 0) {
+    } else if (region->shows_own_clients) {
+        (void)snprintf(text, sizeof(text), "%s with farshore's", count);
+    } else if (region->shown_delta_60s != 0) {
         (void)snprintf(text, sizeof(text), "%s (%+lld in 60s)", count,
-                       (long long)region->clients_delta_60s);
+                       (long long)region->shown_delta_60s);
     } else {
         text_copy(text, sizeof(text), count);
     }

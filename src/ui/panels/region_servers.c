@@ -243,7 +243,8 @@ static void region_detail(const struct screen *screen, const struct region_view 
     int y = detail->rows - 1 - detail->scroll;
     detail->rows +=
         line_wrapped(detail->area, y, line.at, ROLE_TEXT, region->reason, &line) - y - 1;
-    detail_value(detail, "clients", FORM_COUNT, &region->clients);
+    detail_value(detail, region->shows_own_clients ? "connections" : "clients", FORM_COUNT,
+                 &region->shown_clients);
     detail->rows++;
     region_servers_draw(screen, detail->area, detail->rows - detail->scroll, rows, region);
     detail->rows += rows;

@@ -141,13 +141,14 @@ static void read_details(const struct wall *wall, const struct wall_region *regi
         wall_text_add(out, ROLE_TEXT, 3, "%s", view->reason);
         wall_text_brief_clause(out, ";");
     }
-    if (region->has_responded && view->clients.trust == TRUST_OK) {
-        (void)number_print_grouped(count, view->clients.number);
-        (void)number_print_grouped(delta, view->clients_delta_60s);
+    if (region->has_responded && view->shown_clients.trust == TRUST_OK) {
+        (void)number_print_grouped(count, view->shown_clients.number);
+        (void)number_print_grouped(delta, view->shown_delta_60s);
         wall_text_add(out, ROLE_TEXT, 4,
-                      view->clients_delta_60s == 0 ? "%s client%s" : "%s client%s, %s%s in 60s",
-                      count, view->clients.number == 1 ? "" : "s",
-                      view->clients_delta_60s > 0 ? "+" : "", delta);
+                      view->shown_delta_60s == 0 ? "%s %s%s" : "%s %s%s, %s%s in 60s", count,
+                      view->shows_own_clients ? "connection" : "client",
+                      view->shown_clients.number == 1 ? "" : "s",
+                      view->shown_delta_60s > 0 ? "+" : "", delta);
         wall_text_brief_clause(out, ",");
     }
     add_kube(wall, region, area, out);

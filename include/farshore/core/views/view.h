@@ -51,7 +51,9 @@ struct region_view {
     int64_t past_ns;                /* since another farshore's verdict was taken over; -1 never */
     uint32_t servers_up, servers;   /* servers: all that were ever seen and not forgotten */
     struct value clients;           /* connections, all servers together */
-    int64_t clients_delta_60s;      /* against a minute ago; 0 when not known */
+    struct value shown_clients;     /* for people: without farshore's own, if they are known */
+    int64_t shown_delta_60s;        /* against a minute ago; 0 when not known */
+    bool shows_own_clients;         /* there is no census, so that number includes farshore's own */
     enum conn_state conn;           /* our own connection to it */
     const char *conn_reason;        /* why it is down or unusable; NULL if healthy */
     const char *login_fault;        /* why its credentials fail; NULL if they work */

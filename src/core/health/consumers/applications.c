@@ -255,13 +255,31 @@ static void age_rows(struct model *model, uint32_t region, enum application_kind
     }
 }
 
+/* Add the region's connections, which a whole list has just counted, to its series. */
+static void sum_clients(struct model *model, struct region_row *home, bool is_partial)
+{
+    int64_t total = 0;
+    if (is_partial) {
+        home->census = (struct series){0};
+        return;
+    }
+    for (uint32_t i = 0; i < model->applications.count; i++) {
+        const struct application_row *row = &model->applications.rows[i];
+        if (application_kind_of(row) == APPLICATION_CLIENT && text_equal(row->region, home->name)) {
+            total += row->count;
+        }
+    }
+    series_add(&home->census, model->mono_ns, total);
+    home->census_mono_ns = model->mono_ns;
+}
+
 void applications_note_list(struct model *model, uint32_t region, enum application_kind kind,
                             bool is_partial)
 {
     if (!is_tracking(model) || region == ROW_NONE) {
         return;
     }
-    const struct region_row *home = &model->regions[region];
+    struct region_row *home = &model->regions[region];
     struct application_list_row *list = application_list_take(model, home->name, kind);
     /* A server that fails in the middle of a round must not spoil the baseline. */
     if (list == NULL || (is_partial && !list->is_partial && list->at_ns > 0 &&
@@ -272,6 +290,8 @@ void applications_note_list(struct model *model, uint32_t region, enum applicati
     age_rows(model, region, kind);
     if (kind == APPLICATION_EDGE) {
         age_rows(model, region, APPLICATION_EDGE_COPY);
+    } else if (kind == APPLICATION_CLIENT) {
+        sum_clients(model, home, is_partial);
     }
     list->at_ns = model->at_ns;
     list->first_at_ns = list->first_at_ns == 0 && is_healthy ? model->at_ns : list->first_at_ns;

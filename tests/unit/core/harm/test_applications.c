@@ -320,6 +320,30 @@ static void a_stream_that_stayed_is_not_compared(void **state)
     assert_int_equal(applications().consumers.before, 0);
 }
 
+static void the_screens_count_only_the_applications_connections(void **state)
+{
+    (void)state;
+    world_post(&world, &(struct event){.type = EVT_STATS,
+                                       .u.stats = {.server = world_server_name(3),
+                                                   .cluster = "rg2",
+                                                   .connections = 30}});
+    assert_int_equal(world_region(&world, "rg2").clients.number, 30);
+    assert_int_equal(world_region(&world, "rg2").shown_clients.number, 0);
+    assert_int_equal(world_region(&world, "rg1").shown_clients.number, 4);
+    pass_with_clients(60);
+    clients[API].counts[0] = 1;
+    pass_with_clients(4);
+    assert_int_equal(world_region(&world, "rg1").shown_delta_60s, -2);
+    assert_false(world_region(&world, "rg1").shows_own_clients);
+    kill_rg1();
+    assert_int_equal(world_region(&world, "rg1").shown_clients.number, 2);
+    assert_int_equal(world_region(&world, "rg1").shown_clients.trust, TRUST_LAST_KNOWN);
+    is_list_partial = true;
+    pass_with_clients(4);
+    assert_int_equal(world_region(&world, "rg2").shown_clients.number, 30);
+    assert_true(world_region(&world, "rg2").shows_own_clients);
+}
+
 static void a_partial_list_proves_no_absence(void **state)
 {
     (void)state;
@@ -503,6 +527,7 @@ int main(void)
         TEST(a_consumer_is_followed_to_a_stream_of_another_name),
         TEST(a_switchover_and_a_failback_each_have_their_own_baseline),
         TEST(a_stream_that_stayed_is_not_compared),
+        TEST(the_screens_count_only_the_applications_connections),
         TEST(a_partial_list_proves_no_absence),
         TEST(ordered_consumers_are_counted_over_all_servers_of_a_region),
         TEST(fewer_ordered_consumers_are_not_missing_for_ever),
