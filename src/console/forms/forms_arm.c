@@ -263,9 +263,10 @@ static void logins_opened(void *context)
     arming->handed = NULL;
     arming->until_ns = clock_boot_ns() + ARM_NS;
     forms_watch(forms);
-    char who[160] = "the configured user";
+    char who[160] = "the configured user", key[USER_KEY_SHORT_BYTES];
     if (arming->user[0] != '\0') {
-        (void)snprintf(who, sizeof(who), "%.64s in account %.64s", arming->user,
+        (void)snprintf(who, sizeof(who), "%.64s in account %.64s",
+                       account_short_user(arming->user, key),
                        view_account_name(session_model(forms->host.session), arming->account.key));
     }
     (void)snprintf(text, sizeof(text), "armed for 30 minutes as %s: %.200s", who, arming->reason);

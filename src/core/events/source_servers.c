@@ -73,6 +73,7 @@ static void apply_server(struct model *model, const struct event *any)
     if (!text_equal(row->id, event->id)) {
         row->is_lameduck = false;
         row->meta.has_empty_log = TRI_UNKNOWN;
+        row->id_mono_ns = model->mono_ns;
         model_set_text(model, &row->id, event->id);
     }
     model_set_text(model, &row->version, event->version);
@@ -481,6 +482,7 @@ static const struct state_field server_columns[] = {
     COLUMN_ADDED("is_rescued", meta.is_rescued, STATE_BOOL),
     COLUMN_ADDED("is_rescue_timed", meta.is_rescue_timed, STATE_BOOL),
     COLUMN_ADDED("rescue_mono_ns", meta.rescue_mono_ns, STATE_TIME),
+    COLUMN_DERIVED("id_mono_ns", id_mono_ns, STATE_TIME),
 };
 #undef ROW
 

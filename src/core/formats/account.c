@@ -9,7 +9,11 @@
 
 #include <string.h>
 
+#include "core/util/line.h"
 #include "farshore/core/util/small_json.h"
+
+#define NKEY_ALPHABET "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"
+#define NKEY_CHARS 56
 
 /* A text that is too long is none. */
 static bool find_text(struct json_span from, const char *path, char out[ACCOUNT_BYTES])
@@ -35,6 +39,16 @@ bool account_read_user_info(const char *body, size_t length, struct account_id *
     }
     (void)find_text(data, "account_name", out->name);
     return true;
+}
+
+const char *account_short_user(const char *user, char out[USER_KEY_SHORT_BYTES])
+{
+    if (user[0] != 'U' || strspn(user, NKEY_ALPHABET) != NKEY_CHARS || user[NKEY_CHARS] != '\0') {
+        return user;
+    }
+    text_copy(out, sizeof("UABCDE"), user);
+    LINE_ADD(out, USER_KEY_SHORT_BYTES, "...", user + NKEY_CHARS - strlen("WXYZ"));
+    return out;
 }
 
 void account_connz_request(uint64_t client_id, struct strbuf *out)

@@ -67,7 +67,10 @@ void judge_server(struct model *model, uint32_t server)
         return; /* the row is a region's account API, whose state is the region's verdict */
     }
     if (state == SERVER_GONE) {
-        CHANGE_OF(model, TOPIC_SERVER, SEV_WARN, "server ", row->name, " was shut down");
+        /* A fence publishes a silent server's SHUTDOWN event, which looks like the server's own. */
+        bool is_own = before == SERVER_UP || was_recorded_before(model, (struct version){0, 7, 0});
+        CHANGE_OF(model, TOPIC_SERVER, SEV_WARN, "server ", row->name,
+                  is_own ? " was shut down" : " is marked offline, but may still be running");
     } else if (before == SERVER_UNKNOWN && state == SERVER_UP) {
         CHANGE_OF(model, TOPIC_SERVER, SEV_INFO, "server ", row->name, " is up, version ",
                   row->version != NULL ? row->version : "?");

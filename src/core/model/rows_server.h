@@ -81,6 +81,7 @@ struct server_row {
     bool is_disabled;      /* it had JetStream and has shut it off */
     int64_t last_mono_ns;  /* last reply over any connection */
     int64_t past_mono_ns;  /* last reply that another process handed over; NEVER */
+    int64_t id_mono_ns;    /* when its present process first responded */
     int64_t reply_mono_ns; /* when the current reply was valid; NEVER unknown */
     int64_t own_mono_ns;   /* last answer over its own region's connection */
     int64_t bye_mono_ns;

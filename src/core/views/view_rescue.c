@@ -7,6 +7,8 @@
  */
 #include "farshore/core/views/view_rescue.h"
 
+#include <string.h>
+
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
@@ -23,13 +25,21 @@ static const struct run_step_row *find_rescue_step(const struct run_row *run)
     return NULL;
 }
 
-/* The age of the newest rescue that a run sent, if it may still be active; else -1. */
-static int64_t sent_age_ns(const struct model *model)
+/* A step that finds a quorum sends nothing, and the rescue behind that quorum may be minutes older. */
+static bool has_sent(const struct run_step_row *step)
+{
+    return step->text != NULL &&
+           strncmp(step->text, RESCUE_SENT_TEXT, strlen(RESCUE_SENT_TEXT)) == 0;
+}
+
+/* The age of the newest step that sent a rescue, or of any rescue step, if that may still be active; else -1. */
+static int64_t step_age_ns(const struct model *model, bool is_any)
 {
     int64_t newest_ns = -1;
     for (uint32_t i = 0; i < model->run_count; i++) {
         const struct run_step_row *step = find_rescue_step(&model->runs[i]);
-        if (step != NULL && step->state == ACT_STEP_DONE && step->since.mono_ns != NEVER) {
+        if (step != NULL && step->state == ACT_STEP_DONE && (is_any || has_sent(step)) &&
+            step->since.mono_ns != NEVER) {
             int64_t age_ns = model_age(model, step->since.mono_ns);
             bool is_newer = age_ns < RESCUE_NS && (newest_ns < 0 || age_ns < newest_ns);
             newest_ns = is_newer ? age_ns : newest_ns;
@@ -67,9 +77,10 @@ void view_rescue(const struct model *model, struct rescue_view *out)
         return;
     }
     int64_t seen_ns = model_age(model, leader->meta.rescue_mono_ns);
-    int64_t sent_ns = leader->meta.is_rescue_timed ? -1 : sent_age_ns(model);
-    out->is_timed = leader->meta.is_rescue_timed || sent_ns >= 0;
-    out->left_ns = wide_count(RESCUE_NS - (sent_ns > seen_ns ? sent_ns : seen_ns));
+    int64_t step_ns = leader->meta.is_rescue_timed ? -1 : step_age_ns(model, true);
+    out->is_timed =
+        leader->meta.is_rescue_timed || (step_ns >= 0 && step_ns == step_age_ns(model, false));
+    out->left_ns = wide_count(RESCUE_NS - (step_ns > seen_ns ? step_ns : seen_ns));
     out->region = model->regions[leader->region].name;
     out->is_needed = meta->alive <= meta->size / 2;
     out->is_alarm = out->is_needed && !is_failing_over(model);

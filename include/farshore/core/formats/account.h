@@ -33,6 +33,11 @@ bool account_is_from_other_server(const char *bytes, size_t length, const char *
 /* Read a reply to SYS_USER_INFO. False, and out is zero, when it names no account. */
 bool account_read_user_info(const char *body, size_t length, struct account_id *out);
 
+#define USER_KEY_SHORT_BYTES 16
+
+/* A user for people: a public nkey becomes "UABCDE...WXYZ" in `out`; any other name is returned as it is. */
+const char *account_short_user(const char *user, char out[USER_KEY_SHORT_BYTES]);
+
 /* Append the body of a SYS_PING_CONNZ request for one connection (nats_conn_report.client_id). */
 void account_connz_request(uint64_t client_id, struct strbuf *out);
 

@@ -167,7 +167,7 @@ int64_t step_note_rescue(struct step_ctx *ctx)
 {
     char end[DURATION_TEXT_BYTES];
     (void)time_print_clock(end, clock_wall_ns() + RESCUE_NS);
-    step_note(ctx, "the remaining servers form a quorum until %s", end);
+    step_note(ctx, RESCUE_SENT_TEXT "%s", end);
     return clock_mono_ns();
 }
 

@@ -95,9 +95,11 @@ void ready_name_login(struct ready_ctx *ctx, const struct ready_login *login,
 static void put_works(struct ready_ctx *ctx, const struct ready_login *login, const char *name,
                       enum ready_result result, const char *but)
 {
+    char key[USER_KEY_SHORT_BYTES];
     bool has_account = login->account != NULL;
     ITEM(ctx, result, name, "works", login->user != NULL ? " as " : "",
-         login->user != NULL ? login->user : "", has_account ? " in account " : "",
+         login->user != NULL ? account_short_user(login->user, key) : "",
+         has_account ? " in account " : "",
          has_account ? ready_account_name(ctx, login->account) : "", but,
          login->has_permissions ? ""
          : login->is_user_info_denied

@@ -441,13 +441,16 @@ static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *st
             return;
         }
     }
-    if (count == 0 && plan_has_steps(stream, STEPS_OPEN)) {
+    bool is_sampled = mirror != ROW_NONE && model->streams[mirror].sample_mono_ns != NEVER;
+    if (count == 0 && (is_sampled || plan_has_steps(stream, STEPS_OPEN))) {
         FIND(ctx, GUARD_GO, 0, "the mirror of ", stream->origin,
              " has no message to deliver again");
         return;
     }
+    count = count > 0 ? count : -1;
     FIND_BY_STREAM(ctx, "after-floor", stream, GUARD_WARN, stream->origin, " keeps its retention ",
-                   stream->retention, ": up to ", ready_print(&again, count),
+                   stream->retention, count < 0 ? ": an unknown number of" : ": up to ",
+                   count < 0 ? "" : ready_print(&again, count),
                    count == 1 ? " message" : " messages",
                    " after the last known ack floor may be delivered again");
     remedy_retention(ctx);

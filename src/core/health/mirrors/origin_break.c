@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/health/regions/death.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -89,8 +90,27 @@ static bool is_held(const struct model *model, const struct stream_row *row, uin
 }
 
 /*
+ * Are the stream's reports late or interrupted, although the server has not restarted? On a congested link,
+ * replies overtake each other, and leaders change while no report arrives.
+ */
+static bool is_delayed(const struct model *model, const struct stream_row *row,
+                       const struct evt_stream *event)
+{
+    uint32_t at = model_find_server(model, event->server);
+    if (at == ROW_NONE || event->created_ns != row->created_ns ||
+        was_recorded_before(model, (struct version){0, 7, 0})) {
+        return false;
+    }
+    const struct server_row *server = &model->servers[at];
+    int64_t gap_ns = MISSES * judge_streams_interval(model, server->region);
+    return server->id_mono_ns <= row->sample_mono_ns &&
+           (!row->is_from_leader || model_age(model, row->sample_mono_ns) > gap_ns ||
+            model_age(model, server->reply_mono_ns) > SAME_TIME_NS);
+}
+
+/*
  * Messages are lost in a crash, which interrupts the stream's reports. If another server takes over at
- * once, a lower sequence proves a loss only with a newer message under it.
+ * once, or the reports are only delayed, a lower sequence proves a loss only with a newer message under it.
  */
 static bool may_be_behind(const struct model *model, const struct stream_row *row,
                           const struct evt_stream *event)
@@ -100,8 +120,8 @@ static bool may_be_behind(const struct model *model, const struct stream_row *ro
                             !text_equal(model->servers[row->sample_server].name, event->server) &&
                             model_age(model, row->sample_mono_ns) <=
                                 MISSES * judge_streams_interval(model, row->region);
-    return (is_leader_change || row->applying_mono_ns != NEVER) && event->last_ts_ns > 0 &&
-           event->last_ts_ns <= row->last_ts_ns;
+    return (is_leader_change || row->applying_mono_ns != NEVER || is_delayed(model, row, event)) &&
+           event->last_ts_ns > 0 && event->last_ts_ns <= row->last_ts_ns;
 }
 
 bool origin_is_applying(const struct model *model, struct stream_row *row,

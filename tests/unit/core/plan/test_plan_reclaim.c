@@ -369,6 +369,17 @@ static void a_work_queue_without_open_jobs_needs_no_waiver(void **state)
     expect("G23", GUARD_GO, "has no message after the last known ack floor");
 }
 
+static void an_empty_mirror_of_a_work_queue_has_nothing_to_deliver_again(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", "\"retention\":\"workqueue\""), 81);
+    put_worker(80);
+    put_stream("X_M", 3, 91, 90);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    expect("G23", GUARD_GO, "has no message to deliver again");
+}
+
 static void jobs_that_were_done_but_not_replicated_are_not_reconciled(void **state)
 {
     (void)state;
@@ -1371,6 +1382,7 @@ int main(void)
         TEST(jobs_that_finished_behind_a_stuck_one_need_a_waiver),
         TEST(a_work_queue_without_open_jobs_needs_no_waiver),
         TEST(a_risk_is_accepted_only_for_its_stream_and_within_its_limit),
+        TEST(an_empty_mirror_of_a_work_queue_has_nothing_to_deliver_again),
         TEST(jobs_that_were_done_but_not_replicated_are_not_reconciled),
         TEST(a_tail_mirror_that_a_move_has_just_deleted_is_not_held),
         TEST(interest_comes_after_the_consumers),

@@ -48,6 +48,15 @@ static const struct ready_item *item(const char *id, const char *name)
     abort();
 }
 
+static void a_users_key_is_shortened(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    standby_login()->account = "OTHER";
+    standby_login()->user = "UDXU4RCSJNZOIQHZNWXHXORDPRTGNJAHAHFRGZNEEJCPQTT2M7NLCNF4";
+    expect_text("logins", READY_STOP, "works as UDXU4R...CNF4 in account OTHER");
+}
+
 static void a_login_of_another_account_stops_and_names_it(void **state)
 {
     (void)state;
@@ -272,6 +281,7 @@ static void a_printed_command_quotes_the_region(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_users_key_is_shortened),
         cmocka_unit_test(a_login_of_another_account_stops_and_names_it),
         cmocka_unit_test(every_account_with_mirrors_needs_a_login),
         cmocka_unit_test(an_account_that_is_not_established_is_never_go),

@@ -457,6 +457,25 @@ static void a_region_that_said_goodbye_is_suspect_at_once(void **state)
     world_end(&world);
 }
 
+static void a_silent_server_that_a_fence_marks_offline_was_not_shut_down(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    world_seconds(&world, 5);
+    world.is_alive[0] = false;
+    world_seconds(&world, 30);
+    static const char *const ids[] = {"NA1", "NA2"};
+    for (unsigned i = 0; i < 2; i++) {
+        struct event event = {.type = EVT_BYE};
+        event.u.bye = (struct evt_bye){
+            .server = world_server_name(i), .id = ids[i], .cluster = "rg1", .kind = BYE_SHUTDOWN};
+        world_post(&world, &event);
+    }
+    assert_true(world_has_change(&world, "rg1-n1 is marked offline, but may still be running"));
+    assert_true(world_has_change(&world, "rg1-n2 was shut down"));
+    world_end(&world);
+}
+
 static void clients_are_summed_and_compared_with_a_minute_ago(void **state)
 {
     (void)state;
@@ -473,7 +492,7 @@ static void clients_are_summed_and_compared_with_a_minute_ago(void **state)
     struct region_view view = world_region(&world, "rg1");
     assert_int_equal(view.clients.number, 90);
     assert_int_equal(view.clients.trust, TRUST_OK);
-    assert_int_equal(view.clients_delta_60s, 60);
+    assert_int_equal(view.shown_delta_60s, 60);
     assert_int_equal(world_server(&world, "rg1-n1").connections_delta_60s, 20);
     world_end(&world);
 }
@@ -503,6 +522,7 @@ int main(void)
         cmocka_unit_test(replies_that_waited_in_a_gap_are_no_life),
         cmocka_unit_test(a_gap_of_our_own_ticks_brings_nobody_back_to_life),
         cmocka_unit_test(a_region_that_said_goodbye_is_suspect_at_once),
+        cmocka_unit_test(a_silent_server_that_a_fence_marks_offline_was_not_shut_down),
         cmocka_unit_test(clients_are_summed_and_compared_with_a_minute_ago),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -400,6 +400,27 @@ static void a_new_leader_that_is_behind_for_some_seconds_lost_nothing(void **sta
     world_end(&world);
 }
 
+/* On a congested link, a reply is overtaken, or another server leads after a time without replies. */
+static void an_older_state_from_a_server_that_has_not_crashed_is_no_loss(void **state)
+{
+    (void)state;
+    for (unsigned server = 0; server < 2; server++) {
+        uint64_t seq = begin_written_at(500);
+        world_seconds(&world, 14);
+        post_leader("AGENTESE", server, seq - 104, 497);
+        world_second(&world);
+        post_leader("AGENTESE", server, seq + 50, 515);
+        assert_int_equal(mirror().origin_break, ORIGIN_WHOLE);
+        world_end(&world);
+    }
+    uint64_t seq = begin_written_at(500);
+    world.run[0]++;
+    world_seconds(&world, 14);
+    post_leader("AGENTESE", 0, seq - 104, 497);
+    assert_int_equal(mirror().origin_break, ORIGIN_THROWN_BACK); /* this one has restarted */
+    world_end(&world);
+}
+
 static void a_new_leader_with_a_newer_message_under_a_lower_sequence_lost_some(void **state)
 {
     (void)state;
@@ -427,6 +448,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_leader_that_is_behind_for_some_seconds_lost_nothing),
+        cmocka_unit_test(an_older_state_from_a_server_that_has_not_crashed_is_no_loss),
         cmocka_unit_test(a_new_leader_with_a_newer_message_under_a_lower_sequence_lost_some),
         cmocka_unit_test(a_rollback_is_withdrawn_only_if_the_last_message_is_the_mirrors),
         cmocka_unit_test(a_deleted_mirror_is_said_to_be_and_may_return),
