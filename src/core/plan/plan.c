@@ -192,16 +192,9 @@ static void add_steps(struct plan_ctx *ctx)
     }
 }
 
-struct plan *plan_make(const struct model *model, const struct plan_facts *facts,
-                       const struct plan_request *request, const struct fs_alloc *alloc)
+static void take_request(struct plan *plan, const struct model *model,
+                         const struct plan_request *request)
 {
-    struct plan *plan = alloc_zeroed(alloc, 1, sizeof(*plan));
-    if (plan == NULL) {
-        return NULL;
-    }
-    struct plan_ctx ctx = {.model = model, .facts = facts, .request = request, .plan = plan};
-    const struct verb *verb = verb_of(request->verb);
-    plan->alloc = alloc;
     plan->verb = request->verb;
     plan->is_without_dns = request->is_without_dns;
     plan->is_without_kubernetes = request->is_without_kubernetes;
@@ -219,6 +212,19 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->options = request->options != NULL ? plan_keep(plan, request->options) : NULL;
     plan->asked = plan_join_asked(plan, request);
     plan_name_left_out(plan, request);
+}
+
+struct plan *plan_make(const struct model *model, const struct plan_facts *facts,
+                       const struct plan_request *request, const struct fs_alloc *alloc)
+{
+    struct plan *plan = alloc_zeroed(alloc, 1, sizeof(*plan));
+    if (plan == NULL) {
+        return NULL;
+    }
+    struct plan_ctx ctx = {.model = model, .facts = facts, .request = request, .plan = plan};
+    const struct verb *verb = verb_of(request->verb);
+    plan->alloc = alloc;
+    take_request(plan, model, request);
     plan->made_mono_ns = model->mono_ns;
     plan->made_ns = model->at_ns;
     loss_begin(&plan->loss);
