@@ -32,7 +32,7 @@ static const struct verb_option table[] = {
      .without = VERB_ONLY_KUBERNETES | VERB_ONLY_DNS | VERB_ONLY_FLAGS | VERB_ONLY_RESCUES |
                 VERB_ONLY_ELECTS | VERB_RETIRES,
      .verb = "nudge"},
-    {"--except", .verb = "failover", .is_strict = true},
+    {"--except", .with = VERB_MOVES_LIVE | VERB_DEMOTES, .verb = "failover", .is_strict = true},
     {"--mirror", .with = VERB_PROMOTES, .is_strict = true},
     {"--create-empty", .verb = "failover", .is_strict = true},
     {"--remove-server", .with = VERB_RESCUES_QUORUM, .is_strict = true},

@@ -90,6 +90,12 @@ int64_t account_tier_reservable(const struct account_tier *tier, const struct re
     return tier->is_tiered ? left : left / tier->replicas;
 }
 
+bool account_tier_has_space(const struct account_tier *tier, int64_t bytes, bool is_in_memory)
+{
+    int64_t left = tier->free_bytes[is_in_memory];
+    return left < 0 || wide_scale(bytes, tier->replicas, 1) < left;
+}
+
 bool account_tier_has_place(const struct account_tier *tier, int64_t streams)
 {
     return !tier->is_missing &&

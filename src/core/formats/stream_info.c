@@ -170,6 +170,13 @@ bool stream_config_mirrors(const struct stream_config *config, const char *origi
     return json_is_text(config->mirror.name, "", origin);
 }
 
+bool stream_config_refuses(const struct stream_config *config, uint64_t messages, uint64_t bytes)
+{
+    /* A store refuses the message that would reach max_bytes exactly. */
+    return config->discards_new && ((config->max_msgs > 0 && messages > config->max_msgs) ||
+                                    (config->max_bytes > 0 && bytes >= config->max_bytes));
+}
+
 bool stream_config_is_placed_in(const struct stream_config *config, const char *cluster)
 {
     return json_is_text(config->placement.cluster, "", cluster);

@@ -134,7 +134,8 @@ struct guard {
     GUARD(versions)                                                                                \
     GUARD(lasting_quorum)                                                                          \
     GUARD(connection)                                                                              \
-    GUARD(link)
+    GUARD(link)                                                                                    \
+    GUARD(move_space)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

@@ -1,5 +1,5 @@
 /*
- * guard_offer.c - find the failover of all other streams, when the STOPs concern only some.
+ * guard_offer.c - find the plan of all other streams, when the STOPs concern only some.
  *
  * How:   the streams in the STOPs' scopes are excepted, and the plan is made again, until it has no STOP.
  *        For lack of space, each round excepts twice as many of the largest streams.
@@ -8,12 +8,14 @@
  */
 #include <string.h>
 
+#include "farshore/core/plan/plan_pending.h"
 #include "farshore/core/util/stream_ref.h"
 #include "guard_impl.h"
 
 #define ROUNDS_MOST 5
 
 struct search {
+    const struct model *model;
     struct guard_report *owner; /* stores the names */
     struct plan_request request;
     const char *excepted[PLAN_STREAMS_MOST];
@@ -27,14 +29,22 @@ static bool is_in_scope(const struct plan_stream *stream, const struct guard_sco
             text_equal(scope->stream, stream->mirror));
 }
 
-/* Is the stream among the `count` largest of the scope? Of equal ones, the plan's last counts as largest. */
-static bool is_among_largest(const struct plan *plan, const struct plan_stream *stream,
-                             const struct guard_scope *scope, uint32_t count)
+static int64_t size_of(const struct search *search, const struct plan_stream *stream)
 {
+    return stream->naming.bytes > 0 ? stream->naming.bytes
+                                    : plan_stream_bytes(search->model, stream);
+}
+
+/* Is the stream among the `count` largest of the scope? Of equal ones, the plan's last counts as largest. */
+static bool is_among_largest(const struct search *search, const struct plan *plan,
+                             const struct plan_stream *stream, const struct guard_scope *scope,
+                             uint32_t count)
+{
+    int64_t own = size_of(search, stream);
     for (uint32_t i = 0; i < plan->stream_count && count > 0; i++) {
         const struct plan_stream *other = &plan->streams[i];
-        bool is_larger = other->naming.bytes > stream->naming.bytes ||
-                         (other->naming.bytes == stream->naming.bytes && other > stream);
+        int64_t size = size_of(search, other);
+        bool is_larger = size > own || (size == own && other > stream);
         count -= is_larger && is_in_scope(other, scope) ? 1 : 0;
     }
     return count > 0;
@@ -51,7 +61,8 @@ static bool mark_streams(const struct search *search, const struct plan *plan,
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (is_in_scope(stream, scope) &&
-            (!scope->is_of_largest || is_among_largest(plan, stream, scope, 1U << search->round))) {
+            (!scope->is_of_largest ||
+             is_among_largest(search, plan, stream, scope, 1U << search->round))) {
             marks[i] = has_marked = true;
         }
     }
@@ -146,10 +157,12 @@ void guard_find_offer(const struct model *model, const struct plan_facts *facts,
                       const struct plan_request *request, const struct plan *plan,
                       struct guard_report *report)
 {
-    if (report->worst != GUARD_STOP || plan->verb != VERB_FAILOVER || plan->asked != NULL) {
+    bool can_except =
+        plan->verb == VERB_FAILOVER || verb_has(plan->verb, VERB_MOVES_LIVE | VERB_DEMOTES);
+    if (report->worst != GUARD_STOP || !can_except || plan->asked != NULL) {
         return;
     }
-    struct search search = {.owner = report, .request = *request};
+    struct search search = {.model = model, .owner = report, .request = *request};
     struct plan_facts unconfirmed = *facts;
     unconfirmed.is_dry = true;
     search.request.excepted = search.excepted;

@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "core/plan/moves/plan_relocate.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
 #include "farshore/core/util/stream_ref.h"
@@ -26,7 +27,21 @@ bool plan_is_excepted(const struct plan_ctx *ctx, const char *account, const cha
     return false;
 }
 
-/* The origins of `from` that a reference names. An unfinished move may have deleted the origin. */
+bool plan_may_except(const struct plan_ctx *ctx, const struct stream_row *row)
+{
+    if (!verb_has(ctx->plan->verb, VERB_MOVES_LIVE | VERB_DEMOTES) || row->account == NULL ||
+        row->gone_mono_ns != NEVER || row->mirror != ROW_NONE) {
+        return false;
+    }
+    if (!verb_has(ctx->plan->verb, VERB_AFTER_FAILOVER)) {
+        return row->region == ctx->from;
+    }
+    /* A promoted mirror goes by the name of its fenced origin. */
+    return row->region == ctx->to ? !plan_is_successor(ctx->model, row)
+                                  : row->region == ctx->from && row->successor != NULL;
+}
+
+/* The origins that a reference names. An unfinished move may have deleted the origin. */
 static uint32_t count_origins(const struct plan_ctx *ctx, const char *ref)
 {
     uint32_t origins = 0, moves = 0;
@@ -34,6 +49,15 @@ static uint32_t count_origins(const struct plan_ctx *ctx, const char *ref)
         const struct stream_fate *fate = &ctx->plan->fates[i];
         const char *key = view_account_key(ctx->model, fate->account);
         origins += stream_ref_matches(ref, fate->account, key, fate->stream) ? 1 : 0;
+    }
+    for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
+        const struct stream_row *row = &ctx->model->streams[i];
+        if (row->account != NULL &&
+            stream_ref_matches(ref, row->account, view_account_key(ctx->model, row->account),
+                               row->stream) &&
+            plan_may_except(ctx, row)) {
+            origins++;
+        }
     }
     for (size_t i = 0; i < ctx->facts->moves.count; i++) {
         const struct move_head *move = &ctx->facts->moves.rows[i].head;
@@ -53,10 +77,10 @@ void plan_check_exceptions(struct plan_ctx *ctx)
         const char *ref = ctx->request->excepted[i];
         uint32_t count = count_origins(ctx, ref);
         if (count != 1) {
-            plan->lack =
-                JOIN(plan, "cannot except ", plan_keep_clean(plan, ref), ": ", plan->from,
-                     count == 0 ? " has no origin of that name"
-                                : " has that name in several accounts; write ACCOUNT/NAME");
+            plan->lack = JOIN(
+                plan, "cannot except ", plan_keep_clean(plan, ref), ": ", plan_present_region(plan),
+                count == 0 ? " has no origin of that name"
+                           : " has that name in several accounts; write ACCOUNT/NAME");
         }
     }
 }

@@ -15,6 +15,9 @@ bool plan_is_named(const struct plan_ctx *ctx, const char *account, const char *
 
 bool plan_is_excepted(const struct plan_ctx *ctx, const char *account, const char *stream);
 
+/* Can a switchover, failback or demote except this row by its name? */
+bool plan_may_except(const struct plan_ctx *ctx, const struct stream_row *row);
+
 /* Set plan->lack unless each --except names exactly one origin. Call it once the plan has its fates. */
 void plan_check_exceptions(struct plan_ctx *ctx);
 

@@ -604,7 +604,9 @@ static const char *explain_empty(struct plan_ctx *ctx, const char *foreign)
         return lack;
     }
     if (ctx->request->excepted_count > 0) {
-        return "without the excepted streams, none is left to fail over";
+        return plan->verb == VERB_FAILOVER
+                   ? "without the excepted streams, none is left to fail over"
+                   : "without the excepted streams, none is left to move";
     }
     if (plan->verb == VERB_FAILOVER && ctx->model->regions[ctx->from].displaced > 0) {
         return JOIN(plan, "no stream of ", plan->from, " is left to fail over to ", plan->to,

@@ -449,7 +449,9 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
         plan_kube_text(plan, false, out);
     }
     if (report->offer.except != NULL) {
-        strbuf_put(out, "\nTO PLAN THE FAILOVER OF THE OTHER STREAMS\n     ");
+        strbuf_put(out, plan->verb == VERB_FAILOVER
+                            ? "\nTO PLAN THE FAILOVER OF THE OTHER STREAMS\n     "
+                            : "\nTO PLAN THE OTHER STREAMS\n     ");
         plan_put_offer_command(plan, report, out);
         strbuf_put_char(out, '\n');
     }

@@ -186,7 +186,10 @@ static void add_stop_group(struct summary *summary, uint32_t first)
 static void add_offer(struct summary *summary, const struct guard_offer *offer)
 {
     struct strbuf *out = &summary->text;
-    strbuf_put(out, "fail over ");
+    enum plan_verb verb = summary->plan->verb;
+    strbuf_put(out, verb == VERB_FAILOVER ? "fail over "
+                    : verb == VERB_DEMOTE ? "protect "
+                                          : "move ");
     phase_put_count(offer->moving, "other stream", out);
     strbuf_put(out, " now, and leave ");
     if (offer->staying == 1 || strlen(offer->except) <= OFFER_NAMES_BYTES) {
@@ -194,7 +197,7 @@ static void add_offer(struct summary *summary, const struct guard_offer *offer)
     } else {
         phase_put_count(offer->staying, "stream", out);
     }
-    STRBUF_PUT(out, " in ", summary->plan->from);
+    STRBUF_PUT(out, " in ", plan_present_region(summary->plan));
     summary_end_row(summary, SUMMARY_OFFER, SEV_WARN, "You can");
 }
 

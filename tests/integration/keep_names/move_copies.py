@@ -18,6 +18,7 @@ KINDS = {
 }
 CONSUMERS = {(name, "worker"): {} for name in KINDS}
 COPY = "FARSHORE_COPY_"
+LIMITED = {"has_tails": False, "limits": {"disk_storage": 24_000_000}}
 OWN_STREAMS = ("KV_FARSHORE_STATE", "FARSHORE_JOURNAL", "KV_FARSHORE_LOCK")
 WRITTEN = [json.dumps(number) for number in range(20)]
 AFTER_DEATH = (*guards.AFTER_LOSS, *guards.AFTER_KILLED_RUN, "G15", guards.NO_GUARD)
@@ -112,8 +113,25 @@ def own_streams_moving(farshore, stop_at):
         check_failed_over(site, "east")
 
 
+def except_what_does_not_fit(farshore, stop_at):
+    """ORDERS is too large for its account to hold the old and the new replicas together."""
+    origins = {name: KINDS[name] for name in ("ORDERS", "TASKS")}
+    with Incident(farshore, stop_at, origins=origins, consumers=CONSUMERS, **LIMITED) as site:
+        site.fill("orders.large", 30, 100_000)
+        site.wait_until_mirrored()
+        site.wait_until_saved()
+        machine = site.machine()
+        offered = retry("an offer", lambda: machine.plan("switchover").get("offered_except"))
+        check("the plan offers to except ORDERS", offered.endswith("/ORDERS") and "," not in offered, offered)
+        run = machine.begin("switchover", "--except", offered, waive=("G37",))
+        check("the switchover is DONE, and names ORDERS", run.code == 0 and "ORDERS" in run.text, run.text)
+        places = [site.info(name)["cluster"]["name"] for name in origins]
+        check("only TASKS has moved", places == ["east", "west"], places)
+        check("clients in west reach ORDERS", site.publish("orders.new", [0], "west")["stream"] == "ORDERS")
+
+
 def main():
-    for part in parts.select([destination_dies, source_dies, own_streams_moving]):
+    for part in parts.select([destination_dies, source_dies, own_streams_moving, except_what_does_not_fit]):
         skip_old_servers()
         part(*sys.argv[1:])
 

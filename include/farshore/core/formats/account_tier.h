@@ -52,6 +52,9 @@ int64_t account_tier_reserved(const struct account_tier *tier, const struct rese
 int64_t account_tier_reservable(const struct account_tier *tier, const struct reservations *streams,
                                 bool is_in_memory);
 
+/* Is there space for the tier's number of replicas, of so many bytes each? */
+bool account_tier_has_space(const struct account_tier *tier, int64_t bytes, bool is_in_memory);
+
 /* Does the tier exist, and allow this many more streams? */
 bool account_tier_has_place(const struct account_tier *tier, int64_t streams);
 

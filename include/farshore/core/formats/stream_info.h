@@ -72,6 +72,9 @@ struct stream_config stream_config_of_text(const char *config); /* NULL is a mis
 bool stream_config_mirrors(const struct stream_config *config, const char *origin);
 bool stream_config_is_placed_in(const struct stream_config *config, const char *cluster);
 
+/* Would a new store with this config refuse some of so many messages and bytes? */
+bool stream_config_refuses(const struct stream_config *config, uint64_t messages, uint64_t bytes);
+
 /* The API level of the server that reported the config; 0 before nats-server 2.11. */
 uint64_t stream_config_api_level(const struct stream_config *config);
 

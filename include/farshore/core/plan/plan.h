@@ -69,7 +69,7 @@ struct plan_request {
     size_t mirror_count;
     const char *const *empties; /* --create-empty */
     size_t empty_count;
-    const char *const *excepted; /* --except: the origins that stay in `from` */
+    const char *const *excepted; /* --except: the origins that stay where they are */
     size_t excepted_count;
     const char *removed_server; /* --remove-server, or NULL */
     bool is_without_dns;        /* do not change DNS records after moving the streams */
@@ -155,6 +155,7 @@ struct plan_stream {
 /* An origin that a switchover or failback does not move, or that a demote gives no mirror. */
 struct plan_stay {
     const char *account, *stream, *why;
+    bool is_excepted; /* by --except */
     bool is_stranded; /* its clients move, and will not reach it */
     bool
         is_meant; /* it belongs there; else an obstacle keeps it, which the next plan may not have */
@@ -288,6 +289,9 @@ const struct plan_stream *plan_find_stream(const struct plan *plan, const char *
 
 /* True if the step acts on this stream's origin, mirror or successor. */
 bool plan_is_about(const struct plan_step *step, const struct plan_stream *stream);
+
+/* The region that has the plan's streams before it runs, and in which an excepted one stays. */
+const char *plan_present_region(const struct plan *plan);
 
 /* The first stream that the step is about, or NULL. */
 const struct plan_stream *plan_find_stream_of(const struct plan *plan,

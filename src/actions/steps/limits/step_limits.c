@@ -73,8 +73,7 @@ enum fs_status step_check_account_space(struct step_ctx *ctx, int64_t replicas, 
         return err_set(err, api_was_denied(ctx->api, ctx->text) ? ST_REFUSED : ST_TIMEOUT,
                        "cannot read the account's limits: %.300s", ctx->text);
     }
-    int64_t free_bytes = tier->free_bytes[is_in_memory ? 1 : 0];
-    if (free_bytes < 0 || (double)bytes * (double)replicas < (double)free_bytes) {
+    if (account_tier_has_space(tier, bytes, is_in_memory)) {
         return ST_OK;
     }
     number_print_bytes(size, bytes);
@@ -262,8 +261,8 @@ static enum step_check check_configured(struct step_ctx *ctx)
 
 bool step_refuses_own_messages(struct json_span info)
 {
-    const struct stream_config config = stream_config_of(json_get(info, "config"));
-    return config.discards_new && is_any_exceeded(&config, info);
+    const struct stream_info view = stream_info_of(info);
+    return stream_config_refuses(&view.config, view.state.messages, view.state.bytes);
 }
 
 /* Switch to interest retention under the current limits first, so that acknowledged messages are

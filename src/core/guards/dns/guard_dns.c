@@ -10,6 +10,7 @@
 #include "core/guards/guard_impl.h"
 #include "core/health/dns/standby_service.h"
 #include "core/health/dns/writers.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_dns.h"
@@ -236,6 +237,63 @@ static bool stays_mirror(const struct guard_ctx *ctx, const struct stream_row *m
     return plan->is_resumed && verb_has(plan->verb, VERB_LOSES_MESSAGES); /* its run left it out */
 }
 
+/* Why the clients that follow DNS cannot reach the streams that a planned move leaves; or NULL. */
+static const char *find_barrier(const struct guard_ctx *ctx)
+{
+    const struct model *model = ctx->model;
+    uint32_t here = model_find_region(model, plan_present_region(ctx->plan));
+    uint32_t there = model_find_region(model, plan_dns_points_to(ctx->plan));
+    const struct link_row *links[] = {model_find_link(model, here, there),
+                                      model_find_link(model, there, here)};
+    if (strategy_is_across_domains(ctx->plan->strategy)) {
+        return "it is in another JetStream domain";
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(links) && model_has_system_account(model); i++) {
+        if (links[i] == NULL || (links[i]->state != LINK_UP && links[i]->state != LINK_DEGRADED)) {
+            return "the gateways between the regions are not known to be connected";
+        }
+    }
+    enum verdict verdict = model->regions[here].verdict;
+    return verdict == VERDICT_OK || verdict == VERDICT_DEGRADED ? NULL
+                                                                : "that region is not healthy";
+}
+
+static void find_unreachable(struct guard_ctx *ctx, const char *region)
+{
+    const struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stay_count; i++) {
+        const struct plan_stay *stay = &plan->stays[i];
+        const char *barrier = stay->is_excepted ? find_barrier(ctx) : NULL;
+        if (barrier != NULL) {
+            FIND(ctx, GUARD_STOP, 0, stay->stream, " stays in ", plan_present_region(plan),
+                 ", out of reach of the clients of ", region, ": ", barrier);
+            SET_REMEDY(ctx, "Move that stream too, or leave DNS as it is with --without-dns.");
+            guard_set_console_remedy(ctx, "Move that stream too, or move only chosen streams, "
+                                          "without DNS: :{verb} NAME,NAME.");
+            return;
+        }
+    }
+}
+
+/* Is this the mirror or the fenced origin of a stream that a planned move leaves where it is? */
+static bool is_excepted(const struct guard_ctx *ctx, const struct stream_row *row)
+{
+    const struct plan *plan = ctx->plan;
+    const struct stream_row *origin =
+        row->mirror != ROW_NONE ? &ctx->model->streams[ctx->model->mirrors[row->mirror].origin]
+                                : row;
+    for (uint32_t i = 0; i < plan->stay_count; i++) {
+        const struct plan_stay *stay = &plan->stays[i];
+        if (stay->is_excepted && text_equal(stay->stream, origin->stream) &&
+            text_equal(stay->account, row->account)) {
+            return true;
+        }
+    }
+    /* A resumed run knows its exceptions only by their lack of steps. */
+    return plan->is_resumed && verb_has(plan->verb, VERB_MOVES_LIVE) &&
+           (origin != row || row->successor != NULL) && find_barrier(ctx) == NULL;
+}
+
 static void find_unprobed(struct guard_ctx *ctx)
 {
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
@@ -261,11 +319,11 @@ static int64_t check_writers_in(struct guard_ctx *ctx, const char *region, bool 
         }
         if (state == WRITER_READY || is_verified(ctx->plan, row)) {
             ready++;
-            continue;
+        } else if (!is_excepted(ctx, row)) {
+            FIND_REASON(ctx, "no-writes", row->account, row->stream, GUARD_STOP, 0, row->stream,
+                        " does not accept writes in ", region,
+                        state == WRITER_MIRROR ? ": it is a mirror there" : ": it is fenced");
         }
-        FIND_REASON(ctx, "no-writes", row->account, row->stream, GUARD_STOP, 0, row->stream,
-                    " does not accept writes in ", region,
-                    state == WRITER_MIRROR ? ": it is a mirror there" : ": it is fenced");
     }
     return ready;
 }
@@ -300,6 +358,7 @@ static void check_served(struct guard_ctx *ctx)
     }
     bool is_guessed = writers_are_guessed(ctx->model, model_find_region(ctx->model, region));
     int64_t ready = check_writers_in(ctx, region, is_guessed);
+    find_unreachable(ctx, region);
     if (guard_has_found(ctx)) {
         return;
     }
@@ -334,7 +393,9 @@ const struct guard guard_served = {
           "probes check that right before the flip.",
     .warn = "The verb flip points DNS to a [healthy "
             "standby](dns.md#clients-in-the-standby) of a super-cluster.",
-    .stop = "A stream there is still a mirror or is fenced, or the region has no stream.",
+    .stop = "A stream there is still a mirror or is fenced, or the region has no stream. Or a "
+            "switchover or "
+            "failback excepts a stream that the moved clients could not reach.",
 };
 
 /* ---- the records ---- */

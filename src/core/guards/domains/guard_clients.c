@@ -37,7 +37,8 @@ static void check_clients(struct guard_ctx *ctx)
     const char *old = target == plan->to ? plan->from : plan->to;
     if (!has_step(plan, DO_KICK)) {
         FIND_REASON(ctx, "not-disconnected", NULL, NULL, GUARD_WARN, 0,
-                    plan->asked != NULL ? "only some streams move" : "there is no system account",
+                    model_has_system_account(ctx->model) ? "only some streams move"
+                                                         : "there is no system account",
                     ", so no client is disconnected from ", old,
                     ", where the streams that move stop working");
         SET_SHELL_REMEDY(

@@ -171,14 +171,14 @@ static void find_outdated(struct guard_ctx *ctx, const struct plan_stream *strea
 static void find_stay(struct guard_ctx *ctx, const struct plan_stay *stay)
 {
     const struct plan *plan = ctx->plan;
-    const char *here = verb_has(plan->verb, VERB_AFTER_FAILOVER) ? plan->to : plan->from;
+    const char *here = plan_present_region(plan);
     bool moves = verb_has(plan->verb, VERB_MOVES_LIVE);
     bool is_cut_off = moves && !strategy_shares_names(plan->strategy, plan->from, plan->to);
     FIND_REASON(ctx, "stays", stay->account, stay->stream,
                 stay->is_stranded ? GUARD_WARN : GUARD_GO, 0, stay->stream, " stays in ", here,
-                is_cut_off ? ", and the clients that move will lose it"
-                : moves    ? ""
-                           : " without a mirror",
+                is_cut_off                   ? ", and the clients that move will lose it"
+                : moves || stay->is_excepted ? ""
+                                             : " without a mirror",
                 ": ", stay->why);
     if (stay->is_stranded) {
         SET_SHELL_REMEDY(
@@ -187,6 +187,11 @@ static void find_stay(struct guard_ctx *ctx, const struct plan_stay *stay)
         return;
     }
     guard_set_note(ctx);
+    if (stay->is_excepted) {
+        SET_REMEDY(ctx, "Once the cause is removed, plan the ",
+                   name_of(&names_plan_verb, plan->verb), " again.");
+        return;
+    }
     SET_SHELL_REMEDY(ctx, "`farshore setup --mirrors` protects it where it is",
                      moves ? ", and `farshore plan switchover` with --from and --streams moves it."
                            : ".");

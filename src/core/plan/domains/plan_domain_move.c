@@ -196,7 +196,7 @@ static void add_kick(struct plan_ctx *ctx)
     struct plan *plan = ctx->plan;
     const char *region = plan_next_standby(plan), *other = plan_next_primary(plan), *names = NULL;
     const char *accounts = list_accounts(plan, &names);
-    if (accounts == NULL || ctx->request->stream_count > 0 ||
+    if (accounts == NULL || ctx->request->stream_count + ctx->request->excepted_count > 0 ||
         !model_has_system_account(ctx->model)) {
         return;
     }

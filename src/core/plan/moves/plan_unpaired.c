@@ -413,6 +413,26 @@ static void take_origin(struct search *search, const struct stream_row *row)
     }
 }
 
+const char *plan_present_region(const struct plan *plan)
+{
+    return verb_has(plan->verb, VERB_AFTER_FAILOVER) ? plan->to : plan->from;
+}
+
+static void take_excepted(const struct search *search)
+{
+    const struct plan_ctx *ctx = search->ctx;
+    const struct plan_stay stay = {.why = "it is excepted",
+                                   .is_excepted = true,
+                                   .is_stranded = search->is_apart && search->moves};
+    for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
+        const struct stream_row *row = &ctx->model->streams[i];
+        if (row->account != NULL && plan_is_excepted(ctx, row->account, row->stream) &&
+            plan_may_except(ctx, row)) {
+            add_stay(search, row, stay);
+        }
+    }
+}
+
 /* Of a region's JetStream servers that respond. */
 struct lists {
     uint32_t servers, with_streams, with_configs;
@@ -444,6 +464,7 @@ void plan_take_unpaired(struct plan_ctx *ctx)
                             .is_apart =
                                 !strategy_shares_names(plan->strategy, plan->from, plan->to)};
     uint32_t sorted = plan->stream_count;
+    take_excepted(&search);
     if (life_next(plan->strategy, plan->verb, LIFE_UNMIRRORED) == NULL ||
         (sorted + plan->drop_count == 0 && ctx->request->stream_count == 0) ||
         sourcing_is_virtual(ctx->model)) {

@@ -12,6 +12,7 @@
 #include "farshore/core/plan/plan_permissions.h"
 #include "farshore/core/plan/relocate.h"
 #include "support/core/plan_world.h"
+#include "support/core/stores.h"
 
 #define RG1 0 /* a server of each region */
 #define RG2 3
@@ -819,6 +820,83 @@ static void a_switchover_needs_real_free_space_and_gives_up_its_copy_first(void 
                         "6");
 }
 
+#define FREE(bytes) "{\"storage\":0,\"limits\":{\"max_storage\":" #bytes "}}"
+#define STORE(bytes) "{\"cluster\":\"rg2\",\"config\":{\"max_storage\":" #bytes "}}"
+#define STORES(bytes) stores_of("[" STORE(bytes) "," STORE(bytes) "," STORE(bytes) "]")
+
+static const char *space_for(enum plan_verb verb, const char *usage, struct server_stores servers)
+{
+    static struct plan_usage row;
+    row = (struct plan_usage){"APP", usage};
+    listed = plan_world_told;
+    listed.room = (struct plan_room){servers, &row, usage != NULL ? 1 : 0};
+    make_from(&(struct plan_request){.verb = verb, .keeps_names = true}, &listed);
+    return *result_of("G74:JOBS") != '\0' ? result_of("G74:JOBS") : result_of("G74");
+}
+
+static void a_plan_tests_the_space_that_a_move_asks_for(void **state)
+{
+    (void)state;
+    put_pair(RG1, JOBS(IN_RG1 ",\"num_replicas\":3"), RG2, COPY(IN_RG2));
+    put_size("JOBS", RG1);
+    put_size("COPY", RG2);
+    assert_string_equal(space_for(VERB_SWITCHOVER, FREE(3001), STORES(1000)), "GO");
+    assert_string_equal(space_for(VERB_SWITCHOVER, FREE(3000), STORES(1000)), "STOP");
+    assert_string_equal(space_for(VERB_SWITCHOVER, NULL, STORES(1000)), "NOT CHECKED");
+    /* Its own mirror leaves too late, but another stream's frees space in time. */
+    assert_string_equal(space_for(VERB_SWITCHOVER, FREE(3001), STORES(999)), "STOP");
+    put_stream("MORE_M", RG2, "MORE", "{\"name\":\"MORE_M\",\"mirror\":{\"name\":\"MORE\"}}");
+    put_stream("MORE", RG1, NULL, "{\"name\":\"MORE\",\"subjects\":[\"more\"]}");
+    put_size("MORE_M", RG2);
+    assert_string_equal(space_for(VERB_SWITCHOVER, FREE(3001), STORES(999)), "GO");
+}
+
+static void a_queue_counts_on_the_space_of_its_deleted_mirror(void **state)
+{
+    (void)state;
+    put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
+    put_size("JOBS", RG1);
+    put_size("COPY", RG2);
+    assert_string_equal(space_for(VERB_SWITCHOVER, FREE(1), STORES(1)), "GO");
+}
+
+static void a_stream_above_its_own_limit_stops_a_failback(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2 ",\"discard\":\"new\",\"max_bytes\":1000"), RG2,
+             COPY(IN_RG2 "," HOME_RG1));
+    put_size("JOBS", RG2);
+    assert_string_equal(space_for(VERB_FAILBACK, FREE(9000), STORES(9000)), "STOP");
+}
+
+static void a_failback_and_a_demote_offer_the_streams_that_fit(void **state)
+{
+    (void)state;
+    static const enum plan_verb verbs[] = {VERB_FAILBACK, VERB_DEMOTE};
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    put_stream("MORE_M", RG2, "MORE",
+               "{\"name\":\"MORE_M\",\"mirror\":{\"name\":\"MORE\"}," HOME_RG1 "}");
+    put_stream("MORE", RG2, NULL, "{\"name\":\"MORE\",\"subjects\":[\"more\"]}");
+    struct event small[] = {world_stream("APP", "MORE", RG2, 1),
+                            world_stream("APP", "MORE_M", RG2, 1)};
+    world_post(&world, &small[0]);
+    world_post(&world, &small[1]);
+    for (size_t i = 0; i < 2; i++) {
+        const struct plan_request request = {.verb = verbs[i], .keeps_names = true};
+        struct guard_report report;
+        assert_string_equal(space_for(verbs[i], FREE(1000), STORES(9000)), "STOP");
+        listed.is_dry = true;
+        listed.lock = (struct plan_lock){.state = LOCK_FREE, .age_ns = -1};
+        listed.journal = (struct plan_journal){.is_writable = TRI_YES, .free_bytes = -1};
+        guard_evaluate(world.model, &listed, plan, GUARD_ALL, alloc_heap(), &report);
+        guard_find_offer(world.model, &listed, &request, plan, &report);
+        assert_non_null(report.offer.except);
+        assert_string_equal(report.offer.except, "APP/JOBS");
+        assert_int_equal(report.offer.moving, 1);
+        guard_report_end(&report);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 static void put_sourcer(const char *name, const char *raw)
@@ -1229,6 +1307,10 @@ static void the_result_names_a_stream_that_an_obstacle_has_kept_back(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_plan_tests_the_space_that_a_move_asks_for),
+        TEST(a_queue_counts_on_the_space_of_its_deleted_mirror),
+        TEST(a_stream_above_its_own_limit_stops_a_failback),
+        TEST(a_failback_and_a_demote_offer_the_streams_that_fit),
         TEST(a_move_warns_while_a_new_stream_may_have_an_unlisted_mirror),
         TEST(a_move_warns_while_a_server_may_have_unlisted_origins),
         TEST(a_move_warns_while_the_config_of_a_new_stream_is_on_its_way),
