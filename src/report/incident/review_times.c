@@ -301,6 +301,23 @@ static const struct chart_outage *find_outage(const struct review *review,
     return found;
 }
 
+/* Until the region's return, the applications also lack the streams that the failover left out. */
+static void add_left_out(const struct incident_view *incident, enum stage stage,
+                         struct review_time *out)
+{
+    const struct stage_view *view = &incident->stages[stage];
+    int64_t back_ns = incident->stages[STAGE_BACK].after_ns;
+    bool follows_failover = stage == STAGE_APPLICATIONS && view->state == STAGE_DONE &&
+                            (back_ns < 0 || view->after_ns < back_ns);
+    int64_t count = incident->stages[follows_failover ? STAGE_FAILED_OVER : stage].left_out;
+    size_t length = strlen(out->how);
+    if (count > 0) {
+        (void)snprintf(out->how + length, sizeof(out->how) - length,
+                       ", except for %lld stream%s left out", (long long)count,
+                       count == 1 ? "" : "s");
+    }
+}
+
 static void set_stage_time(const struct chart_outage *outage, enum stage stage,
                            struct review_time *out)
 {
@@ -328,12 +345,7 @@ static void set_stage_time(const struct chart_outage *outage, enum stage stage,
               view->after_ns >= 0 ? meanings[stage]
               : view->has_loss    ? "done, with loss"
                                   : reasons[view->state]);
-    if (view->left_out > 0) {
-        size_t length = strlen(out->how);
-        (void)snprintf(out->how + length, sizeof(out->how) - length,
-                       ", except %lld stream%s left out", (long long)view->left_out,
-                       view->left_out == 1 ? "" : "s");
-    }
+    add_left_out(&outage->view, stage, out);
     if (view->after_ns >= 0) {
         out->when = (struct instant){wide_add(outage->began_ns, view->after_ns),
                                      wide_add(outage->began_at_ns, view->after_ns)};

@@ -34,6 +34,7 @@ def take_offer_by_keys(site):
     console = Console(site, "ana", (80, 24))
     try:
         console.wait("east is DOWN")
+        console.wait(r"clients +1 +[│|]\n")  # west has this test's connection, beside farshore's
         console.command("arm INC-7")
         console.wait("ARM this console")
         console.press("Tab", "Enter")
@@ -50,7 +51,8 @@ def take_offer_by_keys(site):
 def finished_post_mortem(site):
     recording, = glob.glob(os.path.join(site.dir, "**", "*-observe-*.frec"), recursive=True)
     page = site.farshore("export", recording, "--format", "markdown").stdout
-    return re.search(r"^\| failover \| [\d:]+Z .*except 2 streams left out", page, re.M) and page
+    stages = re.findall(r"^\| (\w+) \| [\d:]+Z .*except for 2 streams left out", page, re.M)
+    return stages == ["failover", "apps"] and page
 
 
 def the_others_fail_over(site):
