@@ -876,7 +876,7 @@ static const char *const severity_words[] = {"info", "warning", "critical"};
 const struct name_table config_webhook_severities = {severity_words, ARRAY_COUNT(severity_words)};
 
 static const char *const event_words[] = {"verdict", "blind",  "run",   "return", "dns",
-                                          "queue",   "quorum", "check", "link"};
+                                          "queue",   "quorum", "check", "link",   "streams"};
 const struct name_table config_webhook_events = {event_words, ARRAY_COUNT(event_words)};
 
 #define SECRET_IN(type, key, member, from, text)                                                   \
@@ -935,8 +935,8 @@ static const struct config_key webhook_keys[] = {
      .item = KIND_NAME,
      .offset = AT(config_webhook, events),
      .place_offset = AT(config_webhook, events_place),
-     .help = "what is posted: any of verdict, blind, run, return, dns, queue, quorum, check and "
-             "link (all)"},
+     .help = "what is posted: any of verdict, blind, run, return, dns, queue, quorum, check, "
+             "link and streams (all)"},
     {.name = "min_severity",
      .kind = KIND_WORD,
      .offset = AT(config_webhook, min_severity),

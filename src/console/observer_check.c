@@ -2,7 +2,8 @@
  * observer_check.c - run `check` in the observer on a schedule, so that lost readiness pages someone.
  *
  * Rules: an outage, a restart or a run fails many checks, and has alerts of its own. So the schedule
- *        pauses, and the confirmed results stay as they were.
+ *        pauses, and the confirmed results stay as they were. The heartbeat has the worst result and
+ *        the pause, so that every screen shows them.
  * See:   docs/tasks/monitoring.md "Lost readiness"; tests/integration/monitoring/pages.py
  */
 #include "observer_check.h"
@@ -15,7 +16,9 @@
 #include "farshore/core/health/view_moved.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_run.h"
+#include "farshore/feeds/state_store.h"
 #include "farshore/report/prometheus_out.h"
+#include "farshore/session/session_state.h"
 
 #define TICK_S 1.
 #define SETTLE_NS NS_PER_MINUTE /* after a pause, and before a problem is confirmed */
@@ -46,9 +49,8 @@ static bool is_disturbed(const struct model *model)
     view_session(model, &session);
     view_runs(model, runs);
     const struct run_view *run = &runs[RUN_ELSEWHERE];
-    bool is_open = run->run != NULL && (run->state == ACT_RUNNING || run->state == ACT_STOPPED);
     /* A repair moves nothing, and copies.repair_interval may leave no time between two. */
-    return session.connections_up == 0 || (is_open && !text_equal(run->verb, "repair"));
+    return session.connections_up == 0 || (run_is_open(run) && !text_equal(run->verb, "repair"));
 }
 
 static int64_t settle_ns(const struct observer_check *self)
@@ -73,6 +75,32 @@ static void log_changes(struct observer_check *self)
     }
 }
 
+/* A STOP before any other problem, and a cause before its effects; NULL if all is GO. */
+static const struct confirmed_check *find_worst(const struct check_history *history)
+{
+    const struct confirmed_check *worst = NULL;
+    int worst_rank = -1;
+    for (size_t i = 0; i < history->count; i++) {
+        const struct confirmed_check *row = &history->rows[i];
+        int rank = (row->result == READY_STOP ? 2 : 0) + (row->is_effect ? 0 : 1);
+        if (row->result != READY_GO && rank > worst_rank) {
+            worst = row;
+            worst_rank = rank;
+        }
+    }
+    return worst;
+}
+
+static void update_heartbeat(const struct observer_check *self)
+{
+    const struct confirmed_check *worst = find_worst(&self->history);
+    const struct scheduled_check check = {.at_ns = self->checked_at_ns,
+                                          .paused_at_ns = self->paused_at_ns,
+                                          .problem = worst != NULL ? worst->detail : NULL,
+                                          .is_stop = worst != NULL && worst->result == READY_STOP};
+    state_store_report_check(session_store(self->session), &check);
+}
+
 static void take_report(void *context, struct ready_report *report, const char *error)
 {
     struct observer_check *self = context;
@@ -88,6 +116,8 @@ static void take_report(void *context, struct ready_report *report, const char *
     if (!check_history_add(&self->history, report)) {
         self->due_mono_ns = self->checked_mono_ns + self->interval_ns;
     }
+    self->checked_at_ns = self->history.is_known ? clock_wall_ns() : 0;
+    self->paused_at_ns = 0;
     log_changes(self);
 }
 
@@ -99,12 +129,14 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     self->is_paused = is_disturbed(self->options.model);
     if (self->is_paused) {
         self->was_disturbed = true;
+        self->paused_at_ns = self->paused_at_ns != 0 ? self->paused_at_ns : clock_wall_ns();
         self->due_mono_ns = wide_later(self->due_mono_ns, clock_mono_ns() + settle_ns(self));
         ready_report_end(&self->history.last);
     } else if (!self->job.is_running && clock_mono_ns() >= self->due_mono_ns) {
         self->was_disturbed = false;
         check_job_start(&self->job, &self->options);
     }
+    update_heartbeat(self);
 }
 
 enum fs_status observer_check_open(struct observer_check *self, struct ev_loop *loop,

@@ -20,7 +20,9 @@ struct observer_check {
     struct check_job job;
     struct check_history history;
     int64_t due_mono_ns;
-    int64_t checked_mono_ns;       /* when the last report counted, or the observer started */
+    int64_t checked_mono_ns; /* when the last report counted, or the observer started */
+    int64_t checked_at_ns,
+        paused_at_ns;              /* see struct scheduled_check; only a report ends a pause */
     bool is_paused, was_disturbed; /* now; at any time since the running check began */
     const char *logged[READY_CHECKS_MOST]; /* the result of each row of the history; NULL: GO */
 };

@@ -301,7 +301,9 @@ static bool is_calm(const struct observer_jobs *self)
     }
     view_runs(model, runs);
     const struct run_view *run = &runs[RUN_ELSEWHERE];
-    bool is_open = run->run != NULL && (run->state == ACT_RUNNING || run->state == ACT_STOPPED);
+    /* However old a stopped run is, its resume needs the streams as it left them. */
+    bool is_open = run_is_open(run) || (run->run != NULL && run->state != ACT_DONE &&
+                                        run->state != ACT_GIVEN_UP && has_unfinished_move(self));
     return !is_open && (store == NULL || !state_store_role(store).is_standing_by);
 }
 

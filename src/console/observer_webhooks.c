@@ -12,6 +12,7 @@
 #include "farshore/session/session_state.h"
 #include "farshore/webhooks/tracker.h"
 #include "farshore/webhooks/webhooks.h"
+#include "observer_check.h"
 
 static void log_line(void *context, enum severity severity, const char *text)
 {
@@ -37,6 +38,14 @@ static void on_event(void *context, const struct event *event)
     }
 }
 
+static void report_deliveries(struct observer_webhooks *self)
+{
+    char problem[OBSERVER_WARNING_BYTES];
+    webhooks_report(self->webhooks, log_line, self);
+    webhooks_find_failing(self->webhooks, problem, sizeof(problem));
+    state_store_report_webhook(session_store(self->session), problem);
+}
+
 static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 {
     struct observer_webhooks *self = timer->data;
@@ -46,6 +55,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     struct approval_view approval;
     struct run_step_view failed;
     struct alarms_view alarms;
+    struct service_view service;
     struct dns_alarm_view dns;
     struct link_view link;
     struct rescue_view rescue;
@@ -56,6 +66,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     (void)loop;
     (void)events;
     view_alarms(model, &alarms);
+    view_service(model, &alarms, &service);
     view_dns_alarm(model, &dns);
     view_rescue(model, &rescue);
     view_meta(model, &meta);
@@ -71,7 +82,9 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
         .dns = &dns,
         .congested = view_congested_link(model, &link) ? &link : NULL,
         .rescue = &rescue,
-        .readiness = self->readiness,
+        .readiness = &self->check->history,
+        .check_paused_at_ns = self->check->paused_at_ns,
+        .service = &service,
         .has_no_connection = session.connections_up == 0,
         .has_quorum = meta.has_quorum,
         .is_acting = view_run_redirects_clients(model),
@@ -86,7 +99,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     if (tracker_update(self->tracker, &input) && store != NULL) {
         state_store_confirm_role(store);
     }
-    webhooks_report(self->webhooks, log_line, self);
+    report_deliveries(self);
 }
 
 enum fs_status observer_webhooks_open(struct observer_webhooks *self, struct ev_loop *loop,

@@ -15,7 +15,7 @@ struct observer_webhooks {
     struct session *session;
     struct webhooks *webhooks; /* NULL: none is configured */
     struct tracker *tracker;
-    const struct check_history *readiness; /* the caller sets it after opening */
+    const struct observer_check *check; /* the caller sets it after opening */
     ev_timer timer;
     struct region_view regions[CONFIG_MAX_REGIONS]; /* refilled at each tick */
 };

@@ -152,7 +152,7 @@ static enum fs_status open_observer(struct plain *plain, struct err *err)
     observer_jobs_open(&plain->jobs, plain->loop, plain->session, config);
     enum fs_status status =
         observer_webhooks_open(&plain->webhooks, plain->loop, plain->session, config, err);
-    plain->webhooks.readiness = &plain->check.history;
+    plain->webhooks.check = &plain->check;
     plain->check.interval_ns = plain->options->check_interval_ns;
     return status == ST_OK
                ? observer_check_open(&plain->check, plain->loop, plain->session, config, err)

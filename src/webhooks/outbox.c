@@ -56,10 +56,19 @@ void outbox_add(struct outbox *outbox, const struct notice *notice, int64_t mono
     outbox->entries[outbox->status.queued++] = (struct outbox_entry){*notice, mono_ns};
 }
 
+bool outbox_keeps_failing(const struct outbox_status *status, int64_t mono_ns)
+{
+    return status->has_result && status->last.outcome != POST_DELIVERED &&
+           mono_ns - status->failing_mono_ns >= OUTBOX_FAILING_NS;
+}
+
 void outbox_record(struct outbox *outbox, const struct post_result *result, int64_t mono_ns,
                    uint64_t random)
 {
     struct outbox_status *status = &outbox->status;
+    if (!status->has_result || status->last.outcome == POST_DELIVERED) {
+        status->failing_mono_ns = mono_ns;
+    }
     status->has_result = true;
     status->last = *result;
     status->failures += result->outcome != POST_DELIVERED ? 1 : 0;

@@ -302,6 +302,7 @@ bool tracker_update(struct tracker *tracker, const struct tracker_input *input)
     tracker_update_quorum(tracker, input);
     tracker_update_check(tracker, input);
     tracker_update_run(tracker, input);
+    tracker_update_streams(tracker, input);
     tracker_release(tracker, input);
     return tracker->pending_count > 0;
 }

@@ -1,7 +1,7 @@
 /*
- * tracker_check.c - the notices that a failover would not work, or is at risk.
+ * tracker_check.c - the notices that a failover would not work, or is at risk, and that the check is paused.
  *
- * They are two incidents, so that a warning that stays does not keep a page open. Each is posted again
+ * The first two are separate incidents, so that a warning that stays does not keep a page open. Each is posted again
  * when one more check fails, so that a known problem does not hide a new one.
  */
 #include <stdio.h>
@@ -64,6 +64,37 @@ static void update(struct tracker *tracker, const struct tracker_input *input,
     }
 }
 
+/* A new observer ends its predecessor's incident with its own first check. */
+static void update_pause(struct tracker *tracker, const struct tracker_input *input)
+{
+    struct topic *topic = &tracker->paused;
+    if (input->readiness == NULL || !tracker_owns(input, topic)) {
+        return;
+    }
+    int64_t paused_at_ns = input->check_paused_at_ns;
+    bool was_raised = topic->is_tracked && topic->severity != NOTICE_INFO;
+    bool may_be_open =
+        !topic->is_tracked && tracker->predecessor_at_ns != 0 && input->readiness->is_known;
+    struct notice notice = {.kind = NOTICE_CHECK, .at_ns = input->at_ns, .subject = "paused"};
+    if (paused_at_ns != 0 && input->at_ns - paused_at_ns > CHECK_PAUSE_MOST_NS && !was_raised) {
+        notice.severity = NOTICE_WARNING;
+        text_copy(notice.state, sizeof(notice.state), "PAUSED");
+        text_copy(notice.summary, sizeof(notice.summary),
+                  "The scheduled check has been paused for over an hour");
+        text_copy(notice.detail, sizeof(notice.detail),
+                  "An outage or an open run postpones the check. Run \"farshore status\" to see "
+                  "which, and \"farshore check\" to check now.");
+        tracker_report(tracker, input, topic, &notice);
+    } else if (paused_at_ns == 0 && (was_raised || may_be_open)) {
+        notice.is_resolved = true;
+        notice.may_be_open = notice.is_quiet = may_be_open;
+        text_copy(notice.state, sizeof(notice.state), "ENDED");
+        text_copy(notice.previous, sizeof(notice.previous), was_raised ? "PAUSED" : "");
+        text_copy(notice.summary, sizeof(notice.summary), "The scheduled check runs again");
+        tracker_report(tracker, input, topic, &notice);
+    }
+}
+
 void tracker_update_check(struct tracker *tracker, const struct tracker_input *input)
 {
     static const struct level not_ready = {NOTICE_CRITICAL, "not-ready", "NOT READY",
@@ -76,4 +107,5 @@ void tracker_update_check(struct tracker *tracker, const struct tracker_input *i
         update(tracker, input, &tracker->not_ready, &not_ready);
         update(tracker, input, &tracker->at_risk, &at_risk);
     }
+    update_pause(tracker, input);
 }

@@ -67,6 +67,10 @@ struct tracker {
     int64_t quorum_held_mono_ns; /* when the quorum was last not known to be lost */
 
     struct check_topic not_ready, at_risk;
+    struct topic paused;
+
+    struct topic streams;
+    int64_t served_mono_ns; /* when no stream was last known to be left behind */
 
     struct topic runs;
     struct notice run; /* the last state of the newest run, whether or not it was posted */
@@ -105,6 +109,10 @@ void tracker_update_link(struct tracker *tracker, const struct tracker_input *in
 /* ---- tracker_quorum.c ---- */
 
 void tracker_update_quorum(struct tracker *tracker, const struct tracker_input *input);
+
+/* ---- tracker_streams.c ---- */
+
+void tracker_update_streams(struct tracker *tracker, const struct tracker_input *input);
 
 /* ---- tracker_runs.c ---- */
 

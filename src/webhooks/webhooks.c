@@ -170,6 +170,19 @@ void webhooks_report(struct webhooks *webhooks, webhooks_log *log, void *context
     }
 }
 
+void webhooks_find_failing(struct webhooks *webhooks, char *out, size_t out_bytes)
+{
+    out[0] = '\0';
+    for (size_t i = 0; i < webhooks->count && out[0] == '\0'; i++) {
+        const struct outbox_status status = status_of(&webhooks->senders[i]);
+        if (outbox_keeps_failing(&status, clock_mono_ns())) {
+            (void)snprintf(out, out_bytes, "%s: %s", webhooks->senders[i].target.webhook->name,
+                           status.last.text);
+            (void)text_drop_partial(out);
+        }
+    }
+}
+
 /* ---- metrics ---- */
 
 void webhooks_prometheus(struct webhooks *webhooks, struct strbuf *out)

@@ -80,6 +80,12 @@ void state_store_confirm_role(struct state_store *store);
 /* Set a warning of the observer's heartbeat; "" ends it. The text is copied. Accepts a NULL store. */
 void state_store_warn(struct state_store *store, enum observer_warning kind, const char *text);
 
+/* Set the heartbeat's scheduled check. Its text is copied. Accepts a NULL store. */
+void state_store_report_check(struct state_store *store, const struct scheduled_check *check);
+
+/* Name a webhook that keeps failing in the heartbeat; "" ends that. Accepts a NULL store. */
+void state_store_report_webhook(struct state_store *store, const char *problem);
+
 /* Report a broken file in the heartbeat; "" ends that. The text is copied. True if it is news. */
 bool state_store_report_file(struct state_store *store, const char *problem);
 

@@ -13,17 +13,18 @@
 #define NOTICE_STATE_BYTES 24
 #define NOTICE_TEXT_BYTES 768
 
-/* Up to NOTICE_LINK, these are in the order of config_webhook_events. */
+/* Up to NOTICE_STREAMS, these are in the order of config_webhook_events. */
 enum notice_kind {
     NOTICE_VERDICT,
     NOTICE_BLIND, /* the observer reaches no region */
     NOTICE_RUN,
-    NOTICE_RETURN, /* an alarm: the harm of a return without a gate */
-    NOTICE_DNS,    /* DNS sends clients to a region that accepts no writes */
-    NOTICE_QUEUE,  /* an alarm: a mirror takes the jobs of a work queue */
-    NOTICE_QUORUM, /* the meta quorum ends with its rescue, or has ended after a failover */
-    NOTICE_CHECK,  /* the scheduled check: a failover would not work, or is at risk */
-    NOTICE_LINK,   /* a link is congested */
+    NOTICE_RETURN,  /* an alarm: the harm of a return without a gate */
+    NOTICE_DNS,     /* DNS sends clients to a region that accepts no writes */
+    NOTICE_QUEUE,   /* an alarm: a mirror takes the jobs of a work queue */
+    NOTICE_QUORUM,  /* the meta quorum ends with its rescue, or has ended after a failover */
+    NOTICE_CHECK,   /* the scheduled check: a failover would not work, or is at risk */
+    NOTICE_LINK,    /* a link is congested */
+    NOTICE_STREAMS, /* a failover has left streams down */
     NOTICE_TEST,
 };
 

@@ -13,6 +13,7 @@
 #define OUTBOX_CAPACITY 128
 #define OUTBOX_FIRST_BACKOFF_NS INT64_C(1000000000)
 #define OUTBOX_LONGEST_BACKOFF_NS (60 * INT64_C(1000000000))
+#define OUTBOX_FAILING_NS (60 * INT64_C(1000000000))
 #define OUTBOX_EXPIRY_NS (3600 * INT64_C(1000000000))
 
 struct outbox_status {
@@ -20,7 +21,9 @@ struct outbox_status {
     uint64_t dropped;             /* notices: the queue was full, or they expired */
     uint64_t failures;            /* attempts that did not deliver, rejected ones included */
     size_t queued;
-    bool has_result;         /* an attempt has ended */
+    int64_t
+        failing_mono_ns; /* of the first attempt since the last delivery, unless `last` is one */
+    bool has_result;     /* an attempt has ended */
     struct post_result last; /* of the last attempt */
 };
 
@@ -50,5 +53,8 @@ void outbox_add(struct outbox *outbox, const struct notice *notice, int64_t mono
  */
 void outbox_record(struct outbox *outbox, const struct post_result *result, int64_t mono_ns,
                    uint64_t random);
+
+/* Has every attempt for OUTBOX_FAILING_NS failed or been rejected? */
+bool outbox_keeps_failing(const struct outbox_status *status, int64_t mono_ns);
 
 #endif

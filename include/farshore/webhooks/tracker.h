@@ -10,6 +10,7 @@
 
 #include <stddef.h>
 
+#include "farshore/core/advice/view_service.h"
 #include "farshore/core/events/event.h"
 #include "farshore/core/health/view_alarms.h"
 #include "farshore/core/views/view.h"
@@ -36,6 +37,9 @@
 /* By then an observer that has started has measured whether a link is still congested. */
 #define TRACKER_LINK_NS (30 * INT64_C(1000000000))
 
+/* How long a stream may stay down after a failover before a notice. Its new config is polled by then. */
+#define TRACKER_STREAMS_NS (15 * INT64_C(1000000000))
+
 /* The present. Everything is borrowed for one call. */
 struct tracker_input {
     int64_t mono_ns, at_ns;
@@ -49,6 +53,8 @@ struct tracker_input {
     const struct link_view *congested;       /* the worst link; NULL none */
     const struct rescue_view *rescue;        /* NULL none */
     const struct check_history *readiness;   /* NULL none */
+    const struct service_view *service;      /* NULL none */
+    int64_t check_paused_at_ns;              /* as in struct scheduled_check */
     bool has_no_connection;                  /* the view login is connected to no region */
     enum tri has_quorum;                     /* of the meta group */
     bool has_failed_over;                    /* view_has_failed_over() of any region */

@@ -38,19 +38,35 @@ static const char *const fence_words[] = {
 };
 const struct name_table names_fence_window = {fence_words, ARRAY_COUNT(fence_words)};
 
-/* A name that needs quotes or might be cut off is left to the operator. */
-static void add_stream(const struct step_view *step, char out[ADVICE_BYTES])
+/* Append it to a list. False if its name needs quotes, or might be cut off. */
+static bool list_stream(struct step_stream_name name, char list[ADVICE_BYTES])
 {
-    char ref[ADVICE_BYTES] = "";
-    if (step->account != NULL) {
-        LINE_ADD(ref, sizeof(ref), step->account, "/");
+    LINE_ADD(list, ADVICE_BYTES, list[0] != '\0' ? "," : "",
+             name.account != NULL ? name.account : "", name.account != NULL ? "/" : "",
+             name.stream);
+    return strlen(list) < ADVICE_BYTES / 3 && strchr(name.stream, ',') == NULL &&
+           shell_word_is_plain(name.stream) &&
+           (name.account == NULL ||
+            (strchr(name.account, ',') == NULL && shell_word_is_plain(name.account)));
+}
+
+/* Names that cannot be listed are left to the operator, or to the next step. */
+static void add_streams(const struct step_view *step, char out[ADVICE_BYTES])
+{
+    char list[ADVICE_BYTES] = "";
+    bool is_plain = list_stream((struct step_stream_name){step->account, step->stream}, list);
+    for (size_t i = 0; i < ARRAY_COUNT(step->more) && step->more[i].stream != NULL; i++) {
+        size_t length = strlen(list);
+        if (!list_stream(step->more[i], list)) {
+            list[length] = '\0';
+        }
     }
-    line_add(ref, sizeof(ref), step->stream);
-    bool is_plain = strlen(ref) < ADVICE_BYTES / 3 && strchr(ref, ',') == NULL &&
-                    shell_word_is_plain(step->stream) &&
-                    (step->account == NULL || shell_word_is_plain(step->account));
-    LINE_ADD(out, ADVICE_BYTES, step->creates_empty ? " --create-empty " : " --streams ",
-             is_plain ? ref : "STREAM");
+    if (step->creates_empty) {
+        LINE_ADD(out, ADVICE_BYTES, " --create-empty ", is_plain ? list : "STREAM");
+    }
+    if (!step->creates_empty || step->skips_others) {
+        LINE_ADD(out, ADVICE_BYTES, " --streams ", is_plain ? list : "STREAM");
+    }
 }
 
 bool step_names_from(const struct step_view *step)
@@ -79,6 +95,6 @@ void step_command(const struct step_view *step, char out[ADVICE_BYTES])
                  shell_word_is_plain(step->region) ? step->region : "REGION");
     }
     if (step->stream != NULL) {
-        add_stream(step, out);
+        add_streams(step, out);
     }
 }

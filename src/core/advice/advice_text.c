@@ -68,20 +68,25 @@ void step_name_command(const char *verb, struct step_view *out)
 static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
 {
     bool has_range = loss->unknown < loss->mirrors || loss->mirrors == 0;
+    int64_t likely = total_loss_likely(loss);
     out->is_cost_loss = true;
-    COST(out, "lose ");
+    COST(out, likely >= 0 ? "likely lose " : "lose ");
     if (!has_range) {
         COST(out, "an unknown number of");
     } else if (loss->high >= 0) {
         line_count(out->cost, sizeof(out->cost), loss->low);
         COST(out, "-");
-        line_count(out->cost, sizeof(out->cost), loss->high);
+        line_count(out->cost, sizeof(out->cost), likely >= 0 ? likely : loss->high);
     } else {
         line_count(out->cost, sizeof(out->cost), loss->low);
         COST(out, " or more");
     }
     COST(out, " messages");
-    if (loss->growing_per_s > 0) {
+    if (likely >= 0) {
+        COST(out, " (up to ");
+        line_count(out->cost, sizeof(out->cost), loss->high);
+        COST(out, " and rising if only cut off)");
+    } else if (loss->growing_per_s > 0) {
         COST(out, " (+");
         line_count(out->cost, sizeof(out->cost), loss->growing_per_s);
         COST(out, "/s)");
@@ -431,6 +436,13 @@ void step_text_dead_observer(const struct step_region *region, struct step_view 
     SAY(out, "restart the observer on ", region->now->dead_observer,
         ": it has stopped saving the state");
     COST(out, "without it, a failover takes longer and redelivers more messages");
+}
+
+void step_text_not_ready(const struct step_region *region, struct step_view *out)
+{
+    const struct last_check_view *check = &region->now->check;
+    SAY(out, "run `farshore check`: ", check->text);
+    COST(out, check->is_stop && check->problem != NULL ? check->problem : "");
 }
 
 void step_text_dead_watcher(const struct step_region *region, struct step_view *out)

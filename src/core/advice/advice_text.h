@@ -104,6 +104,8 @@ void step_text_unprotected(const struct step_region *region, struct step_view *o
 void step_text_bare(const struct step_region *region, struct step_view *out);
 void step_text_broken(const struct step_region *region, struct step_view *out);
 void step_text_leaderless(const struct step_region *region, struct step_view *out);
+void step_text_unmirrored(const struct step_region *region, struct step_view *out);
+void step_text_not_ready(const struct step_region *region, struct step_view *out);
 void step_text_empty_broken(const struct step_region *region, struct step_view *out);
 void step_text_tailless(const struct step_region *region, struct step_view *out);
 

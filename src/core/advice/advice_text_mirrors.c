@@ -3,6 +3,8 @@
  *
  * Rules: as in advice_text.c.
  */
+#include <string.h>
+
 #include "advice_text.h"
 #include "core/util/shell_word.h"
 #include "farshore/core/formats/pair_notes.h"
@@ -124,4 +126,22 @@ void step_text_empty_broken(const struct step_region *region, struct step_view *
     step_say_names(out, out->stream, 1);
     SAY(out, "`: its mirror has no quorum, and holds no message");
     COST(out, "the stream starts empty, without the messages that only its origin has");
+}
+
+void step_text_unmirrored(const struct step_region *region, struct step_view *out)
+{
+    char name[VIEW_QUALIFIED_BYTES];
+    bool is_one = region->unmirrored == 1;
+    out->verb = "failover";
+    out->creates_empty = true;
+    out->skips_others = region->remaining.count > 0;
+    out->account = region->unmirrored_names[0].account;
+    out->stream = region->unmirrored_names[0].stream;
+    memcpy(out->more, region->unmirrored_names + 1, sizeof(out->more));
+    SAY(out, "create ");
+    step_say_names(out, view_qualified(out->account, out->stream, name), region->unmirrored);
+    SAY(out, " empty in ", region->successor->name,
+        is_one ? ": it is down, and has no mirror" : ": they are down, and have no mirror");
+    COST(out, is_one ? "it starts without its" : "they start without their",
+         " messages; to keep those, wait for ", region->name);
 }

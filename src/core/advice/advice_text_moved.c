@@ -89,7 +89,12 @@ void step_text_away(const struct step_region *region, struct step_view *out)
         line_add(since, sizeof(since), clock);
         line_add(since, sizeof(since), "Z");
     }
-    if (now->are_users_home && now->dns_home == region->successor) {
+    if (now->service.left_behind > 0) {
+        SAY(out, "repair ", region->name, " (still down: ", now->service.names,
+            "); `farshore plan return` shows how to start its servers");
+        COST(out, region->successor->name, " serves the other streams", since,
+             now->has_dns ? "" : ": point clients and DNS there");
+    } else if (now->are_users_home && now->dns_home == region->successor) {
         SAY(out, "repair ", region->name,
             "; `farshore plan return` shows how to start its servers");
         COST(out, region->successor->name, " serves the streams", since, ", and DNS points there");

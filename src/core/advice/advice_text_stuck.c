@@ -14,7 +14,8 @@ void step_apply_preview(const struct model *model, struct step_view *step)
     char command[ADVICE_BYTES];
     unsigned other = 0;
     step_command(step, command);
-    if (found == NULL || verb == NULL || found->obstacle == NULL ||
+    /* A preview's plan has all streams, so its obstacle may be one that this step skips. */
+    if (found == NULL || verb == NULL || found->obstacle == NULL || step->skips_others ||
         !text_equal(found->command, command)) {
         return;
     }

@@ -411,6 +411,18 @@ static bool fits_flip_of_dead(const struct step_region *region)
            fits_flip(region);
 }
 
+/*
+ * A failover has left streams without a mirror down. They come before the few that it left out, whose
+ * obstacle may last. What all the streams need comes first: the quorum, the lock and DNS.
+ */
+static bool fits_unmirrored(const struct step_region *region)
+{
+    const struct situation *now = region->now;
+    return region->unmirrored > 0 && region->remaining.count <= region->displaced.count &&
+           step_region_is_up(region->successor) && now->has_quorum == TRI_YES &&
+           now->has_lock != TRI_NO && !now->rescue.is_alarm && !fits_flip_of_dead(region);
+}
+
 static bool fits_flip_of_no_writes(const struct step_region *region)
 {
     return region->now->has_no_writes && fits_flip(region);
@@ -636,6 +648,11 @@ static bool fits_paused(const struct step_region *region)
     return region->paused > 0;
 }
 
+static bool fits_not_ready(const struct step_region *region)
+{
+    return region->now->check.is_stop || region->now->check.is_overdue;
+}
+
 static bool fits_refused_messages(const struct step_region *region)
 {
     const char *first = NULL;
@@ -690,6 +707,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_CRIT, fits_no_lock, step_text_no_lock, 0},
     {STEP_WATCH, SEV_CRIT, fits_obstacle, step_text_obstacle, OF_DEPLOYMENT},
     {STEP_PROMOTE, SEV_CRIT, fits_open, step_text_open, OF_DEPLOYMENT},
+    {STEP_WATCH, SEV_CRIT, fits_unmirrored, step_text_unmirrored, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_CRIT, fits_empty_broken, step_text_empty_broken, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_CRIT, fits_only_broken, step_text_broken, 0},
     {STEP_WATCH, SEV_CRIT, fits_unconfigured, step_text_unconfigured, 0},
@@ -760,6 +778,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_dead_watcher, step_text_dead_watcher, OF_DEPLOYMENT},
     {STEP_WATCH, SEV_WARN, fits_paused, step_text_paused, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_WARN, fits_tailless, step_text_tailless, CAUSED_BY_RUNS},
+    {STEP_WATCH, SEV_WARN, fits_not_ready, step_text_not_ready, OF_DEPLOYMENT | CAUSED_BY_RUNS},
     {STEP_NOTHING, SEV_INFO, fits_refused_messages, step_text_refused_messages,
      OF_DEPLOYMENT | CAUSED_BY_RUNS},
     {STEP_MOVE_LEADER, SEV_INFO, fits_move, step_text_move, 0},

@@ -8,11 +8,13 @@
 
 #include "core/health/domains/domain_pairs.h"
 #include "farshore/core/advice/advice.h"
+#include "farshore/core/advice/view_service.h"
 #include "farshore/core/health/view_alarms.h"
 #include "farshore/core/health/view_coverage.h"
 #include "farshore/core/health/view_moved.h"
 #include "farshore/core/health/witness.h"
 #include "farshore/core/model/strategy.h"
+#include "farshore/core/views/view_last_check.h"
 #include "farshore/core/views/view_rescue.h"
 
 #define SITUATION_REGIONS 16
@@ -22,10 +24,6 @@
 struct stream_count {
     uint32_t count;
     const char *first;
-};
-
-struct step_stream_name {
-    const char *account, *stream; /* NULL none */
 };
 
 /* One region, with what a failover away from it would need. Texts are borrowed. */
@@ -96,6 +94,8 @@ struct step_region {
     /* Its streams after a failover. */
     struct stream_count remaining; /* that a failover can still move */
     const char *remaining_account; /* of the first of them */
+    uint32_t unmirrored;           /* that are down, and that a failover can create empty */
+    struct step_stream_name unmirrored_names[STEP_EMPTIES]; /* the first of them */
     struct stream_count renamed;   /* promoted under another name, which reclaim can change */
     struct stream_count buckets;   /* not promoted at all; reclaim brings them back */
     struct stream_count queues;    /* promoted, and cannot fail back: work queue or interest */
@@ -171,6 +171,8 @@ struct situation {
     struct coverage_view coverage;
     struct stranded stranded;
     struct alarms_view alarms;
+    struct service_view service;
+    struct last_check_view check;
     struct link_view congested; /* its `from` is NULL if no link is */
     const char *concern; /* next_step() sets it: the advice's reason, to follow "but"; NULL none */
     uint32_t region_count;

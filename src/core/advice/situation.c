@@ -36,6 +36,7 @@
 #include "farshore/core/views/view_run.h"
 #include "farshore/core/views/view_topology.h"
 #include "next_step.h"
+#include "service.h"
 #include "topology_advice.h"
 
 #define OPEN_NS (24 * 60 * NS_PER_MINUTE) /* a stopped run is ignored after this */
@@ -686,6 +687,8 @@ static void read_region(const struct model *model, uint32_t index, struct role_p
                        model_age(model, row->back_mono_ns) < START_NS;
     view_fence(model, index, &out->fence);
     view_moved(model, index, &out->moved);
+    out->is_gated = moved_is_gated(model, index);
+    out->has_only_empty_logs = judge_has_only_empty_logs(model, index);
     out->is_lost = row->is_lost;
     out->is_unseen = row->last_mono_ns == NEVER;
     if (out->moved.displaced > 0 && row->verdict != VERDICT_OK) {
@@ -898,6 +901,23 @@ static void read_misplaced(const struct model *model, uint32_t region, struct st
     }
 }
 
+static void read_unmirrored(const struct model *model, uint32_t region, struct step_region *out)
+{
+    bool has_accounts = out->successor != NULL && view_has_several_accounts(model);
+    for (uint32_t i = 0; out->successor != NULL && i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (!service_depends_on(row, region) ||
+            !service_can_create_empty(model, i, out->successor->name)) {
+            continue;
+        }
+        if (out->unmirrored < STEP_EMPTIES) {
+            out->unmirrored_names[out->unmirrored] =
+                (struct step_stream_name){has_accounts ? row->account : NULL, row->stream};
+        }
+        out->unmirrored++;
+    }
+}
+
 static void read_paused(const struct model *model, uint32_t region, struct step_region *out)
 {
     const struct evt_kube_managed *nack = view_kube_nack(model, region);
@@ -965,11 +985,8 @@ static void read_situation(const struct model *model, struct situation *out)
     }
     const struct role_pair roles = model_roles(model);
     for (uint32_t i = 0; i < out->region_count; i++) {
-
         read_region(model, i, roles, &out->regions[i]);
-        out->regions[i].is_gated = moved_is_gated(model, i);
         out->regions[i].awaited = find_awaited(model, i);
-        out->regions[i].has_only_empty_logs = judge_has_only_empty_logs(model, i);
         out->is_blind = out->is_blind || out->regions[i].verdict == VERDICT_BLIND;
     }
     read_successors(model, out);
@@ -981,6 +998,8 @@ static void read_situation(const struct model *model, struct situation *out)
         read_tailless(model, out);
     }
     view_alarms(model, &out->alarms);
+    view_service(model, &out->alarms, &out->service);
+    view_last_check(model, &out->check);
     (void)view_congested_link(model, &out->congested);
     read_dns(model, out);
     read_runs(model, out);
@@ -998,6 +1017,7 @@ static void read_situation(const struct model *model, struct situation *out)
         }
         if (out->regions[i].verdict == VERDICT_DOWN) {
             read_misplaced(model, i, &out->regions[i]);
+            read_unmirrored(model, i, &out->regions[i]);
         } else if (view_kube_config(model) != NULL) {
             read_paused(model, i, &out->regions[i]);
         }

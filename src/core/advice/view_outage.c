@@ -7,38 +7,27 @@
 #include "farshore/core/advice/view_outage.h"
 
 #include "core/health/judge.h"
-#include "core/model/wiring.h"
 #include "core/util/line.h"
-#include "farshore/core/health/view_coverage.h"
 #include "next_step.h"
+#include "service.h"
 #include "topology_advice.h"
 #include "unreconciled.h"
-
-static bool is_waiting_in(const struct stream_row *row, uint32_t region)
-{
-    return row->stream != NULL && row->region == region && row->mirror == ROW_NONE &&
-           row->successor == NULL && row->gone_mono_ns == NEVER && !coverage_is_own(row->stream);
-}
 
 static void read_outage(const struct model *model, const struct situation *now,
                         struct outage_view *out)
 {
+    out->service = now->service;
     for (uint32_t r = 0; r < now->region_count; r++) {
         const struct step_region *region = &now->regions[r];
-        /* In a stretch cluster, replicas span regions, so a stream may outlive its region. */
-        bool is_down = region->verdict == VERDICT_DOWN && !wiring_is_stretched(model);
-        bool has_moved = region->successor != NULL;
-        if (has_moved) {
-            out->failed_over_to = region->successor->name;
-            out->is_unprotected = region->successor->serves > 0;
-            out->is_gated = region->is_gated;
+        if (region->successor == NULL) {
+            continue;
         }
-        for (uint32_t i = 0; (is_down || has_moved) && i < model->stream_count; i++) {
+        out->failed_over_to = region->successor->name;
+        out->is_unprotected = region->successor->serves > 0;
+        out->is_gated = region->is_gated;
+        for (uint32_t i = 0; i < model->stream_count && !out->is_partial; i++) {
             const struct stream_row *row = &model->streams[i];
-            if (is_waiting_in(row, r)) {
-                out->failing += is_down ? 1 : 0;
-                out->is_partial = out->is_partial || (has_moved && row->first_mirror != ROW_NONE);
-            }
+            out->is_partial = service_depends_on(row, r) && row->first_mirror != ROW_NONE;
         }
     }
 }

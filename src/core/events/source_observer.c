@@ -56,6 +56,11 @@ static void apply_observer(struct model *model, const struct event *any)
     row->has_seen_watcher = event->has_seen_watcher;
     model_set_text(model, &row->serving_standby, event->serving_standby);
     row->has_dns_detour = event->has_dns_detour;
+    row->checked_at_ns = event->check.at_ns;
+    row->check_paused_at_ns = event->check.paused_at_ns;
+    model_set_text(model, &row->check_problem, event->check.problem);
+    row->is_check_stop = event->check.is_stop;
+    model_set_text(model, &row->failing_webhook, event->failing_webhook);
     row->started_ns = event->started_ns;
     row->recording = event->recording;
     row->mono_ns =
@@ -77,6 +82,11 @@ static const struct event_field observer_fields[] = {
     BOOL("has_seen_watcher", observer.has_seen_watcher),
     TEXT("serving_standby", observer.serving_standby),
     BOOL("has_dns_detour", observer.has_dns_detour),
+    I64("checked_at_ns", observer.check.at_ns, UNIT_UTC_NS),
+    I64("check_paused_at_ns", observer.check.paused_at_ns, UNIT_UTC_NS),
+    TEXT("check_problem", observer.check.problem),
+    BOOL("is_check_stop", observer.check.is_stop),
+    TEXT("failing_webhook", observer.failing_webhook),
 };
 
 static const struct event_info events[] = {

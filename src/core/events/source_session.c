@@ -312,6 +312,11 @@ static const struct state_field model_columns[] = {
     COLUMN_ADDED("observer_serving_standby", observer.serving_standby, STATE_TEXT),
     COLUMN_ADDED("observer_has_dns_detour", observer.has_dns_detour, STATE_BOOL),
     COLUMN_ATTENTION(meta.attention),
+    COLUMN_ADDED("observer_checked_at_ns", observer.checked_at_ns, STATE_I64),
+    COLUMN_ADDED("observer_check_paused_at_ns", observer.check_paused_at_ns, STATE_I64),
+    COLUMN_ADDED("observer_check_problem", observer.check_problem, STATE_TEXT),
+    COLUMN_ADDED("observer_is_check_stop", observer.is_check_stop, STATE_BOOL),
+    COLUMN_ADDED("observer_failing_webhook", observer.failing_webhook, STATE_TEXT),
 };
 #undef ROW
 

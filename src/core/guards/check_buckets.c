@@ -16,6 +16,7 @@
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/state_trouble.h"
 #include "farshore/core/views/view_kept.h"
+#include "farshore/core/views/view_last_check.h"
 #include "readiness_impl.h"
 
 #define BEHIND_NS (60 * NS_PER_S)
@@ -300,6 +301,33 @@ const struct ready_check_def ready_check_buckets = {
     .run = check_buckets,
 };
 
+/* Either fault keeps the news of every other fault from the team. */
+static void judge_reporting(struct ready_ctx *ctx, const struct observer_view *observer)
+{
+    static const struct ready_cause paused = {
+        .consequence = "Lost readiness goes unreported, because the observer's scheduled check has "
+                       "been paused for over an hour."};
+    static const struct ready_cause undelivered = {
+        .consequence = "If {primary} fails, the team may not be notified, because a webhook of the "
+                       "observer keeps failing."};
+    struct last_check_view check;
+    struct ready_number pause;
+    view_last_check(ctx->model, &check);
+    if (check.is_overdue) {
+        ready_raise_for(ctx, READY_WARN, paused);
+        EVIDENCE(ctx, "; its check has been paused for ",
+                 ready_print_time(&pause, check.paused_ns));
+        ADD_REMEDY(ctx, "end the outage, or resume or give up the stopped run: `farshore status` "
+                        "shows which");
+    }
+    if (observer->failing_webhook != NULL) {
+        ready_raise_for(ctx, READY_WARN, undelivered);
+        EVIDENCE(ctx, "; it cannot post to ", observer->failing_webhook);
+        ADD_REMEDY(ctx, "run `farshore notify test` on the observer's host, and correct the "
+                        "webhook; the warning ends with the observer's next delivery or restart");
+    }
+}
+
 /* Without an observer, only a farshore process that saw the region fail can fail it over. */
 static void check_observer(struct ready_ctx *ctx)
 {
@@ -326,6 +354,7 @@ static void check_observer(struct ready_ctx *ctx)
             ADD_REMEDY(ctx,
                        "correct that file on the observer's host; the observer needs no restart");
         }
+        judge_reporting(ctx, &observer);
         ready_judge_observe_logins(ctx);
         return;
     case OBSERVER_OLD:

@@ -172,6 +172,10 @@ struct observer_row {
     bool has_seen_watcher;
     char *serving_standby; /* like the next: see struct evt_observer */
     bool has_dns_detour;
+    int64_t checked_at_ns, check_paused_at_ns; /* these four: see struct scheduled_check */
+    char *check_problem;
+    bool is_check_stop;
+    char *failing_webhook;
     int64_t started_ns;
     int64_t mono_ns; /* when it wrote; NEVER */
     uint32_t bucket; /* the stream that it writes to, or ROW_NONE */

@@ -159,6 +159,7 @@ void view_observer(const struct model *model, struct observer_view *out)
     for (size_t i = 0; out->state == OBSERVER_ALIVE && i < OBSERVER_WARNINGS; i++) {
         out->warnings[i] = row->warnings[i];
     }
+    out->failing_webhook = out->state == OBSERVER_ALIVE ? row->failing_webhook : NULL;
     bool is_sick = out->state == OBSERVER_OLD ||
                    (out->state == OBSERVER_ALIVE && row->recording == RECORDER_FAILING);
     out->severity = is_sick                          ? SEV_WARN

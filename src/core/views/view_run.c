@@ -256,7 +256,7 @@ static void put_brief(struct acting_view *out, const struct run_view *run)
     }
 }
 
-static bool is_open(const struct run_view *run)
+bool run_is_open(const struct run_view *run)
 {
     return run->run != NULL && (run->state == ACT_RUNNING || run->state == ACT_STOPPED) &&
            run->contact_ns < RUN_OPEN_NS;
@@ -415,7 +415,7 @@ void view_acting(const struct model *model, struct acting_view *out)
     view_runs(model, runs);
     for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
         /* Prefer a running run to a stopped one, and ours to another process's. */
-        if (is_open(&runs[place]) &&
+        if (run_is_open(&runs[place]) &&
             (shown == NULL || (shown->state == ACT_STOPPED && runs[place].state == ACT_RUNNING))) {
             shown = &runs[place];
         }

@@ -162,6 +162,9 @@ struct state_store {
     bool has_new_history;
     char file_trouble[ERR_TEXT_BYTES];                        /* "" none */
     char warnings[OBSERVER_WARNINGS][OBSERVER_WARNING_BYTES]; /* "" none */
+    struct scheduled_check check;                             /* its problem points to the next */
+    char check_problem[OBSERVER_WARNING_BYTES];
+    char failing_webhook[OBSERVER_WARNING_BYTES]; /* "" none */
 
     pthread_mutex_t mutex; /* shared, from here on */
     struct state_heartbeat word;

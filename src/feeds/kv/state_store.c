@@ -223,6 +223,28 @@ void state_store_warn(struct state_store *store, enum observer_warning kind, con
     state_store_confirm_role(store); /* which writes the heartbeat */
 }
 
+void state_store_report_check(struct state_store *store, const struct scheduled_check *check)
+{
+    bool is_news = store != NULL && (store->check.is_stop != check->is_stop ||
+                                     store->check.paused_at_ns > check->paused_at_ns);
+    for (struct state_store *one = store; one != NULL; one = one->next) {
+        text_copy(one->check_problem, sizeof(one->check_problem),
+                  check->problem != NULL ? check->problem : "");
+        one->check = *check;
+        one->check.problem = text_unless_empty(one->check_problem);
+    }
+    if (is_news) {
+        state_store_confirm_role(store); /* which writes the heartbeat */
+    }
+}
+
+void state_store_report_webhook(struct state_store *store, const char *problem)
+{
+    for (; store != NULL; store = store->next) {
+        text_copy(store->failing_webhook, sizeof(store->failing_webhook), problem);
+    }
+}
+
 void state_store_acknowledge(struct state_store *store, const char *by, int64_t until_ns)
 {
     struct state_head head = {

@@ -77,6 +77,8 @@ static struct event heartbeat_of(const struct state_store *store)
     view_dns_alarm(store->model, &dns);
     event.u.observer.has_dns_detour = dns.is_detour;
     event.u.observer.serving_standby = view_dns_serving_standby(store->model);
+    event.u.observer.check = store->check;
+    event.u.observer.failing_webhook = text_unless_empty(store->failing_webhook);
     for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
         event.u.observer.warnings[kind] = text_unless_empty(store->warnings[kind]);
     }

@@ -88,8 +88,15 @@ static void put_failover_loss(const struct plan *plan, struct strbuf *out)
 {
     const struct total_loss_view *loss = &plan->loss;
     bool is_unknown = loss->unknown > 0 || loss->is_unbounded;
+    int64_t likely = total_loss_likely(loss);
     if (is_unknown && loss->low == 0) {
         strbuf_put(out, "an UNKNOWN number of messages");
+    } else if (likely >= 0) {
+        strbuf_put(out, "likely ");
+        plan_put_range(loss->low, likely, out);
+        strbuf_put(out, likely == 1 ? " message (up to " : " messages (up to ");
+        plan_put_range(loss->high, loss->high, out);
+        STRBUF_PUT(out, " so far if only cut off", loss->is_own_estimate ? ", own estimate)" : ")");
     } else {
         plan_put_range(loss->low, is_unknown ? -1 : loss->low, out);
         strbuf_put(out, loss->low == 1 ? " message" : " messages");

@@ -7,7 +7,20 @@
 #include "farshore/base/text.h"
 #include "farshore/core/views/state_trouble.h"
 #include "farshore/core/views/view_kept.h"
+#include "farshore/core/views/view_last_check.h"
 #include "section.h"
+
+static void json_last_check(const struct model *model, struct json_out *out)
+{
+    struct last_check_view check;
+    view_last_check(model, &check);
+    json_open(out, "check", '{');
+    json_text(out, "result", check.result);
+    json_text(out, "problem", check.problem);
+    json_age(out, "age_ms", check.age_ns);
+    json_age(out, "paused_ms", check.paused_ns);
+    json_close(out, '}');
+}
 
 static void json_observer(const struct status_input *in, struct json_out *out)
 {
@@ -33,6 +46,8 @@ static void json_observer(const struct status_input *in, struct json_out *out)
         }
     }
     json_close(out, ']');
+    json_text(out, "failing_webhook", row.failing_webhook);
+    json_last_check(in->model, out);
     json_close(out, '}');
 }
 
@@ -40,7 +55,15 @@ static void text_observer(const struct status_input *in, struct strbuf *out)
 {
     struct observer_view observer;
     view_observer(in->model, &observer);
+    struct last_check_view check;
+    view_last_check(in->model, &check);
     strbuf_printf(out, "observer: %s\n", observer.text);
+    if (check.text[0] != '\0') {
+        strbuf_printf(out, "  %s\n", check.text);
+    }
+    if (observer.failing_webhook != NULL) {
+        strbuf_printf(out, "  cannot post to %s\n", observer.failing_webhook);
+    }
     for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
         if (observer.warnings[kind] != NULL) {
             strbuf_printf(out, "  %s\n", observer.warnings[kind]);

@@ -138,8 +138,9 @@ static bool is_outage_covered(const struct top_facts *facts)
     return facts->trouble == 1 && (verdict == VERDICT_DOWN || verdict == VERDICT_SUSPECT) &&
            text_equal(incident->region, facts->troubled[0].name) &&
            (has_recovered || facts->has_just_failed_over) && outage->failed_over_to != NULL &&
-           outage->failing_over_to == NULL && !outage->is_partial && !facts->dns.has_no_writes &&
-           facts->dns.severity != SEV_CRIT && facts->mirror_severity != SEV_CRIT;
+           outage->failing_over_to == NULL && !outage->is_partial && outage->service.down == 0 &&
+           !facts->dns.has_no_writes && facts->dns.severity != SEV_CRIT &&
+           facts->mirror_severity != SEV_CRIT;
 }
 
 static void add_worst_region(const struct top_facts *facts, struct headline *out)
@@ -315,10 +316,22 @@ static void add_congestion(const struct top_facts *facts, struct headline *out)
                       RANK_BRIEF, "link CONGESTED");
 }
 
+/* After a failover, the streams that are still down matter more than all that have moved. */
+static void add_left_behind(const struct service_view *service, struct headline *out)
+{
+    char brief[SEGMENT_BYTES];
+
+    (void)snprintf(brief, sizeof(brief), "%u stream%s down", service->down,
+                   service->down == 1 ? "" : "s");
+    segment_set_brief(add(out, SEV_CRIT, RANK_HEAD_BRIEF, "still down: %s", service->names),
+                      RANK_URGENT, brief);
+}
+
 /* What fails, where the streams are now, and what a failover would lose. */
 static void add_impact(const struct top_facts *facts, struct headline *out)
 {
     const struct outage_view *outage = &facts->outage;
+    bool has_left_behind = outage->service.left_behind > 0 && outage->failing_over_to == NULL;
 
     if (facts->meta.has_quorum == TRI_NO) {
         segment_set_brief(add(out, SEV_CRIT, RANK_URGENT, "JetStream has NO QUORUM"), RANK_BRIEF,
@@ -327,6 +340,9 @@ static void add_impact(const struct top_facts *facts, struct headline *out)
         char end[RESCUE_TIME_BYTES];
         (void)add(out, SEV_CRIT, RANK_URGENT, "QUORUM ENDS %s",
                   rescue_print_end(end, &facts->rescue));
+    }
+    if (has_left_behind) {
+        add_left_behind(&outage->service, out);
     }
     add_harm(facts, out);
     if (facts->acting.failed_step != NULL) {
@@ -343,9 +359,10 @@ static void add_impact(const struct top_facts *facts, struct headline *out)
     } else {
         add_failover(outage, out);
     }
-    if (outage->failing > 0) {
-        segment_set_brief(add(out, SEV_CRIT, RANK_IMPACT, "writes failing on %u stream%s",
-                              outage->failing, outage->failing == 1 ? "" : "s"),
+    if (!has_left_behind && outage->service.in_outage > 0) {
+        uint32_t count = outage->service.in_outage;
+        segment_set_brief(add(out, SEV_CRIT, RANK_IMPACT, "writes failing on %u stream%s", count,
+                              count == 1 ? "" : "s"),
                           RANK_DETAIL, "writes failing");
     }
     add_stranded(outage, out);
@@ -391,6 +408,11 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
     if (wanted == SEV_WARN && text[0] != '\0' && !is_harm(facts->alarms.worst) && !is_known) {
         segment_set_brief(add(out, wanted, RANK_URGENT, "stream alarm: %s", text), RANK_OTHER,
                           alarm_label(facts->alarms.worst));
+    }
+    if (wanted == SEV_WARN && (facts->check.is_stop || facts->check.is_overdue) &&
+        !facts->acting.is_acting) {
+        segment_set_brief(add(out, wanted, RANK_LOSS, "%s", facts->check.text), RANK_OTHER,
+                          facts->check.is_stop ? "failover NOT READY" : "check paused");
     }
     if (wanted == SEV_WARN && meta->silent > 0) {
         (void)add(out, wanted, RANK_LOSS, "%lld of %lld JetStream servers not responding",

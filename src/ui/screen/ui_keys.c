@@ -401,18 +401,37 @@ static void open_for_marks(struct ui *ui, enum action action, const char *words)
     strbuf_destroy(&all);
 }
 
+static void put_stream_ref(const char *account, const char *stream, struct strbuf *out)
+{
+    if (account != NULL) {
+        stream_ref_put(out, account);
+        strbuf_put_char(out, '/');
+    }
+    stream_ref_put(out, stream);
+}
+
+static void put_step_streams(const struct step_view *step, struct strbuf *out)
+{
+    put_stream_ref(step->account, step->stream, out);
+    for (size_t i = 0; i < STEP_EMPTIES - 1 && step->more[i].stream != NULL; i++) {
+        strbuf_put_char(out, ',');
+        put_stream_ref(step->more[i].account, step->more[i].stream, out);
+    }
+}
+
 /* The arguments of the step's form, as they would be typed after its name. */
 static void put_step_words(const struct step_view *step, struct strbuf *out)
 {
+    if (step->creates_empty) {
+        strbuf_put(out, "create-empty ");
+        put_step_streams(step, out);
+        strbuf_put_char(out, ' ');
+    }
     if ((step->has_from || step->kind == STEP_UNFENCE) && step->region != NULL) {
         STRBUF_PUT(out, "from ", step->region, " ");
     }
-    if (step->stream != NULL && step->account != NULL) {
-        stream_ref_put(out, step->account);
-        strbuf_put_char(out, '/');
-    }
-    if (step->stream != NULL) {
-        stream_ref_put(out, step->stream);
+    if (step->stream != NULL && (!step->creates_empty || step->skips_others)) {
+        put_step_streams(step, out);
     }
 }
 

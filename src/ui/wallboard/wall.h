@@ -66,6 +66,9 @@ struct area wall_area(const struct wall *wall, enum wall_band band);
 /* wall_facts.c */
 void wall_facts_read(const struct screen *screen, struct wall_facts *out);
 
+/* Does an observer write to the state bucket, while this wallboard cannot read it? */
+bool wall_cannot_read_observer(const struct wall_facts *facts);
+
 /* The most urgent warning that has no place of its own; no part if there is none. */
 void wall_notice_read(const struct wall *wall, struct wall_text *out);
 

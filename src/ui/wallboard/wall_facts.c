@@ -116,6 +116,13 @@ static bool has_missed_outage(const struct wall_facts *facts)
     return false;
 }
 
+bool wall_cannot_read_observer(const struct wall_facts *facts)
+{
+    const struct observer_view *observer = &facts->observer;
+
+    return observer->state == OBSERVER_ALIVE && observer->host == NULL && observer->trouble != NULL;
+}
+
 void wall_notice_read(const struct wall *wall, struct wall_text *out)
 {
     const struct wall_facts *facts = &wall->facts;
@@ -138,8 +145,7 @@ void wall_notice_read(const struct wall *wall, struct wall_text *out)
         wall_text_add(out, ROLE_WARN, 0, "%s", facts->top.watchers);
     } else if (text[0] != '\0') {
         wall_text_add(out, ROLE_WARN, 0, "%s", text + strspn(text, "! "));
-    } else if (observer->state == OBSERVER_ALIVE && observer->host == NULL &&
-               observer->trouble != NULL) {
+    } else if (wall_cannot_read_observer(facts)) {
         wall_text_add(out, ROLE_WARN, 0, "No observer seen: %s", observer->trouble);
     }
 }

@@ -3,7 +3,8 @@
  * region that has them?
  *
  * How:   the rules are tried in order, and the first that applies gives the answer.
- * Rules: PROTECTED needs a bounded loss, and a standby that responds and has nothing against it.
+ * Rules: PROTECTED needs a bounded loss, and a standby that responds and has nothing against it, and
+ *        no STOP in the observer's last check.
  *        The figures are those of the console's headline.
  * See:   tests/unit/ui/wallboard/test_wall.c
  */
@@ -137,6 +138,29 @@ static bool is_moving(const struct protection_ctx *ctx)
     return answer(ctx, SEV_WARN, "CHANGING");
 }
 
+/* The observer's last check has found a STOP, is too old to count, or may hide one. */
+static bool is_not_ready(const struct protection_ctx *ctx)
+{
+    const struct last_check_view *check = &ctx->facts->top.check;
+
+    if (wall_cannot_read_observer(ctx->facts)) {
+        wall_text_add(&ctx->out->text, ROLE_TEXT, 0,
+                      "the mirrors are healthy, but the observer's check cannot be read");
+        wall_text_brief(&ctx->out->text, "cannot read the observer's check");
+        return answer(ctx, SEV_UNKNOWN, "UNKNOWN");
+    }
+    if (!check->is_stop && !check->is_overdue) {
+        return false;
+    }
+    wall_text_add(&ctx->out->text, ROLE_TEXT, 0, "%s", check->text);
+    if (!check->is_stop) {
+        return answer(ctx, SEV_UNKNOWN, "UNKNOWN");
+    }
+    wall_text_add(&ctx->out->text, ROLE_TEXT, 1, "STOP %s",
+                  check->problem != NULL ? check->problem : "");
+    return answer(ctx, SEV_CRIT, "NOT READY");
+}
+
 static bool is_stretched(const struct protection_ctx *ctx)
 {
     const struct stretch_view *stretch = &ctx->facts->stretch;
@@ -151,7 +175,7 @@ static bool is_stretched(const struct protection_ctx *ctx)
                                                 : "the streams survive the loss of any one region");
     return is_unknown                      ? answer(ctx, SEV_UNKNOWN, "UNKNOWN")
            : stretch->severity >= SEV_WARN ? answer_at_risk(ctx, stretch->severity, -1)
-                                           : answer(ctx, SEV_OK, "PROTECTED");
+                                           : is_not_ready(ctx) || answer(ctx, SEV_OK, "PROTECTED");
 }
 
 static bool is_standby_lost(const struct protection_ctx *ctx)
@@ -254,7 +278,7 @@ static bool is_failover_blocked(const struct protection_ctx *ctx)
                       top->kube->name[KUBE_STANDBY]);
         return answer_at_risk(ctx, SEV_WARN, -1);
     }
-    return false;
+    return is_not_ready(ctx);
 }
 
 static bool is_protected(const struct protection_ctx *ctx)
@@ -282,6 +306,9 @@ static bool is_protected(const struct protection_ctx *ctx)
         wall_text_brief(text, "none known missing");
     }
     add_stranded(ctx);
+    if (ctx->facts->top.check.result != NULL) {
+        wall_text_add(text, ROLE_TEXT, 2, "%s", ctx->facts->top.check.text);
+    }
     return answer(ctx, SEV_OK, "PROTECTED");
 }
 

@@ -138,7 +138,7 @@ static bool is_home_lost(const struct service_ctx *ctx)
                    verdict_word(home->verdict));
     /* A board that started later may not know of a failover, which leaves no mirror. */
     if (is_dead(ctx->home) && ctx->facts->pair[1] != NULL && ctx->screen->mirrors->mirrors == 0 &&
-        ctx->facts->top.outage.failing == 0) {
+        ctx->facts->top.outage.service.in_outage == 0) {
         (void)snprintf(reason, sizeof(reason), "%s is %s, and its streams are not known",
                        home->name, verdict_word(home->verdict));
         return answer_unknown(ctx, reason);
@@ -150,8 +150,8 @@ static bool are_streams_failing(const struct service_ctx *ctx)
 {
     const struct top_facts *top = &ctx->facts->top;
     size_t all = ctx->screen->mirrors->all;
-    uint32_t refusing = top->alarms.counts[ALARM_NO_WRITES] + top->alarms.counts[ALARM_MISPLACED];
-    uint32_t failing = top->outage.failing + refusing + ctx->facts->stretch.stopped;
+    const struct service_view *service = &top->outage.service;
+    uint32_t stopped = ctx->facts->stretch.stopped;
     uint32_t unfinished = top->alarms.counts[ALARM_UNFINISHED];
     char reason[SEGMENT_BYTES];
 
@@ -160,10 +160,14 @@ static bool are_streams_failing(const struct service_ctx *ctx)
                        top->moved.region);
         return answer_failing(ctx, true, reason);
     }
-    if (failing > 0) {
-        (void)snprintf(reason, sizeof(reason), "writes are failing on %u stream%s", failing,
-                       failing == 1 ? "" : "s");
-        return answer_failing(ctx, refusing >= all && all > 0, reason);
+    if (service->down > 0) {
+        (void)snprintf(reason, sizeof(reason), "writes are failing on %s", service->names);
+        return answer_failing(ctx, service->down - service->in_outage >= all && all > 0, reason);
+    }
+    if (stopped > 0) {
+        (void)snprintf(reason, sizeof(reason), "writes are failing on %u stream%s", stopped,
+                       stopped == 1 ? "" : "s");
+        return answer_failing(ctx, false, reason);
     }
     if (unfinished > 0) {
         (void)snprintf(reason, sizeof(reason), "a run has left %u stream%s UNFINISHED", unfinished,
@@ -173,8 +177,22 @@ static bool are_streams_failing(const struct service_ctx *ctx)
             (run_traits_of(top->alarms.first[ALARM_UNFINISHED].verb) & RUN_MOVES_LIVE) != 0;
         return is_move ? answer_unknown(ctx, reason) : answer_failing(ctx, false, reason);
     }
-    return top->outage.is_partial &&
-           answer_failing(ctx, false, "some streams have not failed over");
+    return false;
+}
+
+/* Streams that a failover left out work again once their region is back, if clients can reach them. */
+static bool are_streams_apart(const struct service_ctx *ctx)
+{
+    const struct wall_region *former = ctx->facts->pair[0];
+
+    if (!ctx->facts->top.outage.is_partial) {
+        return false;
+    }
+    if (ctx->facts->top.has_domains || former->view.verdict == VERDICT_PARTITION) {
+        return answer_failing(ctx, false, "some streams have not failed over");
+    }
+    return !is_up(former) &&
+           answer_unknown(ctx, "some streams are in a region that does not respond");
 }
 
 static bool is_dns_wrong(const struct service_ctx *ctx)
@@ -281,15 +299,9 @@ void wall_service_read(const struct screen *screen, const struct wall_facts *fac
                        struct wall_answer *out)
 {
     static bool (*const rules[])(const struct service_ctx *) = {
-        has_no_data,
-        is_split,
-        is_moving,
-        is_home_lost,
-        are_streams_failing,
-        is_dns_wrong,
-        are_applications_failing,
-        is_served_everywhere,
-        is_served,
+        has_no_data,          is_split,          is_moving,    is_home_lost,
+        are_streams_failing,  are_streams_apart, is_dns_wrong, are_applications_failing,
+        is_served_everywhere, is_served,
     };
     struct service_ctx ctx = {screen, facts, facts->home, out};
     enum severity headline = top_verdict_severity(&facts->top, &screen->root);

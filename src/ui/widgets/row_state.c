@@ -110,6 +110,10 @@ static struct shown_state state_of_copy(const struct row_facts *facts)
         raise_to(&shown, RANK_UNSETTLED);
     } else if (is_caught_up && flaw != NULL) {
         shown.severity = SEV_INFO;
+    } else if (facts->stream.life == LIFE_DOWN && copy->state == MIRROR_LAST_KNOWN &&
+               facts->fate.level == FATE_NOTE) {
+        shown.severity =
+            SEV_WARN; /* in an outage, red is for what a failover would not bring back */
     }
     raise_to(&shown, is_caught_up ? RANK_HEALTHY : RANK_UNSETTLED);
     raise_to(&shown,
@@ -125,8 +129,9 @@ static struct shown_state state_without_copy(const struct row_facts *facts)
     if (facts->fate.action == FATE_UNKNOWN) {
         return (struct shown_state){"UNKNOWN", SEV_UNKNOWN, RANK_UNSETTLED, NULL};
     }
+    enum severity severity = facts->stream.life == LIFE_LOST ? SEV_CRIT : SEV_WARN;
     return (struct shown_state){facts->fate.action == FATE_SOURCED ? "SOURCED" : "NO MIRROR",
-                                facts->fate.level > FATE_NOTE ? SEV_WARN : SEV_INFO,
+                                facts->fate.level > FATE_NOTE ? severity : SEV_INFO,
                                 rank_of_fate(facts, RANK_NOTED), NULL};
 }
 

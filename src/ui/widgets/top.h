@@ -16,6 +16,7 @@
 #include "farshore/core/health/witness.h"
 #include "farshore/core/views/view.h"
 #include "farshore/core/views/view_dns.h"
+#include "farshore/core/views/view_last_check.h"
 #include "farshore/core/views/view_rescue.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/core/views/view_topology.h"
@@ -68,6 +69,7 @@ struct top_facts {
     struct step_view step;
     struct top_keys keys; /* filled in by top_keys_read() */
     struct outage_view outage;
+    struct last_check_view check;
     struct incident_view incident; /* its region is NULL if there is none */
     bool has_just_failed_over;     /* so that applications may still be reconnecting */
     bool has_loss;                 /* a region with mirrored data is suspect */

@@ -152,9 +152,7 @@ void top_facts_read(const struct model *model, struct top_facts *out)
     (void)view_incident(model, &out->incident);
     out->has_just_failed_over = view_last_run(model, &last) && last.state == ACT_DONE &&
                                 (last.traits & RUN_FAILS_OVER) != 0 && last.for_ns < RECONNECT_NS;
-    if (out->topology == TOPOLOGY_VIRTUAL_STREAMS) {
-        out->outage.failing = 0; /* the other region's stream accepts the same writes */
-    }
+    view_last_check(model, &out->check);
     read_loss(model, out);
     read_survival(model, out);
 }
@@ -295,6 +293,20 @@ static void bound_text(const struct total_loss_view *loss, char out[BOUND_BYTES]
     }
 }
 
+/* "likely 86-338 messages (up to 8,177 if only cut off)" */
+static void likely_text(const struct total_loss_view *loss, const char *label, const char *rest,
+                        char *out, size_t out_bytes)
+{
+    char range[SEGMENT_BYTES] = "";
+    char high[NUMBER_TEXT_BYTES];
+
+    message_range_print((struct message_range){loss->low, total_loss_likely(loss)}, range,
+                        sizeof(range));
+    (void)number_print_grouped(high, loss->high);
+    (void)snprintf(out, out_bytes, "%slikely %s (up to %s if only cut off%s)%s", label, range, high,
+                   loss->is_own_estimate ? ", own estimate" : "", rest);
+}
+
 enum theme_role total_loss_text(const struct total_loss_view *loss, const char *label, char *out,
                                 size_t out_bytes)
 {
@@ -317,6 +329,10 @@ enum theme_role total_loss_text(const struct total_loss_view *loss, const char *
         (void)snprintf(out, out_bytes, "%sUNKNOWN (%u of %u mirror%s)%s", label, loss->unknown,
                        loss->mirrors, loss->mirrors == 1 ? "" : "s", whole);
         return ROLE_UNKNOWN;
+    }
+    if (total_loss_likely(loss) >= 0) {
+        likely_text(loss, label, whole, out, out_bytes);
+        return ROLE_TITLE;
     }
     (void)number_print_grouped(low, loss->low);
     bound_text(loss, bound);
@@ -346,8 +362,13 @@ void total_loss_brief(const struct total_loss_view *loss, const char *label, int
         (void)snprintf(whole, sizeof(whole), ", %u stream%s unmirrored", loss->bare,
                        loss->bare == 1 ? "" : "s");
     }
-    range_text(loss->low, loss->unknown > 0 ? -1 : loss->high, range);
-    if (loss->unknown >= loss->mirrors) {
+    /* A narrow line has no room to call a figure likely, so it shows the bound. */
+    int64_t likely = cols >= RISING_COLS_LEAST ? total_loss_likely(loss) : -1;
+    range_text(loss->low, likely >= 0 ? likely : loss->unknown > 0 ? -1 : loss->high, range);
+    if (likely >= 0) {
+        (void)snprintf(out, out_bytes, "%slikely %s%s%s%s", label, range, unit,
+                       loss->is_own_estimate ? OWN_ESTIMATE : "", whole);
+    } else if (loss->unknown >= loss->mirrors) {
         (void)snprintf(out, out_bytes, "%sUNKNOWN%s", label, whole);
     } else if (loss->unknown > 0) {
         (void)snprintf(out, out_bytes, "%s%s%s, %u UNKNOWN%s", label, range, unit, loss->unknown,

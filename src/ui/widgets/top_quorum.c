@@ -15,15 +15,13 @@
 static void state_segment(const struct meta_view *meta, struct segment *out)
 {
     bool has_counts = meta->size.trust != TRUST_UNKNOWN && meta->alive.trust != TRUST_UNKNOWN;
-    char alive[VALUE_TEXT_BYTES];
-    char size[VALUE_TEXT_BYTES];
-    char counts[2 * VALUE_TEXT_BYTES + 4] = "";
+    char counts[64] = "";
     char text[SEGMENT_BYTES];
 
     if (has_counts) {
-        (void)value_text(alive, FORM_COUNT, &meta->alive);
-        (void)value_text(size, FORM_COUNT, &meta->size);
-        (void)snprintf(counts, sizeof(counts), " %s/%s", alive, size);
+        bool is_exact = meta->size.trust == TRUST_OK && meta->alive.trust == TRUST_OK;
+        (void)snprintf(counts, sizeof(counts), " %s%lld/%lld", is_exact ? "" : "about ",
+                       (long long)meta->alive.number, (long long)meta->size.number);
     }
     (void)snprintf(text, sizeof(text), "JetStream quorum%s: %s", counts,
                    meta->has_quorum == TRI_YES  ? "held"

@@ -4,6 +4,7 @@ usage: empty.py FARSHORE STOP_AT
 """
 import contextlib
 import json
+import pathlib
 import sys
 import time
 
@@ -16,6 +17,9 @@ from mqtt import Mqtt
 from nkeys import Key
 from operator_mode import NO_LIMITS, write_private
 from servers import KILL, free_ports, server_version
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "doubles"))
+from webhooks import Receiver
 
 UNMIRRORED = {
     "JOBS": {**ORIGINS["JOBS"], "metadata": {"team": "mail"}, "placement": {"cluster": "east", "tags": ["region:east"]}},
@@ -147,6 +151,31 @@ def killed_then_retired(farshore, stop_at):
         check("the marker names the surviving region", json.loads(home).get("survivor") == "west", home)
 
 
+def left_down(farshore, _stop_at):
+    """A failover leaves two streams down. The webhook and the next step name them, and that step's command restores both."""
+    with Receiver() as receiver, Site(farshore, servers=1) as site:
+        def posted(state):
+            return [body for body in receiver.accepted("/json") if (body["event"], body["state"]) == ("streams", state)]
+
+        site.observer.terminate()
+        site.observer.wait()
+        site.env["no_proxy"] = "127.0.0.1"
+        site.add_settings(notifications={"webhooks": [{"name": "bus", "type": "json", "url": f"{receiver.url}/json/all"}]})
+        site.start_observer()
+        definitions = add_unmirrored(site, ["JOBS", "KV_PREFS"])
+        site.lose("east")
+        site.finish("failover", "--streams", "ORDERS", waive=["G4", "G13", "G33:ORDERS"], retry_on=AFTER_LOSS)
+        (page,) = retry("the webhook", lambda: posted("DOWN"))
+        check("the webhook names both streams", "JOBS" in page["summary"] and "KV_PREFS" in page["summary"], page)
+        words = site.json("status")["next"]["command"].split()
+        check("the next step creates both empty", words[1:4] == ["plan", "failover", "--create-empty"] and
+              sorted(words[4].split(",")) == ["JOBS", "KV_PREFS"], words)
+        site.finish(*words[2:5], waive=["G13"], retry_on=AFTER_LOSS)
+        site.check_in("west", definitions)
+        retry("the end of the incident", lambda: posted("ENDED"))
+        check("the next step is the region's return", "plan return" in site.json("status")["next"]["command"])
+
+
 def gated(farshore, _stop_at):
     """The gates set the old jobs aside, and the failback imports them."""
     with Site(farshore, servers=1, has_gates=True) as site:
@@ -221,5 +250,5 @@ def mqtt(farshore, _stop_at):
 
 
 if __name__ == "__main__":
-    for part in parts.select([killed_then_retired, gated, mqtt]):
+    for part in parts.select([killed_then_retired, left_down, gated, mqtt]):
         part(*sys.argv[1:3])

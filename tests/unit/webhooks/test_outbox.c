@@ -91,6 +91,24 @@ static void only_outdated_notices_expire(void **state)
     assert_int_equal(outbox->entries[1].notice.at_ns, 3);
 }
 
+static void failures_and_rejections_count_from_the_last_delivery(void **state)
+{
+    struct outbox *outbox = *state;
+    const struct outbox_status *status = &outbox->status;
+    for (int i = 0; i < 3; i++) {
+        add(outbox, "rg1", i);
+    }
+    assert_false(outbox_keeps_failing(status, OUTBOX_FAILING_NS));
+    outbox_record(outbox, &failed, NS_PER_S, 0);
+    outbox_record(outbox, &(struct post_result){.outcome = POST_REJECTED}, 9 * NS_PER_S, 0);
+    assert_false(outbox_keeps_failing(status, OUTBOX_FAILING_NS));
+    assert_true(outbox_keeps_failing(status, OUTBOX_FAILING_NS + NS_PER_S));
+    outbox_record(outbox, &(struct post_result){.outcome = POST_DELIVERED}, 70 * NS_PER_S, 0);
+    assert_false(outbox_keeps_failing(status, 200 * NS_PER_S));
+    outbox_record(outbox, &failed, 200 * NS_PER_S, 0);
+    assert_false(outbox_keeps_failing(status, 201 * NS_PER_S));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)
 
 static void a_warning_does_not_outdate_a_critical_notice_with_another_key(void **state)
@@ -113,6 +131,7 @@ int main(void)
         TEST(a_failed_notice_stays_first_and_its_backoff_doubles),
         TEST(retry_after_extends_the_wait_and_a_rejection_ends_it),
         TEST(a_full_queue_keeps_the_first_notice_and_each_regions_newest),
+        TEST(failures_and_rejections_count_from_the_last_delivery),
         TEST(only_outdated_notices_expire),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

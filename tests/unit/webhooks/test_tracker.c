@@ -214,6 +214,36 @@ static void congestion_is_a_warning_unless_a_region_is_silent(void **state)
     EXPECT(scene, 5, "rg1=SUSPECT ", "");
 }
 
+static void streams_that_a_failover_left_down_page_until_they_work(void **state)
+{
+    struct scene *scene = settled(state);
+    struct service_view service = {.down = 1, .in_outage = 1, .left_behind = 1, .names = "LATE"};
+    scene->input.service = &service;
+    scene->input.is_acting = true;
+    EXPECT(scene, 600, "", "");
+    scene->input.is_acting = false;
+    EXPECT(scene, 10, "", "");
+    EXPECT(scene, 600, "down=DOWN ", "+down ");
+    assert_string_equal(scene->last.summary, "After the failover, writes still fail on LATE");
+    service = (struct service_view){0};
+    set(scene, 0, VERDICT_SUSPECT);
+    EXPECT(scene, 5, "rg1=SUSPECT ", "");
+    set(scene, 0, VERDICT_OK);
+    EXPECT(scene, 5, "rg1=OK down=ENDED ", "-down ");
+}
+
+static void a_check_that_is_paused_for_an_hour_is_a_warning(void **state)
+{
+    static const struct check_history history;
+    struct scene *scene = settled(state);
+    scene->input.readiness = &history;
+    scene->input.check_paused_at_ns = scene->input.at_ns;
+    EXPECT(scene, 3590, "", "");
+    EXPECT(scene, 600, "paused=PAUSED ", "");
+    scene->input.check_paused_at_ns = 0;
+    EXPECT(scene, 5, "paused=ENDED ", "");
+}
+
 static void a_restart_in_an_outage_does_not_resolve_it(void **state)
 {
     struct scene *scene = *state;
@@ -535,6 +565,8 @@ int main(void)
         TEST(misdirected_clients_page_until_that_is_known_to_have_ended),
         TEST(lost_readiness_pages_once_it_is_confirmed_for_one_stream),
         TEST(an_observer_without_a_connection_is_blind_whatever_its_probes_show),
+        TEST(streams_that_a_failover_left_down_page_until_they_work),
+        TEST(a_check_that_is_paused_for_an_hour_is_a_warning),
         TEST(a_partition_pages_after_the_hold),
         TEST(a_degraded_region_pages_once_it_refuses_writes),
         TEST(a_restart_in_an_outage_does_not_resolve_it),

@@ -40,6 +40,12 @@ enum step_kind {
 
 extern const struct name_table names_step_kind;
 
+#define STEP_EMPTIES 8 /* further streams are left to the next step */
+
+struct step_stream_name {
+    const char *account, *stream; /* NULL none */
+};
+
 struct step_view {
     enum step_kind kind;
     enum severity severity;
@@ -53,14 +59,16 @@ struct step_view {
     bool is_returning;  /* there is nothing to run, but `plan return` shows the progress */
     bool is_for_later;  /* its command can run only after what its text asks for */
     bool has_to;        /* its command needs --to with the region */
-    bool creates_empty; /* its command names `stream` with --create-empty */
+    bool creates_empty; /* its command names `stream` and `more` with --create-empty */
+    bool skips_others;  /* and with --streams too, so that no other stream can hold them up */
     bool has_from;      /* its command needs --from with the region */
     const char *account, *stream; /* its command is only for this stream; each may be NULL */
-    char text[ADVICE_BYTES];      /* what to do */
-    char cost[ADVICE_BYTES];      /* what it costs or risks; may be "" */
-    size_t fence_at;              /* where `text` offers a fence instead of the verb; 0: nowhere */
-    bool is_cost_loss;            /* `cost` is about the messages that a failover would lose */
-    int64_t left_ns;              /* the countdown that the text mentions, or -1 */
+    struct step_stream_name more[STEP_EMPTIES - 1]; /* and for these */
+    char text[ADVICE_BYTES];                        /* what to do */
+    char cost[ADVICE_BYTES];                        /* what it costs or risks; may be "" */
+    size_t fence_at;   /* where `text` offers a fence instead of the verb; 0: nowhere */
+    bool is_cost_loss; /* `cost` is about the messages that a failover would lose */
+    int64_t left_ns;   /* the countdown that the text mentions, or -1 */
 };
 
 /* Can a dead region's streams still be fenced? */
@@ -92,9 +100,12 @@ struct total_loss_view {
     bool is_unbounded;       /* an unpromoted stream's loss is unknown, so `high` is too */
     bool is_own_estimate;    /* of at least one stream; see loss_view */
     int64_t low, high;       /* an unknown mirror adds its lower bound to both; high < 0: unknown */
-    int64_t holes;           /* the part of `low` that the mirrors will never receive */
+    int64_t in_silence; /* the part of `high` that holds only if the region is alive, but cut off */
+    int64_t high_if_dead; /* the rest of `high`, while it is summed; see total_loss_likely() */
+    int64_t holes;        /* the part of `low` that the mirrors will never receive */
     int64_t growing_per_s, may_grow_per_s;
     struct allowance unseen, growth; /* the sums that limit `high` and may_grow_per_s */
+    struct allowance unseen_if_dead; /* the sum that limits high_if_dead */
     int64_t sample_age_ns;           /* age of the oldest sample, or -1 */
     int64_t rpo_ns;                  /* the longest time lag at the last contact; -1 if unknown */
     bool is_rpo_at_least;            /* rpo_ns is only a lower bound */
@@ -121,6 +132,12 @@ void view_fence(const struct model *model, size_t region_index, struct fence_vie
 
 /* The sum of the fates (fate.h) of a region's streams; SIZE_MAX: of all regions. */
 void view_total_loss(const struct model *model, size_t origin_region, struct total_loss_view *out);
+
+/*
+ * The upper end of the likely loss, which assumes that the silent region is dead. Returns -1 if that is
+ * no better figure than `high`. It is for people: guards and failover.accept use `high`.
+ */
+int64_t total_loss_likely(const struct total_loss_view *loss);
 
 /* The most severe advice about the meta quorum, in one line. */
 void view_quorum_advice(const struct model *model, struct quorum_advice *out);

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "farshore/core/advice/view_service.h"
 #include "farshore/core/formats/run_outcome.h"
 #include "farshore/core/model/model.h"
 
@@ -16,8 +17,7 @@ struct alarms_view;
 struct step_view;
 
 struct outage_view {
-    /* Streams in a DOWN region that nothing has replaced. Mirrors and farshore's own are left out. */
-    uint32_t failing;
+    struct service_view service;
     const char
         *failed_over_to; /* the region of the promoted streams; NULL: there was no failover */
     bool is_partial;     /* the former primary still has streams whose mirror is not promoted */

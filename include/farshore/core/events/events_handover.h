@@ -175,6 +175,8 @@ struct evt_observer {
     /* For processes that send no write probes or cannot read the DNS provider, such as the wallboard. */
     const char *serving_standby; /* see view_dns_serving_standby(); NULL none */
     bool has_dns_detour;         /* see dns_alarm_view.is_detour */
+    struct scheduled_check check;
+    const char *failing_webhook; /* "NAME: ERROR" of one that keeps failing; NULL none */
 };
 
 #endif

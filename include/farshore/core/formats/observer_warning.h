@@ -9,6 +9,9 @@
 #ifndef FARSHORE_CORE_OBSERVER_WARNING_H
 #define FARSHORE_CORE_OBSERVER_WARNING_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "farshore/core/formats/names.h"
 
 #define OBSERVER_WARNING_BYTES 1024
@@ -21,5 +24,16 @@ enum observer_warning {
     OBSERVER_WARNINGS,
 };
 extern const struct name_table names_observer_warning; /* in JSON: "no-room" */
+
+/* A scheduled check that has been paused for longer is itself a warning. */
+#define CHECK_PAUSE_MOST_NS (3600 * INT64_C(1000000000))
+
+/* The state of the observer's scheduled check. It is all zero without --check-interval. */
+struct scheduled_check {
+    int64_t at_ns;        /* UTC: when its results were last confirmed; 0 never */
+    int64_t paused_at_ns; /* UTC: since when an outage or a run has postponed it; 0 not */
+    const char *problem;  /* the worst result that is not GO; NULL none */
+    bool is_stop;         /* with that problem, a failover would not work */
+};
 
 #endif

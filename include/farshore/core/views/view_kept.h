@@ -80,6 +80,7 @@ struct observer_view {
     enum recorder_health recording; /* of a known host */
     const char *trouble;            /* NULL none */
     const char *warnings[OBSERVER_WARNINGS]; /* of an observer that is ALIVE; NULL none */
+    const char *failing_webhook;             /* likewise: "NAME: ERROR" */
     enum severity severity;                  /* having no observer is not a fault */
     char text[OBSERVER_TEXT_BYTES];          /* a summary: "on watch1, wrote 3s ago" */
 };

@@ -77,6 +77,9 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
  * the other place, or if a later run has superseded it. */
 void view_runs(const struct model *model, struct run_view runs[RUN_PLACES]);
 
+/* Is it running or stopped, and has it reported within RUN_OPEN_NS? An older one counts as abandoned. */
+bool run_is_open(const struct run_view *run);
+
 /* The newest run that has ended, here or elsewhere. False if none is known. */
 bool view_last_run(const struct model *model, struct run_view *out);
 

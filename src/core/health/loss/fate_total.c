@@ -2,6 +2,7 @@
  * fate_total.c - sum the failover loss of all streams.
  */
 #include "core/health/stream_quorum.h"
+#include "farshore/core/util/wide.h"
 #include "fate_impl.h"
 #include "loss.h"
 
@@ -39,6 +40,14 @@ static bool has_unplaced_mirror(const struct model *model, const struct stream_r
 {
     return row->first_mirror != ROW_NONE &&
            model->streams[model->mirrors[row->first_mirror].stream].region == ROW_NONE;
+}
+
+int64_t total_loss_likely(const struct total_loss_view *loss)
+{
+    bool is_bounded = loss->unknown == 0 && !loss->is_unbounded && loss->high >= 0;
+    return is_bounded && loss->in_silence > 0
+               ? wide_later(loss->low, wide_minus(loss->high, loss->in_silence))
+               : -1;
 }
 
 void view_total_loss(const struct model *model, size_t origin_region, struct total_loss_view *out)

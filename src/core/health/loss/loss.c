@@ -538,7 +538,13 @@ static void add_range(struct total_loss_view *out, const struct loss_view *loss)
     } else if (loss->is_known || loss->low > 0) {
         int64_t high =
             loss->is_known ? allowance_add(&out->unseen, loss->unseen, loss->high) : loss->low;
+        int64_t high_if_dead =
+            loss->is_known ? allowance_add(&out->unseen_if_dead, loss_unseen_before_silence(loss),
+                                           wide_minus(loss->high, loss->in_silence))
+                           : loss->low;
         out->high = wide_add(wide_count(out->high), high);
+        out->high_if_dead = wide_add(out->high_if_dead, high_if_dead);
+        out->in_silence = wide_minus(out->high, out->high_if_dead);
     }
 }
 

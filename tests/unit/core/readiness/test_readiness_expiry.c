@@ -69,6 +69,21 @@ static void the_observer_needs_a_login_in_each_account_with_mirrors(void **state
     expect_text("observer", READY_WARN, "has expired");
 }
 
+static void a_long_pause_and_a_failing_webhook_are_warnings(void **state)
+{
+    struct event event = {.type = EVT_OBSERVER, .u.observer = {.host = "ops"}};
+    (void)state;
+    event.u.observer.check.paused_at_ns = world.at_ns - 59 * NS_PER_MINUTE;
+    world_post(&world, &event);
+    expect("observer", READY_GO);
+    event.u.observer.check.paused_at_ns -= 2 * NS_PER_MINUTE;
+    world_post(&world, &event);
+    expect_text("observer", READY_WARN, "its check has been paused for");
+    event.u.observer = (struct evt_observer){.host = "ops", .failing_webhook = "pager: HTTP 500"};
+    world_post(&world, &event);
+    expect_text("observer", READY_WARN, "cannot post to pager: HTTP 500");
+}
+
 static void an_observer_does_not_judge_the_machine_of_an_operator(void **state)
 {
     (void)state;
@@ -87,6 +102,7 @@ int main(void)
         TEST(the_notice_is_30_days_or_a_fifth_of_a_short_life),
         TEST(an_expired_login_stops_a_failover_only_if_the_server_agrees),
         TEST(the_observer_needs_a_login_in_each_account_with_mirrors),
+        TEST(a_long_pause_and_a_failing_webhook_are_warnings),
         TEST(an_observer_does_not_judge_the_machine_of_an_operator),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

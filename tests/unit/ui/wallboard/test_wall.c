@@ -168,7 +168,7 @@ static void the_standby_serves_only_once_dns_points_to_it(void **state)
     world_destroy(&world);
 }
 
-static void a_partial_failover_is_partly_serving(void **state)
+static void a_partial_failover_is_partly_serving_until_all_streams_work(void **state)
 {
     static struct world world;
 
@@ -183,6 +183,15 @@ static void a_partial_failover_is_partly_serving(void **state)
     world.mirrors = 2;
     world_run(&world, 2);
     expect_answers(&world, "PARTLY SERVING", SEV_CRIT, "AT RISK");
+    world.mirrors = 1;
+    world_split_brain(&world);
+    world_fence(&world);
+    world.mirrors = 2;
+    world_run(&world, 60);
+    struct top_facts top;
+    top_facts_read(world.model, &top);
+    assert_true(top.outage.is_partial);
+    expect_answers(&world, "SERVING FROM rg2", SEV_WARN, "UNKNOWN");
     world_destroy(&world);
 }
 
@@ -474,6 +483,21 @@ static void an_observer_that_cannot_be_read_is_not_seen(void **state)
     world_destroy(&world);
 }
 
+static void an_observer_that_cannot_be_read_may_have_found_a_stop(void **state)
+{
+    static struct world world;
+
+    (void)state;
+    world_init(&world, 3);
+    world_start(&world);
+    world_run(&world, 20);
+    world_put(&world, (struct event){.type = EVT_OBSERVER, .u.observer = {.trouble = "denied"}});
+    expect_answers(&world, "SERVING FROM rg1", SEV_OK, "UNKNOWN");
+    world_put(&world, (struct event){.type = EVT_OBSERVER, .u.observer = {.host = "watch1"}});
+    expect_answers(&world, "SERVING FROM rg1", SEV_OK, "PROTECTED");
+    world_destroy(&world);
+}
+
 static void a_board_that_cannot_read_the_buckets_marks_its_figure(void **state)
 {
     static struct world world;
@@ -607,7 +631,7 @@ int main(void)
         cmocka_unit_test(a_stalled_mirror_turns_the_banner_red),
         cmocka_unit_test(a_dead_standby_leaves_the_service_unprotected),
         cmocka_unit_test(the_standby_serves_only_once_dns_points_to_it),
-        cmocka_unit_test(a_partial_failover_is_partly_serving),
+        cmocka_unit_test(a_partial_failover_is_partly_serving_until_all_streams_work),
         cmocka_unit_test(a_switchover_is_named_while_it_runs),
         cmocka_unit_test(every_size_keeps_a_red_banner),
         cmocka_unit_test(the_layout_takes_exactly_the_rows_that_there_are),
@@ -619,6 +643,7 @@ int main(void)
         cmocka_unit_test(after_a_failover_it_says_where_to_and_that_nothing_protects_it),
         cmocka_unit_test(a_board_that_never_saw_the_mirrors_takes_the_failover_from_the_last_run),
         cmocka_unit_test(an_observer_that_cannot_be_read_is_not_seen),
+        cmocka_unit_test(an_observer_that_cannot_be_read_may_have_found_a_stop),
         cmocka_unit_test(a_board_that_cannot_read_the_buckets_marks_its_figure),
         cmocka_unit_test(the_on_call_comes_from_the_configuration),
         cmocka_unit_test(a_congested_link_is_on_the_board),

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/duration.h"
 #include "farshore/ui/ui.h"
 
 #include "support/dns_names.h"
@@ -147,6 +148,23 @@ static void a_healthy_day_is_serving_and_protected(void **state)
     world.mirror[0].is_stalled = true;
     pass(&world, 70, DNS_OF_RG1);
     shoot_all(&world, "stalled");
+    world_destroy(&world);
+}
+
+static void the_last_check_is_shown_with_its_age(void **state)
+{
+    static struct world world;
+    struct event heartbeat = {.type = EVT_OBSERVER, .u.observer = {.host = "watch1"}};
+
+    (void)state;
+    begin(&world, 3);
+    heartbeat.u.observer.check.at_ns = model_at_ns(world.model) - 2 * NS_PER_MINUTE;
+    world_put(&world, heartbeat);
+    shoot_usual(&world, "checked");
+    heartbeat.u.observer.check.problem = "AGENT/LEDGER: the account has no space for a second copy";
+    heartbeat.u.observer.check.is_stop = true;
+    world_put(&world, heartbeat);
+    shoot_usual(&world, "not-ready");
     world_destroy(&world);
 }
 
@@ -319,6 +337,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_healthy_day_is_serving_and_protected),
+        cmocka_unit_test(the_last_check_is_shown_with_its_age),
         cmocka_unit_test(an_outage_is_followed_through_its_run_and_the_time_after),
         cmocka_unit_test(dns_shows_a_change_and_a_missing_record),
         cmocka_unit_test(a_split_brain_is_the_headline),

@@ -30,7 +30,7 @@ static const struct {
     {"/kill.frec", "not served: rg1 is DOWN", "served from rg2"},
     {"/one-node.frec", "served from rg1", "not served"},
     {"/partition.frec", "x DOWN x", "not served"},
-    {"/two-nodes.frec", "not served: writes are failing on 2 streams", "served from rg2"},
+    {"/two-nodes.frec", "not served: writes are failing on AGENTESE", "served from rg2"},
     {"/0.1.0/failover.frec", "Applications are served from rg2", "fenced, and no mirror"},
 };
 

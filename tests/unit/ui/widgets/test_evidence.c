@@ -291,7 +291,7 @@ static void a_partial_failover_keeps_what_is_still_at_risk(void **state)
 
     (void)state;
     situation_make(SITUATION_DOWN_WITH_DISSENT, &views);
-    views.top.outage = (struct outage_view){.failing = 39,
+    views.top.outage = (struct outage_view){.service.in_outage = 39,
                                             .failed_over_to = "rg2",
                                             .is_partial = true,
                                             .is_unprotected = true,
