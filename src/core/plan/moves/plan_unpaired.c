@@ -501,7 +501,8 @@ static bool is_meant_to_stay(const struct plan *plan, const struct stream_row *r
     for (uint32_t i = 0; i < plan->stay_count; i++) {
         if (text_equal(plan->stays[i].stream, row->stream) &&
             text_equal(plan->stays[i].account, row->account)) {
-            return plan->stays[i].is_meant && !plan->stays[i].is_stranded;
+            return plan->stays[i].is_excepted ||
+                   (plan->stays[i].is_meant && !plan->stays[i].is_stranded);
         }
     }
     return false;
@@ -543,6 +544,12 @@ void plan_describe_left_behind(const struct plan *plan, const struct model *mode
                                struct strbuf *out)
 {
     describe_excepted(plan, out);
+    if (plan->stay_count > 0 && plan->stays[0].is_excepted) { /* those are listed first */
+        STRBUF_PUT(out, "Once the excepted streams can move, run `farshore plan ",
+                   name_of(&names_plan_verb, plan->verb), " --from ");
+        strbuf_put_shell(out, plan->from);
+        strbuf_put(out, "`.");
+    }
     if (!verb_has(plan->verb, VERB_MOVES_LIVE) || plan->asked != NULL ||
         life_next(plan->strategy, plan->verb, LIFE_UNMIRRORED) == NULL) {
         return;
@@ -559,7 +566,8 @@ void plan_describe_left_behind(const struct plan *plan, const struct model *mode
         }
     }
     if (count > 0) {
-        STRBUF_PUT(out, count == 1 ? "A stream has" : "Streams have", " stayed in ", left,
+        STRBUF_PUT(out, out->length > 0 ? " " : "", count == 1 ? "A stream has" : "Streams have",
+                   " stayed in ", left,
                    strategy_shares_names(plan->strategy, plan->from, plan->to)
                        ? ""
                        : ", out of reach of the clients that moved",

@@ -119,6 +119,42 @@ static void clients_that_nothing_moves_are_a_warning(void **state)
     assert_warns_of_clients("only some streams move");
 }
 
+static void dns_does_not_leave_an_excepted_stream_in_its_domain(void **state)
+{
+    static const char *const names[] = {"AUDIT"}, *const old[] = {"10.0.0.1"},
+                             *const new[] = {"10.0.0.2"};
+    static const struct plan_target targets[] = {{"harbor", old, 1}, {"inland", new, 1}};
+    static const struct plan_record record = {.name = "nats.example.org.",
+                                              .type = "A",
+                                              .provider = "main",
+                                              .targets = targets,
+                                              .target_count = 2,
+                                              .values = old,
+                                              .value_count = 1,
+                                              .how = "simple"};
+    struct plan_request request = {.verb = VERB_SWITCHOVER, .excepted = names, .excepted_count = 1};
+    struct guard_report report;
+    uint32_t at = 0;
+    (void)state;
+    begin("ORDERS");
+    wired.streams[2] = (struct wired_stream){"APP", "AUDIT", 0, .last_seq = 5};
+    wired_seconds(&wired, 12);
+    facts.records = &record;
+    facts.record_count = 1;
+    (void)make(request);
+    guard_evaluate(wired.world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    while (at < report.count && strcmp(report.rows[at].id, "G29") != 0) {
+        at++;
+    }
+    assert_true(at < report.count);
+    assert_int_equal(report.rows[at].state, GUARD_STOP);
+    ASSERT_HAS(report.rows[at].text, "another JetStream domain");
+    guard_report_end(&report);
+    request.is_without_dns = true;
+    assert_null(strstr(make(request), "disconnect"));
+    assert_warns_of_clients("only some streams move");
+}
+
 static void a_switchover_renames_no_stream_unasked(void **state)
 {
     (void)state;
@@ -419,6 +455,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_switchover_deletes_the_origin_after_its_clients_have_left, end),
         cmocka_unit_test_teardown(clients_that_nothing_moves_are_a_warning, end),
+        cmocka_unit_test_teardown(dns_does_not_leave_an_excepted_stream_in_its_domain, end),
         cmocka_unit_test_teardown(a_switchover_renames_no_stream_unasked, end),
         cmocka_unit_test_teardown(only_a_fenced_stream_is_demoted, end),
         cmocka_unit_test(an_origin_whose_mirror_could_not_catch_up_is_not_deleted),

@@ -897,6 +897,22 @@ static void a_failback_and_a_demote_offer_the_streams_that_fit(void **state)
     }
 }
 
+static void the_result_of_a_failback_advises_another_for_an_excepted_stream(void **state)
+{
+    static const char *const names[] = {"MORE"};
+    struct strbuf text;
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    put_stream("MORE", RG2, NULL, "{\"name\":\"MORE\",\"subjects\":[\"more\"]}");
+    make_from(&(struct plan_request){.verb = VERB_FAILBACK, .excepted = names, .excepted_count = 1},
+              &plan_world_told);
+    strbuf_init(&text, alloc_heap());
+    plan_describe_left_behind(plan, world.model, &text);
+    assert_string_equal(
+        text.text, "Once the excepted streams can move, run `farshore plan failback --from rg1`.");
+    strbuf_destroy(&text);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 static void put_sourcer(const char *name, const char *raw)
@@ -1304,13 +1320,21 @@ static void the_result_names_a_stream_that_an_obstacle_has_kept_back(void **stat
     strbuf_destroy(&text);
 }
 
-int main(void)
+static int test_space(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(the_result_of_a_failback_advises_another_for_an_excepted_stream),
         TEST(a_plan_tests_the_space_that_a_move_asks_for),
         TEST(a_queue_counts_on_the_space_of_its_deleted_mirror),
         TEST(a_stream_above_its_own_limit_stops_a_failback),
         TEST(a_failback_and_a_demote_offer_the_streams_that_fit),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
         TEST(a_move_warns_while_a_new_stream_may_have_an_unlisted_mirror),
         TEST(a_move_warns_while_a_server_may_have_unlisted_origins),
         TEST(a_move_warns_while_the_config_of_a_new_stream_is_on_its_way),
@@ -1369,5 +1393,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_failover_leaves_a_dead_standby_that_has_origins, begin,
                                         end),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return test_space() + cmocka_run_group_tests(tests, NULL, NULL);
 }
