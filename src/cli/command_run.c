@@ -22,6 +22,7 @@
 #include "farshore/report/command_out.h"
 #include "farshore/report/guard_words.h"
 #include "farshore/report/plain_out.h"
+#include "farshore/report/plan_out.h"
 #include "farshore/session/session_first_look.h"
 #include "verb_options.h"
 
@@ -125,9 +126,19 @@ static void put_resume(const struct options *options, const char *run, struct st
     command_put_config(options->config, out);
 }
 
+/* The plan that does the rest without the streams that stopped the run; nothing if none would help. */
+static void put_replan(const struct options *options, const struct live_run_end *end,
+                       struct strbuf *out)
+{
+    if (end->plan != NULL && end->stop->except[0] != '\0') {
+        plan_put_except_command(end->plan, end->stop->except, out);
+        command_put_config(options->config, out);
+    }
+}
+
 /* gap: NULL where the run fenced no live stream. */
 static void put_end_json(const struct live_run_end *end, const struct gap_view *gap,
-                         const char *resume, struct strbuf *line)
+                         const char *resume, const char *replan, struct strbuf *line)
 {
     struct json_out out = json_out_object(line);
     json_text(&out, "result", names_run_result.words[end->result]);
@@ -135,6 +146,7 @@ static void put_end_json(const struct live_run_end *end, const struct gap_view *
     json_text(&out, "text", end->text);
     json_text_if_any(&out, "remedy", end->remedy);
     json_text_if_any(&out, "command", resume);
+    json_text_if_any(&out, "plan_command", replan);
     if (end->keeper > 0) {
         json_int(&out, "keeper", end->keeper);
     }
@@ -207,7 +219,7 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
 
 static void print_end(struct run_command *cmd, const struct live_run_end *end)
 {
-    struct strbuf line, resume;
+    struct strbuf line, resume, replan;
     struct gap_view view;
     const struct gap_view *gap =
         view_gap(session_model(cmd->session), RUN_HERE, &view) ? &view : NULL;
@@ -217,11 +229,14 @@ static void print_end(struct run_command *cmd, const struct live_run_end *end)
                 : end->result == RESULT_STOPPED ? EXIT_STOPPED
                                                 : EXIT_REFUSED;
     strbuf_init(&resume, alloc_heap());
+    strbuf_init(&replan, alloc_heap());
     if (end->result == RESULT_STOPPED) {
         put_resume(cmd->options, end->run, &resume);
+        put_replan(cmd->options, end, &replan);
     }
     if (cmd->options->json) {
-        put_end_json(end, gap, resume.length > 0 ? resume.text : NULL, &line);
+        put_end_json(end, gap, resume.length > 0 ? resume.text : NULL,
+                     replan.length > 0 ? replan.text : NULL, &line);
     } else {
         struct strbuf text;
         strbuf_init(&text, alloc_heap());
@@ -231,11 +246,15 @@ static void print_end(struct run_command *cmd, const struct live_run_end *end)
         if (resume.length > 0 && end->dead_region != NULL) {
             strbuf_printf(&line, "\nTo resume if %s returns before a failover: %s",
                           end->dead_region, resume.text);
+        } else if (replan.length > 0) {
+            strbuf_printf(&line, "\nTo plan the rest without those streams: %s", replan.text);
+            strbuf_printf(&line, "\nTo resume, once you have removed the cause: %s", resume.text);
         } else if (resume.length > 0) {
             strbuf_printf(&line, "\nTo resume: %s", resume.text);
         }
     }
     strbuf_destroy(&resume);
+    strbuf_destroy(&replan);
     print(cmd, &line);
 }
 

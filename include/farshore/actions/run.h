@@ -130,6 +130,8 @@ struct run_options {
     const char *const
         *skips; /* streams (stream_ref.h) whose steps are left out; the run stays open */
     size_t skip_count;
+    /* The plan's value of --except, or ""; NULL if no plan with that option can continue this run. */
+    const char *excepted;
 };
 
 enum run_result {
@@ -139,9 +141,22 @@ enum run_result {
 };
 extern const struct name_table names_run_result;
 
+#define RUN_EXCEPT_BYTES 8192
+
+/* What follows a run that has stopped. All zero: a resume may finish it. */
+struct run_stop {
+    bool is_lasting; /* a resume stops again, until someone removes the cause */
+    /* The value of --except for a new plan that does the rest; "" if none would help. */
+    char except[RUN_EXCEPT_BYTES];
+};
+
+/* The last such decision in the journal of an unfinished run. */
+void run_read_stop(const struct journal_state *logged, struct run_stop *out);
+
 struct run_report {
     enum run_result result;
     size_t step; /* at which it stopped */
+    struct run_stop stop;
     char text[ERR_TEXT_BYTES];
     char counts[COUNTS_BYTES]; /* of RESULT_DONE: the numbers of the text */
 };

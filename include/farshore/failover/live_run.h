@@ -41,6 +41,8 @@ struct live_run_end {
     const struct strategy *strategy;
     const struct live_run_stream *unfinished;
     size_t unfinished_count;
+    const struct plan *plan;     /* NULL if none was made */
+    const struct run_stop *stop; /* NULL if the run never began */
     const char *dead_region; /* its outage has stopped the run, and prevents a resume; or NULL */
 };
 

@@ -52,4 +52,7 @@ void plan_naming_text(const struct plan *plan, struct strbuf *out);
 void plan_moves_json(const struct plan *plan, struct json_out *out);
 void plan_naming_json(const struct plan_stream *stream, struct json_out *out);
 
+/* Append the `farshore plan` command that makes this plan without these streams, a value of --except. */
+void plan_put_except_command(const struct plan *plan, const char *except, struct strbuf *out);
+
 #endif

@@ -22,7 +22,7 @@
 #include "farshore/core/formats/names.h"
 
 #define FORM_LINES 160
-#define FORM_CHOICES 6
+#define FORM_CHOICES 8
 #define FORM_TEXT_BYTES 512
 
 struct ui;

@@ -47,6 +47,8 @@ struct run_lane {
     size_t stopped;        /* the step at which it stopped; RUN_NONE if it has not */
     bool has_sent;         /* it sent a request in this process */
     bool has_failed;       /* that step failed; else it was skipped, or the run stopped */
+    bool is_lasting;       /* its failure is the stream's own, and will not pass by itself */
+    bool has_lasting_halt; /* its failure halts the run, and will not pass by itself */
     enum run_rollback rollback;
     char *reason, *note; /* failure and rollback messages; NULL if none */
 };
@@ -83,7 +85,8 @@ struct executor {
     size_t timeouts;     /* lanes that timed out since a step last succeeded */
     size_t halted;       /* the step whose failure keeps further batches from starting; RUN_NONE */
     bool has_left_dns;   /* a flip was left out because a stream or a Kubernetes step failed */
-    bool has_left_clients; /* a KICK was left out; written only between stages */
+    atomic_bool has_left_own_steps; /* a step of the whole run was left out because of a stream */
+    bool has_left_clients;          /* a KICK was left out; written only between stages */
     struct run_kube kube;
     struct run_shrink shrink;
     struct stream_bridges bridges;
@@ -139,6 +142,7 @@ enum run_step_end {
 struct run_step_result {
     enum run_step_end end;
     bool was_sent;
+    bool is_lasting;           /* a failure that another attempt would meet again */
     char text[ERR_TEXT_BYTES]; /* unless OK: the step's id and the cause */
 };
 
@@ -250,6 +254,13 @@ bool run_postpone(struct executor *exec, size_t index, const struct step_ctx *ct
 bool run_is_postponed(struct executor *exec, size_t index);
 /* Write the report's text. At least one step was postponed. */
 void run_report_postponed(const struct executor *exec);
+
+/* ---- run_stop.c ---- */
+
+/* Fill in report->stop, after the last step. */
+void run_decide_stop(const struct executor *exec);
+/* Journal it, once the report has the step at which the run stopped. */
+void run_journal_stop(const struct executor *exec);
 
 /* ---- run_report.c ---- */
 

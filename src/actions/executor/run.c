@@ -147,6 +147,7 @@ static void end(struct executor *exec)
     run_withdraw(exec);
     run_close_moves(exec);
     run_close_replaced(exec);
+    run_decide_stop(exec);
     bool is_unfinished = run_report_unfinished(exec);
     if (!is_unfinished) {
         run_report_done(exec);
@@ -158,6 +159,7 @@ static void end(struct executor *exec)
         (void)journal_end(journal, true, report->text, report->counts, NULL);
     } else if (exec->has_sent || exec->skipped > 0) {
         report->result = RESULT_STOPPED;
+        run_journal_stop(exec);
     } else {
         (void)journal_end(journal, false, report->text, NULL, NULL);
     }

@@ -14,6 +14,7 @@
 #include "actions/steps/moves/step_await_mirrors.h"
 #include "executor.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/run_outcome.h"
 #include "farshore/core/formats/tail_record.h"
 #include "farshore/core/util/name_fit.h"
 
@@ -132,12 +133,12 @@ static void put_other_failures(const struct executor *exec, const struct summary
         if (out->length - begin + length > NAMES_BYTES) {
             unnamed++;
         } else {
-            strbuf_put(out, named++ == 0 ? "; also failed: " : ", ");
+            strbuf_put(out, named++ == 0 ? OUTCOME_ALSO_FAILED : ", ");
             strbuf_put_bytes(out, name, length);
         }
     }
     if (unnamed > 0) {
-        strbuf_printf(out, "%s%zu more", named > 0 ? " and " : "; also failed: ", unnamed);
+        strbuf_printf(out, "%s%zu more", named > 0 ? " and " : OUTCOME_ALSO_FAILED, unnamed);
     }
 }
 
@@ -329,7 +330,8 @@ static void put_others(const struct executor *exec, const struct summary *summar
         strbuf_printf(out, "; %zu other stream%s done", done, done == 1 ? " is" : "s are");
     }
     if (exec->has_left_dns && exec->has_sent && !has_lost_lock) {
-        strbuf_put(out, "; the DNS flip waits for --resume");
+        strbuf_put(out, exec->report->stop.except[0] != '\0' ? "; DNS is not changed yet"
+                                                             : "; the DNS flip waits for --resume");
         strbuf_put(out,
                    summary->kube != NULL ? " (add --without-kubernetes to flip regardless)" : "");
     }

@@ -89,15 +89,17 @@ static void fail_lane(struct executor *exec, size_t index, const struct run_step
     struct run_lane *lane = lane_of(exec, index);
     size_t workers = exec->options->parallel;
     bool is_of_run = exec->graph.nodes[index].lane == RUN_LANE;
+    bool halts = is_of_run || result->end == STEP_END_RUN_FAILED ||
+                 run_is_precondition(&exec->options->steps[index]);
     lane->has_failed = true;
+    lane->is_lasting = result->is_lasting && !halts;
+    lane->has_lasting_halt = result->is_lasting && halts;
     lane->reason = strdup(result->text);
     pthread_mutex_lock(&exec->mutex);
     exec->failed_lanes += is_of_run ? 0 : 1;
     exec->timeouts += result->end == STEP_END_STREAM_TIMED_OUT ? 1 : 0;
     if (exec->halted == RUN_NONE &&
-        (is_of_run || result->end == STEP_END_RUN_FAILED ||
-         run_is_precondition(&exec->options->steps[index]) ||
-         exec->timeouts >= (workers > TIMEOUTS_LEAST ? workers : TIMEOUTS_LEAST))) {
+        (halts || exec->timeouts >= (workers > TIMEOUTS_LEAST ? workers : TIMEOUTS_LEAST))) {
         exec->halted = index;
     }
     pthread_mutex_unlock(&exec->mutex);
@@ -151,6 +153,9 @@ static void skip(struct executor *exec, size_t index)
 /* The steps after a KICK delete streams, which would end the subscriptions of their clients. */
 static void note_left_out(struct executor *exec, size_t index)
 {
+    if (exec->graph.nodes[index].lane == RUN_LANE) {
+        exec->has_left_own_steps = true;
+    }
     if (exec->options->steps[index].kind == DO_KICK) {
         exec->has_left_clients = true;
     }

@@ -42,6 +42,7 @@ struct attempt {
     int64_t begun_ns;  /* without its wait for the link, since estimates use a step's time */
     bool is_queued;    /* it has no turn on the link yet */
     bool is_guarded;   /* a guard refused it */
+    bool may_clear;    /* that guard's reason may pass by itself */
     bool is_of_stream; /* the guard's reason concerns only this stream */
 };
 
@@ -455,7 +456,9 @@ static void try_step(struct attempt *attempt)
     *outcome = (struct journal_answer){.outcome = OUTCOME_REFUSED, .text = ctx->text};
     ctx->is_retryable = false;
     strbuf_init(&body, alloc_heap());
-    attempt->is_guarded = check_guards_and_link(attempt, &err) != ST_OK;
+    enum fs_status guards = check_guards_and_link(attempt, &err);
+    attempt->is_guarded = guards != ST_OK;
+    attempt->may_clear = guards == ST_TIMEOUT;
     if (attempt->is_queued && !attempt->is_guarded) {
         text_copy(ctx->text, sizeof(ctx->text), "other copies were using the link");
     } else if (attempt->is_guarded || step_begin(ctx, &err) != ST_OK ||
@@ -591,6 +594,18 @@ static enum run_step_end classify(struct attempt *attempt)
     return end;
 }
 
+/* A timeout, or a wait that ran out, counts as lasting only if the run has stopped at this step before. */
+static bool is_lasting(const struct attempt *attempt)
+{
+    const struct journal_state *logged = attempt->exec->options->logged;
+    if (attempt->is_guarded) {
+        return !attempt->may_clear;
+    }
+    return (attempt->outcome.outcome == OUTCOME_REFUSED && !attempt->ctx.is_retryable &&
+            !attempt->ctx.step->is_read) ||
+           (logged != NULL && logged->steps[attempt->index].failures > 0);
+}
+
 void run_describe_failure(const struct step_ctx *ctx, const struct journal_answer *outcome,
                           const struct err *err, char out[ERR_TEXT_BYTES])
 {
@@ -651,5 +666,6 @@ void run_step_in(struct executor *exec, struct run_group *group, size_t index,
     run_notify_step(exec, index, outcome);
     out->end = status == ST_OK ? classify(&attempt) : STEP_END_RUN_FAILED;
     out->was_sent = ctx->was_sent;
+    out->is_lasting = is_lasting(&attempt);
     run_describe_failure(ctx, outcome, &err, out->text);
 }

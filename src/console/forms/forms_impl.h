@@ -246,6 +246,8 @@ void forms_watch(struct forms *forms);   /* start the one-second timer if it is 
 
 /* forms_plan.c */
 void forms_open_plan(struct forms *forms, enum action action, const char *words);
+void planning_continue(struct forms *forms,
+                       const struct run_view *run); /* opens the plan of run->except */
 void planning_take_offer(struct forms *forms);   /* opens the form of guard_report.offer, if any */
 void planning_toggle_names(struct forms *forms); /* discards the typed text and the facts */
 void planning_start(struct forms *forms);        /* plan again, unless the worker is busy */
@@ -264,7 +266,6 @@ void ask_words(struct ask *out, enum plan_verb verb, const struct model *model, 
 
 /* forms_run.c */
 void run_open_form(struct forms *forms, enum run_key choice);
-bool run_offers_next(const struct forms *forms); /* its form has the choice RUN_KEY_NEXT */
 void run_refresh(struct forms *forms);
 void run_confirmed(struct forms *forms, const char *sentence);
 void run_begin(struct forms *forms);  /* start the run prepared in forms->current */

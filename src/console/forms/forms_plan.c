@@ -182,6 +182,34 @@ void planning_take_offer(struct forms *forms)
     strbuf_destroy(&words);
 }
 
+void planning_continue(struct forms *forms, const struct run_view *run)
+{
+    const struct console_run *last = &forms->current;
+    const struct plan_request *request = &last->ask.asked.request;
+    const char *from = run->from, *to = run->to;
+    struct strbuf words;
+
+    run_switch_route(run->verb, &from, &to);
+    strbuf_init(&words, alloc_heap());
+    STRBUF_PUT(&words, "except ", run->except, " ");
+    /* A run that this console confirmed keeps its other options. */
+    bool is_own = forms->current.place == RUN_HERE && text_equal(last->sentence, run->sentence) &&
+                  last->options.confirm != NULL && forms->arming.state == ARM_ON;
+    STRBUF_PUT(&words, is_own ? last->ask.given : "from ", is_own || from == NULL ? "" : from);
+    if (words.has_failed) {
+        ui_show_message(forms->host.ui, SEV_WARN, "out of memory for the plan");
+    } else if (is_own) {
+        forms->planning.verb = request->verb;
+        forms->planning.keeps_names = request->keeps_names;
+        forms->planning.is_only_nats = request->is_without_workloads;
+        text_copy(forms->planning.words, sizeof(forms->planning.words), words.text);
+        begin_form(forms);
+    } else {
+        forms_on_danger(forms, action_by_name(run->verb), words.text);
+    }
+    strbuf_destroy(&words);
+}
+
 /* ---- the worker ---- */
 
 static void take_inputs(struct forms *forms)

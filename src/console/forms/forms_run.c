@@ -100,12 +100,16 @@ static void add_journal_folder(struct ui_form *form)
     }
 }
 
-bool run_offers_next(const struct forms *forms)
+static void add_next(struct forms *forms)
 {
     const struct model *model = session_model(forms->host.session);
     struct run_view run;
-    return forms->current.live == NULL && view_run(model, forms->current.place, &run) &&
-           run.state == ACT_DONE;
+    struct step_view step;
+    if (forms->current.live == NULL && forms->current.choice == RUN_KEY_NONE &&
+        view_run(model, forms->current.place, &run)) {
+        view_step(model, &step);
+        run_form_next(&run, &step, &forms->shown);
+    }
 }
 
 /* Fill the run's form with its choices, or with the confirmation prompt of the pending choice. */
@@ -135,19 +139,18 @@ static void fill_run_form(struct forms *forms)
             }
             run_form_confirm(&run, current->choice, stream, &forms->shown);
         } else {
+            add_next(forms);
             run_form_choices(&run, stream, current->live != NULL, current->is_stopping,
                              &forms->shown);
             if (current->is_explained && is_asked) {
                 run_form_explain(&forms->shown);
             }
         }
+    } else {
+        add_next(forms);
     }
     if (current->choice == RUN_KEY_NONE && (current->live == NULL || current->is_reported)) {
         run_form_decisions(model, current->place, &forms->shown);
-    }
-    if (run_offers_next(forms) && forms->shown.choice_count < FORM_CHOICES) {
-        forms->shown.choices[forms->shown.choice_count++] = (struct ui_form_choice){
-            RUN_KEY_NEXT, "close this, and open the next step if it has a form"};
     }
 }
 

@@ -245,6 +245,26 @@ static bool get_run_id(const struct forms *forms, char out[JOURNAL_RUN_BYTES])
     return true;
 }
 
+/* ^N and ^O work in every form, so check that this one has the choice. */
+static void open_next(struct forms *forms)
+{
+    const struct model *model = session_model(forms->host.session);
+    struct run_view run;
+    struct step_view step;
+
+    if (forms->shown.choice_count == 0 || forms->shown.choices[0].key != RUN_KEY_NEXT ||
+        !view_run(model, forms->current.place, &run)) {
+        return;
+    }
+    view_step(model, &step);
+    forms_dismiss(forms, SEV_INFO, "");
+    if (run.except != NULL && !run_form_is_overtaken(&run, &step)) {
+        planning_continue(forms, &run);
+    } else {
+        ui_run_line(forms->host.ui, model, action_name(ACTION_NEXT));
+    }
+}
+
 void run_choose(struct forms *forms, char key)
 {
     enum run_key choice = (enum run_key)key;
@@ -252,13 +272,11 @@ void run_choose(struct forms *forms, char key)
     struct run_view other;
     char run[JOURNAL_RUN_BYTES];
 
-    if (choice == RUN_KEY_NEXT && run_offers_next(forms)) {
-        forms_dismiss(forms, SEV_INFO, "");
-        ui_run_line(forms->host.ui, session_model(forms->host.session), action_name(ACTION_NEXT));
+    if (choice == RUN_KEY_NEXT || key == FORM_KEY_OTHERS) {
+        open_next(forms);
         return;
     }
-    if (key == FORM_KEY_NAMES || key == FORM_KEY_OTHERS ||
-        key == FORM_KEY_CHECKS) { /* keys of the plan's form */
+    if (key == FORM_KEY_CHECKS) { /* a key of the plan's form */
         return;
     }
     if (approval_form_open(forms, key, "")) {
@@ -323,6 +341,20 @@ static bool is_journal_locked(const char *folder, const char *run)
     return is_locked;
 }
 
+/* True if a later plan of the same move was run to its end. The newest run comes first. */
+static bool is_superseded(const struct plan_past *past, size_t index)
+{
+    const struct journal_head *head = &past->runs[index]->head;
+    for (size_t i = 0; i < index; i++) {
+        const struct journal_state *later = past->runs[i];
+        if (later->state == RUN_DONE && text_equal(later->head.verb, head->verb) &&
+            text_equal(later->head.to, head->to)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void find_unfinished_run(void *context)
 {
     struct forms *forms = context;
@@ -336,7 +368,8 @@ static void find_unfinished_run(void *context)
     for (size_t i = 0; i < unfinished->past.run_count && unfinished->logged == NULL; i++) {
         const struct journal_state *logged = unfinished->past.runs[i];
         if (logged->state == RUN_UNFINISHED && logged->broken_line == 0 &&
-            logged->head.sentence != NULL && !is_journal_locked(folder, logged->head.run)) {
+            !is_superseded(&unfinished->past, i) && logged->head.sentence != NULL &&
+            !is_journal_locked(folder, logged->head.run)) {
             unfinished->logged = logged;
         }
     }

@@ -51,9 +51,12 @@ static char *take_lists(struct ask *out, enum plan_verb verb, char *words)
         if (verb == VERB_FAILOVER) {
             words =
                 take_list("create-empty", out->empties, &request->empty_count, OPTIONS_LIST, words);
+        }
+        if (verb_takes_except(verb)) {
             words = take_list("except", out->asked.excepted, &request->excepted_count,
                               PLAN_STREAMS_MOST, words);
-        } else if (verb_has(verb, VERB_AFTER_FAILOVER)) {
+        }
+        if (verb_has(verb, VERB_AFTER_FAILOVER)) {
             words = take_list("import", out->imports, &out->import_count, OPTIONS_LIST, words);
         }
     }

@@ -342,7 +342,9 @@ static void add_summary_row(void *context, const struct summary_row *row)
     }
     /* The key bar still offers ^N. */
     head.is_optional = row->kind == SUMMARY_NAMES && row->severity == SEV_INFO && plan->keeps_names;
-    text_copy(head.mark, sizeof(head.mark), row->label);
+    bool is_hold = row->kind == SUMMARY_STOP && row->finding->awaits_hold;
+    head.severity = is_hold ? SEV_WARN : head.severity;
+    text_copy(head.mark, sizeof(head.mark), is_hold ? "WAIT" : row->label);
     ui_form_add_text(form, &head, text.text);
     strbuf_destroy(&text);
     if (row->kind == SUMMARY_STOP) {
@@ -443,7 +445,9 @@ static void set_locked(const struct plan *plan, const struct guard_report *repor
         }
     }
     const char *verb = guard_lines_command(plan);
-    if (!obstacle->is_waivable || obstacle->state != GUARD_STOP) {
+    if (obstacle->awaits_hold) {
+        (void)snprintf(out->locked, sizeof(out->locked), "%.64s is not DOWN yet", plan->from);
+    } else if (!obstacle->is_waivable || obstacle->state != GUARD_STOP) {
         (void)snprintf(out->locked, sizeof(out->locked), "the check \"%.40s\" failed%s",
                        obstacle->title,
                        report->offer.except != NULL ? "; ^O plans the other streams" : "");

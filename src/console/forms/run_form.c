@@ -3,7 +3,7 @@
  *
  * How:   it reads only the model, so a replay shows the same. It has a bar and one line for each
  *        phase; under a phase are its first unsure or refused steps, and one that is running. A run
- *        that is done shows its outcome instead.
+ *        that is done shows its outcome instead, and one that has stopped shows one cause.
  * See:   core/views/view_run.h; plan_form.c
  */
 #include "run_form.h"
@@ -31,7 +31,11 @@
 
 #define BEFORE_SHOWN 60 /* steps listed before the current one */
 #define MISSING_NAMED 3 /* applications */
-#define TITLE_CHARS 74  /* that a form of 80 columns shows */
+#define STREAMS_NAMED 3 /* of those that stopped a run */
+#define CAUSE_WORDS 30  /* with the next, they keep a stopped run's form within 120 words */
+#define EFFECT_WORDS 20
+#define TITLE_CHARS 74 /* that a form of 80 columns shows */
+#define RECOMMENDED " (recommended)"
 #define JOURNAL_MARK "Journal"
 
 static enum severity severity_of(enum act_step_state state)
@@ -257,7 +261,124 @@ static void put_run_time(const struct run_view *run, struct strbuf *out)
     }
 }
 
-static void add_state(const struct run_view *run, struct ui_form *out)
+/* ---- where a run stopped ---- */
+
+static bool begins_with(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
+}
+
+/* The step whose failure the run's text begins with, or else the first that failed. */
+static bool find_cause(const struct model *model, enum run_place place, const struct run_view *run,
+                       struct run_step_view *out)
+{
+    bool has_found = false;
+    for (uint32_t i = 0; i < run->known && run->unsure + run->refused > 0; i++) {
+        struct run_step_view step;
+        view_run_step(model, place, i, &step);
+        bool is_named = run->text != NULL && begins_with(run->text, step.id) &&
+                        run->text[strlen(step.id)] == ':';
+        if (step_has_failed(step.id, step.state) && step.text != NULL &&
+            (is_named || (!has_found && run->text == NULL))) {
+            *out = step;
+            has_found = true;
+        }
+    }
+    return has_found;
+}
+
+/* The streams whose steps have failed: "ORDERS, JOBS, EVENTS and 2 more". */
+static void add_failed_streams(const struct model *model, enum run_place place,
+                               const struct run_view *run, struct ui_form *out)
+{
+    struct strbuf text;
+    const char *last = "";
+    size_t count = 0, last_length = 0;
+    strbuf_init(&text, alloc_heap());
+    for (uint32_t i = 0; i < run->known; i++) {
+        struct run_step_view step;
+        size_t length = 0;
+        view_run_step(model, place, i, &step);
+        const char *name = run_stream_of(step.id, &length);
+        if (name == NULL || !step_has_failed(step.id, step.state) ||
+            (length == last_length && memcmp(name, last, length) == 0)) {
+            continue;
+        }
+        if (count++ < STREAMS_NAMED) {
+            strbuf_printf(&text, "%s%.*s", count > 1 ? ", " : "", (int)length, name);
+        }
+        last = name;
+        last_length = length;
+    }
+    if (count > STREAMS_NAMED) {
+        strbuf_printf(&text, " and %zu more", count - STREAMS_NAMED);
+    }
+    if (count > 0) {
+        ui_form_add(out, SEV_WARN, count == 1 ? "Stream" : "Streams", "", -1, text.text);
+    }
+    strbuf_destroy(&text);
+}
+
+/* Add a row with at most so many words of the text. */
+static void add_words(const char *mark, enum severity severity, const char *text, int words,
+                      struct ui_form *out)
+{
+    struct strbuf row;
+    const char *end = text;
+    for (; words > 0 && *end != '\0'; words--) {
+        end += strspn(end, " ");
+        end += strcspn(end, " ");
+    }
+    strbuf_init(&row, alloc_heap());
+    strbuf_printf(&row, "%.*s%s", (int)(end - text), text, *end != '\0' ? "… (^R)" : "");
+    ui_form_add(out, severity, mark, "", -1, row.text);
+    strbuf_destroy(&row);
+}
+
+/* The remarks that follow the cause in the run's text, without the list of the other streams. */
+static void put_remarks(const char *remarks, struct strbuf *out)
+{
+    while (remarks != NULL && begins_with(remarks, "; ")) {
+        const char *next = strstr(remarks + 2, "; ");
+        int length = next != NULL ? (int)(next - remarks) : (int)strlen(remarks);
+        if (!begins_with(remarks, OUTCOME_ALSO_FAILED)) {
+            strbuf_printf(out, "%s%.*s", out->length > 0 ? "; " : "", length - 2, remarks + 2);
+        }
+        remarks = next;
+    }
+}
+
+static void add_cause(const struct model *model, enum run_place place, const struct run_view *run,
+                      struct ui_form *out)
+{
+    struct run_step_view step;
+    struct strbuf text;
+    size_t length = 0;
+    bool has_step = find_cause(model, place, run, &step);
+    const char *found = has_step && run->text != NULL ? strstr(run->text, step.text) : NULL;
+    bool is_apart = found != NULL || (has_step && run->text == NULL);
+    strbuf_init(&text, alloc_heap());
+    if (is_apart && run_stream_of(step.id, &length) == NULL) {
+        STRBUF_PUT(&text, step.title, ": ");
+    }
+    if (is_apart && step.state == ACT_STEP_UNSURE) {
+        strbuf_put(&text, "outcome unknown: ");
+    }
+    guard_put_number_last(is_apart ? step.text : run->text != NULL ? run->text : "unknown", &text);
+    add_words("Cause", SEV_CRIT, text.text, is_apart ? CAUSE_WORDS : CAUSE_WORDS + EFFECT_WORDS,
+              out);
+    add_failed_streams(model, place, run, out);
+    strbuf_reset(&text);
+    put_remarks(found != NULL ? found + strlen(step.text) : NULL, &text);
+    if (text.length > 0) {
+        add_words("Effect", SEV_WARN, text.text, EFFECT_WORDS, out);
+    }
+    strbuf_destroy(&text);
+}
+
+/* ---- the whole form ---- */
+
+static void add_state(const struct run_view *run, bool is_brief, struct ui_form *out)
 {
     static const enum severity severities[] = {[ACT_RUNNING] = SEV_INFO,
                                                [ACT_DONE] = SEV_OK,
@@ -292,7 +413,7 @@ static void add_state(const struct run_view *run, struct ui_form *out)
     if (outcome[0] != '\0') {
         ui_form_add(out, head.severity, "Outcome", "", -1, outcome);
     }
-    if (rest[0] != '\0') {
+    if (rest[0] != '\0' && !is_brief) {
         strbuf_reset(&text);
         guard_put_number_last(rest, &text);
         ui_form_add(out, head.severity, "", "", -1, text.text);
@@ -301,12 +422,13 @@ static void add_state(const struct run_view *run, struct ui_form *out)
 }
 
 /* The log has the median, and the worst stream's name. */
-static void add_gap(const struct model *model, enum run_place place, struct ui_form *out)
+static void add_gap(const struct model *model, enum run_place place, bool is_only_open,
+                    struct ui_form *out)
 {
     struct gap_view gap;
     char text[GAP_TEXT_BYTES];
     char time[DURATION_TEXT_BYTES];
-    if (!view_gap(model, place, &gap)) {
+    if (!view_gap(model, place, &gap) || (is_only_open && gap.open == 0)) {
         return;
     }
     if (gap.open > 0) {
@@ -400,8 +522,16 @@ bool run_form(const struct model *model, enum run_place place, bool lists_steps,
     }
     uint32_t present = current_step(model, place, &run);
     set_title(&run, present, out);
-    add_state(&run, out);
-    add_gap(model, place, out);
+    bool is_brief = run.state == ACT_STOPPED && !lists_steps;
+    add_state(&run, is_brief, out);
+    if (is_brief) {
+        add_cause(model, place, &run, out);
+        add_gap(model, place, true, out);
+        out->pinned = out->line_count;
+        text_copy(out->keys, sizeof(out->keys), "^R all steps");
+        return true;
+    }
+    add_gap(model, place, false, out);
     add_applications(model, &run, out);
     add_approval(model, place, out);
     if (run.state == ACT_DONE) {
@@ -419,9 +549,10 @@ bool run_form(const struct model *model, enum run_place place, bool lists_steps,
     }
     ui_form_add(out, SEV_INFO, JOURNAL_MARK, "", -1, run.run != NULL ? run.run : "?");
     text_copy(out->keys, sizeof(out->keys),
-              !lists_steps            ? "^R all steps"
-              : run.state == ACT_DONE ? "^R outcome"
-                                      : "^R phases");
+              !lists_steps               ? "^R all steps"
+              : run.state == ACT_DONE    ? "^R outcome"
+              : run.state == ACT_STOPPED ? "^R cause"
+                                         : "^R phases");
     return true;
 }
 
@@ -504,19 +635,46 @@ void run_form_choices(const struct run_view *run, const char *stream, bool is_ma
     if (run->state != ACT_STOPPED) {
         return;
     }
+    (void)snprintf(text, sizeof(text), "continue%s%s",
+                   run->is_lasting ? ", once you have removed the cause" : "",
+                   out->choice_count == 0 ? RECOMMENDED : "");
+    add_choice(out, 'c', text);
     if (run->unsure > 0) {
-        add_choice(out, 'r', "recheck the result of the UNSURE steps; nothing is sent");
+        add_choice(out, 'r', "recheck the UNSURE steps");
     }
-    add_choice(out, 'c', "continue; steps that already took effect are not repeated");
     if (stream[0] != '\0') {
         char name[NAME_FIT_BYTES];
-        (void)snprintf(text, sizeof(text), "skip %.54s and continue with the other streams",
+        (void)snprintf(text, sizeof(text), "skip %.54s, without DNS",
                        name_fit(stream, NULL, 50, "…", name));
         add_choice(out, 's', text);
     }
-    add_choice(out, 'x', "give up this run; completed steps stay in effect");
-    add_choice(out, 'o', "explain these choices; press again to go back");
-    add_choice(out, 'y', "copy the run as text");
+    add_choice(out, 'x', "give up");
+    add_choice(out, 'o', "explain");
+    add_choice(out, 'y', "copy");
+}
+
+bool run_form_is_overtaken(const struct run_view *run, const struct step_view *step)
+{
+    return run->state == ACT_STOPPED && step->run == NULL && step->severity == SEV_CRIT &&
+           step->verb != NULL;
+}
+
+void run_form_next(const struct run_view *run, const struct step_view *step, struct ui_form *out)
+{
+    char text[sizeof(out->choices[0].text)];
+
+    if (run->state == ACT_DONE) {
+        text_copy(text, sizeof(text), "close this, and open the next step if it has a form");
+    } else if (run_form_is_overtaken(run, step)) {
+        (void)snprintf(text, sizeof(text),
+                       "leave this run, and plan what NEXT advises: %.20s" RECOMMENDED, step->verb);
+    } else if (run->state == ACT_STOPPED && run->except != NULL) {
+        (void)snprintf(text, sizeof(text), "plan the rest without %.54s" RECOMMENDED,
+                       strlen(run->except) <= 50 ? run->except : "those streams");
+    } else {
+        return;
+    }
+    add_choice(out, RUN_KEY_NEXT, text);
 }
 
 bool run_form_can_take_over(const struct model *model, struct run_view *out)
@@ -568,16 +726,19 @@ void run_form_explain(struct ui_form *out)
         {"REFUSED", "the servers rejected the request, and nothing changed. Fix the cause that the "
                     "step names, then continue (c)."},
         {"r", "only reads, and is safe to repeat at any time."},
-        {"c", "the usual choice: completed steps are not sent again."},
-        {"s", "when one stream blocks the others. That stream stays as it is, possibly fenced and "
-              "accepting no writes; continue (c) later to finish it."},
-        {"x", "only if the old region is back and nothing was promoted, or if another plan takes "
-              "over. Fenced streams stay fenced until you unfence them."},
+        {"n", "when the cause will not pass by itself. A new plan does what remains, with DNS, and "
+              "leaves the refused streams as they are."},
+        {"c", "when the cause has passed: completed steps are not sent again."},
+        {"s",
+         "moves the other streams, but not DNS. That stream stays as it is, possibly fenced and "
+         "accepting no writes; continue (c) later to finish it."},
+        {"x", "only if the old region is back and nothing was promoted. Completed steps stay in "
+              "effect, and fenced streams stay fenced until you unfence them."},
         {"Urgent", "only streams that are fenced and not yet promoted: they accept no writes. See "
                    "docs/on-call/symptoms.md, \"A run stopped\"."},
     };
 
-    out->line_count = out->pinned;
+    out->line_count = out->pinned = 1; /* the bar */
     out->follow = 0;
     for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         ui_form_add(out, SEV_INFO, rows[i].mark, "", -1, rows[i].text);

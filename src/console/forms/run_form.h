@@ -5,6 +5,7 @@
 #define FARSHORE_CONSOLE_RUN_FORM_H
 
 #include "farshore/base/strbuf.h"
+#include "farshore/core/advice/advice.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/ui/form.h"
 
@@ -21,7 +22,7 @@ enum run_key {
     RUN_KEY_APPROVE = 'a',
     RUN_KEY_REJECT = 'j',
     RUN_KEY_OVERRIDE = 'v',
-    RUN_KEY_NEXT = 'n', /* in a run that is done */
+    RUN_KEY_NEXT = 'n', /* in a run that is done, or that a resume cannot finish */
 };
 
 /*
@@ -47,6 +48,12 @@ void run_form_stream(const struct model *model, enum run_place place, char *out,
  * process is executing the run; `is_stopping` means that a stop was requested. */
 void run_form_choices(const struct run_view *run, const char *stream, bool is_made,
                       bool is_stopping, struct ui_form *out);
+
+/* True if the run has stopped, and NEXT's step is another plan, as after a region's death during a move. */
+bool run_form_is_overtaken(const struct run_view *run, const struct step_view *step);
+
+/* Add the choice RUN_KEY_NEXT as the first one, if the run has it. `step` is what NEXT advises. */
+void run_form_next(const struct run_view *run, const struct step_view *step, struct ui_form *out);
 
 /* Add the journal's folder after the run's id. `folder` is "" if unknown. */
 void run_form_place(const char *folder, struct ui_form *out);

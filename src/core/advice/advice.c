@@ -11,6 +11,8 @@
 #include "core/util/shell_word.h"
 #include "farshore/base/array.h"
 
+#define PLAIN_LIST_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-/,"
+
 static const char *const step_words[] = {
     [STEP_NOTHING] = "nothing",
     [STEP_WATCH] = "watch",
@@ -78,7 +80,8 @@ void step_command(const struct step_view *step, char out[ADVICE_BYTES])
 {
     const char *verb = step->verb != NULL ? step->verb : step->plan;
     line_set(out, ADVICE_BYTES, "");
-    if (step->run != NULL) { /* its id may come from another machine, through the state bucket */
+    bool resumes = step->run != NULL && step->except == NULL;
+    if (resumes) { /* its id may come from another machine, through the state bucket */
         line_add(out, ADVICE_BYTES, "run --resume ");
         line_add(out, ADVICE_BYTES, shell_word_is_plain(step->run) ? step->run : "RUN");
         line_add(out, ADVICE_BYTES, " --reason TEXT");
@@ -90,11 +93,16 @@ void step_command(const struct step_view *step, char out[ADVICE_BYTES])
     } else if (step->acknowledges) {
         line_add(out, ADVICE_BYTES, "acknowledge");
     }
-    if (step->run == NULL && (step_names_from(step) || step->has_to) && step->region != NULL) {
+    if (!resumes && (step_names_from(step) || step->has_to) && step->region != NULL) {
         LINE_ADD(out, ADVICE_BYTES, step->has_to ? " --to " : " --from ",
                  shell_word_is_plain(step->region) ? step->region : "REGION");
     }
     if (step->stream != NULL) {
         add_streams(step, out);
+    }
+    if (step->except != NULL) {
+        size_t length = strspn(step->except, PLAIN_LIST_CHARS);
+        bool is_plain = step->except[length] == '\0' && length < ADVICE_BYTES / 2;
+        LINE_ADD(out, ADVICE_BYTES, " --except ", is_plain ? step->except : "STREAMS");
     }
 }

@@ -195,7 +195,14 @@ void step_text_suspect(const struct step_region *region, struct step_view *out)
     }
     SAY(out, "wait ");
     line_count(out->text, sizeof(out->text), (region->hold_left_ns + NS_PER_S - 1) / NS_PER_S);
-    SAY(out, "s: ", region->name, " will be declared DOWN unless it responds");
+    SAY(out, "s");
+    if (region->has_origins && region->target != NULL) {
+        SAY(out, ", and meanwhile arm and read the plan");
+        out->plan = "failover";
+        out->has_from = region->role == ROLE_STANDBY;
+        out->is_for_later = true;
+    }
+    SAY(out, ": ", region->name, " will be declared DOWN unless it responds");
     out->left_ns = region->hold_left_ns;
 }
 

@@ -153,18 +153,32 @@ void step_text_acting(const struct situation *now, struct step_view *out)
     COST(out, "its process may have been killed; streams that it fenced accept no writes");
 }
 
-static void advise_resume(const char *run, struct step_view *out)
+static void advise_resume(const struct situation *now, const char *run, struct step_view *out)
 {
-    SAY(out, "resume the stopped run");
+    const struct run_view *stopped = &now->stopped;
     out->run = run;
     out->verb = NULL;
+    if (stopped->except == NULL) {
+        SAY(out, stopped->is_lasting ? "remove the cause, and then " : "",
+            "resume the stopped run");
+        return;
+    }
+    const char *to = stopped->to;
+    out->verb = stopped->verb;
+    out->except = stopped->except;
+    out->region = stopped->from;
+    out->has_from = true;
+    run_switch_route(stopped->verb, &out->region, &to);
+    SAY(out, "plan the rest of the ", stopped->verb, " without ",
+        strlen(stopped->except) < ADVICE_BYTES / 4 ? stopped->except
+                                                   : "the streams that stopped it");
 }
 
 /* If a run has stopped halfway, advise resuming it and return true. */
 static bool advise_open_run(const struct situation *now, struct step_view *out)
 {
     if (now->open_run != NULL) {
-        advise_resume(now->open_run, out);
+        advise_resume(now, now->open_run, out);
     }
     return now->open_run != NULL;
 }
@@ -172,7 +186,7 @@ static bool advise_open_run(const struct situation *now, struct step_view *out)
 void step_text_open(const struct step_region *region, struct step_view *out)
 {
     const struct situation *now = region->now;
-    advise_resume(now->open_run != NULL ? now->open_run : now->open_failover, out);
+    advise_resume(now, now->open_run != NULL ? now->open_run : now->open_failover, out);
     COST(out,
          now->unopened != NULL ? now->unopened : "until then the streams that the run was moving",
          now->unopened != NULL ? " was restored without its subjects, so its writes are failing"
@@ -186,7 +200,7 @@ void step_text_unfinished(const struct step_region *region, struct step_view *ou
     const char *run = now->unfinished.run;
     char text[ALARM_TEXT_BYTES];
     if (run != NULL) {
-        advise_resume(run, out);
+        advise_resume(now, run, out);
         out->kind = STEP_PROMOTE;
     } else {
         out->verb = now->unfinished.verb;

@@ -16,6 +16,7 @@
 #include "farshore/core/model/strategy.h"
 #include "farshore/core/views/view_last_check.h"
 #include "farshore/core/views/view_rescue.h"
+#include "farshore/core/views/view_run.h"
 
 #define SITUATION_REGIONS 16
 #define STEP_NO_LOGIN "login: " /* prefix of a conn_fault: the credentials are unreadable */
@@ -154,6 +155,7 @@ struct situation {
         const char *step, *text; /* NULL: no resume of those two has just failed as before */
         int64_t left_ns;         /* until it is worth another try */
     } obstacle;
+    struct run_view stopped;   /* the run of open_run or open_failover */
     const char *unopened;      /* a restored stream that accepts no writes yet */
     const char *open_failover; /* the stopped run that should have opened it; NULL none */
     struct {

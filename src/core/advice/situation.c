@@ -857,7 +857,10 @@ static void read_stopped_run(const struct model *model, enum run_place place,
     bool can_move =
         (from == NULL || step_region_is_up(from)) && (to == NULL || step_region_is_up(to));
     out->open_run = is_live_move && can_move ? run->run : NULL;
-    read_obstacle(model, place, run, out);
+    out->stopped = *run;
+    if (run->except == NULL) {
+        read_obstacle(model, place, run, out);
+    }
     out->open_failover = is_live_move || is_back_with_streams ? NULL : run->run;
 }
 

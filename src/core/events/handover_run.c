@@ -114,7 +114,9 @@ void hand_over_run(const struct model *model, const struct event_sink *out)
                                     .counts = run.counts,
                                     .reason = run.reason,
                                     .sentence = run.sentence,
-                                    .has_failed_again = run.has_failed_again}};
+                                    .has_failed_again = run.has_failed_again,
+                                    .is_lasting = run.is_lasting,
+                                    .except = run.except}};
     emit(model, out, &event);
     emit_totals(model, run.run, out);
     emit_steps(model, &run, out);

@@ -74,6 +74,7 @@ static void free_run(struct model *model, struct run_row *row)
         model_free_text(model, texts[i]);
     }
     model_set_raw(model, &row->raw_counts, NULL);
+    model_set_raw(model, &row->except, NULL);
     set_totals(model, row, NULL);
     free_steps(model, row);
 }
@@ -240,6 +241,8 @@ static void apply_run(struct model *model, const struct event *any)
     row->steps_all = wide_count(event->steps);
     row->state = event->state;
     row->has_failed_again = event->has_failed_again;
+    row->is_lasting = event->is_lasting;
+    model_set_raw(model, &row->except, event->except);
     row->link_ns = event->link_ns;
     int64_t contact_ns = model->mono_ns - (event->is_here ? 0 : age_of(event->age_ns));
     row->received_mono_ns = is_new ? contact_ns : wide_later(row->received_mono_ns, contact_ns);
@@ -459,6 +462,8 @@ static const struct event_field run_fields[] = {
     BOOL("has_failed_again", run.has_failed_again),
     TEXT("counts", run.counts),
     I64("link_ns", run.link_ns, UNIT_NS),
+    BOOL("is_lasting", run.is_lasting),
+    TEXT("except", run.except),
 };
 
 static const struct event_field step_fields[] = {
@@ -562,6 +567,8 @@ static const struct state_field run_columns[] = {
     COLUMN_DERIVED("ends_at_ns", ends_at_ns, STATE_I64),
     COLUMN_ADDED("counts", raw_counts, STATE_RAW),
     COLUMN_DERIVED("link_ns", link_ns, STATE_I64),
+    COLUMN_ADDED("is_lasting", is_lasting, STATE_BOOL),
+    COLUMN_ADDED("except", except, STATE_RAW),
 };
 #undef ROW
 

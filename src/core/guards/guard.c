@@ -105,6 +105,9 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_
     row->retry = ctx->guard->retry;
     row->day = ctx->guard->day;
     row->is_root_cause = ctx->guard->is_root_cause;
+    row->awaits_hold = state == GUARD_STOP && row->retry == GUARD_RETRY_WHILE_REGION_SILENT &&
+                       ctx->model->regions[ctx->from].verdict == VERDICT_SUSPECT &&
+                       ctx->verdict.hold_left_ns >= 0 && !ctx->model->regions[ctx->from].was_apart;
     row->state = state;
     row->reason = (struct guard_reason){reason.kind, store_text(report, reason.account),
                                         store_text(report, reason.subject)};
@@ -347,8 +350,8 @@ static bool is_due(const struct guard_ctx *ctx)
         !verb_has(ctx->plan->verb, VERB_ONLY_RESCUES) && plan_is_past_origins(ctx->plan)) {
         return false;
     }
-    if (ctx->guard->needs_usage && ctx->facts->is_after_rescue && !ctx->needs_death) {
-        return true;
+    if (ctx->facts->is_after_rescue) {
+        return ctx->guard->needs_usage;
     }
     return ctx->needs_death
                ? (ctx->guard->before & (STEP_ASSUMES_DEATH | STEP_DELETES_ORIGIN)) != 0

@@ -82,6 +82,22 @@ static bool add_exception(struct search *search, const struct plan_stream *strea
     return true;
 }
 
+/* The streams can be chosen during the hold, so the STOP that ends with it does not count. */
+static bool is_lasting_stop(const struct guard_finding *row)
+{
+    return row->state == GUARD_STOP && !row->is_waived && !row->awaits_hold;
+}
+
+static bool has_lasting_stop(const struct guard_report *report)
+{
+    uint32_t at = 0;
+    while (at < report->count && !is_lasting_stop(&report->rows[at])) {
+        at++;
+    }
+    return at < report->count || (report->count == 0 && report->worst == GUARD_STOP) ||
+           report->has_failed;
+}
+
 /* Add the streams of the report's STOPs to the request. False if that cannot end them all. */
 static bool except_stopped(struct search *search, const struct plan *plan,
                            const struct guard_report *report)
@@ -96,7 +112,7 @@ static bool except_stopped(struct search *search, const struct plan *plan,
     bool is_possible = true;
     for (uint32_t i = 0; i < report->count && is_possible; i++) {
         const struct guard_finding *row = &report->rows[i];
-        if (row->state == GUARD_STOP && !row->is_waived) {
+        if (is_lasting_stop(row)) {
             is_possible = mark_streams(search, plan, &row->scope, marks);
         }
     }
@@ -157,9 +173,7 @@ void guard_find_offer(const struct model *model, const struct plan_facts *facts,
                       const struct plan_request *request, const struct plan *plan,
                       struct guard_report *report)
 {
-    bool can_except =
-        plan->verb == VERB_FAILOVER || verb_has(plan->verb, VERB_MOVES_LIVE | VERB_DEMOTES);
-    if (report->worst != GUARD_STOP || !can_except || plan->asked != NULL) {
+    if (!has_lasting_stop(report) || !verb_takes_except(plan->verb) || plan->asked != NULL) {
         return;
     }
     struct search search = {.model = model, .owner = report, .request = *request};
@@ -177,10 +191,10 @@ void guard_find_offer(const struct model *model, const struct plan_facts *facts,
             return;
         }
         guard_evaluate(model, &unconfirmed, others, GUARD_ALL, report->alloc, &rest);
-        if (rest.worst != GUARD_STOP) {
+        if (!has_lasting_stop(&rest)) {
             set_offer(&search, request->excepted_count, others);
         }
-        continues = rest.worst == GUARD_STOP && except_stopped(&search, others, &rest);
+        continues = has_lasting_stop(&rest) && except_stopped(&search, others, &rest);
         guard_report_end(&rest);
         plan_destroy(others);
     }

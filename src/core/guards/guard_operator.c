@@ -400,6 +400,12 @@ static void check_cooldown(struct guard_ctx *ctx)
                         "that it releases the lock.");
         return;
     }
+    if (last->is_unfinished && ctx->plan->has_exceptions && text_equal(last->to, ctx->plan->to)) {
+        FIND(ctx, GUARD_GO, last->age_ns, last->run, " has stopped, and this run supersedes it");
+        guard_set_note(ctx);
+        SET_REMEDY(ctx, "Do not resume that run.");
+        return;
+    }
     if (last->is_unfinished) {
         FIND_REASON(ctx, "unfinished", NULL, last->run, state, last->age_ns, last->run,
                     " is unfinished (last active ", ago, " ago)");

@@ -28,7 +28,8 @@ struct run_step_row {
 struct run_row {
     char *run, *verb, *from, *to, *operator_name, *host, *text, *reason, *sentence;
     enum act_state state;
-    bool is_here, has_failed_again;
+    bool is_here, has_failed_again, is_lasting;
+    char *except;
     int64_t steps_all;
     char *raw_counts;         /* the numbers of `text`; NULL none */
     char *raw_totals;         /* of another process's run; NULL if it has reported none */

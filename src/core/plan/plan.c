@@ -210,6 +210,7 @@ static void take_request(struct plan *plan, const struct model *model,
     /* A JetStream domain keeps its meta leader when it is cut off, so no lease ends. */
     plan->self_fence_ns = !strategy_is_across_domains(plan->strategy) ? request->self_fence_ns : 0;
     plan->options = request->options != NULL ? plan_keep(plan, request->options) : NULL;
+    plan->has_exceptions = request->excepted_count > 0;
     plan->asked = plan_join_asked(plan, request);
     plan_name_left_out(plan, request);
 }

@@ -16,6 +16,8 @@
 #include "farshore/core/views/view_account.h"
 #include "plan_index.h"
 
+#define HALF_MOVED_NAMED 3
+
 bool plan_is_excepted(const struct plan_ctx *ctx, const char *account, const char *stream)
 {
     for (size_t i = 0; i < ctx->request->excepted_count; i++) {
@@ -67,9 +69,29 @@ static uint32_t count_origins(const struct plan_ctx *ctx, const char *ref)
     return origins > 0 ? origins : moves;
 }
 
+static void name_half_moved(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    uint32_t count = 0;
+    for (size_t i = 0; i < ctx->facts->moves.count; i++) {
+        const struct move_head *move = &ctx->facts->moves.rows[i].head;
+        const char *account = view_account_name(ctx->model, move->account_key);
+        if (account != NULL && plan_is_excepted(ctx, account, move->stream) &&
+            count++ < HALF_MOVED_NAMED) {
+            plan->half_moved =
+                JOIN(plan, count > 1 ? plan->half_moved : "", count > 1 ? ", " : "", move->stream);
+        }
+    }
+    if (count > HALF_MOVED_NAMED) {
+        plan->half_moved = JOIN(plan, plan->half_moved, " and ",
+                                plan_print(plan, count - HALF_MOVED_NAMED), " more");
+    }
+}
+
 void plan_check_exceptions(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
+    name_half_moved(ctx);
     if (ctx->request->excepted_count > 0 && ctx->request->stream_count > 0) {
         plan->lack = "choose either the streams that move, or those that are excepted";
     }

@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "core/health/dns/writers.h"
 #include "core/health/judge.h"
 #include "core/health/loss/fate_impl.h"
 #include "core/health/loss/loss.h"
@@ -590,6 +591,21 @@ static bool verb_applies(const struct plan_ctx *ctx, const struct stream_row *ro
                                                : !verb_has(verb, VERB_MOVES_LIVE) || !is_promoted;
 }
 
+/* A stopped run may have moved all other streams, and left DNS and the steps after it. */
+static bool has_moved_streams(const struct plan_ctx *ctx)
+{
+    if (!verb_has(ctx->plan->verb, VERB_MOVES_LIVE)) {
+        return ctx->model->regions[ctx->from].displaced > 0;
+    }
+    uint32_t target = verb_has(ctx->plan->verb, VERB_RETURNS_HOME) ? ctx->from : ctx->to;
+    for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
+        if (writer_state_of(ctx->model, i, target, false) == WRITER_READY) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Why the plan has no stream; NULL if it needs none. foreign is an account without a login, or NULL. */
 static const char *explain_empty(struct plan_ctx *ctx, const char *foreign)
 {
@@ -604,7 +620,8 @@ static const char *explain_empty(struct plan_ctx *ctx, const char *foreign)
         return lack;
     }
     if (ctx->request->excepted_count > 0) {
-        return plan->verb == VERB_FAILOVER
+        return has_moved_streams(ctx) ? NULL
+               : plan->verb == VERB_FAILOVER
                    ? "without the excepted streams, none is left to fail over"
                    : "without the excepted streams, none is left to move";
     }

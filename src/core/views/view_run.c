@@ -72,6 +72,8 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
                    out->contact_ns > (run_sees_heartbeats(model) ? RUN_LOST_NS : RUN_QUIET_NS);
     out->is_overdue = run_is_overdue(model, row);
     out->has_failed_again = row->has_failed_again;
+    out->is_lasting = row->is_lasting;
+    out->except = row->except;
     out->text = row->text;
     out->counts = row->raw_counts;
     out->reason = row->reason;

@@ -140,6 +140,8 @@ static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
                                          config_strategy(live->order.config),
                                          live->unfinished,
                                          live->unfinished_count,
+                                         live->plan,
+                                         &live->report.stop,
                                          live->outage.region};
         ev_async_stop(loop, mail);
         live_run_emit_end(live);
@@ -158,6 +160,7 @@ enum fs_status live_run_begin(struct live_run **out, const struct live_run_order
     live->order = *order;
     live->loop_thread = pthread_self();
     pthread_mutex_init(&live->mutex, NULL);
+    pthread_mutex_init(&live->usage_mutex, NULL);
     pthread_cond_init(&live->moved, NULL);
     ev_async_init(&live->mail, on_mail);
     live->mail.data = live;
@@ -233,6 +236,8 @@ void live_run_free(struct live_run *live)
     }
     free(live->unfinished);
     guard_accepted_end(&live->accepted);
+    guard_report_end(&live->usage);
+    pthread_mutex_destroy(&live->usage_mutex);
     strbuf_destroy(&live->risks);
     strbuf_destroy(&live->short_phrase);
     pthread_cond_destroy(&live->moved);

@@ -27,11 +27,18 @@ struct run_header {
     size_t steps;
     int64_t link_ns;
     bool has_failed_again;
+    const struct run_stop *stop; /* NULL none */
 };
+
+static const char *except_of(const struct run_stop *stop)
+{
+    return stop != NULL && stop->except[0] != '\0' ? stop->except : NULL;
+}
 
 static void put_run(const struct run_header *header, enum act_state state, int64_t age_ns,
                     const char *text)
 {
+    const struct run_stop *stop = state == ACT_STOPPED ? header->stop : NULL;
     post_event(header->session, EVT_RUN,
                &(struct event){.u.run = {.run = header->run,
                                          .verb = header->verb,
@@ -48,6 +55,8 @@ static void put_run(const struct run_header *header, enum act_state state, int64
                                          .reason = header->reason,
                                          .sentence = header->sentence,
                                          .counts = state == ACT_DONE ? header->counts : NULL,
+                                         .is_lasting = stop != NULL && stop->is_lasting,
+                                         .except = except_of(stop),
                                          .has_failed_again =
                                              state == ACT_STOPPED && header->has_failed_again}});
 }
@@ -68,6 +77,7 @@ static struct run_header header_of(const struct live_run *live)
                                                ? live->order.logged->head.sentence
                                                : live->order.options->confirm,
                                .steps = live->judged.step_count,
+                               .stop = &live->report.stop,
                                .has_failed_again = live->has_failed_again};
 }
 
@@ -82,15 +92,16 @@ static void put_step(struct session *session, const char *run, size_t index,
     post_event(session, EVT_STEP, &event);
 }
 
-/* Post a step's state from the journal, with an unknown time. */
+/* Post a step's state from the journal, with an unknown time. A running run will try its refused steps again. */
 static void put_journal_step(struct session *session, const char *run, size_t index,
-                             const struct journal_step *step)
+                             const struct journal_step *step, bool is_stopped)
 {
     static const enum act_step_state states[] = {[STEP_NOT_STARTED] = ACT_STEP_NOT_STARTED,
                                                  [STEP_UNSURE] = ACT_STEP_UNSURE,
                                                  [STEP_DONE] = ACT_STEP_DONE};
+    bool is_refused = is_stopped && step->state == STEP_NOT_STARTED && step->failures > 0;
     put_step(session, run, index, &step->plan,
-             &(struct evt_step){.state = states[step->state],
+             &(struct evt_step){.state = is_refused ? ACT_STEP_REFUSED : states[step->state],
                                 .code = step->code,
                                 .age_ns = -1,
                                 .text = step->text,
@@ -143,7 +154,8 @@ static void emit_begin(struct live_run *live, void *context)
     }
     for (size_t i = first; i < *next; i++) {
         if (logged != NULL) {
-            put_journal_step(live->order.session, live->run, i, &logged->steps[i]);
+            put_journal_step(live->order.session, live->run, i, &logged->steps[i],
+                             live->order.options->reread);
         } else {
             put_step(live->order.session, live->run, i, &live->judged.steps[i],
                      &(struct evt_step){.state = ACT_STEP_NOT_STARTED});
@@ -245,11 +257,15 @@ static struct run_header header_of_journal(struct session *session,
 
 void live_run_emit_journal(struct session *session, const struct journal_state *logged)
 {
-    const struct run_header header = header_of_journal(session, logged);
+    struct run_header header = header_of_journal(session, logged);
     int64_t age_ns = clock_wall_ns() - logged->last_at_ns;
-    put_run(&header, ACT_STOPPED, age_ns > 0 ? age_ns : 0, "the run was interrupted");
+    struct run_stop stop;
+    run_read_stop(logged, &stop);
+    header.stop = &stop;
+    put_run(&header, ACT_STOPPED, age_ns > 0 ? age_ns : 0,
+            stop.is_lasting ? NULL : "the run was interrupted");
     for (size_t i = 0; i < logged->step_count; i++) {
-        put_journal_step(session, logged->head.run, i, &logged->steps[i]);
+        put_journal_step(session, logged->head.run, i, &logged->steps[i], true);
     }
 }
 
@@ -260,7 +276,7 @@ void live_run_emit_ended(struct session *session, const struct journal_state *lo
     put_run(&header, logged->state == RUN_DONE ? ACT_DONE : ACT_GIVEN_UP, age_ns > 0 ? age_ns : 0,
             logged->text);
     for (size_t i = 0; i < logged->step_count; i++) {
-        put_journal_step(session, logged->head.run, i, &logged->steps[i]);
+        put_journal_step(session, logged->head.run, i, &logged->steps[i], true);
     }
 }
 
@@ -362,6 +378,8 @@ static void share_end(struct live_run *live, void *context)
     share(live, &(struct evt_run){.state = live_run_state_of(live),
                                   .text = live->report.text,
                                   .counts = counts_of(live),
+                                  .is_lasting = live->report.stop.is_lasting,
+                                  .except = except_of(&live->report.stop),
                                   .has_failed_again = live->has_failed_again});
 }
 

@@ -27,6 +27,7 @@ struct guard_ctx {
     size_t step;      /* a step's index, or GUARD_ALL for the whole plan */
     bool needs_death; /* use guard_evaluate_death() instead of guard_evaluate() */
     const struct plan_live_facts *received;
+    const struct guard_finding *lack; /* of space, for report_lack_of_space() */
     enum fs_status status;
     bool is_of_stream; /* every blocking finding concerns only the step's stream */
     struct err *err;
@@ -78,6 +79,12 @@ static void set_remedy(struct live_run *live, const struct guard_ctx *guard_ctx,
     }
 }
 
+static bool is_about(const struct guard_finding *row, const struct plan_stream *stream)
+{
+    return text_equal(row->reason.account, stream->account) &&
+           text_equal(row->reason.subject, stream->origin);
+}
+
 /* True if every finding that blocks the step concerns the step's own stream. */
 static bool is_own_obstacle(const struct live_run *live, size_t step,
                             const struct guard_report *report)
@@ -87,9 +94,7 @@ static bool is_own_obstacle(const struct live_run *live, size_t step,
     bool is_it = stream != NULL;
     for (uint32_t i = 0; i < report->count && is_it; i++) {
         const struct guard_finding *row = &report->rows[i];
-        is_it = row->state == GUARD_GO || row->is_waived ||
-                (text_equal(row->reason.account, stream->account) &&
-                 text_equal(row->reason.subject, stream->origin));
+        is_it = row->state == GUARD_GO || row->is_waived || is_about(row, stream);
     }
     return is_it;
 }
@@ -452,29 +457,64 @@ static void fetch_step_facts(const struct live_run *live, const struct plan_stre
     }
 }
 
-static bool has_changed_streams(const struct journal_state *logged)
+static void evaluate_usage(struct live_run *live, void *context)
 {
-    for (size_t i = 0; logged != NULL && i < logged->step_count; i++) {
-        if (logged->steps[i].state != STEP_NOT_STARTED &&
-            step_kind_has(logged->steps[i].plan.kind, STEP_CHANGES_META)) {
-            return true;
-        }
-    }
-    return false;
+    const struct guard_ctx *guard_ctx = context;
+    take_facts(live, guard_ctx->received);
+    guard_evaluate(session_model(live->order.session), &live->facts, &live->judged, guard_ctx->step,
+                   alloc_heap(), &live->usage);
+    plan_take_live_facts(&live->received, &live->facts);
 }
 
-/* Only a meta leader reports an account's limits, so the first change after a rescue checks them. */
-static bool needs_usage(struct live_run *live, const struct guard_ctx *guard_ctx)
+/*
+ * Only a meta leader reports an account's present usage, so the first stream after a rescue reads that of all
+ * accounts. That happens once, because later the run's own copies would count twice.
+ */
+static void read_usage_once(struct live_run *live, size_t step)
 {
-    if (live->has_checked_usage || guard_ctx->needs_death ||
-        !step_kind_has(live->judged.steps[guard_ctx->step].kind, STEP_CHANGES_META)) {
-        return false;
+    pthread_mutex_lock(&live->usage_mutex);
+    if (!live->has_checked_usage && step > plan_find_step(&live->judged, "rescue")) {
+        struct plan_live_facts received = {.lock_region = live->lock_region};
+        ready_facts_begin(&received.texts, alloc_heap());
+        plan_fetch_usage_after_rescue(live->api, live->plan, &live->received, &received);
+        if (received.is_after_rescue) {
+            live_run_on_loop(live, evaluate_usage,
+                             &(struct guard_ctx){.step = step, .received = &received});
+        }
+        plan_live_facts_end(&received);
     }
-    size_t rescue = plan_find_step(&live->judged, "rescue");
-    if (rescue == SIZE_MAX || has_changed_streams(live->logged)) {
-        live->has_checked_usage = true;
+    live->has_checked_usage = true;
+    pthread_mutex_unlock(&live->usage_mutex);
+}
+
+static void report_lack_of_space(struct live_run *live, void *context)
+{
+    struct guard_ctx *guard_ctx = context;
+    const struct guard_finding *row = guard_ctx->lack;
+    guard_ctx->status =
+        err_set(guard_ctx->err, ST_REFUSED, "%s %s: %s", row->id, row->title, row->text);
+    guard_ctx->is_of_stream = true;
+    text_copy(live->remedy, sizeof(live->remedy),
+              "Raise the account's limit, or free space in it.");
+    save_step_remedy(live, guard_ctx->step);
+}
+
+/* Refuse a stream that does not fit, before its fence or its promotion changes it. */
+static void check_usage(struct live_run *live, struct guard_ctx *guard_ctx)
+{
+    const struct plan_step *step = &live->judged.steps[guard_ctx->step];
+    const struct plan_stream *stream = plan_find_stream_of(live->plan, step);
+    if (stream == NULL || !step_kind_has(step->kind, STEP_FENCES | STEP_COMMITS_PROMOTION) ||
+        plan_step_value(step, PLAN_INTERIM) != NULL) {
+        return;
     }
-    return !live->has_checked_usage && guard_ctx->step > rescue;
+    read_usage_once(live, guard_ctx->step);
+    for (uint32_t i = 0; i < live->usage.count && guard_ctx->status == ST_OK; i++) {
+        guard_ctx->lack = &live->usage.rows[i];
+        if (guard_ctx->lack->state == GUARD_STOP && is_about(guard_ctx->lack, stream)) {
+            live_run_on_loop(live, report_lack_of_space, guard_ctx);
+        }
+    }
 }
 
 static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx *guard_ctx)
@@ -491,17 +531,10 @@ static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx
     do {
         fetch_step_facts(live, stream, &received);
     } while (received.lock.state == LOCK_FREE && wait_retry(&wait));
-    if (needs_usage(live, guard_ctx)) {
-        if (stream == NULL) {
-            ready_facts_begin(&received.texts, alloc_heap());
-        }
-        plan_fetch_usage_after_rescue(live->api, live->plan, &live->received, &received);
-        received.is_after_rescue &= !live->has_checked_usage; /* a copy may have begun */
-    }
     guard_ctx->received = &received;
     live_run_on_loop(live, evaluate_step, guard_ctx);
-    if (received.is_after_rescue && guard_ctx->status == ST_OK) {
-        live->has_checked_usage = true;
+    if (guard_ctx->status == ST_OK && !guard_ctx->needs_death) {
+        check_usage(live, guard_ctx);
     }
     guard_ctx->received = NULL;
     plan_live_facts_end(&received);

@@ -56,8 +56,12 @@ struct live_run {
     /* A stop may cancel the DNS reads for the plan, but never a step's requests. live_run_stop()
      * cancels only if it sets is_dns_settled before the run's thread does, after those reads. */
     atomic_bool is_dns_settled;
-    atomic_bool is_dns_cancelled;  /* the providers' stop flag */
-    atomic_bool has_checked_usage; /* of the accounts, after a rescue */
+    atomic_bool is_dns_cancelled; /* the providers' stop flag */
+
+    /* The accounts' space after a rescue. The mutex protects both until the flag is set. */
+    pthread_mutex_t usage_mutex;
+    bool has_checked_usage;
+    struct guard_report usage;
 
     /* The remaining members belong to the run's thread. */
     const struct model *model_copy; /* during live_run_on_copy(); else NULL */
@@ -145,6 +149,10 @@ enum fs_status live_run_served(void *context, const struct record_change *change
 enum fs_status live_run_plan(struct live_run *live, struct err *err);
 
 /* ---- live_run_resume.c: on the run's thread ---- */
+
+/* Write the streams that the run leaves out as a value of --except. False if no plan with that option
+ * could continue the run. */
+bool live_run_list_excepted(const struct live_run *live, struct strbuf *out);
 
 /* Before opening the journal, merge the entries that another machine added to its copy on the
  * servers. Returns ST_END if that machine has ended the run. */

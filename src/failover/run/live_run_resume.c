@@ -4,12 +4,14 @@
  * See: live_run.h; actions/run_continue.h
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "farshore/actions/run_continue.h"
 #include "farshore/base/wait.h"
 #include "farshore/config/state_folder.h"
+#include "farshore/core/util/stream_ref.h"
 #include "live_run_impl.h"
 
 #define PATH_BYTES (PLACE_BYTES + 512)
@@ -114,6 +116,45 @@ enum fs_status live_run_fetch(const struct config *config, const char *run, stru
                          "this machine has no journal of run %.100s, and %.250s; `farshore plan "
                          "VERB` needs none, and plans what remains",
                          run, why.text);
+}
+
+/* A resumed run is planned again without its options, so that plan also has the streams that it left out. */
+static bool list_without_steps(const struct live_run *live, struct strbuf *out)
+{
+    const struct plan *plan = live->plan;
+    bool *has_steps = calloc(plan->stream_count + 1, sizeof(*has_steps));
+    bool has_cutover = false;
+    if (has_steps == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < live->judged.step_count; i++) {
+        const struct plan_step *step = &live->judged.steps[i];
+        const struct plan_stream *stream = plan_find_stream_of(plan, step);
+        has_steps[stream != NULL ? (size_t)(stream - plan->streams) : plan->stream_count] = true;
+        has_cutover = has_cutover || step_kind_has(step->kind, STEP_CHANGES_DNS);
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (!has_steps[i]) {
+            STRBUF_PUT(out, out->length > 0 ? "," : "", plan->streams[i].account_key, "/");
+            stream_ref_put(out, plan->streams[i].origin);
+        }
+    }
+    free(has_steps);
+    return out->length == 0 || has_cutover; /* a run of chosen streams must not grow a DNS flip */
+}
+
+bool live_run_list_excepted(const struct live_run *live, struct strbuf *out)
+{
+    const struct plan_request *request = &live->order.asked->request;
+    if (!verb_takes_except(request->verb) || request->stream_count > 0 ||
+        live->order.options->abort) {
+        return false;
+    }
+    for (size_t i = 0; i < request->excepted_count; i++) {
+        strbuf_put(out, i > 0 ? "," : "");
+        stream_ref_put(out, request->excepted[i]);
+    }
+    return (live->logged == NULL || list_without_steps(live, out)) && !out->has_failed;
 }
 
 enum fs_status live_run_update_journal(struct live_run *live, const struct permit *permit,

@@ -67,6 +67,9 @@ static void refuse(struct live_run *live, const char *text)
     bool is_open = logged != NULL && logged->state == RUN_UNFINISHED;
     live->report.result = is_open ? RESULT_STOPPED : RESULT_REFUSED;
     text_copy(live->report.text, sizeof(live->report.text), text);
+    if (is_open) {
+        run_read_stop(logged, &live->report.stop);
+    }
 }
 
 /* Check the typed confirmation phrase, and create the permit that allows writes. A resumed run
@@ -232,6 +235,7 @@ static void reread(struct live_run *live, struct permit *permit, struct journal 
         .hooks = {.context = live, .on_progress = live_run_emit_step, .served = live_run_served}};
     live_run_emit_begin(live);
     run_reread(&options, &live->report);
+    run_read_stop(live->logged, &live->report.stop);
 }
 
 static enum fs_status await_copy(void *context, bool is_required, struct err *err)
@@ -300,6 +304,8 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
     struct outcome_counts counts;
     const char *outcome = planned_outcome(live, text, &counts);
     const struct option_number *parallel = &live->order.options->parallel;
+    struct strbuf excepted;
+    strbuf_init(&excepted, alloc_heap());
     size_t provider_count = 0;
     const struct run_provider *providers = dns_records_providers(live->records, &provider_count);
     const struct run_options options = {
@@ -318,6 +324,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
         .planned_ns = live->order.canary == NULL ? live->plan->made_ns : 0,
         .skips = live->order.options->skip.rows,
         .skip_count = live->order.options->skip.count,
+        .excepted = live_run_list_excepted(live, &excepted) ? excepted.text : NULL,
         .is_aborting = live->order.options->abort,
         .has_no_system_account = live->order.config->has_no_system_account,
         .is_stopping = &live->is_stopping,
@@ -341,6 +348,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
                   .keep = start_watchdog}};
     live_run_outage_begin(live);
     run_steps(&options, &live->report);
+    strbuf_destroy(&excepted);
     live_run_take_remedy(live);
     live_run_outage_end(live);
 }

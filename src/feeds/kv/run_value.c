@@ -27,6 +27,8 @@ static void put_run_event(void *context, const struct event *event)
         copy.u.run.text = print_ctx->end->text;
         copy.u.run.counts = print_ctx->end->counts;
         copy.u.run.has_failed_again = print_ctx->end->has_failed_again;
+        copy.u.run.is_lasting = print_ctx->end->is_lasting;
+        copy.u.run.except = print_ctx->end->except;
         copy.u.run.age_ns = 0;
     }
     print_ctx->parts.put(print_ctx->parts.context, &copy);

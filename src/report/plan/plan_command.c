@@ -11,6 +11,7 @@
 #include "farshore/config/options.h"
 #include "farshore/core/guards/short_phrase.h"
 #include "farshore/core/plan/plan_kube_facts.h"
+#include "farshore/report/plan_out.h"
 
 static void put_option(const char *name, const char *value, struct strbuf *out)
 {
@@ -82,11 +83,10 @@ static void put_request(const char *command, const struct plan *plan, struct str
     strbuf_put(out, plan->options != NULL ? plan->options : "");
 }
 
-void plan_put_offer_command(const struct plan *plan, const struct guard_report *report,
-                            struct strbuf *out)
+void plan_put_except_command(const struct plan *plan, const char *except, struct strbuf *out)
 {
     put_request("plan", plan, out);
-    put_option("--except", report->offer.except, out);
+    put_option("--except", except, out);
 }
 
 void plan_put_command(const struct plan *plan, const struct guard_report *report,

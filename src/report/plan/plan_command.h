@@ -15,10 +15,6 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
 void plan_command_phrase(const struct plan *plan, const struct guard_report *report,
                          struct strbuf *out);
 
-/* Append the `farshore plan` command of report->offer. */
-void plan_put_offer_command(const struct plan *plan, const struct guard_report *report,
-                            struct strbuf *out);
-
 /* List the ids that the command gives to --waive, and return their number. `out` borrows from report. */
 size_t plan_command_waivers(const struct guard_report *report, struct plan_waiver *out,
                             size_t most);

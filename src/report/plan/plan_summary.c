@@ -332,6 +332,11 @@ static void add_continued(struct summary *summary)
         strbuf_put(&summary->text, " unfinished; this plan does what remains");
         summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "Earlier");
     }
+    if (plan->half_moved != NULL) {
+        STRBUF_PUT(&summary->text, plan->half_moved,
+                   ": left unfinished, so clients may fail until a later plan");
+        summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "Half moved");
+    }
 }
 
 void plan_summarize(const struct plan *plan, const struct guard_report *report, summary_row_fn *add,
@@ -354,7 +359,7 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
     summary_add_repeats(&summary);
     summary_add_undo(&summary);
     add_time(&summary);
-    if (!plan->is_virtual && verb_has(plan->verb, VERB_PROMOTES)) {
+    if (!plan->is_virtual && verb_has(plan->verb, VERB_PROMOTES) && plan->stream_count > 0) {
         add_names(&summary);
     }
     summary_add_old_region(&summary);

@@ -452,7 +452,7 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
         strbuf_put(out, plan->verb == VERB_FAILOVER
                             ? "\nTO PLAN THE FAILOVER OF THE OTHER STREAMS\n     "
                             : "\nTO PLAN THE OTHER STREAMS\n     ");
-        plan_put_offer_command(plan, report, out);
+        plan_put_except_command(plan, report->offer.except, out);
         strbuf_put_char(out, '\n');
     }
     if (can_run(report)) {

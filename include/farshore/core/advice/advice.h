@@ -52,6 +52,7 @@ struct step_view {
     const char *region; /* NULL if the step is not about one region */
     const char *verb;   /* the verb that does it, or NULL */
     const char *run;    /* the run to resume, or NULL */
+    const char *except; /* instead of resuming `run`: the value of --except for `verb`; or NULL */
     const char *plan;   /* else the verb that its text names, or NULL */
     const char *setup;  /* else the option of `farshore setup` that does it, or NULL */
     bool

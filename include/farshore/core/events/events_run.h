@@ -28,7 +28,9 @@ struct evt_run {
     const char *sentence;  /* the confirmation phrase, waivers included */
     bool has_failed_again; /* STOPPED: a resume has failed at the same step as before */
     const char *counts;    /* the numbers of `text`, as JSON of outcome_counts.h; NULL none */
-    int64_t link_ns; /* its plan's time, if the link decides that; -1 if unknown then; else 0 */
+    int64_t link_ns;    /* its plan's time, if the link decides that; -1 if unknown then; else 0 */
+    bool is_lasting;    /* STOPPED: a resume stops again, until someone removes the cause */
+    const char *except; /* STOPPED: --except of the plan that does the rest; NULL none */
 };
 
 #define STEP_LETTERS "nrdux" /* by enum act_step_state */

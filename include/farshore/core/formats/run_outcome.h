@@ -11,6 +11,7 @@
 
 #define RUN_OUTCOME_BYTES 256
 #define OUTCOME_QUORUM_ENDS "THE META QUORUM ENDS WITH THE RESCUE, so follow NEXT"
+#define OUTCOME_ALSO_FAILED "; also failed: " /* in the text of a stopped run; streams follow */
 
 /* The outcome of a run that has nothing to count, and of every run before version 0.5.0. */
 #define RUN_OUTCOME_PLAIN "every step is done"

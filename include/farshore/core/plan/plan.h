@@ -224,6 +224,8 @@ struct plan {
     uint32_t parallel_moves; /* at most so many streams move at a time */
     int64_t self_fence_ns;   /* after which watchers stop cut-off servers; 0 never */
     bool is_without_dns, is_without_kubernetes, is_without_workloads, keeps_names;
+    bool has_exceptions;    /* it leaves streams out with --except */
+    const char *half_moved; /* the first few of those whose move is unfinished; NULL none */
     bool assumes_death, omits_consumers; /* as requested */
 
     bool is_resumed;    /* plan_take_up() has narrowed it to the streams of a run */

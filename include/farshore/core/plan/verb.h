@@ -96,4 +96,9 @@ bool verb_name_has(const char *name, unsigned traits);
 #define VERBS_WITH_FORM (VERBS - 3) /* all but reopen, consumers and repair */
 enum plan_verb verb_with_form(size_t index);
 
+static inline bool verb_takes_except(enum plan_verb verb)
+{
+    return verb == VERB_FAILOVER || verb_has(verb, VERB_MOVES_LIVE | VERB_DEMOTES);
+}
+
 #endif

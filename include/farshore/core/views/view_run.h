@@ -48,6 +48,8 @@ struct run_view {
     bool is_lost;                  /* RUNNING, and silent for RUN_LOST_NS or RUN_QUIET_NS */
     bool is_overdue;       /* RUNNING, and silent for RUN_OVERDUE_NS although heartbeats reach us */
     bool has_failed_again; /* as in evt_run */
+    bool is_lasting;       /* as in evt_run */
+    const char *except;    /* as in evt_run */
     const char *text;      /* how it ended, or why it stopped; NULL none */
     const char *counts;    /* as in evt_run */
     const char *reason, *sentence; /* the reason and the confirmation phrase; NULL unknown */

@@ -138,10 +138,17 @@ static void find_notes(struct guard_ctx *ctx, const struct stream_fate *fate)
 
 static void check_loss(struct guard_ctx *ctx)
 {
+    const struct plan *plan = ctx->plan;
+    const struct plan_stream *only =
+        ctx->step != GUARD_ALL ? plan_find_stream_of(plan, &plan->steps[ctx->step]) : NULL;
     uint32_t before = ctx->report->count;
-    for (uint32_t i = 0; i < ctx->plan->fate_count; i++) {
-        find_reasons(ctx, &ctx->plan->fates[i]);
-        find_unknown(ctx, &ctx->plan->fates[i]);
+    for (const struct stream_fate *fate = plan->fates; fate < plan->fates + plan->fate_count;
+         fate++) {
+        if (only == NULL ||
+            (text_equal(fate->account, only->account) && text_equal(fate->stream, only->origin))) {
+            find_reasons(ctx, fate);
+            find_unknown(ctx, fate);
+        }
     }
     find_total(ctx, ctx->report->count > before);
     for (uint32_t i = 0; i < ctx->plan->fate_count; i++) {

@@ -3,13 +3,13 @@ fs_test(keeper WRAP api_read api_change journal_error nanosleep clock_mono_ns cl
 fs_test(run WRAP api_read api_change journal_outcome journal_end journal_value nanosleep
         clock_mono_ns)
 fs_test(run_choice)
-fs_test(run_consumers WRAP api_read api_change journal_outcome journal_end)
+fs_test(run_consumers WRAP api_read api_change journal_outcome journal_end journal_value)
 fs_test(run_copy)
 fs_test(run_look WRAP nanosleep clock_mono_ns)
-fs_test(run_postponed WRAP api_read api_change journal_outcome journal_end nanosleep clock_mono_ns)
+fs_test(run_postponed WRAP api_read api_change journal_outcome journal_end journal_value nanosleep clock_mono_ns)
 fs_test(run_graph)
 fs_test(run_outcome)
-fs_test(run_parallel WRAP journal_outcome journal_end)
+fs_test(run_parallel WRAP journal_outcome journal_end journal_value)
 fs_test(run_kube WRAP journal_outcome journal_end journal_value api_pass kube_call kube_context
         kube_server)
 fs_test(run_pace WRAP api_delay_ns journal_outcome journal_end)

@@ -154,6 +154,15 @@ enum fs_status __wrap_journal_end(struct journal *journal, bool is_done, const c
     (void)journal, (void)is_done, (void)text, (void)err;
     return ST_OK;
 }
+
+enum fs_status __wrap_journal_value(struct journal *journal, const char *step, const char *name,
+                                    const char *json, struct err *err);
+enum fs_status __wrap_journal_value(struct journal *journal, const char *step, const char *name,
+                                    const char *json, struct err *err)
+{
+    (void)journal, (void)step, (void)name, (void)json, (void)err;
+    return ST_OK;
+}
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
 static enum fs_status judge(void *context, size_t step, bool *is_of_stream, struct err *err)

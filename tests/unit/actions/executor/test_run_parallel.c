@@ -36,6 +36,10 @@ static struct world {
     bool is_interrupted; /* during its first step */
     atomic_bool is_stopping;
     char unfinished[512];
+    const char *excepted, *skip;
+    bool may_clear;      /* the guards' reason */
+    char journaled[128]; /* the value that was journaled last */
+    size_t journaled_at; /* at this step */
     struct run_report report;
 } world;
 
@@ -62,6 +66,21 @@ enum fs_status __wrap_journal_end(struct journal *journal, bool is_done, const c
     (void)journal, (void)is_done, (void)text, (void)err;
     return ST_OK;
 }
+
+enum fs_status __wrap_journal_value(struct journal *journal, const char *step, const char *name,
+                                    const char *json, struct err *err);
+enum fs_status __wrap_journal_value(struct journal *journal, const char *step, const char *name,
+                                    const char *json, struct err *err)
+{
+    (void)journal, (void)err;
+    (void)snprintf(world.journaled, sizeof(world.journaled), "%s", json);
+    while (strcmp(world.steps[world.journaled_at].id, step) != 0) {
+        world.journaled_at++;
+    }
+    world.known[world.journaled_at].values[0] = (struct journal_value){name, world.journaled};
+    world.known[world.journaled_at].value_count = 1;
+    return ST_OK;
+}
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
 static enum fs_status judge(void *context, size_t step, bool *is_of_stream, struct err *err)
@@ -77,7 +96,8 @@ static enum fs_status judge(void *context, size_t step, bool *is_of_stream, stru
     (void)nanosleep(&(struct timespec){0, 2 * NS_PER_MS}, NULL); /* for a step too many to begin */
     world.is_stopping = world.is_interrupted;
     *is_of_stream = !world.is_general;
-    return world.refuses[step] ? err_set(err, ST_REFUSED, "a guard") : ST_OK;
+    return world.refuses[step] ? err_set(err, world.may_clear ? ST_TIMEOUT : ST_REFUSED, "a guard")
+                               : ST_OK;
 }
 
 static void hear(void *context, const struct run_news *news)
@@ -143,6 +163,9 @@ static void run(size_t parallel)
                                         .logged = &story,
                                         .parallel = parallel,
                                         .parallel_moves = world.parallel_moves,
+                                        .excepted = world.excepted,
+                                        .skips = &world.skip,
+                                        .skip_count = world.skip != NULL ? 1 : 0,
                                         .is_stopping = &world.is_stopping,
                                         .hooks = {.judge = judge,
                                                   .on_progress = hear,
@@ -199,6 +222,40 @@ static void failed_streams_hold_up_only_the_flip_and_are_listed(void **state)
     assert_string_equal(world.report.text, "one.S2: a guard; also failed: S7; 10 other streams are "
                                            "done; the DNS flip waits for --resume");
     assert_string_equal(world.unfinished, "[one.S2: a guard][two.S7: a guard]");
+}
+
+static void a_stop_names_the_streams_that_a_new_plan_leaves_out(void **state)
+{
+    static const struct {
+        const char *excepted, *skip, *except;
+        bool is_general, may_clear, is_lasting;
+    } rows[] = {
+        {.excepted = "", .except = "S2,S7", .is_lasting = true},
+        {.excepted = "APP/OLD", .except = "S2,S7,APP/OLD", .is_lasting = true},
+        {.excepted = "", .skip = "S2", .except = "S2,S7", .is_lasting = true},
+        {.excepted = NULL, .except = "", .is_lasting = true},
+        {.excepted = "", .is_general = true, .except = "", .is_lasting = true},
+        {.excepted = "", .may_clear = true, .except = ""},
+    };
+    static struct run_stop stop;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        const struct journal_state logged = {.steps = world.known, .step_count = STEPS};
+        make_plan(state);
+        world.refuses[2] = world.refuses[KEEP + 1 + 7] = true;
+        world.excepted = rows[i].excepted;
+        world.skip = rows[i].skip;
+        world.is_general = rows[i].is_general;
+        world.may_clear = rows[i].may_clear;
+        run(1);
+        assert_string_equal(world.report.stop.except, rows[i].except);
+        assert_int_equal(world.report.stop.is_lasting, rows[i].is_lasting);
+        run_read_stop(&logged, &stop);
+        assert_string_equal(stop.except, rows[i].except);
+        assert_int_equal(stop.is_lasting, rows[i].is_lasting);
+        world.known[world.journaled_at].state = STEP_DONE;
+        run_read_stop(&logged, &stop);
+        assert_false(stop.is_lasting);
+    }
 }
 
 static void a_guard_about_the_region_stops_all_streams(void **state)
@@ -338,6 +395,7 @@ int main(void)
         cmocka_unit_test_setup(the_lock_moves_together_with_the_state_and_the_journal, make_plan),
         cmocka_unit_test_setup(one_worker_keeps_the_order_of_the_plan, make_plan),
         cmocka_unit_test_setup(failed_streams_hold_up_only_the_flip_and_are_listed, make_plan),
+        cmocka_unit_test(a_stop_names_the_streams_that_a_new_plan_leaves_out),
         cmocka_unit_test_setup(a_guard_about_the_region_stops_all_streams, make_plan),
         cmocka_unit_test_setup(a_failed_comparison_stops_all_streams, make_plan),
         cmocka_unit_test_setup(a_wait_that_is_interrupted_is_no_failure, make_plan),

@@ -262,7 +262,7 @@ static void a_step_that_failed_is_shown_in_full(void **state)
     (void)state;
     make_plan(true, false);
     run_until("promote.EVENTS", ACT_STEP_REFUSED, "insufficient resources (10023)");
-    post_run(ACT_STOPPED, "promote.EVENTS was refused");
+    post_run(ACT_STOPPED, "promote.EVENTS: insufficient resources (10023)");
     fill_run_form(false);
     shoot_sizes("progress-stopped", IN_VIEW("1 refused", "step 7", "(10023)", "skip EVENTS"));
 }

@@ -20,6 +20,7 @@
 
 static struct world world;
 static const char *verb = "failover";
+static const char *except;
 
 static const struct {
     const char *id, *title, *text;
@@ -58,6 +59,8 @@ static void tell_run(enum act_state state, const char *text)
                                     .is_here = true,
                                     .steps = STEPS,
                                     .text = text,
+                                    .is_lasting = except != NULL,
+                                    .except = except,
                                     .sentence = "failover rg2 2 accept-unknown"}};
     world_put(&world, event);
 }
@@ -222,7 +225,7 @@ static void what_the_choices_mean_stands_in_the_form(void **state)
     (void)state;
     run_until(6, ACT_STEP_UNSURE, "no answer for 5 s: it may still be made");
     tell_run(ACT_STOPPED, "promote.EVENTS: no answer for 5 s");
-    assert_true(run_form(world.model, RUN_HERE, false, &form));
+    assert_true(run_form(world.model, RUN_HERE, true, &form));
     assert_true(view_run(world.model, RUN_HERE, &run));
     run_form_place("~/.local/state/farshore/runs", &form);
     assert_string_equal(form.lines[form.line_count - 1].text,
@@ -256,9 +259,9 @@ static void between_two_steps_the_next_one_is_in_view(void **state)
     static struct ui_form form;
     (void)state;
     run_until(7, ACT_STEP_NOT_STARTED, NULL);
-    tell_run(ACT_STOPPED, "stopped before consumer.AGENTESE.agents");
     assert_true(run_form(world.model, RUN_HERE, false, &form));
     assert_string_equal(form.lines[form.follow].title, "recreate 2 consumers");
+    tell_run(ACT_STOPPED, "stopped before consumer.AGENTESE.agents");
     assert_true(run_form(world.model, RUN_HERE, true, &form));
     assert_string_equal(form.title, "FAILOVER rg1 -> rg2  STOPPED at step 8 of 11");
     assert_string_equal(form.lines[form.follow].name, "8");
@@ -336,6 +339,53 @@ static void a_run_without_its_keeper_is_done_with_a_warning(void **state)
     assert_true(run_form(world.model, RUN_HERE, false, &form));
     assert_int_equal(form.lines[0].severity, SEV_WARN);
     assert_string_equal(form.lines[1].text, "NO FENCE WATCHDOG: run `farshore keep " RUN "`");
+}
+
+static size_t count_words(const char *text)
+{
+    size_t count = 0;
+    for (text += strspn(text, " \n"); *text != '\0'; text += strspn(text, " \n")) {
+        text += strcspn(text, " \n");
+        count++;
+    }
+    return count;
+}
+
+static void a_stopped_run_has_one_cause_and_one_recommended_key(void **state)
+{
+    static struct ui_form form;
+    char cause[200] = "G34", text[512];
+    struct run_view run;
+    struct strbuf shown;
+    (void)state;
+    for (size_t at = strlen(cause); at + 3 < sizeof(cause); at += 3) {
+        memcpy(cause + at, " no", 4);
+    }
+    run_until(1, ACT_STEP_REFUSED, cause);
+    tell_step(2, ACT_STEP_REFUSED, cause);
+    (void)snprintf(text, sizeof(text), "fence.AGENTESE: %s; also failed: EVENTS; %s", cause,
+                   cause + 4);
+    except = "AGENTESE,EVENTS";
+    tell_run(ACT_STOPPED, text);
+    except = NULL;
+    assert_true(run_form(world.model, RUN_HERE, false, &form));
+    assert_true(view_run(world.model, RUN_HERE, &run));
+    run_form_next(&run, &(struct step_view){.run = RUN}, &form);
+    run_form_choices(&run, "AGENTESE", false, false, &form);
+    assert_string_equal(form.lines[1].mark, "Cause");
+    assert_string_equal(form.lines[2].text, "AGENTESE, EVENTS");
+    assert_string_equal(form.choices[0].text,
+                        "plan the rest without AGENTESE,EVENTS (recommended)");
+    strbuf_init(&shown, alloc_heap());
+    ui_form_report(&form, &shown);
+    for (size_t i = 0; i < form.choice_count; i++) {
+        assert_int_equal(strstr(form.choices[i].text, "(recommended)") != NULL,
+                         form.choices[i].key == RUN_KEY_NEXT);
+        strbuf_printf(&shown, "%c %s\n", form.choices[i].key, form.choices[i].text);
+    }
+    assert_null(strstr(shown.text, "also failed"));
+    assert_in_range(count_words(shown.text), 1, 119); /* and the button */
+    strbuf_destroy(&shown);
 }
 
 static void a_switchover_says_how_long_nobody_takes_writes(void **state)
@@ -423,6 +473,8 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(the_time_beside_the_bar_says_what_it_measures, begin, end),
         cmocka_unit_test_setup_teardown(who_led_the_clients_over_is_not_told_to_do_it, begin, end),
+        cmocka_unit_test_setup_teardown(a_stopped_run_has_one_cause_and_one_recommended_key, begin,
+                                        end),
         cmocka_unit_test_setup_teardown(a_switchover_says_how_long_nobody_takes_writes, begin, end),
         cmocka_unit_test_setup_teardown(a_run_without_its_keeper_is_done_with_a_warning, begin,
                                         end),

@@ -387,7 +387,8 @@ static const struct row rows[] = {
      "until then the quorum may not survive the loss of a region"},
 
     {ROW(nothing_known), STEP_WAIT, SEV_UNKNOWN, "wait: no region is known yet", ""},
-    {ROW(suspect), STEP_WAIT, SEV_WARN, "wait 43s: rg1 will be declared DOWN unless it responds",
+    {ROW(suspect), STEP_WAIT, SEV_WARN,
+     "wait 43s, and meanwhile arm and read the plan: rg1 will be declared DOWN unless it responds",
      ""},
     {ROW(suspect_without_hold), STEP_WAIT, SEV_WARN,
      "wait: rg1 does not respond, but too few signals confirm an outage", ""},
