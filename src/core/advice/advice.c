@@ -40,34 +40,39 @@ static const char *const fence_words[] = {
 };
 const struct name_table names_fence_window = {fence_words, ARRAY_COUNT(fence_words)};
 
-/* Append it to a list. False if its name needs quotes, or might be cut off. */
-static bool list_stream(struct step_stream_name name, char list[ADVICE_BYTES])
+/* False if the name needs quotes or might be cut off. The options then have a placeholder. */
+static bool print_options(const struct step_view *step, struct step_stream_name name,
+                          char out[ADVICE_BYTES])
 {
-    LINE_ADD(list, ADVICE_BYTES, list[0] != '\0' ? "," : "",
-             name.account != NULL ? name.account : "", name.account != NULL ? "/" : "",
-             name.stream);
-    return strlen(list) < ADVICE_BYTES / 3 && strchr(name.stream, ',') == NULL &&
-           shell_word_is_plain(name.stream) &&
-           (name.account == NULL ||
-            (strchr(name.account, ',') == NULL && shell_word_is_plain(name.account)));
-}
-
-/* Names that cannot be listed are left to the operator, or to the next step. */
-static void add_streams(const struct step_view *step, char out[ADVICE_BYTES])
-{
-    char list[ADVICE_BYTES] = "";
-    bool is_plain = list_stream((struct step_stream_name){step->account, step->stream}, list);
-    for (size_t i = 0; i < ARRAY_COUNT(step->more) && step->more[i].stream != NULL; i++) {
-        size_t length = strlen(list);
-        if (!list_stream(step->more[i], list)) {
-            list[length] = '\0';
-        }
+    char ref[ADVICE_BYTES] = "";
+    if (name.account != NULL) {
+        LINE_ADD(ref, sizeof(ref), name.account, "/");
     }
+    line_add(ref, sizeof(ref), name.stream);
+    bool is_plain = strlen(ref) < ADVICE_BYTES / 3 && strchr(ref, ',') == NULL &&
+                    shell_word_is_plain(name.stream) &&
+                    (name.account == NULL || shell_word_is_plain(name.account));
+    out[0] = '\0';
     if (step->creates_empty) {
-        LINE_ADD(out, ADVICE_BYTES, " --create-empty ", is_plain ? list : "STREAM");
+        LINE_ADD(out, ADVICE_BYTES, " --create-empty ", is_plain ? ref : "STREAM");
     }
     if (!step->creates_empty || step->skips_others) {
-        LINE_ADD(out, ADVICE_BYTES, " --streams ", is_plain ? list : "STREAM");
+        LINE_ADD(out, ADVICE_BYTES, " --streams ", is_plain ? ref : "STREAM");
+    }
+    return is_plain;
+}
+
+/* A first name that is not plain is left to the operator, and further ones to the next step. */
+static void add_streams(const struct step_view *step, char out[ADVICE_BYTES])
+{
+    char options[ADVICE_BYTES];
+    (void)print_options(step, (struct step_stream_name){step->account, step->stream}, options);
+    line_add(out, ADVICE_BYTES, options);
+    for (size_t i = 0; i < ARRAY_COUNT(step->more) && step->more[i].stream != NULL; i++) {
+        if (print_options(step, step->more[i], options) &&
+            strlen(out) + strlen(options) < ADVICE_BYTES) {
+            line_add(out, ADVICE_BYTES, options);
+        }
     }
 }
 

@@ -169,8 +169,8 @@ def left_down(farshore, _stop_at):
         check("the webhook names both streams", "JOBS" in page["summary"] and "KV_PREFS" in page["summary"], page)
         words = site.json("status")["next"]["command"].split()
         check("the next step creates both empty", words[1:4] == ["plan", "failover", "--create-empty"] and
-              sorted(words[4].split(",")) == ["JOBS", "KV_PREFS"], words)
-        site.finish(*words[2:5], waive=["G13"], retry_on=AFTER_LOSS)
+              sorted(words[4:7:2]) == ["JOBS", "KV_PREFS"], words)
+        site.finish(*words[2:7], waive=["G13"], retry_on=AFTER_LOSS)
         site.check_in("west", definitions)
         retry("the end of the incident", lambda: posted("ENDED"))
         check("the next step is the region's return", "plan return" in site.json("status")["next"]["command"])

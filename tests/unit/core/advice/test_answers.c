@@ -63,7 +63,7 @@ static void next_creates_all_unmirrored_streams_empty(void **state)
     fail_orders_over();
     assert_int_equal(service().left_behind, 2);
     assert_string_equal(service().names, "LATE, NEWS");
-    assert_string_equal(command(), "plan failover --create-empty LATE,NEWS");
+    assert_string_equal(command(), "plan failover --create-empty LATE --create-empty NEWS");
     assert_non_null(strstr(step().text, "create LATE and 1 more empty in rg2"));
 }
 
