@@ -127,6 +127,16 @@ class OneWayOut(unittest.TestCase):
         self.assertLessEqual(self.operator.keys, KEYS_MOST)
         self.assertLessEqual(self.operator.words, WORDS_MOST)
 
+    def create_unmirrored(self):
+        """This second failover fences a stream after a server was removed. The post-mortem names what is still down."""
+        self.console.wait(r"NEXT .*PROMOS")
+        self.operator.press("n")
+        self.operator.confirm(self.operator.read_plan())
+        self.assertEqual(self.wait_for_end(), "DONE", self.console.text())
+        self.assertTrue(self.accepts(*UNMIRRORED))
+        self.console.wait(r"still down: (ANALYTICS/)?CLICKS\b(?!,)")
+        retry("the post-mortem", lambda: re.search(r"still accepted no writes: \S*CLICKS\.", self.site.farshore("export", "--format", "markdown").stdout), 30)
+
     def test_known_by_day(self):
         operator = self.operator
         self.lose_primary(large_mib=28)
@@ -137,6 +147,7 @@ class OneWayOut(unittest.TestCase):
         operator.press("C-o")
         operator.confirm(operator.read_plan())
         self.expect_others_served()
+        self.create_unmirrored()
 
     def test_full_after_the_plan(self):
         operator = self.operator

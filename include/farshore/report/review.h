@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "farshore/base/status.h"
+#include "farshore/core/advice/view_service.h"
 #include "farshore/core/events/event.h"
 #include "farshore/core/views/view.h"
 #include "farshore/report/review_action.h"
@@ -148,6 +149,7 @@ struct review {
     bool has_writes, has_probes;  /* the recording has write probes; region probes */
     bool cannot_see_runs;         /* its login could not read the runs of other processes */
     struct review_kube *kube_end; /* at the end of the span; NULL without Kubernetes */
+    struct service_view service;  /* at the end of the span */
     struct chart *chart;          /* of the whole span; see farshore/core/advice/chart.h */
     struct watch *watch;          /* state used only while collecting */
 };

@@ -26,6 +26,7 @@
 #include "farshore/core/util/name_fit.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_applications.h"
+#include "farshore/core/views/view_dns.h"
 #include "farshore/report/guard_words.h"
 #include "guard_lines.h"
 
@@ -441,6 +442,19 @@ static void add_gap(const struct model *model, enum run_place place, bool is_onl
     ui_form_add(out, gap.open > 0 ? SEV_WARN : SEV_INFO, "Writes", "", -1, text);
 }
 
+/* A plan of chosen streams reads no DNS records, but the console watches them. */
+static bool is_dns_in(const struct model *model, const char *region)
+{
+    bool is_there = view_dns_count(model) > 0;
+    for (uint32_t i = 0; i < view_dns_count(model); i++) {
+        struct dns_record_view record;
+        view_dns_record(model, i, &record);
+        is_there =
+            is_there && text_equal(record.region != NULL ? record.region : record.to, region);
+    }
+    return is_there;
+}
+
 /* After a run that moved streams without a DNS step, say whether the clients need to be redirected. */
 static void add_clients(const struct model *model, enum run_place place, const struct run_view *run,
                         struct ui_form *out)
@@ -454,7 +468,8 @@ static void add_clients(const struct model *model, enum run_place place, const s
     }
     if (has_moved) {
         ui_form_add(out, SEV_INFO, "DNS", "", -1,
-                    outcome_counts_read(run->counts, run->text).was_dns_there
+                    outcome_counts_read(run->counts, run->text).was_dns_there ||
+                            is_dns_in(model, run->to)
                         ? "already pointed to the new region"
                         : "not changed: point the clients to the new region yourself");
     }

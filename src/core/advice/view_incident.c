@@ -175,7 +175,7 @@ void incident_print_stage(char out[STAGE_TEXT_BYTES], const struct incident_view
 {
     static const char *const suffixes[] = {
         [STAGE_PENDING] = "",        [STAGE_DONE] = " done",       [STAGE_NOT_NEEDED] = "",
-        [STAGE_PARTIAL] = " PARTLY", [STAGE_STOPPED] = " STOPPED", [STAGE_UNKNOWN] = " ?",
+        [STAGE_PARTIAL] = " PARTLY", [STAGE_STOPPED] = " STOPPED", [STAGE_UNKNOWN] = " unknown",
     };
     const struct stage_view *view = &incident->stages[stage];
     bool is_current = stage == incident->current;

@@ -44,8 +44,8 @@ void write_note(struct write_conn *conn, enum severity severity, const char *tex
     }
     conn->note = hash;
     if (conn->login_count > 1) {
-        (void)snprintf(source, sizeof(source), "write probe %s observe[%zu]", conn->name,
-                       conn->login);
+        (void)snprintf(source, sizeof(source), "write probe %s, observe login %zu", conn->name,
+                       conn->login + 1);
     } else {
         (void)snprintf(source, sizeof(source), "write probe %s", conn->name);
     }

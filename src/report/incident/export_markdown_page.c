@@ -85,6 +85,11 @@ static void put_summary(const struct export_source *source, const struct review 
                         : ". The incident was still open when the recording ended, at ");
     markdown_clock(out, is_set(incident->end) ? incident->end : review->end);
     strbuf_put(out, ".");
+    if (!is_set(incident->end) && review->service.left_behind > 0) {
+        strbuf_put(out, " These streams still accepted no writes: ");
+        markdown_text(out, review->service.names);
+        strbuf_put(out, ".");
+    }
     if (incident->basis == FAULT_BEFORE) {
         strbuf_put(out, " The outage began before the recording, so durations are lower bounds.");
     }

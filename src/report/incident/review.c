@@ -17,6 +17,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/advice/chart.h"
 #include "farshore/core/formats/incident.h"
+#include "farshore/core/health/view_alarms.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/ui/keymap.h"
 #include "review_impl.h"
@@ -577,6 +578,9 @@ void review_skip(struct review *review, const struct model *model, uint64_t even
 
 void review_end(struct review *review, const struct model *model)
 {
+    struct alarms_view alarms;
+    view_alarms(model, &alarms);
+    view_service(model, &alarms, &review->service);
     review->end = instant_of(model);
     if (instant_after(review->missing_to, review->end) > 0) {
         review->end = review->missing_to; /* the rest could not be read */

@@ -257,6 +257,12 @@ static void add_announcements(struct plan_ctx *ctx, bool is_undo)
     struct announcement announcement = {.name = ""};
     bool is_only = is_one_enough(ctx);
     const char *raw = find_next_statsz(ctx, &announcement.name);
+    /* A server that an earlier failover removed from the meta group is no stream's peer any more. */
+    uint32_t removed = judge_awaited_server(ctx->model);
+    if (is_only && raw != NULL && removed != ROW_NONE &&
+        text_equal(announcement.name, ctx->model->servers[removed].name)) {
+        raw = find_next_statsz(ctx, &announcement.name);
+    }
     if (raw == NULL && has_unseen_origin(ctx->plan)) {
         add_silent_peers(ctx, is_undo);
     } else if (raw == NULL || !is_only) {

@@ -93,17 +93,18 @@ static void each_stage_gets_its_time(void **state)
     (void)state;
     fail_over();
     assert_string_equal(incident().region, "rg1");
-    assert_string_equal(line(), "detected T,failover T,apps ?,[return],reconcile,failback");
+    assert_string_equal(line(), "detected T,failover T,apps unknown,[return],reconcile,failback");
     assert_after(STAGE_FAILED_OVER, 92);
     bring_rg1_back();
-    assert_string_equal(line(), "detected T,failover T,apps ?,return T,[failback]");
+    assert_string_equal(line(), "detected T,failover T,apps unknown,return T,[failback]");
     assert_int_equal(step().kind, STEP_FAILBACK); /* no gate or tail mirror has messages */
     pass(1);
     post_run("reconcile", ACT_DONE, no_steps);
     pass(2);
-    assert_string_equal(line(), "detected T,failover T,apps ?,return T,reconcile T,[failback]");
+    assert_string_equal(line(),
+                        "detected T,failover T,apps unknown,return T,reconcile T,[failback]");
     demote();
-    assert_string_equal(line(), "detected T,failover T,apps ?,return T,reconcile T,demote T");
+    assert_string_equal(line(), "detected T,failover T,apps unknown,return T,reconcile T,demote T");
     assert_true(incident().is_over);
     assert_after(STAGE_FAILED_OVER, 92);
     assert_after(STAGE_RECONCILED, 141);
@@ -195,8 +196,8 @@ static void a_failover_with_streams_left_out_is_done(void **state)
 {
     (void)state;
     fail_over_without_bulk("{\"left_out\":1}");
-    assert_string_equal(line(),
-                        "detected T,failover T (T left out),apps ?,[return],reconcile,failback");
+    assert_string_equal(
+        line(), "detected T,failover T (T left out),apps unknown,[return],reconcile,failback");
     assert_after(STAGE_FAILED_OVER, 92);
     post_run("nudge", ACT_DONE, no_steps);
     pass(2);
@@ -253,7 +254,7 @@ static void a_failed_return_continues_the_incident(void **state)
     fail_over();
     bring_rg1_back();
     kill_rg1();
-    assert_string_equal(line(), "detected T,failover T,apps ?,[return],reconcile,failback");
+    assert_string_equal(line(), "detected T,failover T,apps unknown,[return],reconcile,failback");
     assert_after(STAGE_FAILED_OVER, 92);
 }
 
@@ -277,7 +278,7 @@ static void a_late_process_invents_no_time(void **state)
     bring_rg1_back();
     start_later();
     pass(40);
-    assert_string_equal(line(), "detected done,failover done,apps ?,return done,[failback]");
+    assert_string_equal(line(), "detected done,failover done,apps unknown,return done,[failback]");
     assert_int_equal(incident().elapsed_ns, -1);
 }
 
@@ -333,7 +334,7 @@ static void a_process_that_starts_at_the_end_follows_the_observer_there(void **s
     pass(2);
     assert_false(incident().is_over);
     world_post(&world, &after);
-    assert_string_equal(line(), "detected T,failover T,apps ?,return T,reconcile T,demote T");
+    assert_string_equal(line(), "detected T,failover T,apps unknown,return T,reconcile T,demote T");
 }
 
 static void only_a_fresh_report_of_the_same_outage_counts(void **state)
@@ -374,7 +375,8 @@ static void a_stage_shows_no_time_that_the_observer_would_replace(void **state)
     post_run("failover", ACT_DONE, no_steps);
     pass(8);
     observer_beats();
-    assert_string_equal(line(), "detected T,failover done,apps ?,[return],reconcile,failback");
+    assert_string_equal(line(),
+                        "detected T,failover done,apps unknown,[return],reconcile,failback");
     report = observer_report();
     report.u.past_incident.after_ns[STAGE_FAILED_OVER] = 80 * NS_PER_S;
     world_post(&world, &report);
@@ -407,7 +409,7 @@ static void a_reconcile_that_has_not_read_every_replica_is_asked_for_again(void 
     bring_rg1_back();
     reconcile_to(AT_HOME(",\\\"reconciled\\\":true"));
     assert_string_equal(line(),
-                        "detected T,failover T,apps ?,return T,[reconcile PARTLY],failback");
+                        "detected T,failover T,apps unknown,return T,[reconcile PARTLY],failback");
     assert_string_equal(step().text, "reconcile rg1 again: the folders of rg1-n1, rg1-n2, rg1-n3 "
                                      "were not read, so ORDERS may lack messages");
     assert_non_null(strstr(step().cost, "--waive G48"));
@@ -424,8 +426,8 @@ static void a_reconcile_with_messages_lost_for_good_is_not_next_again(void **sta
     fail_over();
     bring_rg1_back();
     reconcile_to(AT_HOME(",\\\"imported\\\":true,\\\"lost_at_least\\\":17"));
-    assert_string_equal(line(),
-                        "detected T,failover T,apps ?,return T,reconcile with loss,[failback]");
+    assert_string_equal(
+        line(), "detected T,failover T,apps unknown,return T,reconcile with loss,[failback]");
 }
 
 static void a_stream_that_never_had_a_mirror_does_not_make_the_last_stage_partial(void **state)
