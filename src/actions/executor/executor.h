@@ -85,7 +85,7 @@ struct executor {
     size_t timeouts;     /* lanes that timed out since a step last succeeded */
     size_t halted;       /* the step whose failure keeps further batches from starting; RUN_NONE */
     bool has_left_dns;   /* a flip was left out because a stream or a Kubernetes step failed */
-    atomic_bool has_left_own_steps; /* a step of the whole run was left out because of a stream */
+    atomic_bool has_left_own_steps; /* the cutover or a server's removal was left out */
     bool has_left_clients;          /* a KICK was left out; written only between stages */
     struct run_kube kube;
     struct run_shrink shrink;

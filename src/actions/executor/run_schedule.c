@@ -150,13 +150,14 @@ static void skip(struct executor *exec, size_t index)
     }
 }
 
-/* The steps after a KICK delete streams, which would end the subscriptions of their clients. */
+/* Note what a new plan could still do. The steps after a KICK delete streams, which would end the subscriptions of their clients. */
 static void note_left_out(struct executor *exec, size_t index)
 {
-    if (exec->graph.nodes[index].lane == RUN_LANE) {
+    const struct plan_step *step = &exec->options->steps[index];
+    if (run_is_cutover(step) || step->kind == DO_SHRINK) {
         exec->has_left_own_steps = true;
     }
-    if (exec->options->steps[index].kind == DO_KICK) {
+    if (step->kind == DO_KICK) {
         exec->has_left_clients = true;
     }
 }

@@ -671,7 +671,7 @@ void run_form_choices(const struct run_view *run, const char *stream, bool is_ma
 bool run_form_is_overtaken(const struct run_view *run, const struct step_view *step)
 {
     return run->state == ACT_STOPPED && step->run == NULL && step->severity == SEV_CRIT &&
-           step->verb != NULL;
+           step->verb != NULL && !(run->is_lasting && text_equal(step->verb, run->verb));
 }
 
 void run_form_next(const struct run_view *run, const struct step_view *step, struct ui_form *out)

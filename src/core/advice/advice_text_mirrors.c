@@ -141,7 +141,7 @@ void step_text_unmirrored(const struct step_region *region, struct step_view *ou
     SAY(out, "create ");
     step_say_names(out, view_qualified(out->account, out->stream, name), region->unmirrored);
     SAY(out, " empty in ", region->successor->name,
+        is_one ? ", without its messages" : ", without their messages",
         is_one ? ": it is down, and has no mirror" : ": they are down, and have no mirror");
-    COST(out, is_one ? "it starts without its" : "they start without their",
-         " messages; to keep those, wait for ", region->name);
+    COST(out, "to keep those messages, wait for ", region->name);
 }
