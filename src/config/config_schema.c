@@ -368,8 +368,9 @@ static const struct config_key failover_keys[] = {
      .offset = AT(config_failover, max_sequence_gap),
      .least = 0,
      .most = 10000000,
-     .help = "the most sequences that a stream leaves unused for readers that were ahead; 0 for "
-             "none (100000)"},
+     .help =
+         "the most sequences that a stream leaves unused, so that none names two messages; 0 for "
+         "none (100000)"},
     {.name = "priority",
      .kind = KIND_LIST,
      .item = KIND_STREAM,

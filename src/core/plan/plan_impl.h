@@ -265,8 +265,9 @@ void plan_add_listen(struct plan_ctx *ctx);
 void plan_add_client_wake(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Fence a live origin, and wait for its mirror to catch up. */
 void plan_add_drain(struct plan_ctx *ctx, const struct plan_stream *stream);
-/* True if the stream's newest messages may be gone, so that its swap needs an ALIGN. */
-bool plan_may_end_in_gap(struct plan_ctx *ctx, const struct plan_stream *stream);
+/* True if the stream's consumers stay off its copy until ALIGN's marker is gone. Otherwise ALIGN pauses them. */
+#define PLAN_PAUSES_CONSUMERS "pauses_consumers" /* in PLAN_COPIES; records of 0.6.0 lack it */
+bool plan_holds_consumers_for_marker(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* The `subjects` that a fence gives the stream. */
 const char *plan_parking_subjects(struct plan *plan, const char *stream);
 /* Add the steps that delete a replaced origin. `had` is a named value for comparing it with its

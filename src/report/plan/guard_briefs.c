@@ -65,10 +65,11 @@ static const struct brief stops[] = {
 };
 
 static const struct brief notes[] = {
-    {"G35", "no-gap", "readers that were ahead may skip new messages"},
+    {"G35", "no-gap", "new messages may get used sequences"},
+    {"G35", "small-gap", "new messages may get used sequences"},
+    {"G35", "expected-sequence", "publishers that expect the last sequence must read it again"},
     {"G35", "edge-ahead", "copies on edges get reconciled messages again"},
     {"G35", "edges-unlisted", "sources on edges, if any, store all messages again"},
-    {"G35", NULL, "ordered consumers that were ahead may skip new messages"},
     {"G37", "one-region", "no failover is possible during a part of the move"},
     {"G37", "detached", "a failover during the move loses the newer messages"},
     {"G66", "raises-limits", "declaring the old limits again removes the oldest messages"},

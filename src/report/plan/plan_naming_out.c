@@ -125,8 +125,7 @@ static void print_gaps(const struct plan *plan, struct strbuf *out)
     }
     number_print_grouped(size, largest->naming.gap.sequences);
     (void)duration_print_lag(time, estimate_gap_ns(plan, largest));
-    strbuf_put(out,
-               "\nGAPS\n  So that readers that were ahead skip nothing, sequences stay unused in ");
+    strbuf_put(out, "\nGAPS\n  So that none names two messages, sequences stay unused in ");
     phase_put_count(count, "stream", out);
     strbuf_printf(out, ".\n  %s: %s%s sequences, which delay its writes by about %s.\n",
                   largest->name, count > 1 ? "the most, " : "", size, time);

@@ -359,7 +359,8 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
     summary_add_repeats(&summary);
     summary_add_undo(&summary);
     add_time(&summary);
-    if (!plan->is_virtual && verb_has(plan->verb, VERB_PROMOTES) && plan->stream_count > 0) {
+    if (!plan->is_virtual && verb_has(plan->verb, VERB_PROMOTES) &&
+        (plan->stream_count > 0 || !plan->has_exceptions)) {
         add_names(&summary);
     }
     summary_add_old_region(&summary);

@@ -270,6 +270,31 @@ def kinds_in_super_cluster(farshore, _stop_at):
         fail_over(site, kinds)
 
 
+def only_durables(farshore, _stop_at):
+    """Without other readers, each stream gets a gap too, and no worker gets a marker, although the copies serve them at once."""
+    origins = {"PLAIN": ORIGINS["PLAIN"], "JOBS": {"subjects": ["jobs.>"], "retention": "workqueue"},
+               **{name: KINDS[name] for name in ("NEWS", "MEMORY")}}
+    if server_version() < (2, 12):
+        print("before nats-server 2.12, only a stream with readers gets a gap: skipped")
+        sys.exit(77)
+    with Deployment(farshore, origins=origins) as site:
+        clients = [f"consume:{name}:{'runner' if name == 'JOBS' else 'worker'}" for name in origins]
+        apps = Apps(site, "a", clients, [site.apps_path, "-in-order"])
+        site.children.append(apps.process)
+        retry("the workers", lambda: all(site.info(name, "east")["state"]["consumer_count"] >= 1 for name in origins))
+        for name in origins:
+            site.publish(name.lower() + ".a", OLD, "east")
+        site.wait_until_mirrored()
+        site.wait_until_saved("worker")
+        site.lose("east")
+        site.finish("failover", waive=[*WAIVE, "G23:*"], retry_on=AFTER_LOSS)
+        for name in origins:
+            ack = site.publish(name.lower() + ".a", NEW[:1])
+            check(f"{name} has a small gap", len(OLD) + 100 < ack["seq"] < LEAST_GAP, ack)
+        retry("the new messages", lambda: all(NEW[0] in received(apps, client) for client in clients))
+        check("no worker got a marker", not any("a marker" in received(apps, client) for client in clients), apps.results())
+
+
 def kinds_in_domains(farshore, _stop_at):
     """Across domains, a failover leaves out a sealed stream."""
     require_domains()
@@ -282,5 +307,5 @@ def domains_control(farshore, stop_at):
 
 
 if __name__ == "__main__":
-    for part in parts.select([super_cluster, domains, domains_control, kinds_in_super_cluster, kinds_in_domains]):
+    for part in parts.select([super_cluster, domains, domains_control, kinds_in_super_cluster, only_durables, kinds_in_domains]):
         part(*sys.argv[1:3])

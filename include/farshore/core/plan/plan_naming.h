@@ -28,11 +28,11 @@ enum plan_tail_state {
 };
 extern const struct name_table names_plan_tail_state;
 
-/* The sequences that a failover leaves unused, for the readers that were ahead of the mirror. */
+/* The sequences that a failover leaves unused, because the origin may have used them. */
 struct plan_gap {
     int64_t sequences;
-    const char *risk; /* why known readers may skip messages anyway, as a sentence; or NULL */
-    bool has_unknown_readers; /* no observer has counted them */
+    const char *risk; /* why sequences may be used again, as a sentence; or NULL */
+    bool has_readers; /* that keep their own position, such as ordered consumers */
 };
 
 /* Of one replica, if the new stream takes over its mirror's reservation (reduced_mirror.h); else all zero. */

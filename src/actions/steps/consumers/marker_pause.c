@@ -26,8 +26,7 @@ static bool covers(struct json_span filter, const char *subject)
 
 static bool would_deliver(const struct marker_pause *pause, struct json_span info)
 {
-    if (json_is_true(info, "paused") ||
-        (pause->skips_durables && json_has(info, "config.durable_name"))) {
+    if (json_is_true(info, "paused")) {
         return false;
     }
     bool has_filters = false;

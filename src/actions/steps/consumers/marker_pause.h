@@ -10,7 +10,6 @@ struct marker_pause {
     const char *region, *stream;
     const char *subject; /* under which the stream stores the markers */
     int64_t until_ms;    /* UTC; it identifies this pause */
-    bool skips_durables;
 };
 
 /* For a request that has failed: ST_TIMEOUT if another attempt may work, else ST_REFUSED. */

@@ -4,7 +4,7 @@
  * Why:   a mirror skips a gap only when a later message arrives. Promoted before that, it would use the
  *        expired sequences again, and KV watchers and other mirrors would skip those messages.
  * How:   one message goes to the parking subject of the fenced source. Once the mirror has it, it is
- *        purged there. In the source it expires, or is purged too if that allows no TTL.
+ *        purged there. The mirror's consumers are paused meanwhile. In the source it expires, or is purged too if that allows no TTL.
  * Rules: the stream is usable without this step, so a refusal is reported and does not stop it.
  * See:   plan_move.c; docs/guide/fail-over.md "Keeping stream names"
  */
@@ -129,9 +129,8 @@ static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *repl
     (void)snprintf(parking, sizeof(parking), SUBJECT_PARKING "%s.align", ctx->step->stream);
     enum fs_status status = read_ending(ctx, parking, &ending, reply, err);
     if (status == ST_OK && (ending.has_marker || (ending.has_expired && ending.can_publish))) {
-        /* The run opens the durable consumers only later. */
         const struct marker_pause pause = {step_expect_region(ctx->step), ctx->step->expect,
-                                           parking, (clock_wall_ns() + PAUSE_NS) / NS_PER_MS, true};
+                                           parking, (clock_wall_ns() + PAUSE_NS) / NS_PER_MS};
         (void)marker_pause_begin(ctx, &pause, NULL);
         status = pass_marker(ctx, parking, &ending, reply, err);
         if (status != ST_OK || (ending.has_marker && reply->outcome == OUTCOME_REFUSED)) {

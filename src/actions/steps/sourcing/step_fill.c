@@ -86,7 +86,7 @@ static enum fs_status purge_markers(struct fill *fill)
 static struct marker_pause pause_of(const struct fill *fill)
 {
     const struct plan_step *step = fill->ctx->step;
-    return (struct marker_pause){step->region, step->stream, MARKER, PAUSED_UNTIL_MS, false};
+    return (struct marker_pause){step->region, step->stream, MARKER, PAUSED_UNTIL_MS};
 }
 
 /* ---- the config ---- */

@@ -13,6 +13,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/plan/relocate.h"
 #include "farshore/core/util/wide.h"
 
@@ -493,14 +494,17 @@ static bool may_lose_gap(const struct plan_stream *stream)
     return takes_all_subjects(config.republish) || takes_all_subjects(config.subject_transform);
 }
 
-/* Where no gap is possible, a waiver would change nothing, so that is only a note. */
+/* Only known readers beyond the gap need a waiver. Where no gap is possible, one would change nothing. */
 static void report_gap(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    const char *harm = guard_store_parts(
-        ctx->report, TEXT_PARTS(": its watchers, ordered consumers and copies on edges",
-                                guard_name_edge_copies(ctx, stream), " may skip new messages"));
     const struct plan_gap *gap = &stream->naming.gap;
-    if (gap->risk != NULL && gap->sequences > 0) {
+    bool has_readers = gap->has_readers || stream_is_bucket(stream->origin);
+    const char *harm =
+        has_readers ? GUARD_JOIN(ctx, ": its watchers, ordered consumers and copies on edges",
+                                 guard_name_edge_copies(ctx, stream), " may skip new messages")
+                    : ": an application that remembers sequences may skip new messages";
+    bool is_small = gap->risk != NULL && gap->sequences > 0;
+    if (is_small && gap->has_readers) {
         FIND_BY_STREAM(ctx, "small-gap", stream, GUARD_WARN, gap->risk, harm);
         SET_REMEDY(ctx,
                    "Raise failover.max_sequence_gap. Or accept it with --waive G35:STREAM, and "
@@ -510,38 +514,49 @@ static void report_gap(struct guard_ctx *ctx, const struct plan_stream *stream)
         guard_day(ctx)->remedy = "raise failover.max_sequence_gap";
         return;
     }
-    FIND_REASON(ctx, "no-gap", stream->account, stream->origin, GUARD_GO, 0,
-                gap->risk != NULL ? gap->risk : stream->origin,
+    FIND_REASON(ctx, is_small ? "small-gap" : "no-gap", stream->account, stream->origin, GUARD_GO,
+                0, gap->risk != NULL ? gap->risk : stream->origin,
                 gap->risk != NULL ? ""
                                   : " loses its gap if no message arrives during the run, because "
                                     "it republishes or transforms \">\"",
                 harm);
     guard_set_note(ctx);
-    SET_REMEDY(ctx, "After the run, restart those clients and create those copies again.");
-    guard_day(ctx)->check = "names";
-    guard_day(ctx)->remedy = "after a failover, restart the readers of a stream that gets no gap";
+    SET_REMEDY(ctx, has_readers
+                        ? "After the run, restart those clients and create those copies again."
+                        : "After the run, make such applications forget the newest sequences.");
+    if (gap->has_readers || gap->risk == NULL) {
+        guard_day(ctx)->check = "names";
+        guard_day(ctx)->remedy =
+            "after a failover, restart the readers of a stream that gets no gap";
+    }
+}
+
+/* No report shows a publisher's headers, and a mirror drops them. So go by the settings of event stores. */
+static void report_conditions(struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    struct json_span config = json_get(json_span_text(stream->record), "config");
+    if (stream->naming.gap.sequences > 0 && !stream_is_bucket(stream->origin) &&
+        (json_is_true(config, "deny_delete") || json_is_true(config, "allow_atomic"))) {
+        FIND_REASON(ctx, "expected-sequence", stream->account, stream->origin, GUARD_GO, 0,
+                    stream->origin,
+                    " gets a gap after its last message, so a publisher that expects that "
+                    "message's sequence is refused");
+        guard_set_note(ctx);
+        SET_REMEDY(ctx, "Let such publishers take the last sequence from the stream's info, or "
+                        "publish once without the condition.");
+    }
 }
 
 static void report_gaps(struct guard_ctx *ctx)
 {
-    const struct plan *plan = ctx->plan;
-    struct ready_number number;
-    int64_t unknown = 0;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        const struct plan_gap *gap = &stream->naming.gap;
-        unknown += gap->has_unknown_readers && gap->sequences == 0 ? 1 : 0;
-        if (stream->lack == NULL && (gap->risk != NULL || may_lose_gap(stream))) {
+    for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        const struct plan_stream *stream = &ctx->plan->streams[i];
+        if (stream->lack == NULL && (stream->naming.gap.risk != NULL || may_lose_gap(stream))) {
             report_gap(ctx, stream);
         }
-    }
-    if (unknown > 0) {
-        FIND(ctx, GUARD_GO, 0, "no observer has counted the readers of ",
-             ready_print(&number, unknown),
-             unknown == 1 ? " stream, so it gets" : " streams, so they get",
-             " no gap: an ordered consumer or an edge that was ahead skips new messages");
-        guard_set_note(ctx);
-        SET_REMEDY(ctx, "After the run, restart such clients and create such copies again.");
+        if (stream->lack == NULL) {
+            report_conditions(ctx, stream);
+        }
     }
 }
 
@@ -590,8 +605,11 @@ const struct guard guard_ahead = {
             "earlier or has `deny_purge`, or the copy does not respond and its lead is unknown or "
             "above 500,000 messages. Or, from nats-server 2.15 on, a sourcing stream stays in the "
             "dead region, and would read the new stream from its start.",
-    .note = "A stream with known readers gets no gap, as when `failover.max_sequence_gap` is 0, or "
-            "may lose its gap. Or no observer has counted a stream's readers.",
+    .note =
+        "A stream that may have lost messages gets no gap or too small a one, or may lose its gap. "
+        "Or a stream has `deny_delete` or `allow_atomic`, as an event store does, and its gap may "
+        "stop "
+        "publishers that expect the last sequence.",
 };
 
 /* ---- streams that do not keep their names ---- */

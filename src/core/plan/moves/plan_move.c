@@ -228,17 +228,26 @@ static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *strea
 /* Advance a mirror's sequence: publish a message to its fenced origin, then purge the copy. */
 DEFINE_STEP_KIND(align, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
 
-bool plan_may_end_in_gap(struct plan_ctx *ctx, const struct plan_stream *stream)
+static bool may_end_in_gap(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     return stream_config_of_text(plan_raws_of(ctx, stream).own).allow_msg_ttl ||
            json_has(json_span_text(stream->record), PLAN_COPIES);
+}
+
+/* With TTLs, a consumer's floor may be among the sequences that only the marker carries over. */
+bool plan_holds_consumers_for_marker(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    bool pauses =
+        json_is_true(json_span_text(stream->record), PLAN_COPIES "." PLAN_PAUSES_CONSUMERS);
+    return stream_config_of_text(plan_raws_of(ctx, stream).own).allow_msg_ttl ||
+           (may_end_in_gap(ctx, stream) && !(pauses && stream->recipe == RECIPE_IN_PLACE));
 }
 
 /* A new mirror's sequence stops at the last message that it could copy. If later messages have
  * expired, their sequences would be reused, so advance it. */
 static void add_alignment(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    if (plan_may_end_in_gap(ctx, stream) && verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES)) {
+    if (may_end_in_gap(ctx, stream) && verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES)) {
         struct plan_step *step =
             add_step(ctx, stream, DO_ALIGN, "align",
                      JOIN(ctx->plan, "if the newest messages of ", stream->origin,

@@ -197,8 +197,8 @@ const char *plan_bridge_obstacle(struct plan_ctx *ctx, const struct plan_stream 
     }
     /* Such a stream is handed over after the swap, but ADOPT needs its consumers before it. This
      * comes first, because an upgrade would not help. */
-    if (text_equal(stream->retention, "interest") && plan_may_end_in_gap(ctx, stream)) {
-        return "its stream has interest retention, and message TTLs or other copies";
+    if (text_equal(stream->retention, "interest") && plan_holds_consumers_for_marker(ctx, stream)) {
+        return "its stream has interest retention, and message TTLs";
     }
     if (json_get_text(bridge, "obstacle", text, sizeof(text))) {
         return plan_keep_clean(ctx->plan, text);

@@ -423,7 +423,8 @@ static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, 
                                             ", and copy ", stream->mirror, " into it"));
     const char *consumer = plan_read_name(plan, json_span_text(stream->record), "sole_consumer");
     /* Clients must not see a copy that is deleted for its promotion, or ALIGN's marker. */
-    bool serves = stream->recipe == RECIPE_IN_PLACE && !plan_may_end_in_gap(ctx, stream);
+    bool serves =
+        stream->recipe == RECIPE_IN_PLACE && !plan_holds_consumers_for_marker(ctx, stream);
     const char *presets = plan_list_presets(plan, stream, serves, plan_list_bridged(ctx, stream));
     step_add_bool(plan, step, PLAN_CATCH_UP, true);
     if (presets != NULL) {
@@ -630,7 +631,7 @@ static void add_name_swap(struct plan_ctx *ctx, const struct plan_stream *stream
         plan_add_prune(ctx, stream, "prune");
     }
     /* Clients must not see ALIGN's marker, which is in the copy during the swap. */
-    bool is_bridged_through_swap = plan_may_end_in_gap(ctx, stream);
+    bool is_bridged_through_swap = plan_holds_consumers_for_marker(ctx, stream);
     if (!is_bridged_through_swap) {
         plan_end_bridge(ctx, stream);
     }

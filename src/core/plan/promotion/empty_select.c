@@ -11,6 +11,7 @@
 #include "core/plan/moves/plan_unfinished.h"
 #include "core/plan/plan_impl.h"
 #include "core/plan/plan_select.h"
+#include "core/plan/sourcing/plan_gap.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/home_marker.h"
 #include "farshore/core/formats/mqtt.h"
@@ -61,7 +62,9 @@ static uint64_t first_unused_seq(const struct stream_row *origin, const struct l
     if (origin == NULL || origin->last_seq == 0) {
         return 0;
     }
-    int64_t unsampled = loss->is_known ? wide_count(loss->high - origin->msgs) : 0;
+    int64_t unsampled = loss->is_known && loss->high >= 0
+                            ? wide_add(wide_count(loss->high - origin->msgs), GAP_BURST)
+                            : GAP_MARGIN;
     return (uint64_t)wide_add(wide_add(wide_signed(origin->last_seq), unsampled), 1);
 }
 
@@ -81,6 +84,10 @@ static void record_stream(struct plan_ctx *ctx, struct plan_stream *stream,
         json_bool(&out, "is_empty", true);
     }
     json_uint(&out, "first_seq", first_unused_seq(origin, &stream->loss));
+    if (!is_takeover && (!stream->loss.is_known || stream->loss.high < 0)) {
+        stream->naming.gap.risk =
+            JOIN(ctx->plan, "the last sequence of ", stream->origin, " is unknown");
+    }
     json_int(&out, "lost_at_most", stream->loss.is_known ? stream->loss.high : -1);
     json_int(&out, "lost_at_least", can_reconcile(stream, raws->own) ? stream->loss.low : 0);
     json_int(&out, "origin_created_ns", origin != NULL ? origin->created_ns : 0);

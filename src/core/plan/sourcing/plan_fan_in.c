@@ -5,7 +5,7 @@
  *        position may have messages that the promoted mirror lacks. It would skip the new messages
  *        that get those sequences, and a copy would receive its own again from `reconcile`.
  * How:   FILL puts those messages into the mirror before it accepts writes, and leaves the sequences
- *        unused that a copy in the dead region, or a reader (view_readers.h), may have. A stream with
+ *        unused that a copy in the dead region, or a reader (plan_gap.c), may have. A stream with
  *        `sources` gets its name back without them, and ATTACH adds them when those have their
  *        names. RELINK keeps the surviving sourcing streams away from the new stream while that is
  *        incomplete. A source in another account is known only by its name, and cannot be read for
@@ -17,7 +17,6 @@
  */
 #include <string.h>
 
-#include "core/health/mirrors/shortfall.h"
 #include "core/health/sourcing/sourcing_rows.h"
 #include "core/plan/logins/plan_accounts.h"
 #include "core/plan/moves/plan_move_copy.h"
@@ -29,13 +28,10 @@
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account.h"
-#include "farshore/core/views/view_readers.h"
 #include "farshore/core/views/view_streams.h"
+#include "plan_gap.h"
 #include "plan_sources.h"
 
-/* The estimate of the unreplicated messages misses a burst after the last sample. */
-#define MARGIN_FACTOR 2
-#define MARGIN_MESSAGES 1000
 #define UNREPLICATED_MOST 500000 /* reserving more sequences would delay the first write too long */
 
 /* ---- finding the copies ---- */
@@ -50,12 +46,6 @@ struct search {
         *starting_over; /* the first such copy that would source the new stream from its start */
     bool may_have_more; /* the origin may have had more than the mirror */
 };
-
-static bool is_reachable(const struct plan_ctx *ctx, const struct stream_row *row)
-{
-    return row->region != ROW_NONE && row->region != ctx->from &&
-           judge_answers(ctx->model, row->region);
-}
 
 /* The origin's subjects if the copy stores its messages under them, else NULL. */
 static const char *find_filters(const struct search *search, const struct stream_row *copy)
@@ -88,13 +78,13 @@ static void take_sourcing(struct search *search, const struct stream_row *row)
     const char *name = JOIN(ctx->plan, "the sourcing stream ", row->stream);
     bool has_mirror = false;
     search->ahead = search->ahead == NULL && search->may_have_more ? name : search->ahead;
-    if (is_reachable(ctx, row)) {
+    if (plan_copy_responds(ctx, row)) {
         put_sourced(search, row, row);
         return;
     }
     for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
-        if (!model->mirrors[m].is_gone && is_reachable(ctx, mirror)) {
+        if (!model->mirrors[m].is_gone && plan_copy_responds(ctx, mirror)) {
             put_sourced(search, row, mirror);
             has_mirror = has_mirror || (mirror->region == ctx->to && !model->mirrors[m].is_partial);
         }
@@ -111,9 +101,9 @@ static void take_mirror(struct search *search, const struct mirror_row *mirror)
     const struct stream_row *row = &ctx->model->streams[mirror->stream];
     const char *name = JOIN(ctx->plan, "the mirror ", row->stream);
     bool is_ahead = row->last_seq > plan_replicated_seq(ctx, search->stream) ||
-                    (!is_reachable(ctx, row) && search->may_have_more);
+                    (!plan_copy_responds(ctx, row) && search->may_have_more);
     search->ahead = search->ahead == NULL && is_ahead ? name : search->ahead;
-    if (!is_reachable(ctx, row)) {
+    if (!plan_copy_responds(ctx, row)) {
         search->unreachable = search->unreachable != NULL ? search->unreachable : name;
         return;
     }
@@ -165,7 +155,7 @@ static void find_importers(struct search *search)
                 : NULL;
         if (row == NULL || row == last || row->gone_mono_ns != NEVER ||
             text_equal(row->account, search->stream->account) ||
-            (source->has_contact && is_reachable(ctx, row))) {
+            (source->has_contact && plan_copy_responds(ctx, row))) {
             continue;
         }
         last = row;
@@ -175,7 +165,8 @@ static void find_importers(struct search *search)
             search->ahead = search->ahead != NULL ? search->ahead : name;
             search->unreachable = search->unreachable != NULL ? search->unreachable : name;
         }
-        if (is_reachable(ctx, row) && !plan_lacks_login(model, &ctx->facts->logins, row->account)) {
+        if (plan_copy_responds(ctx, row) &&
+            !plan_lacks_login(model, &ctx->facts->logins, row->account)) {
             PLAN_ARRAY_ADD(&search->importers, JSON_TEXT("name", row->stream),
                            JSON_TEXT("account", row->account),
                            JSON_TEXT("account_key", view_account_key(model, row->account)),
@@ -211,145 +202,6 @@ static const char *find_harm(const struct search *search, bool is_bounded)
     return NULL;
 }
 
-/* ---- the gap for readers ---- */
-
-/* Why the stream can never get a gap in this plan, or NULL. */
-static const char *find_gap_obstacle(struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    if (!stream->naming.has_name) {
-        return "it does not keep its name";
-    }
-    if (!verb_has(ctx->plan->verb, VERB_RECREATES_CONSUMERS)) {
-        return "only `failover` leaves one";
-    }
-    const struct plan_raws raws = plan_raws_of(ctx, stream);
-    return stream_config_of_text(stream->naming.is_copied ? raws.own : raws.copy).deny_purge
-               ? "its mirror has deny_purge"
-               : NULL;
-}
-
-/* Does another stream copy the mirror? It would keep FILL's markers. */
-static bool is_mirror_copied(const struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    const struct model *model = ctx->model;
-    uint32_t at = plan_mirror_row(model, stream), first = 0;
-    if (at == ROW_NONE || stream->naming.is_copied) {
-        return false;
-    }
-    for (uint32_t m = model->streams[at].first_mirror; m != ROW_NONE;
-         m = model->mirrors[m].sibling) {
-        if (!model->mirrors[m].is_gone &&
-            is_reachable(ctx, &model->streams[model->mirrors[m].stream])) {
-            return true;
-        }
-    }
-    return sourcing_find(model, &model->streams[at], &first) > 0 ||
-           view_readers(model, ctx->plan->to, stream->account, stream->mirror).outside_copies > 0;
-}
-
-/* By how many sequences a reader may be ahead of the mirror; -1 if unknown. */
-static int64_t bound_lead(const struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    uint32_t origin = plan_origin_row(ctx->model, stream);
-    /* The loss leaves out an earlier gap at the origin's end, which no mirror has. */
-    int64_t sampled = origin == ROW_NONE
-                          ? 0
-                          : wide_minus(wide_signed(ctx->model->streams[origin].last_seq),
-                                       wide_signed(plan_replicated_seq(ctx, stream)));
-    return stream->loss.is_known && stream->loss.high >= 0 ? wide_later(sampled, stream->loss.high)
-                                                           : -1;
-}
-
-/* The sequences at the origin's end that have no messages, and that its mirror has therefore not reached. */
-static int64_t count_unreached(const struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    const struct model *model = ctx->model;
-    const struct stream_row *mirror = plan_mirror_of(model, stream);
-    if (mirror == NULL || mirror->mirror == ROW_NONE ||
-        model->mirrors[mirror->mirror].origin == ROW_NONE) {
-        return 0;
-    }
-    return wide_signed(shortfall_reached_seq(model, &model->mirrors[mirror->mirror]) -
-                       mirror->last_seq);
-}
-
-/*
- * Set naming.gap, and return whether the stream needs a FILL for it. A bucket gets a gap even if no
- * reader is known, because a watcher may have started since. That gap costs at most one round. A stream
- * that would use its origin's last sequences again gets one too, if the limit lets it pass them.
- */
-static bool choose_gap(struct plan_ctx *ctx, struct plan_stream *stream)
-{
-    struct plan *plan = ctx->plan;
-    struct plan_gap *gap = &stream->naming.gap;
-    int64_t limit = ctx->request->max_sequence_gap;
-    if (stream->is_promoted || stream->naming.is_left) {
-        return false;
-    }
-    const struct readers_view readers =
-        view_readers(ctx->model, plan->from, stream->account, stream->origin);
-    bool has_readers = readers.ordered > 0 || readers.outside_copies > 0;
-    if (limit == 0) {
-        gap->risk =
-            has_readers
-                ? JOIN(plan, stream->origin,
-                       " gets no gap in its sequences, because failover.max_sequence_gap is 0")
-                : NULL;
-        return false;
-    }
-    gap->has_unknown_readers = !readers.is_known && !has_readers && stream->naming.has_name;
-    int64_t unreached = count_unreached(ctx, stream);
-    unreached = unreached <= limit ? unreached : 0;
-    if (!has_readers && !stream_is_bucket(stream->origin) && unreached == 0) {
-        return false;
-    }
-    const char *lasting = find_gap_obstacle(ctx, stream);
-    const char *obstacle = lasting == NULL && is_mirror_copied(ctx, stream)
-                               ? "another stream copies its mirror"
-                               : lasting;
-    int64_t lead = bound_lead(ctx, stream);
-    int64_t wanted =
-        lead >= 0 ? wide_add(wide_add(lead, wide_scale(stream->loss.high, MARGIN_FACTOR - 1, 1)),
-                             MARGIN_MESSAGES)
-        : has_readers ? limit
-                      : MARGIN_MESSAGES;
-    wanted = wide_later(has_readers ? wanted : wide_least(wanted, PLAN_GAP_ROUND), unreached);
-    gap->sequences = obstacle != NULL ? 0 : wide_least(wanted, limit);
-    if (has_readers && obstacle != NULL) {
-        gap->risk = JOIN(plan, stream->origin, " gets no gap in its sequences, because ", obstacle);
-    } else if (has_readers && (lead < 0 || lead > limit)) {
-        struct ready_number ahead, most;
-        gap->risk =
-            JOIN(plan, stream->origin, " may be ahead of its mirror by ",
-                 lead < 0 ? "an unknown number of" : ready_print(&ahead, lead),
-                 " sequences, and failover.max_sequence_gap is ", ready_print(&most, limit));
-    }
-    return lasting == NULL;
-}
-
-static struct json_item gap_member(const struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    int64_t gap = stream->naming.gap.sequences;
-    return JSON_IF(gap > 0, JSON_INT(PLAN_GAP_SEQ,
-                                     wide_add(wide_signed(plan_replicated_seq(ctx, stream)), gap)));
-}
-
-void plan_take_gap(struct plan_ctx *ctx, struct plan_stream *stream)
-{
-    if (choose_gap(ctx, stream)) {
-        stream->naming.copies = PLAN_JSON(ctx->plan, gap_member(ctx, stream));
-    }
-}
-
-void plan_recall_gap(struct plan_stream *stream)
-{
-    if (plan_has_steps(stream, STEPS_PROMOTE | STEPS_OPEN) && stream->state != LIFE_PROMOTED) {
-        stream->naming.gap.sequences =
-            wide_minus(wide_signed(plan_recorded(stream, PLAN_COPIES "." PLAN_GAP_SEQ)),
-                       wide_signed(plan_recorded(stream, "replicated_seq")));
-    }
-}
-
 void plan_take_other_copies(struct plan_ctx *ctx, struct plan_stream *stream, int64_t unreplicated)
 {
     struct plan *plan = ctx->plan;
@@ -361,14 +213,15 @@ void plan_take_other_copies(struct plan_ctx *ctx, struct plan_stream *stream, in
                             .may_have_more = unreplicated != 0};
     find_copies(&search);
     find_importers(&search);
-    bool has_gap = choose_gap(ctx, stream);
+    bool has_gap = plan_choose_gap(ctx, stream);
     bool has_copies =
         search.reachable.count + search.importers.count > 0 || search.unreachable != NULL;
-    int64_t margin = is_bounded ? MARGIN_FACTOR * unreplicated + MARGIN_MESSAGES : 0;
+    int64_t margin = is_bounded ? GAP_FACTOR * unreplicated + GAP_MARGIN : 0;
     int64_t highest_seq = wide_add(wide_signed(plan_replicated_seq(ctx, stream)), margin);
     const char *copies =
         PLAN_JSON(plan, JSON_RAW("reachable", plan_array_end(&search.reachable)),
-                  JSON_RAW("importers", plan_array_end(&search.importers)), gap_member(ctx, stream),
+                  JSON_RAW("importers", plan_array_end(&search.importers)),
+                  plan_gap_member(ctx, stream), JSON_BOOL(PLAN_PAUSES_CONSUMERS, true),
                   JSON_BOOL("has_unreachable", search.unreachable != NULL),
                   JSON_IF(is_bounded, JSON_INT("highest_seq", highest_seq)));
     stream->naming.copies = has_copies || has_gap ? copies : NULL;

@@ -74,7 +74,8 @@ static void shoot_sizes(const char *name, const char *const *words)
 
 static void make_plan(bool is_dead, bool keeps_names)
 {
-    const struct plan_request request = {.verb = VERB_FAILOVER, .keeps_names = keeps_names};
+    const struct plan_request request = {
+        .verb = VERB_FAILOVER, .keeps_names = keeps_names, .max_sequence_gap = 100000};
     dns_world_begin_mirrored();
     if (is_dead) {
         plan_world_kill(false);
@@ -149,7 +150,8 @@ static void a_failover_that_keeps_names_says_what_is_deleted(void **state)
 
 static void a_failover_of_a_large_stream_says_what_waits_for_its_copy(void **state)
 {
-    const struct plan_request request = {.verb = VERB_FAILOVER, .keeps_names = true};
+    const struct plan_request request = {
+        .verb = VERB_FAILOVER, .keeps_names = true, .max_sequence_gap = 100000};
     (void)state;
     make_plan(false, true);
     plan_destroy(plan);

@@ -83,7 +83,8 @@ static void the_demo_s_failover_has_at_most_93_plain_words(void **state)
     static const struct plan_usage usage = {
         "APP", "{\"memory\":0,\"storage\":0,\"streams\":4,\"consumers\":2,\"limits\":{"
                "\"max_memory\":-1,\"max_storage\":-1,\"max_streams\":-1,\"max_consumers\":-1}}"};
-    const struct plan_request request = {.verb = VERB_FAILOVER, .keeps_names = true};
+    const struct plan_request request = {
+        .verb = VERB_FAILOVER, .keeps_names = true, .max_sequence_gap = 100000};
     struct guard_report report;
     dns_world_begin_mirrored();
     world.has_gate[0] = world.has_gate[1] = world.has_gate[2] = TRI_YES;

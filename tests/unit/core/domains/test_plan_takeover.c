@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/text.h"
 #include "farshore/core/guards/guard.h"
 #include "support/core/wired_world.h"
 
@@ -249,7 +250,8 @@ static void a_setting_of_the_mirror_that_cannot_change_is_noted(void **state)
         (void)make((struct plan_request){.verb = VERB_FAILOVER});
         guard_evaluate(wired.world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
         for (uint32_t k = 0; k < report.count; k++) {
-            note = report.rows[k].is_note ? report.rows[k].text : note;
+            bool is_about_gap = text_equal(report.rows[k].reason.kind, "no-gap");
+            note = report.rows[k].is_note && !is_about_gap ? report.rows[k].text : note;
         }
         assert_true(notes[i] == NULL ? note == NULL
                                      : note != NULL && strstr(note, notes[i]) != NULL);

@@ -447,7 +447,9 @@ static void a_consumer_with_a_history_is_created_with_its_stream(void **state)
     (void)state;
     put_x(ORIGIN("X", LIMITS), 1);
     kill_primary();
+    max_gap = 100000; /* a gap delays no consumer */
     make(VERB_FAILOVER, true);
+    assert_non_null(plan_world_step(plan, "align.X_M"));
     assert_non_null(strstr(value_of("mirror.X", PLAN_PRESETS), "\"ack_seq\":90"));
     assert_string_equal(value_of("mirror.X", PLAN_SERVES), "true");
     assert_true(move_is_reserving(body_of("fence.X_M")));
@@ -899,6 +901,7 @@ static void put_far_mirror(const char *own_mirror)
 
 static void a_mirror_that_is_ahead_fills_the_promoted_one(void **state)
 {
+    max_gap = 100000;
     put_far_mirror(MIRROR("X", ""));
     expect("G35", GUARD_GO, "skip no new message");
     assert_non_null(strstr(plan_world_ids(plan), " fill.X promote.X "));
@@ -1062,21 +1065,32 @@ static void a_gap_that_may_not_suffice_warns_and_keeps_the_hash(void **state)
     strbuf_destroy(&after);
 }
 
-static void without_known_readers_only_a_bucket_gets_a_gap(void **state)
+static void without_known_readers_the_gap_follows_the_loss(void **state)
 {
+    (void)state;
     put_pair("KV_B", ORIGIN("KV_B", LIMITS), "KV_B_M", MIRROR("KV_B", ""), 1);
     put_x(ORIGIN("X", LIMITS), 1);
     kill_primary();
     max_gap = 100000;
     make(VERB_FAILOVER, true);
-    expect("G35", GUARD_GO, "no observer has counted the readers of 1 stream");
-    assert_null(strstr(plan_world_ids(plan), "fill.X"));
-    assert_in_range(gap_seq_of("fill.KV_B"), 1100, 90 + PLAN_GAP_ROUND);
-    end(state);
-    begin(state);
-    fail_over_with_readers(MIRROR("X", ""), 0);
     expect("G35", GUARD_GO, "skip no new message");
-    assert_null(strstr(plan_world_ids(plan), "fill.X"));
+    assert_int_equal(gap_seq_of("fill.X"), 90 + plan->streams[1].loss.high + 100);
+    assert_in_range(gap_seq_of("fill.KV_B"), 1100, 90 + PLAN_GAP_ROUND);
+    max_gap = 5;
+    make(VERB_FAILOVER, true);
+    expect("G35", GUARD_GO, "failover.max_sequence_gap is 5");
+    assert_true(required_finding("G35")->is_note);
+}
+
+static void the_plan_notes_that_a_gap_may_stop_an_event_store(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", LIMITS ",\"deny_delete\":true"), 1);
+    kill_primary();
+    max_gap = 100000;
+    make(VERB_FAILOVER, true);
+    expect("G35", GUARD_GO, "a publisher that expects that message's sequence is refused");
+    assert_true(required_finding("G35")->is_note);
 }
 
 /* The origin's last messages were gone before the mirror could copy them. */
@@ -1100,9 +1114,9 @@ static void a_stream_that_ends_in_sequences_without_messages_is_filled(void **st
     max_gap = 100000;
     make(VERB_FAILOVER, true);
     assert_in_range(gap_seq_of("fill.X"), 20090, 20090 + PLAN_GAP_ROUND);
-    max_gap = 10000; /* markers that cannot reach the end would only delay the writes */
+    max_gap = 10000;
     make(VERB_FAILOVER, true);
-    assert_null(strstr(plan_world_ids(plan), "fill.X"));
+    expect("G35", GUARD_GO, "failover.max_sequence_gap is 10");
 }
 
 static void the_plan_notes_where_readers_get_no_gap(void **state)
@@ -1137,7 +1151,7 @@ static void the_plan_notes_readers_whose_gap_is_turned_off(void **state)
     fail_over_with_readers(MIRROR("X", ""), 0);
     max_gap = 0;
     make(VERB_FAILOVER, true);
-    assert_false(required_finding("G35")->is_note);
+    expect("G35", GUARD_GO, "an application that remembers sequences may skip new messages");
 }
 
 static void a_mirror_that_is_half_filled_is_still_to_be_promoted(void **state)
@@ -1406,7 +1420,8 @@ int main(void)
         TEST(sequences_are_reserved_for_a_copy_in_the_dead_region),
         TEST(a_stream_with_readers_gets_a_gap_above_its_loss),
         TEST(a_gap_that_may_not_suffice_warns_and_keeps_the_hash),
-        TEST(without_known_readers_only_a_bucket_gets_a_gap),
+        TEST(without_known_readers_the_gap_follows_the_loss),
+        TEST(the_plan_notes_that_a_gap_may_stop_an_event_store),
         TEST(a_stream_that_ends_in_sequences_without_messages_is_filled),
         TEST(the_plan_notes_where_readers_get_no_gap),
         TEST(the_plan_notes_readers_whose_gap_is_turned_off),
