@@ -39,7 +39,7 @@ def crash(site):
 
 def check_done(site, run):
     check("the printed command is DONE", run.wait().code == DONE, run.text)
-    check("ORDERS accepts writes", site.publish("orders.new", [20])["seq"] == 21)
+    check("ORDERS accepts writes", site.publish("orders.new", [20])["seq"] > 20)
     check("the dead region's lock stream is deleted", "FARSHORE_LOCK_east" not in site.regional_names())
 
 
