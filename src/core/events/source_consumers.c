@@ -4,6 +4,7 @@
  * Why:   a consumer dies with its region, and must then be recreated at the right sequence.
  * How:   a consumer that the stream's leader omits from two lists in a row was deleted. One with
  *        fewer replicas than its stream is kept until every server of the region has omitted it.
+ *        An ephemeral one needs only its own server for that, and expires if that stays silent.
  * Rules: the ack floor must never be too high. It comes from the consumer's leader, or from a
  *        lagging follower after three rounds without a leader's report.
  * See:   include/farshore/core/views/view_kept.h; tests/unit/core/snapshot/test_handover.c
@@ -17,14 +18,16 @@
 #include "core/health/recovery/harm.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/ephemeral.h"
+#include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/pair_notes.h"
 #include "farshore/core/util/wide.h"
 #include "source.h"
 #include "stream_identity.h"
 
-#define LISTS_MOST 3                   /* the one that named it, and two that did not */
-#define ROUND_NS (10 * NS_PER_S)       /* a console's polling interval of configs */
-#define SAMPLE_LEAST_NS (8 * NS_PER_S) /* between two samples for the rates */
+#define LISTS_MOST 3                     /* the one that named it, and two that did not */
+#define ROUND_NS (10 * NS_PER_S)         /* a console's polling interval of configs */
+#define SAMPLE_LEAST_NS (8 * NS_PER_S)   /* between two samples for the rates */
+#define EXPIRY_MARGIN_NS (30 * NS_PER_S) /* after a silent ephemeral consumer's threshold */
 
 static bool is_accepted(const struct model *model, const struct consumer_row *row,
                         const struct evt_consumer *event, int64_t at_ns)
@@ -93,6 +96,18 @@ static void add_sample(const struct model *model, struct consumer_row *row,
     }
 }
 
+/* It raises no alarm, because it also falls idle when its client restarts and takes a new one. */
+static void note_ephemeral_use(const struct model *model, struct consumer_row *row,
+                               const struct evt_consumer *event)
+{
+    bool has_moved = row->mono_ns != NEVER && event->delivered_seq > row->delivered_seq;
+    if (event->server == NULL) {
+        row->pulls.at_ns = wide_later(row->pulls.at_ns, event->pulled_at_ns);
+    } else if (event->has_pull_request || event->is_push_bound || has_moved) {
+        row->pulls.at_ns = model->at_ns;
+    }
+}
+
 static void apply_consumer(struct model *model, const struct event *any)
 {
     const struct evt_consumer *event = &any->u.consumer;
@@ -105,6 +120,10 @@ static void apply_consumer(struct model *model, const struct event *any)
         identity_is_foreign(model, event->server, event->account, event->stream)) {
         return;
     }
+    if (text_equal(event->clients, JSZ_CLIENTS_OF_MIRROR)) {
+        applications_note_mirror_reader(model, &model->streams[stream], event->consumer);
+        return;
+    }
     uint32_t consumer = consumer_take(model, stream, event->consumer);
     if (consumer == ROW_NONE) {
         return;
@@ -112,8 +131,9 @@ static void apply_consumer(struct model *model, const struct event *any)
     struct consumer_row *row = &model->consumers[consumer];
     int64_t at_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS);
     row->lists = 0;
-    /* An ephemeral consumer also falls idle when its client restarts, and takes a new one. */
-    if (!consumer_is_ephemeral(json_span_text(event->raw))) {
+    if (consumer_is_ephemeral(json_span_text(event->raw))) {
+        note_ephemeral_use(model, row, event);
+    } else {
         harm_note_consumer(model, row, event);
         applications_note_consumer(model, row, event);
     }
@@ -151,17 +171,41 @@ static bool has_fewer_replicas(const struct consumer_row *row, const struct stre
            (replicas > 0 ? replicas != stream->replicas : !json_has(config, "durable_name"));
 }
 
-/* When the server of the region that has gone longest without listing its consumers last did. */
-static int64_t oldest_list_ns(const struct model *model, uint32_t region)
+/* Has a server of the region listed its consumers last between these times? */
+static bool has_last_list_in(const struct model *model, uint32_t region, int64_t from_ns,
+                             int64_t until_ns)
 {
-    int64_t oldest_ns = model->mono_ns;
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
-        if (row->region == region && row->has_jetstream && row->consumers_mono_ns < oldest_ns) {
-            oldest_ns = row->consumers_mono_ns;
+        if (row->region == region && row->has_jetstream && row->consumers_mono_ns >= from_ns &&
+            row->consumers_mono_ns < until_ns) {
+            return true;
         }
     }
-    return oldest_ns;
+    return false;
+}
+
+/* The stream's leader has omitted the consumer. May it still run on another server? */
+static bool may_run_elsewhere(const struct model *model, const struct consumer_row *row,
+                              uint32_t region)
+{
+    const struct stream_row *stream = &model->streams[row->stream];
+    struct json_span config = json_span_text(row->raw);
+    int64_t from_ns = INT64_MIN;
+    if (!has_fewer_replicas(row, stream)) {
+        return false;
+    }
+    /* Without a leader the region may be failing, and a failover needs the last list. */
+    if (consumer_is_ephemeral(config) && model_age(model, stream->sample_mono_ns) < ROUND_NS) {
+        int64_t threshold_ns = wide_signed(json_u64(config, "inactive_threshold"));
+        if (model_age(model, row->mono_ns) > wide_add(threshold_ns, EXPIRY_MARGIN_NS)) {
+            return false;
+        }
+        /* If this process took the last sample, no server that was silent by then has reported it. */
+        from_ns = row->sample_count > 0 ? row->mono_ns : from_ns;
+    }
+    /* Half a round: the list that named it ended a moment after its report. */
+    return has_last_list_in(model, region, from_ns, row->mono_ns + ROUND_NS / 2);
 }
 
 void consumers_note_list(struct model *model, uint32_t server, const struct evt_streams *event)
@@ -178,16 +222,13 @@ void consumers_note_list(struct model *model, uint32_t server, const struct evt_
     model_set_raw(model, &lister->sole_durables, event->sole_durables);
     applications_note_server(model, lister->name);
     applications_note_list(model, lister->region, APPLICATION_CONSUMER, false);
-    int64_t all_listed_ns = oldest_list_ns(model, lister->region);
     for (uint32_t i = model->consumer_count; i-- > 0;) {
         struct consumer_row *row = &model->consumers[i];
         const struct stream_row *stream = &model->streams[row->stream];
         if (stream->sample_server != server || !stream->is_from_leader) {
             continue;
         }
-        /* Half a round: the list that named it ended a moment after its report. */
-        bool may_be_unreported = row->lists > 0 && all_listed_ns - ROUND_NS / 2 < row->mono_ns;
-        if (may_be_unreported && has_fewer_replicas(row, stream)) {
+        if (row->lists > 0 && may_run_elsewhere(model, row, lister->region)) {
             continue;
         }
         row->lists++;

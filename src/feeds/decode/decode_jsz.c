@@ -352,13 +352,32 @@ static void count_ordered(const struct jsz_consumer *consumer, struct evt_reader
     }
 }
 
-/* A short-lived one does not count, because it would hide a subscriber that gets nothing. */
-static void count_ephemeral(const struct jsz_consumer *consumer, struct evt_readers *out)
+static bool is_in_use(const struct jsz_consumer *consumer)
 {
     bool has_delivered = consumer->delivered_ns > 0 && consumer->now_ns >= consumer->delivered_ns &&
                          consumer->now_ns - consumer->delivered_ns < BUSY_NS;
-    bool is_in_use = consumer->waiting > 0 || consumer->is_push_bound || has_delivered;
-    if (consumer->is_ephemeral && is_in_use &&
+    return consumer->waiting > 0 || consumer->is_push_bound || has_delivered;
+}
+
+static void put_mirror_reader(const struct jsz *jsz, const struct jsz_stream *mirror,
+                              const struct jsz_consumer *consumer)
+{
+    const struct evt_consumer reader = {.server = jsz->server,
+                                        .cluster = jsz->cluster,
+                                        .account = jsz->account,
+                                        .account_key = jsz->account_key,
+                                        .stream = mirror->name,
+                                        .consumer = consumer->name,
+                                        .clients = JSZ_CLIENTS_OF_MIRROR};
+    if (consumer->is_durable && is_in_use(consumer)) {
+        decode_put(jsz->decode, &(struct event){.type = EVT_CONSUMER, .u.consumer = reader});
+    }
+}
+
+/* A short-lived one does not count, because it would hide a subscriber that gets nothing. */
+static void count_ephemeral(const struct jsz_consumer *consumer, struct evt_readers *out)
+{
+    if (consumer->is_ephemeral && is_in_use(consumer) &&
         (is_settled(consumer) || ephemeral_is_recreated(consumer->config))) {
         out->count++;
         out->settled++;
@@ -389,7 +408,11 @@ static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream
         if (!jsz_read_consumer(&in, &consumer) || count++ >= DECODE_CONSUMERS) {
             continue;
         }
-        put_consumer(jsz, stream, &consumer, is_fenced);
+        if (stream->has_mirror) {
+            put_mirror_reader(jsz, stream, &consumer);
+        } else {
+            put_consumer(jsz, stream, &consumer, is_fenced);
+        }
         if (!consumer.has_cluster || strcmp(consumer.leader, jsz->server) == 0) {
             count_ordered(&consumer, &ordered);
             count_ephemeral(&consumer, &ephemeral);
@@ -422,7 +445,7 @@ static void report_stream(struct jsz *jsz, const struct jsz_stream *stream)
     note_sole_durables(jsz, stream);
     bool is_leader = jsz_is_leader(stream, jsz->server);
     const struct decode_context *context = jsz->decode->context;
-    bool wants_consumers = !stream->has_mirror && is_origin_wanted(jsz, stream);
+    bool wants_consumers = stream->has_mirror || is_origin_wanted(jsz, stream);
     if (context->asked_leaders_only && context->asked_consumers && !is_leader) {
         if (wants_consumers) { /* one with fewer replicas than its stream may run only here */
             put_consumers(jsz, stream);
@@ -450,7 +473,7 @@ static void report_stream(struct jsz *jsz, const struct jsz_stream *stream)
     if (wants_consumers) {
         put_consumers(jsz, stream);
     }
-    if ((wants_consumers || stream->has_mirror) && is_leader && context->asked_copies) {
+    if (wants_consumers && is_leader && context->asked_copies) {
         decode_copies(jsz->decode, stream,
                       &(struct evt_edge_copies){.cluster = jsz->cluster,
                                                 .account = jsz->account,

@@ -149,6 +149,9 @@ struct jsz_config {
 /* False when the config is missing or no object; out then has the defaults. */
 bool jsz_decode_config(struct json_span config, struct jsz_config *out);
 
+/* evt_consumer.clients of a mirror's consumer. That event has no numbers, and means that it is in use. */
+#define JSZ_CLIENTS_OF_MIRROR "mirror"
+
 struct jsz_consumer {
     char name[JSZ_NAME_BYTES], leader[JSZ_NAME_BYTES];
     bool has_cluster;

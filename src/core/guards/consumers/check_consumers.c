@@ -7,8 +7,10 @@
  */
 #include "check_consumers.h"
 
+#include "core/health/consumers/applications.h"
 #include "core/model/model_impl.h"
 #include "core/plan/consumers/consumer_text.h"
+#include "farshore/base/text.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account.h"
 
@@ -184,6 +186,38 @@ static void judge_fit(struct ready_ctx *ctx, const struct consumer_set *set, con
     strbuf_destroy(&text);
 }
 
+/* A failover moves no mirror of the primary, so it recreates none of their consumers. */
+static uint32_t report_mirror_readers(struct ready_ctx *ctx)
+{
+    const struct model *model = ctx->model;
+    char name[READY_NAME_BYTES];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < model->applications.count; i++) {
+        const struct application_row *row = &model->applications.rows[i];
+        const struct stream_row *mirror =
+            text_equal(row->region, ctx->primary) ? applications_mirror_of(model, row) : NULL;
+        if (mirror == NULL) {
+            continue;
+        }
+        const struct accept_entry *entry = accept_find(model, &ctx->facts->accept, RISK_CONSUMERS,
+                                                       mirror->account, mirror->stream);
+        ctx->cause = (struct ready_cause){
+            .consequence = "If {primary} fails, the consumers of {streams} will stop working, "
+                           "because a failover moves no mirror.",
+            .fix = "let these consumers read the mirror's origin, or list the mirror with the "
+                   "risk `consumers` in failover.accept"};
+        ITEM(ctx, entry != NULL ? READY_GO : READY_WARN,
+             ready_name_item(ctx, name, row->account_key, row->stream), "a failover leaves ",
+             row->name, " behind, because ", row->stream, " is a mirror in ", ctx->primary,
+             entry != NULL ? " (accepted)" : "");
+        if (entry == NULL) {
+            ready_add_remedy_once(ctx, "let the consumers of a mirror read its origin");
+        }
+        count += row->usual;
+    }
+    return count;
+}
+
 static void put_count(struct ready_ctx *ctx, uint32_t count, const char *what)
 {
     struct ready_number number;
@@ -208,6 +242,7 @@ static void check_fit(struct ready_ctx *ctx)
     put_count(ctx, tally.adapted, " of them with an adapted config");
     put_count(ctx, tally.changed, " would behave differently");
     put_count(ctx, tally.left_out, " would be left out");
+    put_count(ctx, report_mirror_readers(ctx), " on mirrors would be left behind");
     report_unsampled(ctx);
     ready_need_plan(ctx);
 }

@@ -119,23 +119,38 @@ static bool has_progressed(const struct model *model, const struct consumer_row 
            (event->delivered_seq > before->delivered_seq || event->ack_seq > before->ack_seq);
 }
 
-void applications_note_consumer(struct model *model, const struct consumer_row *consumer,
-                                const struct evt_consumer *event)
+static void note_consumer_use(struct model *model, const struct stream_row *stream,
+                              const char *consumer, bool is_waiting)
 {
-    const struct stream_row *stream = &model->streams[consumer->stream];
-    bool is_waiting = event->has_pull_request || event->is_push_bound;
-    if (!is_tracking(model) || event->server == NULL || !event->is_leader ||
-        stream->region == ROW_NONE || coverage_is_own(stream->stream) ||
-        (!is_waiting && !has_progressed(model, consumer, event))) {
+    if (stream->region == ROW_NONE || coverage_is_own(stream->stream)) {
         return;
     }
     struct application_row *row =
         application_take(model, (struct application_key){model->regions[stream->region].name,
                                                          view_account_key(model, stream->account),
-                                                         stream->stream, consumer->name});
+                                                         stream->stream, consumer});
     if (row != NULL) {
         applications_note_use(model, row, 1, 1);
         row->has_waited = row->has_waited || is_waiting;
+    }
+}
+
+void applications_note_consumer(struct model *model, const struct consumer_row *consumer,
+                                const struct evt_consumer *event)
+{
+    const struct stream_row *stream = &model->streams[consumer->stream];
+    bool is_waiting = event->has_pull_request || event->is_push_bound;
+    if (is_tracking(model) && event->server != NULL && event->is_leader &&
+        stream->region != ROW_NONE && (is_waiting || has_progressed(model, consumer, event))) {
+        note_consumer_use(model, stream, consumer->name, is_waiting);
+    }
+}
+
+void applications_note_mirror_reader(struct model *model, const struct stream_row *mirror,
+                                     const char *consumer)
+{
+    if (is_tracking(model)) {
+        note_consumer_use(model, mirror, consumer, false);
     }
 }
 
@@ -227,6 +242,22 @@ static int64_t report_lasts_ns(const struct model *model, uint32_t region,
     int64_t samples_ns =
         wide_scale(judge_streams_interval(model, region), CONSUMER_IDLE_INTERVALS, 1);
     return wide_later(is_ephemeral(row) ? CLIENT_IDLE_NS : CONSUMER_IDLE_NS, samples_ns);
+}
+
+const struct stream_row *applications_mirror_of(const struct model *model,
+                                                const struct application_row *row)
+{
+    if (application_kind_of(row) != APPLICATION_CONSUMER || row->usual == 0 || is_share(row)) {
+        return NULL;
+    }
+    uint32_t region = model_find_region(model, row->region);
+    uint32_t at = model_find_stream_in(model, region, view_account_name(model, row->account_key),
+                                       row->stream);
+    const struct stream_row *stream = at != ROW_NONE ? &model->streams[at] : NULL;
+    return stream != NULL && stream->region == region && stream->mirror != ROW_NONE &&
+                   stream->gone_mono_ns == NEVER
+               ? stream
+               : NULL;
 }
 
 /* Lower the counts of the region's rows that were not seen lately. */

@@ -11,6 +11,9 @@
 /* Call before the consumer's row takes the report. */
 void applications_note_consumer(struct model *model, const struct consumer_row *consumer,
                                 const struct evt_consumer *event);
+/* A durable consumer of a mirror is in use. It has no consumer row, because no failover recreates it. */
+void applications_note_mirror_reader(struct model *model, const struct stream_row *mirror,
+                                     const char *consumer);
 void applications_note_client(struct model *model, const struct evt_client *event);
 void applications_note_readers(struct model *model, const struct evt_readers *event);
 
@@ -24,6 +27,10 @@ void applications_note_list(struct model *model, uint32_t region, enum applicati
 /* The row is in use now; `settled` of its count may raise the usual one. */
 void applications_note_use(struct model *model, struct application_row *row, int64_t count,
                            int64_t settled);
+
+/* The mirror that the row's consumers read in its region; NULL for any other row. */
+const struct stream_row *applications_mirror_of(const struct model *model,
+                                                const struct application_row *row);
 
 /* The id of a run's move; never 0. */
 uint64_t applications_move_id(const char *run);

@@ -10,6 +10,7 @@
 #include "core/health/judge.h"
 #include "core/health/recovery/harm.h"
 #include "core/health/stream_alarms.h"
+#include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/wide.h"
 
@@ -74,8 +75,8 @@ static bool expects_pulls(const struct model *model, const struct consumer_row *
     struct json_span raw = json_span_text(row->raw);
     (void)json_get_time(raw, "pause_until", &pause_until_ns);
     /* An application that never leaves a request waiting shows nothing while there is no message. */
-    return !json_has(raw, "deliver_subject") && pause_until_ns <= model->at_ns &&
-           (row->pulls.was_waiting || row->pending > 0);
+    return !json_has(raw, "deliver_subject") && !consumer_is_ephemeral(raw) &&
+           pause_until_ns <= model->at_ns && (row->pulls.was_waiting || row->pending > 0);
 }
 
 static bool has_stopped(const struct model *model, const struct consumer_row *row)

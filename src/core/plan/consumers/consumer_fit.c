@@ -9,6 +9,7 @@
 
 #include "core/model/stream_traits.h"
 #include "core/util/wildcard.h"
+#include "farshore/base/duration.h"
 #include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/ephemeral.h"
@@ -20,6 +21,7 @@
 
 #define FILTER_BYTES 1024
 #define QUICK_SHARE 10 /* up to a tenth of the most that can be skipped, skipping is quick */
+#define IDLE_NS (30 * NS_PER_S) /* from an ephemeral consumer's last use to that of any other */
 
 /* Values that are computed once for all consumers of the stream. */
 struct fit_ctx {
@@ -30,8 +32,9 @@ struct fit_ctx {
     bool starts_later, keeps_fewer_per_subject;
     struct mirror_scope scope;
     int64_t max_ack_pending, inactive_ns, max_consumers;
-    int64_t presets;     /* so far */
-    int64_t spare_slots; /* for the ephemeral consumers that are still to come */
+    int64_t presets;              /* so far */
+    int64_t spare_slots;          /* for the ephemeral consumers that are still to come */
+    int64_t idle_before_ns, idle; /* ephemeral consumers that were last used before that time */
     struct strbuf text;
 };
 
@@ -416,14 +419,29 @@ static void find_obstacle(const struct fit_ctx *ctx, struct consumer_fit *rows, 
     note(row, CONSUMER_OVER_LIMIT, row->issues == 0 && exceeds(taken + 1, ctx->max_consumers));
 }
 
-/* Its client may have restarted meanwhile, and must be able to create a new consumer beside this one. */
+static void count_idle(struct fit_ctx *ctx, const struct consumer_fit *rows, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        ctx->idle_before_ns =
+            wide_later(ctx->idle_before_ns, wide_minus(rows[i].used_at_ns, IDLE_NS));
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        ctx->idle += rows[i].is_ephemeral && rows[i].used_at_ns < ctx->idle_before_ns ? 1 : 0;
+    }
+}
+
+/*
+ * Its client may have restarted meanwhile, and must be able to create a new consumer beside this one.
+ * An idle consumer probably has no client, so one that was in use may take its slot.
+ */
 static void leave_room_for_restart(struct fit_ctx *ctx, struct consumer_fit *row)
 {
     if (!row->is_ephemeral || consumer_is_left_out(row)) {
         return;
     }
+    int64_t idle_slots = row->used_at_ns >= ctx->idle_before_ns ? ctx->idle : 0;
     note(row, CONSUMER_BLOCKS_QUEUE, ctx->origin.is_queue);
-    note(row, CONSUMER_TAKES_SLOT, !ctx->origin.is_queue && ctx->spare_slots <= 0);
+    note(row, CONSUMER_TAKES_SLOT, !ctx->origin.is_queue && ctx->spare_slots <= -idle_slots);
     ctx->spare_slots--;
 }
 
@@ -464,12 +482,15 @@ bool consumer_fit(const struct consumer_target *target, struct consumer_fit *row
     ctx.spare_slots = count_slots(target) > 0 ? count_slots(target) - count : INT64_MAX;
     strbuf_init(&ctx.text, alloc);
     for (uint32_t i = 0; i < count; i++) {
+        rows[i].is_ephemeral =
+            target->keeps_name && consumer_is_ephemeral(json_span_text(rows[i].config));
+    }
+    count_idle(&ctx, rows, count);
+    for (uint32_t i = 0; i < count; i++) {
         struct consumer_fit *row = &rows[i];
         row->issues = 0;
         row->policy_reason = NULL;
         row->is_preset = false;
-        row->is_ephemeral =
-            target->keeps_name && consumer_is_ephemeral(json_span_text(row->config));
         find_obstacle(&ctx, rows, i, taken);
         leave_room_for_restart(&ctx, row);
         if (consumer_is_left_out(row)) {

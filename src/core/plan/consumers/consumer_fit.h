@@ -84,6 +84,7 @@ struct consumer_fit {
     bool has_backlog, is_from_leader;
     int64_t created_ns, deliveries; /* 0 if unknown */
     uint64_t delivered_seq;
+    int64_t used_at_ns; /* UTC; when an ephemeral consumer was last seen in use, or 0 */
     /* Results. */
     uint32_t issues;           /* 1 << enum consumer_issue */
     const char *policy_reason; /* static string that explains CONSUMER_POLICY */

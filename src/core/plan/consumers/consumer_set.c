@@ -121,7 +121,8 @@ void consumer_set_end(struct consumer_set *set)
 
 static void add_row(struct consumer_set *set, const struct consumer_fit *given)
 {
-    if (!set->pair.keeps_name && consumer_is_ephemeral(json_span_text(given->config))) {
+    bool is_ephemeral = consumer_is_ephemeral(json_span_text(given->config));
+    if (!set->pair.keeps_name && is_ephemeral) {
         set->abandoned = given->name;
         return;
     }
@@ -129,6 +130,8 @@ static void add_row(struct consumer_set *set, const struct consumer_fit *given)
         table_add(set->alloc, (void **)&set->rows, &set->count, &set->capacity, sizeof(*row));
     if (row != NULL) {
         *row = *given;
+        row->is_ephemeral = is_ephemeral;
+        row->used_at_ns = is_ephemeral ? given->used_at_ns : 0;
     }
     set->has_failed = set->has_failed || row == NULL;
 }
@@ -170,6 +173,7 @@ static void add_sampled(struct consumer_set *set, const struct consumer_row *row
                                         .created_ns = row->created_ns,
                                         .deliveries = row->deliveries,
                                         .delivered_seq = row->delivered_seq,
+                                        .used_at_ns = row->pulls.at_ns,
                                         .has_backlog = !row->is_from_leader || row->pending > 0 ||
                                                        row->unacked > 0,
                                         .is_from_leader = row->is_from_leader});
@@ -281,15 +285,27 @@ static bool is_before(const void *rows, uint32_t a, uint32_t b)
     return strcmp(fits[a].name, fits[b].name) < 0;
 }
 
+/* Durable consumers come first, and then the ephemeral ones that were last in use. */
+static bool has_priority(const void *rows, uint32_t a, uint32_t b)
+{
+    const struct consumer_fit *fits = rows;
+    if (fits[a].is_ephemeral != fits[b].is_ephemeral) {
+        return fits[b].is_ephemeral;
+    }
+    return fits[a].used_at_ns != fits[b].used_at_ns ? fits[a].used_at_ns > fits[b].used_at_ns
+                                                    : is_before(rows, a, b);
+}
+
 void consumer_set_fit(struct consumer_set *set)
 {
     if (set->pair.keeps_name && set->age_ns < 0) {
         set->age_ns = set->ephemeral_age_ns;
     }
-    table_sort(set->rows, set->count, sizeof(*set->rows), is_before);
+    table_sort(set->rows, set->count, sizeof(*set->rows), has_priority);
     if (!consumer_fit(&set->target, set->rows, set->count, set->alloc)) {
         set->has_failed = true;
     }
+    table_sort(set->rows, set->count, sizeof(*set->rows), is_before);
 }
 
 bool consumers_are_sampled(const struct model *model, const char *region, const char *account,

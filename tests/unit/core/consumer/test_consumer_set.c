@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
+#include "core/plan/consumers/consumer_set.h"
 #include "farshore/base/text.h"
 #include "farshore/core/guards/guard.h"
 #include "farshore/core/views/view_kept.h"
@@ -97,6 +98,42 @@ static void without_names_kept_an_ephemeral_consumer_is_only_named(void **state)
     for (uint32_t i = 0; i < plan->step_count; i++) {
         assert_false(text_equal(plan->steps[i].consumer, "x7Kq2"));
     }
+}
+
+static void post_ephemeral(const char *name, bool is_waiting)
+{
+    const struct evt_consumer consumer = {.server = "rg1-n1",
+                                          .cluster = "rg1",
+                                          .account = "APP",
+                                          .stream = "AGENTESE",
+                                          .consumer = name,
+                                          .is_leader = true,
+                                          .has_pull_request = is_waiting,
+                                          .raw = "{\"ack_policy\":\"explicit\"}"};
+    world_post(&world, &(struct event){.type = EVT_CONSUMER, .u.consumer = consumer});
+}
+
+static void the_ephemeral_consumer_that_was_last_in_use_gets_the_slot(void **state)
+{
+    (void)state;
+    const struct consumer_pair pair = {
+        .account = "APP", .origin = "AGENTESE", .mirror = "AGENTESE_MIRROR", .keeps_name = true};
+    struct consumer_set set;
+    int64_t durables = world.model->consumer_count;
+    post_ephemeral("x-idle", false);
+    post_ephemeral("x-never-used", false);
+    post_ephemeral("y-earlier", true);
+    world_seconds(&world, 2);
+    post_ephemeral("z-service", true);
+    consumer_set_begin(&set, world.model, &pair, alloc_heap());
+    set.target.account_consumers = durables + 3;
+    consumer_set_add_sampled(&set);
+    consumer_set_fit(&set);
+    assert_string_equal(set.rows[set.count - 1].name, "z-service");
+    for (uint32_t i = 0; i < set.count; i++) {
+        assert_int_equal(consumer_is_left_out(&set.rows[i]), i >= durables && i < set.count - 1);
+    }
+    consumer_set_end(&set);
 }
 
 static void the_age_of_the_positions_ends_at_the_outage(void **state)
@@ -292,6 +329,7 @@ int main(void)
         TEST(consumers_that_were_counted_and_not_sampled_are_a_warning),
         TEST(a_consumer_with_one_replica_is_kept_while_any_server_is_silent),
         TEST(without_names_kept_an_ephemeral_consumer_is_only_named),
+        TEST(the_ephemeral_consumer_that_was_last_in_use_gets_the_slot),
         TEST(the_age_of_the_positions_ends_at_the_outage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -102,6 +102,33 @@ static void consumers_that_were_not_sampled_are_unknown(void **state)
     expect_text("consumers", READY_UNKNOWN, "rg1");
 }
 
+static void the_reader_of_a_mirror_in_the_primary_is_named(void **state)
+{
+    (void)state;
+    const struct accept_entry entry = {"APP/LOCAL", RISK_CONSUMERS, -1, "only for reports"};
+    struct event local = world_stream("APP", "LOCAL", 0, 100);
+    struct event link = world_mirror("APP", "LOCAL", "AGENTESE", WORLD_MS);
+    struct event reader = {.type = EVT_CONSUMER,
+                           .u.consumer = {.server = "rg2-n1",
+                                          .account = "APP",
+                                          .stream = "AGENTESE_MIRROR",
+                                          .consumer = "audit",
+                                          .clients = "mirror"}};
+    world_post(&world, &(struct event){.type = EVT_APPLICATIONS});
+    world_post(&world, &reader);
+    expect("fit", READY_GO);
+    link.u.mirror.server = reader.u.consumer.server = "rg1-n1";
+    reader.u.consumer.stream = "LOCAL";
+    world_post(&world, &local);
+    world_post(&world, &link);
+    world_post(&world, &reader);
+    assert_int_equal(world.model->consumer_count, 0);
+    expect_text("fit", READY_WARN, "leaves audit behind, because LOCAL is a mirror in rg1");
+    facts.accept = (struct accept_list){&entry, 1, sizeof(entry)};
+    expect_text("fit", READY_GO, "1 on mirrors would be left behind");
+    expect("accept", READY_GO);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -112,6 +139,7 @@ int main(void)
         TEST(replaced_values_are_a_warning_with_an_amount),
         TEST(all_that_are_left_out_are_named_and_ten_of_the_others),
         TEST(consumers_that_were_not_sampled_are_unknown),
+        TEST(the_reader_of_a_mirror_in_the_primary_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

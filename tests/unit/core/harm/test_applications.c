@@ -472,6 +472,25 @@ static void ephemeral_consumers_are_compared_with_those_of_the_last_minute(void 
     assert_true(applications().is_working);
 }
 
+static void the_reader_of_a_mirror_that_stays_behind_is_missing(void **state)
+{
+    (void)state;
+    struct event mirror = world_stream("APP", "LOCAL", 0, 100);
+    const struct evt_consumer reader = {.server = "rg1-n1",
+                                        .cluster = "rg1",
+                                        .account = "APP",
+                                        .stream = "LOCAL",
+                                        .consumer = "audit",
+                                        .clients = "mirror"};
+    world_post(&world, &mirror);
+    world_post(&world, &(struct event){.type = EVT_CONSUMER, .u.consumer = reader});
+    pass_with_clients(2);
+    kill_rg1();
+    fail_over_to_rg2();
+    bring_all_back();
+    assert_text(SEV_WARN, "1 of 2 consumers and 2 of 2 clients back in rg2; missing: LOCAL/audit");
+}
+
 static void a_client_that_returns_to_the_former_region_is_not_back(void **state)
 {
     (void)state;
@@ -514,6 +533,7 @@ int main(void)
         TEST(a_long_name_keeps_its_end_and_shows_where_it_is_cut),
         TEST(without_a_baseline_it_is_unknown),
         TEST(ephemeral_consumers_are_compared_with_those_of_the_last_minute),
+        TEST(the_reader_of_a_mirror_that_stays_behind_is_missing),
         TEST(a_run_whose_first_step_waits_has_a_baseline),
         TEST(the_baseline_reaches_a_process_that_starts_in_the_outage),
         TEST(a_process_that_starts_after_the_move_has_the_same_times),

@@ -359,6 +359,68 @@ static void a_deleted_consumer_is_forgotten_after_two_lists(void **state)
     world_end(&world);
 }
 
+static void put_ephemeral(const char *server, const char *name)
+{
+    const struct evt_consumer consumer = {
+        .server = server,
+        .cluster = "rg1",
+        .account = "APP",
+        .stream = "AGENTESE",
+        .consumer = name,
+        .is_leader = true,
+        .raw = "{\"ack_policy\":\"explicit\",\"inactive_threshold\":5000000000}"};
+    world_post(&world, &(struct event){.type = EVT_CONSUMER, .u.consumer = consumer});
+}
+
+/* The first `servers` of rg1 list their consumers every second. Without seq, the stream has no leader. */
+static void list_consumers(uint64_t *seq, unsigned servers, unsigned seconds)
+{
+    for (unsigned second = 0; second < seconds; second++) {
+        for (unsigned server = 0; server < servers; server++) {
+            const struct evt_streams list = {.server = world_server_name(server),
+                                             .cluster = "rg1",
+                                             .is_leaders_only = true,
+                                             .is_complete = true,
+                                             .has_consumers = true};
+            world_post(&world, &(struct event){.type = EVT_STREAMS, .u.streams = list});
+        }
+        if (seq != NULL) {
+            second_of(seq, 100);
+        } else {
+            world_second(&world);
+        }
+    }
+}
+
+static void an_ephemeral_consumer_expires_although_a_server_is_silent(void **state)
+{
+    (void)state;
+    uint64_t seq = 1000;
+    begin(&seq);
+    put_ephemeral("rg1-n3", "on-the-silent-server");
+    list_consumers(&seq, 3, 1);
+    put_ephemeral("rg1-n2", "omitted-by-its-server");
+    list_consumers(&seq, 2, 10);
+    assert_int_equal(view_kept_consumers(world.model), 1);
+    list_consumers(&seq, 2, 20);
+    assert_int_equal(view_kept_consumers(world.model), 1);
+    list_consumers(&seq, 2, 10);
+    assert_int_equal(view_kept_consumers(world.model), 0);
+    world_end(&world);
+}
+
+static void no_ephemeral_consumer_expires_while_its_stream_has_no_leader(void **state)
+{
+    (void)state;
+    uint64_t seq = 1000;
+    begin(&seq);
+    put_ephemeral("rg1-n3", "service");
+    list_consumers(&seq, 3, 1);
+    list_consumers(NULL, 1, 60);
+    assert_int_equal(view_kept_consumers(world.model), 1);
+    world_end(&world);
+}
+
 static void hostile_words_are_taken_as_far_as_they_mean_anything(void **state)
 {
     (void)state;
@@ -417,6 +479,8 @@ int main(void)
         cmocka_unit_test(a_handover_does_not_hide_that_a_stream_has_no_leader),
         cmocka_unit_test(a_calm_start_says_nothing_of_silence),
         cmocka_unit_test(a_deleted_consumer_is_forgotten_after_two_lists),
+        cmocka_unit_test(an_ephemeral_consumer_expires_although_a_server_is_silent),
+        cmocka_unit_test(no_ephemeral_consumer_expires_while_its_stream_has_no_leader),
         cmocka_unit_test(hostile_words_are_taken_as_far_as_they_mean_anything),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -36,6 +36,8 @@ static void put_source(void *context, const struct event *event)
         strbuf_printf(context, "%s %s %lld %lld\n",
                       readers->are_ephemeral ? "ephemeral" : "readers", or_dash(readers->source),
                       (long long)readers->count, (long long)readers->settled);
+    } else if (event->type == EVT_CONSUMER && event->u.consumer.clients != NULL) {
+        strbuf_printf(context, "%s %s\n", event->u.consumer.clients, event->u.consumer.consumer);
     }
 }
 
@@ -86,12 +88,27 @@ static void ordered_consumers_that_are_in_use_are_counted(void **state)
         "readers - 2 1\nephemeral - 1 1\n");
 }
 
+#define DURABLE(name, waiting)                                                                     \
+    "{\"name\":\"" name "\",\"config\":{\"durable_name\":\"" name "\"},\"num_waiting\":" waiting "}"
+
+static void the_readers_of_a_mirror_are_reported_while_in_use(void **state)
+{
+    (void)state;
+    assert_sources(
+        "{\"server\":{\"name\":\"west-n1\",\"id\":\"N1\",\"cluster\":\"west\"},\"data\":{"
+        "\"account_details\":[{\"name\":\"APP\",\"stream_detail\":[{\"name\":\"M\","
+        "\"mirror\":{\"name\":\"A\"},\"consumer_detail\":[" DURABLE("audit", "1") "," DURABLE(
+            "unused", "0") "," ORDERED "]}]}]}}",
+        "mirror audit\nreaders - 1 1\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_leader_reports_each_source_that_has_a_name),
         cmocka_unit_test(a_follower_reports_none),
         cmocka_unit_test(ordered_consumers_that_are_in_use_are_counted),
+        cmocka_unit_test(the_readers_of_a_mirror_are_reported_while_in_use),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
