@@ -5,7 +5,8 @@
  *        that was deleted and created between two rounds shows in its creation time. The jobs at risk
  *        follow the ack floor that it had last. So the consumers are listed with their floors when the
  *        alarm begins. No consumer is added later, because its floor passes the jobs that were taken.
- * Rules: runs delete and create consumers too, so nothing is concluded near one.
+ * Rules: runs delete and create consumers too, so nothing is concluded near one. Nor is it while a queue
+ *        is being created or deleted. A new queue may inherit an old mirror, but not its alarm.
  * See:   src/actions/upkeep/requeue.c; tests/unit/core/health/test_orphans.c
  */
 #include "taken_jobs.h"
@@ -18,7 +19,8 @@
 #include "farshore/core/util/wide.h"
 
 #define SAME_ROUND_NS (2 * NS_PER_S)
-#define LISTS_OF_DELETED 2 /* consumer_row.lists, once a list has left the consumer out */
+#define DECLARING_NS (2 * NS_PER_S) /* from the creation of a queue to that of its consumers */
+#define LISTS_OF_DELETED 2          /* consumer_row.lists, once a list has left the consumer out */
 
 static const struct stream_row *find_mirror(const struct model *model,
                                             const struct stream_row *queue)
@@ -38,9 +40,17 @@ static bool is_mirrored_queue(const struct model *model, const struct stream_row
            row->region != ROW_NONE && row->successor == NULL && find_mirror(model, row) != NULL;
 }
 
+/* Is this time from the life of a deleted queue of the same name? A run's new queue is the same one. */
+static bool is_of_predecessor(const struct stream_row *queue, int64_t at_ns)
+{
+    return (queue->origin_break == ORIGIN_RECREATED || queue->replaced_from != NULL) &&
+           at_ns < queue->created_ns;
+}
+
 static bool is_raised(const struct model *model, const struct stream_row *queue)
 {
-    return queue->taken.uncovered != NULL || queue->taken.at_ns > model->acknowledged_ns;
+    return queue->taken.uncovered != NULL || (queue->taken.at_ns > model->acknowledged_ns &&
+                                              !is_of_predecessor(queue, queue->taken.at_ns));
 }
 
 const struct stream_row *taken_jobs_holder(const struct model *model,
@@ -111,7 +121,8 @@ static void list_floors(struct floors_ctx *ctx)
     const struct consumer_row *rows = ctx->model->consumers;
     for (uint32_t i = ctx->queue->first_consumer; i != ROW_NONE; i = rows[i].next) {
         struct json_span config = json_span_text(rows[i].raw);
-        if (queue_consumer_covers(config, NULL)) {
+        if (queue_consumer_covers(config, NULL) &&
+            !is_of_predecessor(ctx->queue, rows[i].created_ns)) {
             uint64_t earlier = rows[i].ack_seq == 0 ? find_earlier_floor(ctx->queue, config) : 0;
             put_floor(ctx, config, earlier, &rows[i]);
         }
@@ -225,11 +236,34 @@ void taken_jobs_note_consumer(struct model *model, const struct consumer_row *ro
     }
 }
 
+/* A list that lacks the queue lacks its consumers too, and the queue counts as deleted only later. */
+static bool is_still_listed(const struct model *model, const struct stream_row *queue)
+{
+    if (queue->sample_server == ROW_NONE) {
+        return false;
+    }
+    const struct server_row *leader = &model->servers[queue->sample_server];
+    return queue->sample_mono_ns > leader->leads_prev_mono_ns ||
+           queue->sample_mono_ns > leader->consumers_mono_ns;
+}
+
+/* Has the server listed its consumers with the queue's config, and not just as the queue was created? */
+static bool has_current_list(const struct model *model, const struct server_row *server,
+                             const struct stream_row *queue)
+{
+    if (server->state != SERVER_UP || server->consumers_mono_ns == NEVER) {
+        return false;
+    }
+    int64_t listed_ns = wide_minus(model->at_ns, model_age(model, server->consumers_mono_ns));
+    return server->consumers_mono_ns >= queue->config_mono_ns - SAME_ROUND_NS &&
+           listed_ns >= wide_add(queue->created_ns, DECLARING_NS);
+}
+
 /* A consumer with fewer replicas than its queue may be known to any one server of the region. */
 static bool are_consumers_known(const struct model *model, const struct stream_row *queue)
 {
     if (queue->raw_config == NULL || queue->config_mono_ns == NEVER || !queue->is_from_leader ||
-        queue->is_past || config_is_parked(queue->raw_config)) {
+        queue->is_past || config_is_parked(queue->raw_config) || !is_still_listed(model, queue)) {
         return false;
     }
     bool has_server = false;
@@ -238,8 +272,7 @@ static bool are_consumers_known(const struct model *model, const struct stream_r
         if (server->region != queue->region || !server->has_jetstream) {
             continue;
         }
-        if (server->state != SERVER_UP || server->consumers_mono_ns == NEVER ||
-            server->consumers_mono_ns < queue->config_mono_ns - SAME_ROUND_NS) {
+        if (!has_current_list(model, server, queue)) {
             return false;
         }
         has_server = true;
@@ -292,6 +325,16 @@ static void evaluate_queue(struct model *model, uint32_t index, struct alarm_log
     }
 }
 
+/* The owner has given up the jobs with their queue, and `requeue` puts none into a new one. */
+static void forget_predecessor(struct model *model, struct stream_row *row)
+{
+    if (row->taken.at_ns != 0 && is_of_predecessor(row, row->taken.at_ns)) {
+        model_free_text(model, &row->taken.uncovered);
+        model_set_raw(model, &row->taken.floors, NULL);
+        row->taken = (struct taken_jobs){0};
+    }
+}
+
 void taken_jobs_evaluate(struct model *model)
 {
     struct alarm_log log = {0};
@@ -301,7 +344,11 @@ void taken_jobs_evaluate(struct model *model)
         if (row->account == NULL || (!row->traits.is_work_queue && row->taken.uncovered == NULL)) {
             continue;
         }
-        if (is_run_active || !is_mirrored_queue(model, row) || alarms_has_move(model, row)) {
+        bool is_near_run = is_run_active || alarms_has_move(model, row);
+        if (!is_near_run) {
+            forget_predecessor(model, row);
+        }
+        if (is_near_run || !is_mirrored_queue(model, row)) {
             row->taken.is_suspect = false;
             model_free_text(model, &row->taken.uncovered);
         } else if (are_consumers_known(model, row)) {

@@ -367,6 +367,118 @@ static void a_run_may_delete_a_queues_consumers(void **state)
     assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
 }
 
+#define DURABLE "{\"ack_policy\":\"explicit\",\"durable_name\":\"worker\"}"
+
+/* The lists of the streams come every second, and those of the consumers only now and then. */
+static void list_consumers_once(unsigned seconds)
+{
+    is_polling_configs = true;
+    pass(1);
+    is_polling_configs = false;
+    pass(seconds - 1);
+}
+
+static void create_queue_again(unsigned servers, int leader, const char *consumer)
+{
+    streams[ORIGIN].name = "ORDERS";
+    streams[ORIGIN].servers = servers;
+    streams[ORIGIN].leader = leader;
+    streams[ORIGIN].created_ns = world.at_ns + NS_PER_S;
+    streams[ORIGIN].consumer = consumer;
+    streams[ORIGIN].seq = 0;
+}
+
+/* A queue counts as deleted only once every server of its region has left it out twice. */
+static void a_list_that_lacks_the_queue_too_is_no_alarm(void **state)
+{
+    (void)state;
+    streams[ORIGIN].servers = 1; /* only its leader lists it */
+    begin_queue(DURABLE);
+    int64_t deleted_at_ns = world.at_ns;
+    streams[ORIGIN].name = NULL;
+    list_consumers_once(1);
+    world_seconds(&world, 2); /* the next lists are late */
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+    assert_string_equal(logged(deleted_at_ns, SEV_CRIT), "");
+}
+
+static void lose_jobs(void)
+{
+    begin_queue(DURABLE);
+    streams[ORIGIN].consumer = NULL;
+    streams[ORIGIN].seq = streams[MIRROR].seq = 127;
+    pass(6);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 1);
+}
+
+static void a_new_queue_does_not_inherit_the_alarm_of_a_deleted_one(void **state)
+{
+    (void)state;
+    lose_jobs();
+    streams[ORIGIN].name = NULL;
+    pass(5);
+    create_queue_again(RG2, 4, "new");
+    for (unsigned second = 0; second < 10; second++) {
+        pass(1);
+        assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+    }
+}
+
+static void the_alarm_also_ends_if_no_poll_saw_the_deletion(void **state)
+{
+    (void)state;
+    lose_jobs();
+    create_queue_again(RG1, 0, "new");
+    pass(2);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+    streams[MIRROR].created_ns = world.at_ns;
+    streams[MIRROR].seq = 0;
+    pass(5);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+}
+
+static void the_alarm_outlasts_a_failover(void **state)
+{
+    (void)state;
+    lose_jobs();
+    kill_rg1();
+    promote_mirror(2);
+    reclaim_name(2);
+    streams[RECLAIMED].more = streams[ORIGIN].more;
+    streams[RECLAIMED].consumer_raw = DURABLE;
+    pass(10);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 1);
+    assert_null(alarms().first[ALARM_JOBS_TAKEN].subject);
+}
+
+static void a_new_queue_has_a_moment_to_get_its_consumers(void **state)
+{
+    (void)state;
+    begin_queue(DURABLE);
+    create_queue_again(RG2, 4, NULL);
+    list_consumers_once(1);
+    streams[ORIGIN].consumer = "new";
+    streams[ORIGIN].seq = 5;
+    pass(9);
+    list_consumers_once(10);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+}
+
+/* The old mirror connects to the new queue, and the old consumer's floor says nothing about that. */
+static void an_old_mirror_takes_the_jobs_of_a_new_queue_without_consumers(void **state)
+{
+    (void)state;
+    begin_queue(DURABLE);
+    create_queue_again(RG1, 0, NULL);
+    streams[ORIGIN].seq = 5;
+    pass(10);
+    assert_string_equal(alarms().first[ALARM_JOBS_TAKEN].subject, "orders.>");
+    streams[ORIGIN].consumer = "new";
+    pass(10);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 1);
+    assert_int_equal(alarms().first[ALARM_JOBS_TAKEN].from_seq, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
 
 int main(void)
@@ -384,6 +496,12 @@ int main(void)
         TEST(a_consumer_that_was_recreated_without_a_loss_keeps_its_floor),
         TEST(a_subject_that_never_had_a_consumer_has_no_floor),
         TEST(a_run_may_delete_a_queues_consumers),
+        TEST(a_list_that_lacks_the_queue_too_is_no_alarm),
+        TEST(a_new_queue_does_not_inherit_the_alarm_of_a_deleted_one),
+        TEST(the_alarm_also_ends_if_no_poll_saw_the_deletion),
+        TEST(the_alarm_outlasts_a_failover),
+        TEST(a_new_queue_has_a_moment_to_get_its_consumers),
+        TEST(an_old_mirror_takes_the_jobs_of_a_new_queue_without_consumers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
