@@ -433,10 +433,11 @@ bool setup_may_be_empty(const struct setup_state *state, const struct setup_mirr
     return false;
 }
 
-static bool can_be_created_empty(const struct ready_stream *origin)
+static bool can_be_created_empty(const struct setup_mirror *row, bool is_across_domains)
 {
-    const struct stream_config config = stream_config_of_text(origin->config);
-    return setup_is_origin(origin) && !config.has_sources && !config.sealed;
+    const struct stream_config config = stream_config_of_text(row->origin->config);
+    return setup_is_origin(row->origin) && !config.sealed &&
+           !(config.has_sources && is_across_domains);
 }
 
 /* The entries of failover.accept for the queues that have no safe mirror. */
@@ -453,7 +454,7 @@ static void put_way_out(const struct setup_state *state, struct strbuf *out)
         if (row->state != SETUP_MIRROR_SKIPPED ||
             setup_mirror_obstacle(row->facts, row->origin) == NULL ||
             !(setup_is_queue(row->origin) || mqtt_is_handshake(row->origin->name)) ||
-            !can_be_created_empty(row->origin) || setup_may_be_empty(state, row)) {
+            !can_be_created_empty(row, state->far != NULL) || setup_may_be_empty(state, row)) {
             continue;
         }
         (void)snprintf(name, sizeof(name), "%s/%s", row->account->name, row->origin->name);

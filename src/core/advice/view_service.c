@@ -38,7 +38,7 @@ bool service_can_create_empty(const struct model *model, uint32_t stream, const 
     struct stream_fate fate;
     return model->keeps_names && stream_copies(model, row) < COPY_ELSEWHERE &&
            stream_fate(model, stream, &options, &fate) && fate.action == FATE_LOSE &&
-           fate_obstacle_of_emptying(&fate, row->raw_config) == NULL;
+           fate_obstacle_of_emptying(model, &fate, row->raw_config) == NULL;
 }
 
 /* Count streams, of which one has this name. The first name is cut if need be; others must fit. */

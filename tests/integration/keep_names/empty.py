@@ -5,6 +5,7 @@ usage: empty.py FARSHORE STOP_AT
 import contextlib
 import json
 import pathlib
+import re
 import sys
 import time
 
@@ -197,6 +198,41 @@ def gated(farshore, _stop_at):
         check("each job is there once", jobs == ["new", "old-1", "old-2"], jobs)
 
 
+def sourced(farshore, _stop_at):
+    """FED sources ORDERS, and no consumer covers its own subject. The team's mirror LOCAL has a reader, which stays behind."""
+    with Site(farshore, servers=1) as site:
+        def jobs(region):
+            return [json.loads(text) for text in site.payloads("FED", region)]
+
+        site.add_stream(ACCOUNT, "east", "FED", subjects=["fed"], retention="workqueue", sources=[{"name": "ORDERS"}])
+        site.add_consumer("FED", "runner", filter_subject="orders.>")
+        site.add_stream(ACCOUNT, "east", "LOCAL", mirror={"name": "ORDERS"})
+        site.add_consumer("LOCAL", "audit", deliver_subject="audit", ack_policy="none")
+        site.publish("orders.a", ["old-1", "old-2"], "east")
+        retry("the old jobs", lambda: jobs("east")[-2:] == ["old-1", "old-2"])
+        text = site.farshore("setup", "--mirrors").stdout
+        check("setup prints the entry", f'{{stream: "{ACCOUNT}/FED", risk: empty' in text, text)
+        site.accept_empty(FED=1000)
+        with contextlib.closing(site.client(ACCOUNT, "east")) as reader:
+            reader.send("SUB audit 99\r\n")
+            retry("check to name the reader", lambda: "leaves audit behind" in site.farshore("check", "--verbose").stdout)
+            for _ in range(2):  # a source's position follows from several samples
+                site.wait_until_saved("runner")
+            site.lose("east")
+        site.finish("failover", waive=["G13", "G33:ORDERS"], retry_on=AFTER_LOSS)
+        site.publish("orders.a", ["new"])
+        retry("the new job", lambda: "new" in jobs("west"))
+        site.publish("fed", ["own"])
+        check("FED has only the new jobs", jobs("west") == ["new", "own"], jobs("west"))
+        text = retry("the applications", lambda: " back in west" in (out := site.farshore("status").stdout) and out, 40)
+        check("the reader is missing", re.search(r"audit +consumer .* LOCAL +MISSING", text), text)
+        site.start("east")
+        site.fail_back()
+        site.publish("orders.a", ["home"], "east")
+        retry("the job after the failback", lambda: "home" in jobs("east"), 90)
+        check("the failback repeats no job", jobs("east") == ["new", "own", "home"], jobs("east"))
+
+
 def check_devices(site, server, stage):
     with site.device(server, "sender", is_clean=True) as sender:
         sender.publish("alerts/fire", stage)
@@ -250,5 +286,5 @@ def mqtt(farshore, _stop_at):
 
 
 if __name__ == "__main__":
-    for part in parts.select([killed_then_retired, left_down, gated, mqtt]):
+    for part in parts.select([killed_then_retired, left_down, gated, sourced, mqtt]):
         part(*sys.argv[1:3])

@@ -2,14 +2,12 @@
 
 usage: reconcile_special.py FARSHORE
 """
-import json
 import sys
 
 from checks import check, retry
 from deployment import ACCOUNT, Deployment
 from gate import EAST, fail_over, pass_gates, unreplicated
 from guards import AFTER_RESTART
-from operator_mode import write_private
 from watcher import wait_until_sound, watch
 
 LOG = [f"line-{number}" for number in range(5000)]  # more than one batch
@@ -23,20 +21,12 @@ def send(site, subject, bodies):
         client.request("$JS.API.INFO", {})
 
 
-def configure(site, **sections):
-    with open(site.config, encoding="utf-8") as file:
-        write_private(site.config, json.dumps({**json.load(file), **sections}))
-
-
 def check_advice(site):
-    """A failover never creates a queue with sources empty."""
+    """A failover can create a queue empty, with sources or without."""
     site.add_stream(ACCOUNT, "east", "FED", subjects=["fed"], retention="workqueue", sources=[{"name": "LOG"}])
     text = retry("check's advice for FED", lambda: (out := site.farshore("check").stdout).count(f'"{ACCOUNT}/FED"') and out)
-    check("check offers `risk: empty` only where a failover follows it",
-          f'{{stream: "{ACCOUNT}/MAIL", risk: empty' in text and f'{{stream: "{ACCOUNT}/FED"' not in text, text)
-    configure(site, objectives={"accept_loss": [f"{ACCOUNT}/FED"]})
-    text = site.farshore("check").stdout
-    check("the remedy that check offers instead works", "never created empty" not in text, text)
+    check("check offers `risk: empty` for both",
+          all(f'{{stream: "{ACCOUNT}/{name}", risk: empty' in text for name in ("MAIL", "FED")), text)
     site.ask("STREAM.DELETE.FED")
 
 

@@ -633,7 +633,7 @@ static void an_accepted_queue_is_not_offered_again(void **state)
     assert_null(strstr(out.text, "risk: empty"));
 }
 
-static void a_queue_that_cannot_be_created_empty_is_not_offered(void **state)
+static void a_queue_with_sources_is_offered_as_empty_and_a_sealed_one_is_not(void **state)
 {
     (void)state;
     add_stream("east", "`name`:`FED`,`retention`:`interest`,`sources`:[{`name`:`A`}]");
@@ -641,7 +641,8 @@ static void a_queue_that_cannot_be_created_empty_is_not_offered(void **state)
     find_mirrors();
     setup_report_next(&setup, NULL, &out);
     expect_text("skipped  R&D's/FED");
-    assert_null(strstr(out.text, "risk: empty"));
+    expect_text("{stream: \"R&D's/FED\", risk: empty");
+    assert_null(strstr(out.text, "SHUT\", risk: empty"));
 }
 
 static void mqtts_unfinished_exchanges_are_offered_as_empty(void **state)
@@ -1150,7 +1151,7 @@ int main(void)
         TEST(a_queue_gets_a_mirror_only_where_that_is_safe),
         TEST(the_mirror_of_a_queue_keeps_finished_messages_within_a_limit),
         TEST(an_accepted_queue_is_not_offered_again),
-        TEST(a_queue_that_cannot_be_created_empty_is_not_offered),
+        TEST(a_queue_with_sources_is_offered_as_empty_and_a_sealed_one_is_not),
         TEST(mqtts_unfinished_exchanges_are_offered_as_empty),
         TEST(a_lock_in_the_wrong_region_is_a_warning),
         TEST(a_lock_in_an_account_without_a_login_is_found),

@@ -10,6 +10,9 @@
 #define PLAN_RESTORED_NS "restored_ns"
 /* RELINK: "true" if the source may have delivered until its pause. */
 #define PLAN_IS_LIVE "is_live"
+/* ATTACH of a stream that was created empty, and its move record: [{"name","seq"}], the last sequence that
+ * the origin is known to have copied from each source in its account. */
+#define PLAN_POSITIONS "source_positions"
 /* ADVANCE: "true" if a failover may have recreated the sources. */
 #define PLAN_AFTER_FAILOVER "after_failover"
 /* REVERT: a failure is only reported, because the run has a more important job. */

@@ -325,10 +325,11 @@ static enum step_check check_attached(struct step_ctx *ctx)
     return checked;
 }
 
-/* True if the run has failed the source over. Then *seq is the last that its mirror received. */
-static bool find_replicated(const struct step_ctx *ctx, const char *name, uint64_t *seq)
+/* True if this value of the step lists the source. Then *seq is its sequence there. */
+static bool find_listed(const struct step_ctx *ctx, const char *value, const char *name,
+                        uint64_t *seq)
 {
-    struct json_span rows = step_planned(ctx, PLAN_REPLICATED);
+    struct json_span rows = step_planned(ctx, value);
     for (struct json_list list = json_list(rows, ""); json_list_object(&list);) {
         if (json_is_text(list.item, "name", name)) {
             *seq = json_u64(list.item, "seq");
@@ -373,7 +374,15 @@ static enum fs_status find_start(struct step_ctx *ctx, const struct stream_info 
     }
     bool is_external = json_has(entry, "external");
     bool is_recreated = is_external; /* it cannot be inspected, and a needless start is harmless */
-    bool is_failed_over = !is_external && find_replicated(ctx, name, &replicated);
+    bool is_failed_over = !is_external && find_listed(ctx, PLAN_REPLICATED, name, &replicated);
+    if (step_has_planned(ctx, PLAN_POSITIONS)) { /* no message of an emptied stream shows one */
+        uint64_t saved = 0;
+        bool is_saved = !is_external && find_listed(ctx, PLAN_POSITIONS, name, &saved);
+        /* New messages may get the sequences that the source's mirror lacked. */
+        saved = is_failed_over && replicated < saved ? replicated : saved;
+        *start = is_saved || !json_has(entry, "opt_start_time") ? saved + 1 : 0;
+        return inspect_source(ctx, name, is_failed_over, &position, &is_recreated, err);
+    }
     enum fs_status status = find_position(ctx, interim, entry, &position, err);
     status = status == ST_OK && !is_external
                  ? inspect_source(ctx, name, is_failed_over, &position, &is_recreated, err)

@@ -57,7 +57,7 @@ static bool can_be_created_empty(const struct model *model, const struct stream_
 {
     uint32_t row = plan_find_row(model, fate->region, fate->account, fate->stream);
     bool is_sealed = row != ROW_NONE && model->streams[row].traits.is_sealed;
-    return !is_sealed && fate_obstacle_of_emptying(fate, NULL) == NULL;
+    return !is_sealed && fate_obstacle_of_emptying(model, fate, NULL) == NULL;
 }
 
 /* `setup` creates no mirror that would endanger its queue. */
@@ -68,7 +68,8 @@ static void explain_queue(struct ready_ctx *ctx, const struct stream_fate *fate)
         ctx->cause = (struct ready_cause){
             .consequence =
                 "If {primary} fails, {queues} will stop working, because no safe mirror is "
-                "possible, and a stream that is sealed or has sources is never created empty.",
+                "possible, and a stream that is sealed, or has sources across JetStream domains, "
+                "is never created empty.",
             .fix = "accept that each queue is down until {primary} returns:",
             .section = ACCEPT_LOSS};
         strbuf_put_json(&ctx->entry, ready_stream_name(name, fate->account, fate->stream));

@@ -3,8 +3,14 @@
  *
  * See:   core/plan/promotion/plan_empty.c; tests/unit/core/empty/test_plan_empty.c
  */
+#include <string.h>
+
 #include "core/guards/guard_impl.h"
+#include "core/plan/plan_impl.h"
+#include "farshore/base/text.h"
 #include "farshore/core/formats/mqtt.h"
+#include "farshore/core/plan/plan_source_values.h"
+#include "farshore/core/util/stream_ref.h"
 
 static const char *recovery_of(const struct plan_stream *stream)
 {
@@ -36,10 +42,49 @@ static void find_emptied(struct guard_ctx *ctx, const struct plan_stream *stream
                    lost >= 0 ? "up to " : "an unknown number of",
                    lost >= 0 ? ready_print(&number, lost) : "",
                    lost == 1 ? " message is lost" : " messages are lost", recovery_of(stream),
+                   plan_recorded_origin(stream).has_sources
+                       ? "; it does not get back those that came from its sources"
+                       : "",
                    choices[naming->emptied]);
     if (needs_limit) {
         guard_set_risk(ctx, RISK_EMPTY, lost);
         guard_day(ctx)->outlook = lost < 0 ? OUTLOOK_UNOBSERVED : OUTLOOK_HOLDS;
+    }
+}
+
+static bool has_position(const struct plan_stream *stream, const char *source)
+{
+    for (struct json_list rows = json_list(json_span_text(stream->record), PLAN_POSITIONS);
+         json_list_object(&rows);) {
+        if (json_is_text(rows.item, "name", source)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A source that names its own consumer resumes at that consumer's position. */
+static void find_repeated_source(struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    char name[STREAM_NAME_BYTES], clean[STREAM_NAME_BYTES];
+    for (struct json_list sources = json_list(plan_recorded_origin(stream).sources, "");
+         json_list_object(&sources) && json_get_text(sources.item, "name", name, sizeof(name));) {
+        bool is_external = json_has(sources.item, "external");
+        if (json_has(sources.item, "consumer") || (!is_external && has_position(stream, name))) {
+            continue;
+        }
+        (void)text_clean(clean, sizeof(clean), name, strlen(name));
+        FIND_BY_STREAM(ctx, "source-repeats", stream, GUARD_WARN, stream->origin,
+                       " copies its source ", clean,
+                       " again from the start, because its position there is unknown");
+        SET_SHELL_REMEDY(
+            ctx,
+            "Accept the repeats with --waive G54:STREAM, or leave the stream out with --except.");
+        guard_set_risk(ctx, RISK_REDELIVERY, -1);
+        guard_day(ctx)->outlook = is_external ? OUTLOOK_HOLDS : OUTLOOK_UNOBSERVED;
+        guard_day(ctx)->remedy = "run `farshore observe`, which saves the position of a source in "
+                                 "the stream's own account once it has caught up";
+        return;
     }
 }
 
@@ -50,6 +95,7 @@ static void check_emptied(struct guard_ctx *ctx)
         if (stream->naming.emptied != EMPTY_NOT_CHOSEN && stream->lack == NULL &&
             !plan_is_past_origin(stream)) {
             find_emptied(ctx, stream);
+            find_repeated_source(ctx, stream);
         }
     }
 }
@@ -72,7 +118,8 @@ const struct guard guard_emptied = {
                       ":{verb} NAME,NAME.",
     .go = "A stream is created empty by --create-empty, or within its limit in `failover.accept`. "
           "The finding counts the messages, and says whether they can be recovered.",
-    .warn = "The stream has more messages than that limit, or their number is unknown.",
+    .warn = "The stream has more messages than that limit, or their number is unknown. Or its "
+            "position in one of its sources is unknown, so it copies that source again.",
 };
 
 static void check_mqtt(struct guard_ctx *ctx)

@@ -8,8 +8,10 @@
 #include "core/health/judge.h"
 #include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/mqtt.h"
+#include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/stream_ref.h"
 #include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_topology.h"
 #include "fate_impl.h"
 #include "loss.h"
 
@@ -56,7 +58,8 @@ static bool lacks_usable_mirror(const struct stream_fate *fate, const char *conf
             (mqtt_is_handshake(fate->stream) || counters_are_in_memory(json_span_text(config))));
 }
 
-const char *fate_obstacle_of_emptying(const struct stream_fate *fate, const char *config)
+const char *fate_obstacle_of_emptying(const struct model *model, const struct stream_fate *fate,
+                                      const char *config)
 {
     struct stream_traits traits = {0};
     if (!lacks_usable_mirror(fate, config)) {
@@ -64,9 +67,10 @@ const char *fate_obstacle_of_emptying(const struct stream_fate *fate, const char
                                             : "its messages have a copy in the standby";
     }
     stream_traits_read(config, &traits);
+    bool has_sources = fate->sources != NULL || stream_config_of_text(config).has_sources;
     return traits.is_sealed ? "it is sealed, so it would stay empty"
-           : fate->sources != NULL || json_type(json_span_text(config), "sources") == JSON_ARRAY
-               ? "it would copy its sources again, and its consumers would get those messages twice"
+           : has_sources && model_is_across_domains(model)
+               ? "across JetStream domains it would copy its sources again"
                : NULL;
 }
 
@@ -92,7 +96,7 @@ void fate_apply_emptying(const struct model *model, const struct stream_row *row
     /* The mirror may still get its quorum back, so no standing choice covers that. */
     if (choice == EMPTY_NOT_CHOSEN ||
         (fate_has(fate, FATE_NO_QUORUM) && choice != EMPTY_BY_OPTION) ||
-        fate_obstacle_of_emptying(fate, config) != NULL) {
+        fate_obstacle_of_emptying(model, fate, config) != NULL) {
         return;
     }
     if (row != NULL) {

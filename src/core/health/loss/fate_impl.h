@@ -39,7 +39,8 @@ void fate_apply_emptying(const struct model *model, const struct stream_row *row
                          struct stream_fate *fate);
 void fate_set_empty(struct stream_fate *fate, enum empty_choice choice);
 /* Why a stream with this fate is not created empty even if that is chosen; NULL if it is. */
-const char *fate_obstacle_of_emptying(const struct stream_fate *fate, const char *config);
+const char *fate_obstacle_of_emptying(const struct model *model, const struct stream_fate *fate,
+                                      const char *config);
 
 /* Add a stream to a total that loss_begin() has started. */
 void fate_add_loss(struct total_loss_view *total, const struct stream_fate *fate);

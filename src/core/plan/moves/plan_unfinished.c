@@ -314,7 +314,7 @@ static void take_configs(struct plan *plan, struct plan_stream *stream,
                                  : plan_read_object(plan, record, "mirror_config");
     bool is_home = move->head.kind == MOVE_SWAP && move->head.verb != VERB_SWITCHOVER;
     stream->subjects = plan_read_subjects(plan, is_home ? earlier->mirror_config : earlier->config);
-    if (move->head.kind == MOVE_RECLAIM) {
+    if (move->head.kind == MOVE_RECLAIM || move->head.kind == MOVE_EMPTY) {
         plan_lend_subject(plan, stream, earlier->config);
     }
     if (!stream->is_relocated) {

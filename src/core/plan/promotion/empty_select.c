@@ -5,6 +5,7 @@
  * See:   plan_empty.c; tests/unit/core/empty/test_plan_empty.c
  */
 #include "core/health/loss/fate_impl.h"
+#include "core/health/sourcing/sourcing_rows.h"
 #include "core/health/stream_life.h"
 #include "core/health/stream_quorum.h"
 #include "core/plan/logins/plan_accounts.h"
@@ -15,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/home_marker.h"
 #include "farshore/core/formats/mqtt.h"
+#include "farshore/core/plan/plan_source_values.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account.h"
 #include "plan_unseen.h"
@@ -44,15 +46,18 @@ static void take_recovery(struct plan_ctx *ctx, struct plan_stream *stream, cons
     int64_t all = stream->loss.is_known ? stream->loss.high : -1;
     naming->has_tail_mirror = name != NULL;
     bool is_wanted = can_reconcile(stream, config);
+    /* A reconcile leaves out sourced messages, and any of them may be one. */
+    int64_t most = stream_config_of_text(config).has_sources ? 0 : INT64_MAX;
     if (is_wanted && plan_is_saved_by_gates(ctx, stream)) {
         naming->tail = PLAN_TAIL_GATE;
-        naming->recoverable = all;
-        naming->unrecoverable = 0;
+        naming->recoverable = most > 0 ? all : 0;
+        naming->unrecoverable = most > 0 ? 0 : all;
         return;
     }
     bool has_tail = is_wanted && tail != NULL;
     naming->tail = has_tail ? PLAN_TAIL_SMALL : PLAN_TAIL_MISSING;
-    naming->recoverable = has_tail ? wide_clamp(tail->msgs, 0, all >= 0 ? all : INT64_MAX) : 0;
+    naming->recoverable =
+        has_tail ? wide_clamp(tail->msgs, 0, all >= 0 ? wide_least(all, most) : most) : 0;
     naming->unrecoverable = all >= 0 ? all - naming->recoverable : -1;
 }
 
@@ -68,6 +73,41 @@ static uint64_t first_unused_seq(const struct stream_row *origin, const struct l
     return (uint64_t)wide_add(wide_add(wide_signed(origin->last_seq), unsampled), 1);
 }
 
+/* The last sequence of this source that the stream has copied through all its filters; -1 if unknown. */
+static int64_t find_position(struct plan_ctx *ctx, const struct plan_stream *stream,
+                             const char *name)
+{
+    const struct stream_row *origin = row_of(ctx, stream->account, name);
+    uint32_t first = 0, count = origin != NULL ? sourcing_find(ctx->model, origin, &first) : 0;
+    int64_t seq = -1;
+    for (uint32_t i = first; i < first + count; i++) {
+        const struct sourcing_row *row = &ctx->model->sourcing.rows[i];
+        if (row->external != NULL || !text_equal(row->stream, stream->origin)) {
+            continue;
+        }
+        if (row->reached.mono_ns == NEVER || row->is_origin_replaced) {
+            return -1;
+        }
+        seq = wide_least(seq >= 0 ? seq : INT64_MAX, wide_signed(row->reached.seq));
+    }
+    return seq;
+}
+
+static const char *list_positions(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                  const char *config)
+{
+    struct plan_array positions = plan_array(ctx->plan);
+    for (struct json_list sources = json_list(json_span_text(config), "sources");
+         json_list_object(&sources);) {
+        const char *name = plan_read_name(ctx->plan, sources.item, "name");
+        int64_t seq = find_position(ctx, stream, name);
+        if (seq >= 0) {
+            PLAN_ARRAY_ADD(&positions, JSON_TEXT("name", name), JSON_INT("seq", seq));
+        }
+    }
+    return plan_array_end(&positions);
+}
+
 static void record_stream(struct plan_ctx *ctx, struct plan_stream *stream,
                           const struct plan_raws *raws)
 {
@@ -75,6 +115,7 @@ static void record_stream(struct plan_ctx *ctx, struct plan_stream *stream,
     const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
     struct strbuf text;
     ctx->raws = &(struct plan_raws){.now = raws->now, .own = raws->own, .copy = "{}"};
+    bool is_all_wanted = can_reconcile(stream, raws->own) && !plan_sets(raws->own, "sources");
     bool is_takeover = plan_has_steps(stream, STEPS_OPEN);
     struct json_out out =
         plan_begin_record(ctx, stream, is_takeover ? MOVE_TAKEOVER : MOVE_EMPTY, &text);
@@ -89,12 +130,15 @@ static void record_stream(struct plan_ctx *ctx, struct plan_stream *stream,
             JOIN(ctx->plan, "the last sequence of ", stream->origin, " is unknown");
     }
     json_int(&out, "lost_at_most", stream->loss.is_known ? stream->loss.high : -1);
-    json_int(&out, "lost_at_least", can_reconcile(stream, raws->own) ? stream->loss.low : 0);
+    json_int(&out, "lost_at_least", is_all_wanted ? stream->loss.low : 0);
     json_int(&out, "origin_created_ns", origin != NULL ? origin->created_ns : 0);
     json_int(&out, "replicas", naming->replicas);
     plan_put_placement(ctx, stream, raws->own, &out);
     json_text(&out, "tail", name_of(&names_plan_tail_state, naming->tail));
     json_bool(&out, "lacks_tail_mirror", !naming->has_tail_mirror);
+    if (plan_sets(raws->own, "sources")) {
+        json_raw(&out, PLAN_POSITIONS, list_positions(ctx, stream, raws->own));
+    }
     plan_put_tail(ctx, stream, &out);
     plan_put_consumers(ctx, stream, &out);
     plan_end_record(ctx->plan, stream, &out);
@@ -163,6 +207,7 @@ static struct plan_stream *add_stream(struct plan_ctx *ctx, const struct stream_
     stream->naming.emptied = fate->emptied;
     *raws = plan_raws_of(ctx, stream);
     stream->subjects = plan_read_subjects(plan, raws->own);
+    plan_lend_subject(plan, stream, raws->own);
     stream->retention = plan_read_name(plan, json_span_text(raws->own), "retention");
     plan_take_unseen(ctx, stream, raws);
     struct kept_config kept = {.age_ns = -1};
@@ -277,7 +322,7 @@ static const char *why_not_emptied(struct plan_ctx *ctx, const char *ref)
             return NULL; /* the same command may be repeated after an interrupted run */
         }
         if (stream_fate(ctx->model, i, &options, &fate)) {
-            const char *why = fate_obstacle_of_emptying(&fate, row->raw_config);
+            const char *why = fate_obstacle_of_emptying(ctx->model, &fate, row->raw_config);
             why = fate.action == FATE_EMPTY ? plan_obstacle_of_login(ctx, row->account) : why;
             return why != NULL ? why : "--streams leaves that stream out";
         }

@@ -3,8 +3,8 @@
  *
  * How:   after the fence, a trial proves that the servers accept the new stream. The origin is deleted,
  *        and created again with a subject that no client uses, and with a first_seq above the origin's
- *        sequences. It gets its consumers, and then its own config. A home marker (home_marker.h) comes
- *        last.
+ *        sequences. It gets its consumers, and then its own config. Its sources follow once they have
+ *        their names, and a home marker (home_marker.h) comes last.
  * Rules: no message arrives before the consumers exist, so each keeps its deliver policy, and retention
  *        by interest drops nothing. first_seq is read only at creation, so the final config can be
  *        the origin's. All steps are built from the move record, and each can be repeated.
@@ -38,12 +38,14 @@ static const char *standby_placement(struct plan *plan)
     return cluster != NULL ? plan_placement(plan, cluster) : NULL;
 }
 
-/* The owner's config, as far as the standby satisfies its placement and replicas. */
+/* The owner's config, as far as the standby satisfies its placement and replicas. ATTACH adds the sources. */
 static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
     const char *replicas = plan_print(plan, (uint64_t)stream->naming.replicas);
     return EDITED(plan, plan_raws_of(ctx, stream).own, {"num_replicas", replicas},
+                  {"sources", NULL},
+                  EDIT_IF(plan_has_lent_subject(stream), "subjects", stream->subjects),
                   EDIT_IF(!plan_keeps_placement(stream), "placement", standby_placement(plan)));
 }
 
@@ -217,6 +219,7 @@ void plan_add_after_emptied(struct plan_ctx *ctx)
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (is_planned(&plan->streams[i]) && plan_has_steps(&plan->streams[i], STEPS_MIRROR)) {
+            plan_add_fan_in(ctx, &plan->streams[i], FAN_IN_AFTER_NAMES);
             add_marker(ctx, &plan->streams[i]);
         }
     }

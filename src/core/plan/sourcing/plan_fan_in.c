@@ -26,6 +26,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/plan/plan_source_values.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_streams.h"
@@ -71,6 +72,16 @@ static void put_sourced(struct search *search, const struct stream_row *sourcing
                    JSON_RAW("filter_subjects", find_filters(search, sourcing)));
 }
 
+/* Such a stream resumes its sources after their saved positions. */
+static bool is_created_empty(struct plan_ctx *ctx, const struct stream_row *row)
+{
+    const struct fate_options options = plan_fate_options(ctx, row->stream);
+    struct stream_fate fate;
+    return plan_is_asked(ctx, row) &&
+           stream_fate(ctx->model, (size_t)(row - ctx->model->streams), &options, &fate) &&
+           fate.action == FATE_EMPTY;
+}
+
 static void take_sourcing(struct search *search, const struct stream_row *row)
 {
     struct plan_ctx *ctx = search->ctx;
@@ -91,7 +102,9 @@ static void take_sourcing(struct search *search, const struct stream_row *row)
     }
     if (!has_mirror || !plan_is_asked(ctx, row)) {
         search->unreachable = search->unreachable != NULL ? search->unreachable : name;
-        search->starting_over = search->starting_over != NULL ? search->starting_over : name;
+        if (search->starting_over == NULL && !is_created_empty(ctx, row)) {
+            search->starting_over = name;
+        }
     }
 }
 
@@ -376,6 +389,12 @@ static void add_attach(struct plan_ctx *ctx, const struct plan_stream *stream)
     step->expect = stream->mirror;
     step->undo = "remove the sources from the stream's config";
     step_add_json(plan, step, PLAN_REPLICATED, list_replicated(ctx, stream, config));
+    if (stream->naming.emptied != EMPTY_NOT_CHOSEN) {
+        step->expect = stream->origin;
+        step_add_json(
+            plan, step, PLAN_POSITIONS,
+            plan_keep_json(plan, json_get(json_span_text(stream->record), PLAN_POSITIONS)));
+    }
 }
 
 void plan_add_fan_in(struct plan_ctx *ctx, const struct plan_stream *stream,

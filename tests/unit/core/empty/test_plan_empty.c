@@ -257,7 +257,6 @@ static void a_wrong_choice_is_an_error(void **state)
         {QUEUE, "X", "--keep-names", false, false},
         {QUEUE, "X", "have a copy in the standby", true, true},
         {CONFIG("\"sealed\":true"), "X", "sealed", false, true},
-        {CONFIG("\"sources\":[{\"name\":\"A\"}]"), "X", "copy its sources again", false, true},
     };
     for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         put_stream("X", 0, rows[i].config);
@@ -272,6 +271,93 @@ static void a_wrong_choice_is_an_error(void **state)
         end(state);
         begin(state);
     }
+}
+
+/* X has only the source A, and has copied it up to 100. The mirror of A has reached `mirrored`. */
+static void plan_with_source(bool is_observed, uint64_t mirrored)
+{
+    struct event source = {.type = EVT_SOURCE,
+                           .u.source = {.account = "APP", .stream = "X", .origin = "A"}};
+    struct event link = world_mirror("APP", "M", "A", WORLD_MS);
+    struct event mirror = world_stream("APP", "M", 3, mirrored);
+    put_stream("X", 0,
+               "{\"name\":\"X\",\"retention\":\"workqueue\",\"sources\":[{\"name\":\"A\"}]}");
+    for (int round = 0; round < 4; round++) {
+        put_stream("A", 0, "{\"name\":\"A\",\"subjects\":[\"s.X\"]}");
+        if (is_observed) {
+            world_post(&world, &source);
+        }
+    }
+    world_post(&world, &mirror);
+    world_post(&world, &link);
+    plan_world_config("M", "rg2-n1", "A", NULL, "{\"name\":\"M\",\"mirror\":{\"name\":\"A\"}}");
+    kill_primary();
+    choose("X");
+    make();
+}
+
+static const char *positions(void)
+{
+    return plan_step_value(plan_world_step(plan, "attach.X"), "source_positions");
+}
+
+static bool warns_of_repeats(void)
+{
+    for (uint32_t i = 0; i < report.count; i++) {
+        if (strstr(report.rows[i].text, "copies its source A again") != NULL) {
+            return report.rows[i].state == GUARD_WARN;
+        }
+    }
+    return false;
+}
+
+static void sources_resume_after_their_saved_positions_once_they_have_their_names(void **state)
+{
+    (void)state;
+    plan_with_source(true, 100);
+    assert_string_equal(positions(), "[{\"name\":\"A\",\"seq\":100}]");
+    assert_false(warns_of_repeats());
+    assert_null(strstr(plan_world_step(plan, "empty.X")->body, "sources"));
+    assert_null(strstr(plan_world_step(plan, "empty-open.X")->body, "sources"));
+    expect_in(plan_world_step(plan, "empty-open.X")->body, "_SOURCING.X");
+    expect_in(plan_world_ids(plan), "attach.X empty-mark.X");
+    assert_true(plan_find_step(plan, "erase.A") < plan_find_step(plan, "attach.X"));
+}
+
+static void the_attach_step_knows_where_the_mirror_of_a_source_ends(void **state)
+{
+    (void)state;
+    plan_with_source(true, 95);
+    assert_string_equal(plan_step_value(plan_world_step(plan, "attach.X"), PLAN_REPLICATED),
+                        "[{\"name\":\"A\",\"seq\":95}]");
+}
+
+static void an_open_stream_gets_its_sources_from_the_record_alone(void **state)
+{
+    struct strbuf record;
+    plan_with_source(true, 100);
+    strbuf_init(&record, alloc_heap());
+    strbuf_put(&record, plan_find_stream(plan, "APP", "X")->record);
+    struct plan_move move = {.record = record.text,
+                             .stream = {MOVE_PRESENT, "{\"subjects\":[\"_SOURCING.X\"]}", "rg2"},
+                             .mirror = {MOVE_ABSENT, NULL, NULL}};
+    assert_true(move_read_head(json_span_buf(&record), &move.head));
+    end(state);
+    begin(state);
+    kill_primary();
+    facts.moves = (struct plan_moves){.rows = &move, .count = 1};
+    make();
+    assert_string_equal(plan_world_ids(plan), "verify.X attach.X empty-mark.X");
+    assert_string_equal(positions(), "[{\"name\":\"A\",\"seq\":100}]");
+    strbuf_destroy(&record);
+}
+
+static void a_source_without_a_saved_position_is_a_warning(void **state)
+{
+    (void)state;
+    plan_with_source(false, 100);
+    assert_string_equal(positions(), "[]");
+    assert_true(warns_of_repeats());
 }
 
 static void a_counter_in_memory_is_emptied_although_it_has_a_mirror(void **state)
@@ -456,6 +542,10 @@ int main(void)
         TEST(gates_make_the_loss_recoverable),
         TEST(the_limit_of_an_accepted_risk_holds_in_the_fate_and_the_plan),
         TEST(a_wrong_choice_is_an_error),
+        TEST(sources_resume_after_their_saved_positions_once_they_have_their_names),
+        TEST(the_attach_step_knows_where_the_mirror_of_a_source_ends),
+        TEST(an_open_stream_gets_its_sources_from_the_record_alone),
+        TEST(a_source_without_a_saved_position_is_a_warning),
         TEST(a_counter_in_memory_is_emptied_although_it_has_a_mirror),
         TEST(a_stream_whose_config_is_unknown_is_not_deleted),
         TEST(a_stream_that_only_the_meta_leader_lists_can_be_emptied),
