@@ -350,6 +350,10 @@ static const struct option_spec plan_table[] = {
      "also append conditional messages (Nats-Expected-Last-*) that a write after the failover has "
      "overtaken",
      SHARED(append_conflicts)},
+    {"--skip-finished", NULL,
+     "for a stream that a failover created empty, leave out the messages that all its consumers "
+     "had acknowledged",
+     SHARED(skip_finished)},
     {"--unknown-floors", "WHAT",
      "for a consumer whose ack floor is unknown: redeliver every message (default), or skip them",
      SHARED(unknown_floors)},

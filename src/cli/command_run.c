@@ -468,8 +468,9 @@ static int check_options(const struct options *options)
         return usage_error(
             "--resume RUN takes no --without-steps; --take-as-done STEP passes over one step");
     }
-    if (options->resume != NULL && options->append_conflicts) {
-        return usage_error("--append-conflicts is only for a new run");
+    if (options->resume != NULL && (options->append_conflicts || options->skip_finished)) {
+        return usage_error("%s is only for a new run",
+                           options->skip_finished ? "--skip-finished" : "--append-conflicts");
     }
     if (options->resume != NULL && options->max_erase.is_given) {
         return usage_error("--max-erase is only for a new repair");

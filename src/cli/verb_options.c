@@ -41,6 +41,7 @@ static const struct verb_option table[] = {
     {"--stream-config", .with = VERB_TAKES_STREAM_CONFIG, .is_strict = true},
     {"--import", .with = VERB_AFTER_FAILOVER, .is_strict = true},
     {"--append-conflicts", .with = VERB_AFTER_FAILOVER, .is_strict = true},
+    {"--skip-finished", .with = VERB_AFTER_FAILOVER, .is_strict = true},
     {"--unknown-floors", .with = VERB_RECREATES_CONSUMERS, .is_strict = true},
     {"--without-dns", .with = VERB_CHANGES_DNS, .without = VERB_ONLY_DNS, .is_strict = true},
     {"--without-kubernetes", .with = VERB_MOVES_WORKLOADS, .is_strict = true},

@@ -34,10 +34,10 @@ static void take_line(struct export_filter *filter)
     struct json_span line = json_span_buf(&filter->line);
     if (json_get_u64(line, "seq", &filter->last_seq)) {
         (void)json_get_time(line, "time", &filter->last_ns);
-    } else if (json_has(line,
-                        "folder")) { /* its consumers have no bound, and only a run needs them */
-        (void)edit_object(line.text, line.length, &(struct edit){"consumers", NULL}, 1,
-                          &filter->head, NULL);
+    } else if (json_has(line, "folder")) {
+        /* The lists of consumers have no bound, and only a run needs them. */
+        static const struct edit edits[] = {{"consumers", NULL}, {"readers", NULL}};
+        (void)edit_object(line.text, line.length, edits, ARRAY_COUNT(edits), &filter->head, NULL);
     } else if (json_has(line, "end")) {
         json_put_compact(&filter->end, line);
     }

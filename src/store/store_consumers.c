@@ -14,6 +14,9 @@
 #include "farshore/base/array.h"
 #include "farshore/base/file.h"
 #include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/formats/tail_record.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/store/store.h"
 #include "store_deleted.h"
 
@@ -112,11 +115,11 @@ static void put_consumer(const struct store_folder *stream, const char *parent, 
     strbuf_destroy(&config);
 }
 
-void store_consumers_put(const struct store_folder *stream, struct json_out *out)
+static void put_list(const struct store_folder *stream, const char *key, struct json_out *out)
 {
     char path[FILE_PATH_BYTES];
     struct store_list list = {0};
-    json_open(out, "consumers", '[');
+    json_open(out, key, '[');
     if (path_join(path, sizeof(path), stream->path, "obs", NULL) == ST_OK &&
         store_list_open(&list, path, NULL) == ST_OK) {
         for (size_t i = 0; i < list.count; i++) {
@@ -125,4 +128,44 @@ void store_consumers_put(const struct store_folder *stream, struct json_out *out
     }
     json_close(out, ']');
     store_list_close(&list);
+}
+
+void store_consumers_put(const struct store_folder *stream, struct json_out *out)
+{
+    put_list(stream, "consumers", out);
+}
+
+/* How many sequences from first to last it has acknowledged. *highest rises to the last of them. */
+static int64_t count_acked(struct json_span consumer, int64_t first, int64_t last, int64_t *highest)
+{
+    int64_t count = 0;
+    uint64_t from = 0, to = 0;
+    for (struct json_list list = json_list(consumer, "acked");
+         json_list_next(&list) && tail_read_range(list.item, &from, &to);) {
+        int64_t end = wide_least(wide_signed(to), last);
+        count += wide_count(end - wide_later(wide_signed(from), first) + 1);
+        *highest = wide_later(*highest, end);
+    }
+    return count;
+}
+
+void store_readers_put(const struct store_folder *stream, uint64_t first, uint64_t last,
+                       struct json_out *out)
+{
+    int64_t sum = 0, least = INT64_MAX, highest = 0, consumers = 0;
+    put_list(stream, "readers", out);
+    for (struct json_list rows = json_list(json_span_buf(out->buf), "readers");
+         json_list_object(&rows); consumers++) {
+        struct json_span config = json_get(rows.item, "config");
+        int64_t count = count_acked(rows.item, wide_signed(first), wide_signed(last), &highest);
+        sum = wide_add(sum, count);
+        /* As in queue_is_finished(), a message may have been passed for exceeding max_deliver. */
+        if (!json_has(config, "filter_subject") && !json_has(config, "filter_subjects")) {
+            least = wide_least(least, json_u64(config, "max_deliver") > 0 ? 0 : count);
+        }
+    }
+    int64_t by_any = wide_clamp(highest - wide_signed(first) + 1, 0, sum);
+    JSON_ADD(out, JSON_NESTED("finished", JSON_INT("by_any", by_any),
+                              JSON_INT("by_all", wide_least(least, by_any)),
+                              JSON_INT("consumers", consumers)));
 }

@@ -13,4 +13,12 @@
  */
 void store_consumers_put(const struct store_folder *stream, struct json_out *out);
 
+/*
+ * For a stream that keeps acknowledged messages, write the same list as "readers", and in "finished" how
+ * many of the sequences from first to last they have acknowledged. The list needs its own name, because a
+ * reconcile of any release leaves out what "consumers" have acknowledged.
+ */
+void store_readers_put(const struct store_folder *stream, uint64_t first, uint64_t last,
+                       struct json_out *out);
+
 #endif

@@ -391,7 +391,7 @@ static uint64_t folder_id(const struct stream_export *export)
            11; /* exact as a double */
 }
 
-/* Write the head's members "consumers" and "gaps". */
+/* Write the head's members about consumers, and "gaps". */
 static void put_progress(struct stream_export *export, struct json_out *json)
 {
     struct json_span config = json_span_buf(&export->config);
@@ -400,6 +400,11 @@ static void put_progress(struct stream_export *export, struct json_out *json)
         json_is_text(config, "retention", "interest")) {
         store_consumers_put(&export->folder, json);
         extent->consumers = json_get(json_span_buf(&export->line), "consumers");
+    } else {
+        uint64_t first_seq = export->deleted.after_seq + 1;
+        store_readers_put(&export->folder,
+                          export->first_seq > first_seq ? export->first_seq : first_seq,
+                          export->last_seq, json);
     }
     extent->blocks = &export->blocks;
     extent->first_block = export->first_block;

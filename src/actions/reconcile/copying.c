@@ -85,6 +85,7 @@ struct copying *copying_for_step(const struct plan_step *step, const struct copy
     options.successor_seq = json_u64(json_span_text(plan_step_value(step, PLAN_SUCCESSOR_SEQ)), "");
     options.is_tail_mirror = step->kind == DO_COPY && plan_step_value(step, PLAN_TAIL) != NULL;
     options.holds_conflicts = plan_step_value(step, PLAN_APPENDS) == NULL;
+    options.skips_most = json_u64(json_span_text(plan_step_value(step, PLAN_SKIPS)), "");
     options.reads_queues = step_kind_has(step->kind, STEP_DELETES_ORIGIN);
     if (step->expect_region != NULL) {
         options.is_across_domains = options.reads_queues = true;
@@ -388,9 +389,9 @@ static enum fs_status add_own(struct copying *copying, const struct stream_messa
 {
     const struct copying_options *options = &copying->options;
     uint64_t seq = options->is_tail_mirror ? tail_origin_seq(message) : message->seq;
-    /* Long after a copy, the successor's limits may have removed it. */
-    bool is_trusted =
-        copying->is_successor_queue || options->assumed != NULL || copying->record.is_late;
+    /* Long after a copy, the successor's limits may have removed it. What was left out stays so. */
+    bool is_trusted = copying->is_successor_queue || options->assumed != NULL ||
+                      copying->record.is_late || copying->record.has_left_out;
     bool is_recorded = copying->is_successor_queue && seq <= copying->progress.seq &&
                        message->at_ns <= copying->progress.at_ns;
     copying->newest_ns = message->at_ns > copying->newest_ns ? message->at_ns : copying->newest_ns;
@@ -445,7 +446,9 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
         copying->by_server++;
         return ST_OK;
     }
-    if (queue_is_finished(json_span_buf(&copying->consumers), copying->is_work_queue, message)) {
+    uint64_t most = copying->options.skips_most;
+    if ((most == 0 || copying->finished < most) &&
+        queue_is_finished(json_span_buf(&copying->consumers), copying->is_work_queue, message)) {
         copying->finished++;
         return ST_OK;
     }

@@ -39,6 +39,8 @@ struct copying_options {
     /* The regions are JetStream domains. successor_seq is then found (boundary.h), and queues are copied. */
     bool is_across_domains;
     bool holds_conflicts; /* do not copy a message whose condition has failed (conditions.h) */
+    uint64_t
+        skips_most; /* PLAN_SKIPS; 0 copies the finished messages of a stream that keeps them */
     bool will_send; /* copying_send() follows, so a comparison keeps the payloads if they fit */
     const atomic_bool *is_stopping; /* set: stop between two messages; NULL never */
     void (*on_status)(void *context, const char *text); /* progress, each second; may be NULL */

@@ -51,7 +51,7 @@ struct copying {
     struct system_scratch
         refused; /* with options.delivers: has the folders, once they are loaded */
     struct strbuf refused_folders;
-    struct strbuf consumers; /* of an old queue, for queue_is_finished() */
+    struct strbuf consumers; /* of an old queue, or with skips_most; for queue_is_finished() */
     uint64_t finished;
     bool is_work_queue;
     struct {

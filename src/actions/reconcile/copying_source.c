@@ -177,7 +177,7 @@ enum fs_status copying_load_refused(struct copying *copying, struct err *err)
 }
 
 /*
- * An interest stream's consumer may be in no folder, because it was in memory or on another server. So
+ * A consumer may be in no folder, because it was in memory or on another server. So
  * each durable one of the successor needs its acknowledgement too.
  */
 static enum fs_status put_awaited(const struct copying *copying, struct json_out *out,
@@ -206,6 +206,7 @@ enum fs_status copying_read_heads(struct copying *copying, struct err *err)
     const struct copying_options *options = &copying->options;
     const struct stream_range range = {.stream = options->successor};
     struct tail_record all = {.after_seq = options->successor_seq};
+    const char *key = options->skips_most > 0 ? "readers" : "consumers";
     struct copy_reader reader = {0};
     struct strbuf consumers;
     strbuf_init(&consumers, alloc_heap());
@@ -218,7 +219,7 @@ enum fs_status copying_read_heads(struct copying *copying, struct err *err)
         struct tail_gaps gaps;
         (void)tail_gaps_read(folders.item, &gaps);
         tail_record_add_import(&all, json_u64(folders.item, "last_seq"), &gaps);
-        for (struct json_list rows = json_list(head, "consumers"); json_list_object(&rows);) {
+        for (struct json_list rows = json_list(head, key); json_list_object(&rows);) {
             json_raw_span(&out, NULL, rows.item);
         }
     }
@@ -247,6 +248,10 @@ static struct tail_record record_after(const struct copying *copying, bool is_al
     const struct stream_state files = copying_imported(copying);
     if (files.messages > 0) {
         tail_record_add_import(&record, is_all ? files.last_seq : last, &copying->gaps);
+        if (copying->options.skips_most > 0 && copying->finished > 0) {
+            record.has_left_out = true;
+            record.has_earlier = false; /* so that no release deletes a folder as recovered */
+        }
         if (is_all) {
             (void)tail_record_add_replicas(&record, json_span_text(copying->options.imports));
         }

@@ -22,6 +22,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/tail_record.h"
 #include "farshore/core/util/stream_ref.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/net/nats_secret.h"
 #include "import_lines.h"
 
@@ -150,6 +151,9 @@ static enum fs_status take_head(struct cursor *cursor, struct json_span json, st
 {
     struct plan_import *head = &cursor->head;
     head->id = json_u64(json, "id");
+    head->finished.by_any = wide_signed(json_u64(json, "finished.by_any"));
+    head->finished.by_all = wide_signed(json_u64(json, "finished.by_all"));
+    head->finished.consumers = wide_signed(json_u64(json, "finished.consumers"));
     if (json_u64(json, "folder") != 1) {
         return malformed(cursor, "it is not the head of a folder from `farshore gate export`", err);
     }

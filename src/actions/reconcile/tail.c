@@ -146,6 +146,9 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
         out->messages = out->missing = unfetched > out->messages ? unfetched : out->messages;
         out->there = out->old = out->expired = out->finished = out->conflicting = 0;
     }
+    uint64_t repeats = json_u64(json_span_text(plan_step_value(step, PLAN_REPEATS)), "");
+    repeats = repeats > out->finished ? repeats - out->finished : 0;
+    out->repeats = repeats < out->missing ? repeats : out->missing;
     text_copy(out->why, sizeof(out->why), status == ST_OK ? "" : err.text);
     free(counter);
     copying_free(copying);

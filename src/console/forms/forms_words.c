@@ -2,7 +2,8 @@
  * forms_words.c - parse the arguments of a console command such as `:failover`.
  *
  * How:   [waive IDS] [create-empty STREAMS] [except STREAMS] [import FILES] [[from] REGION]
- *        [without-kubernetes] [without-steps] [append-conflicts] [dead REASON | STREAMS | OBJECTS | BACKUP].
+ *        [without-kubernetes] [without-steps] [append-conflicts] [skip-finished]
+ *        [dead REASON | STREAMS | OBJECTS | BACKUP].
  *        Without "from", REGION is the one that the confirmation phrase names.
  *        Before all that may come the marked streams, ended by a line feed.
  * See:   docs/guide/console.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
@@ -99,11 +100,12 @@ static char *take_flag(bool is_taken, const char *word, bool *is_given, char *wo
 static char *take_flags(struct plan_request *request, char *words)
 {
     bool moves = verb_has(request->verb, VERB_MOVES_WORKLOADS);
-    for (int i = 0; i < 3; i++) {
+    bool reconciles = verb_has(request->verb, VERB_AFTER_FAILOVER);
+    for (int i = 0; i < 4; i++) {
         words = take_flag(moves, "without-kubernetes", &request->is_without_kubernetes, words);
         words = take_flag(moves, "without-steps", &request->is_without_steps, words);
-        words = take_flag(verb_has(request->verb, VERB_AFTER_FAILOVER), "append-conflicts",
-                          &request->appends_conflicts, words);
+        words = take_flag(reconciles, "append-conflicts", &request->appends_conflicts, words);
+        words = take_flag(reconciles, "skip-finished", &request->skips_finished, words);
     }
     return words;
 }

@@ -177,6 +177,7 @@ bool tail_record_parse(struct json_span object, struct tail_record *out)
         {"has_earlier", JSON_AS_BOOL(struct tail_record, has_earlier)},
         {"reconciled", JSON_AS_BOOL(struct tail_record, is_reconciled)},
         {"imported", JSON_AS_BOOL(struct tail_record, is_imported)},
+        {"left_out", JSON_AS_BOOL(struct tail_record, has_left_out)},
         {"imported_seq", JSON_AS_U64(struct tail_record, imported_seq)},
         {"mirrored_first", JSON_AS_U64(struct tail_record, mirrored_first)},
         {"mirrored_last", JSON_AS_U64(struct tail_record, mirrored_last)},
@@ -238,6 +239,9 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
     }
     if (record->is_imported) {
         json_bool(&json, "imported", true);
+    }
+    if (record->has_left_out) {
+        json_bool(&json, "left_out", true);
     }
     if (record->imported_seq > 0) {
         json_uint(&json, "imported_seq", record->imported_seq);

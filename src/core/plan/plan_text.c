@@ -110,6 +110,10 @@ void plan_phrase_start(const struct plan *plan, struct plan_phrase_omits omits, 
         strbuf_put(out, " erase-up-to ");
         strbuf_put_i64(out, plan->repair.limit);
     }
+    if (plan->skipped > 0) {
+        strbuf_put(out, " skip-up-to ");
+        strbuf_put_i64(out, plan->skipped);
+    }
 }
 
 void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,

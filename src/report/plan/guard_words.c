@@ -11,7 +11,6 @@
 #include "farshore/base/array.h"
 #include "farshore/core/guards/short_phrase.h"
 
-#define ERASE " erase-up-to "
 #define UNKNOWN_LOSS "the loss of an UNKNOWN number of messages"
 
 /* The length of "G23" at the start of the text if one of `ends` or the text's end follows; else 0. */
@@ -124,9 +123,14 @@ void phrase_explain(const char *phrase, phrase_token_fn *add, void *context)
         {" delete-origins", "that the old origin streams are DELETED"},
         {" accept-data-loss", "that all data left in the region is LOST"},
     };
+    static const struct {
+        const char *token, *text;
+    } limits[] = {
+        {" erase-up-to ", "messages are ERASED from copies (erase-up-to)"},
+        {" skip-up-to ", "finished messages are NOT restored (skip-up-to)"},
+    };
     const char *waivers = phrase_waivers(phrase);
     const char *end = waivers != NULL ? waivers - strlen(PHRASE_WAIVE) : phrase + strlen(phrase);
-    const char *erase = strstr(phrase, ERASE);
     struct strbuf text;
 
     strbuf_init(&text, alloc_heap());
@@ -138,12 +142,15 @@ void phrase_explain(const char *phrase, phrase_token_fn *add, void *context)
             add(context, text.text);
         }
     }
-    if (erase != NULL && erase < end) {
-        erase += strlen(ERASE);
-        strbuf_reset(&text);
-        strbuf_printf(&text, "that up to %.*s messages are ERASED from copies (erase-up-to)",
-                      (int)strcspn(erase, " "), erase);
-        add(context, text.text);
+    for (size_t i = 0; i < ARRAY_COUNT(limits); i++) {
+        const char *found = strstr(phrase, limits[i].token);
+        if (found != NULL && found < end) {
+            const char *number = found + strlen(limits[i].token);
+            strbuf_reset(&text);
+            strbuf_printf(&text, "that up to %.*s %s", (int)strcspn(number, " "), number,
+                          limits[i].text);
+            add(context, text.text);
+        }
     }
     for (const char *list = waivers != NULL ? waivers : ""; list[0] != '\0';) {
         strbuf_reset(&text);

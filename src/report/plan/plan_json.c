@@ -235,6 +235,10 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
     }
     if (plan->positions_age_ns > 0) {
         json_age(&out, "positions_age_ms", plan->positions_age_ns);
+        json_int(&out, "repeats_estimate", plan->repeats);
+    }
+    if (plan->skipped > 0) {
+        json_int(&out, "skips_at_most", plan->skipped);
     }
     (verb_has(plan->verb, VERB_LISTS_MIRRORS) ? put_mirrors : put_streams)(&out, plan);
     if (verb_has(plan->verb, VERB_REPAIRS)) {

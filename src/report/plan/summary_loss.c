@@ -340,16 +340,62 @@ void summary_add_loss(struct summary *summary)
     }
 }
 
-/* Consumers get the messages between their saved positions and the outage again. */
+/* The streams that were created empty, and whose consumers get their whole history again. */
+static void add_replays(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    struct strbuf *out = &summary->text;
+    int64_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *at = &plan->streams[i];
+        if (at->replays_to != NULL && !at->skips_finished && count++ == 0) {
+            STRBUF_PUT(out, "the history of ", at->name, " goes to ", at->replays_to, " again");
+        }
+    }
+    if (count > 1) {
+        strbuf_put(out, ", likewise for ");
+        phase_put_count(count - 1, "other stream", out);
+    }
+    if (count > 0) {
+        strbuf_put(out, "; --skip-finished leaves out what folders show as finished by all");
+        summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "Replays");
+    }
+    if (plan->skipped > 0) {
+        strbuf_put(out, "up to ");
+        phase_put_count(plan->skipped, "finished message", out);
+        strbuf_put(out, "; their set-aside folders stay");
+        summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "Skips");
+    }
+}
+
+/* Consumers get the messages after their saved positions again, and the copies that a reconcile makes. */
 void summary_add_repeats(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
+    struct strbuf *out = &summary->text;
     char age[DURATION_TEXT_BYTES];
+    int64_t copies = 0;
+    bool is_unfetched = false; /* only the run finds out how many it skips */
+    for (size_t i = 0; i < plan->tail_count; i++) {
+        copies = wide_add(copies, wide_signed(plan->tails[i].repeats));
+        is_unfetched = is_unfetched || plan->tails[i].is_unfetched;
+    }
     if (plan->positions_age_ns > 0 && !plan->is_virtual) {
         (void)duration_print_age(age, plan->positions_age_ns);
-        STRBUF_PUT(&summary->text, "rewind ", age);
+        STRBUF_PUT(out, "rewind ", age);
+        if (plan->repeats > 0) {
+            strbuf_put(out, ", ~");
+            phase_put_count(plan->repeats, "message", out);
+        }
+    } else if (copies > 0) {
+        strbuf_put(out, "repeat up to ");
+        phase_put_count(copies, "message", out);
+        strbuf_put(out, is_unfetched && plan->skipped > 0 ? ", less those skipped" : "");
+    }
+    if (out->length > 0) {
         summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "Consumers");
     }
+    add_replays(summary);
 }
 
 /* After a failover that kept names, a demote has no old stream left to delete. */

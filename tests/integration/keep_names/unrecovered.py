@@ -156,6 +156,40 @@ def obsolete(farshore):
         wait_for_next(site, "failback")
 
 
+def history(farshore):
+    """Two streams are created empty. One gets its whole history back, and a failback skips what the other's consumers had finished."""
+    with Gated(farshore, origins={"LOG": {"subjects": ["log.>"]}}, has_tails=False) as site:
+        for name in ("WHOLE", "REST"):
+            site.add_stream(ACCOUNT, "east", name, subjects=[name + ".*"])
+            site.publish(name + ".a", JOBS, "east")
+            for consumer, count, keep in (("fast", 8, []), ("slow", 5, [1])):
+                site.add_consumer(name, consumer, description=f"{name}.{consumer}")
+                consume(site, name, consumer, count, keep)
+        site.wait_until_saved("WHOLE.slow", "REST.slow")
+        with unreplicated(site):
+            site.publish("log.a", ["stranded"], "east")
+        fail_over(site, "--create-empty", "WHOLE", "--create-empty", "REST", waive=["G54:*"])
+        check("the server passes its gate", gate(site, EAST).returncode == 0)
+        wait_for_return(site)
+        watch(site, EAST)
+        retry("the watcher's folders",
+              lambda: not any(tail["awaits_import"] for tail in site.plan("reconcile", retry_on=AFTER_RESTART)["tails"]))
+
+        whole = ("--streams", "WHOLE")
+        plan, text = site.plan("reconcile", *whole, retry_on=AFTER_RESTART), site.farshore("plan", "reconcile", *whole).stdout
+        check("the plan counts the repeats", plan["tails"][0]["repeats_at_most"] == 8 and "skips_at_most" not in plan, plan["tails"])
+        check("the plan says who gets the history", "repeat up to 8 messages" in text and "the history of WHOLE goes to" in text, text)
+        site.finish("reconcile", *whole, retry_on=AFTER_RESTART)
+        check("by default the whole history is back", bodies(site, "WHOLE") == JOBS, bodies(site, "WHOLE"))
+
+        plan = site.plan("reconcile", "--skip-finished", retry_on=AFTER_RESTART)
+        check("the phrase has the number", plan["skips_at_most"] == 4 and " skip-up-to 4" in plan["confirm"], plan["confirm"])
+        site.finish("failback", "--skip-finished", waive=["G13", "G37:*"], retry_on=AFTER_RESTART)
+        check("what one consumer still needs is back", bodies(site, "REST") == [JOBS[1], *JOBS[5:]], bodies(site, "REST"))
+        kept = {name: bool(glob.glob(os.path.join(site.dir, EAST, f"set-aside/streams/*/{name}/*/stream"))) for name in ("WHOLE", "REST")}
+        check("only the folder that was recovered is deleted", kept == {"WHOLE": False, "REST": True}, kept)
+
+
 if __name__ == "__main__":
-    for part in parts.select([late, obsolete]):
+    for part in parts.select([late, obsolete, history]):
         part(sys.argv[1])

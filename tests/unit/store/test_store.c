@@ -434,6 +434,26 @@ static void a_queue_lists_what_its_consumers_acknowledged(void **state)
     expect_head(fixture, queue, "gaps", "[" UNKNOWN_GAP(1, 6) "]");
 }
 
+static void another_stream_counts_what_its_consumers_finished(void **state)
+{
+    /* A has acknowledged up to 9, except 7 and 5, and B all up to 11. */
+    static const char slow[] = {22, 2, 4, 4, 9, 9, 2, 0, 3, 3, 0, 1, 1, 0, 0};
+    static const char fast[] = {22, 2, 11, 11, 11, 11, 0, 0};
+    struct fixture *fixture = *state;
+    save_block(fixture, 2, 7, 12);
+    save_text(fixture, FOLDER "stream/obs/A/meta.inf", "{}");
+    save(fixture, FOLDER "stream/obs/A/o.dat", slow, sizeof(slow));
+    save_text(fixture, FOLDER "stream/obs/B/meta.inf", "{}");
+    save(fixture, FOLDER "stream/obs/B/o.dat", fast, sizeof(fast));
+    expect_head(fixture, "{}", "finished", "{\"by_any\":5,\"by_all\":2,\"consumers\":2}");
+    /* Any release would leave out what "consumers" have acknowledged. */
+    expect_head(fixture, "{}", "consumers", "");
+    save_text(fixture, FOLDER "stream/obs/A/meta.inf", "{\"max_deliver\":3}");
+    expect_head(fixture, "{}", "finished.by_all", "0");
+    save_text(fixture, FOLDER "stream/obs/A/meta.inf", "{\"filter_subject\":\"other\"}");
+    expect_head(fixture, "{}", "finished.by_all", "5");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)
 
 int main(void)
@@ -456,6 +476,7 @@ int main(void)
         TEST(absent_blocks_are_gaps_unless_the_server_deleted_their_messages),
         TEST(the_records_that_a_damaged_block_lacks_are_a_gap),
         TEST(a_queue_lists_what_its_consumers_acknowledged),
+        TEST(another_stream_counts_what_its_consumers_finished),
         TEST(transforms_substitute_wildcards),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -63,6 +63,7 @@ struct tail_record {
     /* Set by reconcile. */
     bool is_reconciled;    /* a run has copied all that it was given */
     bool is_imported;      /* a run has read the origin itself, or the files of all its replicas */
+    bool has_left_out;     /* a run has skipped finished messages, as its operator confirmed */
     uint64_t imported_seq; /* the last sequence that the origin or its files supplied */
     uint64_t mirrored_first, mirrored_last; /* the sequences that the tail mirror had; 0 if none */
     struct tail_gaps gaps;                  /* up to imported_seq: what no folder had */

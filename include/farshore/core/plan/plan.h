@@ -80,6 +80,7 @@ struct plan_request {
     const struct plan_import *imports; /* --import */
     size_t import_count;
     bool appends_conflicts; /* --append-conflicts */
+    bool skips_finished;    /* --skip-finished */
     enum plan_floors floors;
     struct stream_priority priority;
     struct accept_list accept;
@@ -146,7 +147,9 @@ struct plan_stream {
     struct plan_unseen unseen;
     struct plan_naming naming;
     struct plan_recovery recovery; /* after a failover that deleted the origin */
-    const char *record;            /* the move record (move.h) that a run stores first, or NULL */
+    const char *replays_to; /* it was created empty, and these consumers get its history again */
+    bool skips_finished;    /* except what all of them had finished */
+    const char *record;     /* the move record (move.h) that a run stores first, or NULL */
     /* The consumers of a large stream that are not bridged, as PLAN_WAITING; NULL for a small one. */
     const char *waiting;
     struct plan_earlier earlier;
@@ -221,6 +224,8 @@ struct plan {
     struct plan_rates rates;
     /* From the oldest sample of a consumer's position to the outage; 0 if no position is known. */
     int64_t positions_age_ns;
+    int64_t repeats; /* an estimate of the finished messages that recreated consumers get again */
+    int64_t skipped; /* --skip-finished leaves out at most so many messages */
     uint32_t parallel_moves; /* at most so many streams move at a time */
     int64_t self_fence_ns;   /* after which watchers stop cut-off servers; 0 never */
     bool is_without_dns, is_without_kubernetes, is_without_workloads, keeps_names;
@@ -343,7 +348,8 @@ void plan_canonical(const struct plan *plan, struct strbuf *out);
  * Append the confirmation phrase, such as "failover rg2 12 accept-unknown waive G4,G5". Waiver ids
  * are printed once each, in guard order. "accept-unknown" appears if the verb promotes and a
  * stream's loss is unknown; "delete-origins" appears if the plan deletes origins, and
- * "accept-data-loss" if it retires a region. A repair that may erase has "erase-up-to 120".
+ * "accept-data-loss" if it retires a region. A repair that may erase has "erase-up-to 120", and a
+ * plan that leaves out finished messages has "skip-up-to 200".
  */
 void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
                  struct strbuf *out);

@@ -20,6 +20,8 @@
 #define PLAN_CONTINUED "continued" /* the next step reads the tail mirror, and reports the loss */
 #define PLAN_DELIVERS "delivers"   /* `stream` keeps refused messages: read those, then delete it */
 #define PLAN_APPENDS "appends_conflicts" /* copy a message although its condition has failed */
+#define PLAN_REPEATS "repeats_at_most"   /* messages that a consumer had finished */
+#define PLAN_SKIPS "skips_at_most"       /* leave out so many that all consumers had finished */
 
 /*
  * The body of a CLEAR step has "folders": each with the members of watcher_folder_put(), the "id" and
@@ -30,6 +32,13 @@
 /* Its named values. */
 #define PLAN_FREED_BYTES "freed_bytes"
 #define PLAN_OPTIONAL "optional" /* the run goes on if the watcher refuses */
+
+/* Upper bounds of the messages in a folder that the consumers of its stream had acknowledged. */
+struct plan_finished {
+    int64_t by_any, by_all;
+    int64_t consumers; /* that the folder has; 0 in an older export */
+    int64_t messages;  /* that may be finished if it lacks a consumer */
+};
 
 /* One replica's folder in a file of `farshore gate export`, or with a watcher. */
 struct plan_import {
@@ -44,6 +53,7 @@ struct plan_import {
     uint64_t messages;          /* that its export has */
     bool is_incomplete;         /* the watcher cannot read all of it, so it proves nothing */
     struct tail_gaps gaps;
+    struct plan_finished finished;
 };
 
 /* Write the members that say where an element of PLAN_IMPORTS is. */

@@ -8,6 +8,7 @@
  */
 #include "guard_in_flight.h"
 
+#include "core/plan/consumers/consumer_repeats.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/util/wide.h"
@@ -18,31 +19,6 @@
 #define ORDINARY_LEAST 200
 
 /* ---- finished messages ---- */
-
-static bool has_filter(const struct consumer_row *row)
-{
-    struct json_span config = json_span_text(row->raw);
-    return json_get(config, "filter_subject").length > sizeof("\"\"") - 1 ||
-           json_get(config, "filter_subjects").length > sizeof("null") - 1;
-}
-
-/*
- * At most so many acknowledged messages are above the ack floor; -1 if unknown. The sequences also count
- * messages that the filter excludes, and the deliveries also count redeliveries.
- */
-static int64_t count_finished(const struct consumer_row *row, int64_t ordinary)
-{
-    int64_t span = wide_signed(row->delivered_seq) - wide_signed(row->ack_seq);
-    int64_t deliveries = wide_later(row->open_deliveries, row->deliveries);
-    if (row->unacked == 0 || span <= row->unacked) {
-        return 0;
-    }
-    if (deliveries == 0) { /* an older observer's sample serves only to warn */
-        bool is_bounded = !has_filter(row) && row->ack_seq > 0;
-        return span - row->unacked <= ordinary ? 0 : is_bounded ? span - row->unacked : -1;
-    }
-    return wide_count(wide_least(span, deliveries) - row->unacked);
-}
 
 struct finished {
     int64_t count, unknown; /* messages, and consumers without a count */
@@ -56,7 +32,7 @@ static struct finished count_stream(const struct model *model, const struct stre
     int64_t ordinary = wide_add(wide_scale(stream->peak_per_s, ORDINARY_S, 1), ORDINARY_LEAST);
     for (uint32_t at = stream->first_consumer; at != ROW_NONE; at = model->consumers[at].next) {
         const struct consumer_row *row = &model->consumers[at];
-        int64_t count = count_finished(row, ordinary);
+        int64_t count = consumer_count_finished(row, ordinary);
         out.count = wide_add(out.count, wide_count(count));
         out.unknown += count < 0 ? 1 : 0;
         if (count > wide_add(ordinary, row->unacked) && count > out.most) {

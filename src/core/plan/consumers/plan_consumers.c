@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "consumer_repeats.h"
 #include "core/plan/limits/plan_space.h"
 #include "core/plan/plan_impl.h"
 #include "core/views/saved_config.h"
@@ -226,15 +227,15 @@ bool plan_keeps_finished_jobs(const struct model *model, const struct plan_strea
 static void note_positions_age(struct plan_ctx *ctx, const struct plan_stream *stream,
                                const struct consumer_set *set)
 {
-    if (set->age_ns < 0 || set->target.is_empty) {
-        return;
-    }
-    int64_t age_ns =
-        saved_sample_outlived_ns(ctx->model, plan_origin_row(ctx->model, stream), set->age_ns);
+    int64_t age_ns = set->age_ns < 0 || set->target.is_empty
+                         ? -1
+                         : saved_sample_outlived_ns(ctx->model, plan_origin_row(ctx->model, stream),
+                                                    set->age_ns);
     if (age_ns >= 0) {
         age_ns = wide_add(age_ns - age_ns % NS_PER_S, NS_PER_S);
         ctx->plan->positions_age_ns = wide_later(ctx->plan->positions_age_ns, age_ns);
     }
+    plan_add_repeats(ctx, stream, set, age_ns);
 }
 
 /* STREAM.UPDATE that opens a mirror which a run has closed, and which now keeps serving. */

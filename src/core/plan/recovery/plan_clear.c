@@ -51,6 +51,9 @@ static struct finding examine_record(const struct plan_ctx *ctx, const struct pl
         !plan_folder_is_of_record(ctx, stream, &record, folder)) {
         return (struct finding){0};
     }
+    if (record.has_left_out || stream->skips_finished) {
+        return (struct finding){.unproved = "its finished messages were not restored"};
+    }
     if (!record.has_earlier) {
         return (struct finding){
             .unproved = "the promoted mirror may have lacked some of its older messages"};

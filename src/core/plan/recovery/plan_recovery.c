@@ -12,11 +12,13 @@
 #include "core/health/recovery/unrecovered.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/home_marker.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/formats/tail_record.h"
 #include "farshore/core/util/json_out.h"
+#include "farshore/core/util/wide.h"
 #include "plan_clear.h"
 
 #define CREATED_SKEW_NS (5 * NS_PER_S) /* each replica dates the stream by its own clock */
@@ -65,6 +67,7 @@ struct tail {
     uint64_t held_seq;  /* where that one says the tail begins */
     bool has_folders;
     const char *sources; /* the servers and files of the folders, for people; NULL if none */
+    struct plan_finished finished; /* the most of any folder */
 };
 
 static void add_note(struct plan *plan, const struct plan_import *folder, const char *why)
@@ -128,6 +131,15 @@ static bool had_two_writers(const struct plan_ctx *ctx, const struct plan_stream
            folder->newest_ns > successor->created_ns;
 }
 
+static void add_finished(struct plan_finished *all, const struct plan_import *folder)
+{
+    int64_t messages = wide_signed(folder->messages);
+    all->messages = wide_later(all->messages, messages);
+    all->by_any = wide_later(all->by_any, wide_least(folder->finished.by_any, messages));
+    all->by_all = wide_later(all->by_all, wide_least(folder->finished.by_all, messages));
+    all->consumers = wide_later(all->consumers, folder->finished.consumers);
+}
+
 /* List the stream's folders as a JSON array, and add what they cover to the record. */
 static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *stream,
                                 struct tail *tail, uint64_t *count)
@@ -174,6 +186,7 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
         }
         last_source = source;
         tail->has_folders = true;
+        add_finished(&tail->finished, folder);
         tail_record_add_import(record, folder->last_seq, &folder->gaps);
     }
     json_close(&out, ']');
@@ -192,7 +205,36 @@ static struct plan_step *add_copy(struct plan_ctx *ctx, const struct plan_stream
     return step;
 }
 
-static void add_import(struct plan_ctx *ctx, const struct plan_stream *stream, struct tail *tail)
+/*
+ * A copy is a new message, so consumers get it again. For a stream that was created empty that is its whole
+ * history. These are only bounds, because a watcher sends messages only to a run, which decides for each.
+ */
+static void mark_finished(struct plan_ctx *ctx, struct plan_stream *stream,
+                          const struct plan_finished *finished, struct plan_step *step)
+{
+    struct plan *plan = ctx->plan;
+    const struct stream_row *row = plan_row_named(ctx->model, stream->account, stream->origin);
+    if (row == NULL || row->consumers <= 0 || stream_is_bucket(stream->origin)) {
+        return;
+    }
+    /* A folder lacks the consumers that were in memory or on other servers, and an older export all. */
+    int64_t repeats = row->consumers <= finished->consumers ? finished->by_any : finished->messages;
+    step_add_number(plan, step, PLAN_REPEATS, (uint64_t)wide_count(repeats));
+    if (repeats <= 0 || home_marker_origin(stream->mirror) == NULL) {
+        return;
+    }
+    stream->replays_to = row->consumers == 1 && row->first_consumer != ROW_NONE
+                             ? plan_keep(plan, ctx->model->consumers[row->first_consumer].name)
+                             : "all its consumers";
+    if (ctx->request->skips_finished && finished->by_all > 0) {
+        stream->skips_finished = true;
+        plan->skipped = wide_add(plan->skipped, finished->by_all);
+        step_add_number(plan, step, PLAN_SKIPS, (uint64_t)finished->by_all);
+        step->title = JOIN(plan, step->title, "; finished messages are left out");
+    }
+}
+
+static void add_import(struct plan_ctx *ctx, struct plan_stream *stream, struct tail *tail)
 {
     struct plan *plan = ctx->plan;
     char given[NUMBER_TEXT_BYTES], all[NUMBER_TEXT_BYTES];
@@ -213,6 +255,10 @@ static void add_import(struct plan_ctx *ctx, const struct plan_stream *stream, s
                             ", which no tail mirror or imported file has"));
     step_add_json(plan, step, PLAN_IMPORTS, folders);
     step_add_flag(plan, step, PLAN_CONTINUED, tail->mirror != NULL);
+    /* The folders of a queue show its finished jobs, which are always left out. */
+    if (stream->retention == NULL || text_equal(stream->retention, "limits")) {
+        mark_finished(ctx, stream, &tail->finished, step);
+    }
     if (tail->record.written_ns > 0) {
         NOTE_IMPORT(plan, stream->name, PLAN_TWO_WRITERS "\n");
     }
@@ -225,8 +271,7 @@ static void add_import(struct plan_ctx *ctx, const struct plan_stream *stream, s
     }
 }
 
-static void add_tail_copy(struct plan_ctx *ctx, const struct plan_stream *stream,
-                          const struct tail *tail)
+static void add_tail_copy(struct plan_ctx *ctx, struct plan_stream *stream, const struct tail *tail)
 {
     struct plan *plan = ctx->plan;
     struct plan_step *step =
@@ -236,6 +281,10 @@ static void add_tail_copy(struct plan_ctx *ctx, const struct plan_stream *stream
     step->stream = tail->mirror;
     step_add_text(plan, step, "home", plan->from);
     step_add_text(plan, step, PLAN_TAIL, tail->mirror);
+    /* It has no acknowledgements, so any of its messages may be finished. */
+    const struct stream_row *row = plan_row_named(ctx->model, stream->account, tail->mirror);
+    mark_finished(ctx, stream, &(struct plan_finished){.messages = row != NULL ? row->msgs : 0},
+                  step);
 }
 
 /* The stream of refused messages has its own record, of how far they are delivered. */

@@ -312,6 +312,8 @@ static void words_name_waivers_a_death_and_streams(void **state)
     ask_words(&ask, VERB_FAILOVER, NULL, "waive G39 without-kubernetes dead it burnt down");
     assert_true(ask.asked.request.is_without_kubernetes);
     assert_string_equal(ask.death, "it burnt down");
+    ask_words(&ask, VERB_FAILBACK, NULL, "skip-finished append-conflicts LATE");
+    assert_true(ask.asked.request.skips_finished && ask.asked.request.stream_count == 1);
     ask_words(&ask, VERB_RESTORE, NULL, "nightly");
     assert_string_equal(ask.asked.request.backup, "nightly");
     assert_int_equal(ask.asked.request.stream_count, 0);

@@ -151,6 +151,22 @@ static void the_age_of_the_positions_ends_at_the_outage(void **state)
     assert_int_equal(plan->positions_age_ns, fresh_ns + 90 * NS_PER_S);
 }
 
+static void the_repeats_include_what_a_held_floor_brings_back(void **state)
+{
+    (void)state;
+    plan_failover();
+    int64_t before = plan->repeats;
+    assert_true(before >
+                19); /* 19 are finished above the floor of "tasks", and more since the sample */
+    for (uint32_t i = 0; i < world.model->consumer_count; i++) {
+        struct consumer_row *row = &world.model->consumers[i];
+        row->ack_seq -= text_equal(row->name, "tasks") ? 500 : 0;
+    }
+    plan_destroy(plan);
+    plan = plan_world_make(VERB_FAILOVER, &(const struct plan_facts){0});
+    assert_int_equal(plan->repeats, before + 500);
+}
+
 static void an_adapted_consumer_needs_no_waiver(void **state)
 {
     (void)state;
@@ -331,6 +347,7 @@ int main(void)
         TEST(without_names_kept_an_ephemeral_consumer_is_only_named),
         TEST(the_ephemeral_consumer_that_was_last_in_use_gets_the_slot),
         TEST(the_age_of_the_positions_ends_at_the_outage),
+        TEST(the_repeats_include_what_a_held_floor_brings_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

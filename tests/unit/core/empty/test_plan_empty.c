@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/core/events/handover.h"
@@ -465,6 +466,43 @@ static void the_marker_takes_the_stream_home_and_is_deleted(void **state)
     assert_non_null(plan_world_step(plan, "unmark.X"));
 }
 
+static void finished_history_is_skipped_only_with_its_number_in_the_phrase(void **state)
+{
+    (void)state;
+    static const struct plan_import folder = {
+        .path = "/a",
+        .account_key = "APP",
+        .stream = "X",
+        .last_seq = 60,
+        .replicas = 1,
+        .messages = 60,
+        .finished = {.by_any = 50, .by_all = 40, .consumers = 2}};
+    put_stream("X", 3, CONFIG("\"retention\":\"limits\",\"placement\":{\"cluster\":\"rg2\"}"));
+    put_stream(HOME_MARKER_PREFIX "X", 3,
+               "{\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg1\\\"}\","
+               "\"farshore.tail\":\"{\\\"after_seq\\\":0,\\\"gates\\\":true}\"}}");
+    struct stream_row *row = &world.model->streams[model_find_stream(world.model, "APP", "X")];
+    row->consumers = 2;
+    row->created_ns = 2;
+    request = (struct plan_request){
+        .verb = VERB_RECONCILE, .keeps_names = true, .imports = &folder, .import_count = 1};
+    make();
+    assert_string_equal(plan_step_value(plan_world_step(plan, "import.X"), PLAN_REPEATS), "50");
+    assert_null(plan_step_value(plan_world_step(plan, "import.X"), PLAN_SKIPS));
+    assert_non_null(plan->streams[0].replays_to);
+
+    request.skips_finished = true;
+    row->consumers = 3; /* what the third has finished is unknown */
+    make();
+    assert_string_equal(plan_step_value(plan_world_step(plan, "import.X"), PLAN_REPEATS), "60");
+    assert_string_equal(plan_step_value(plan_world_step(plan, "import.X"), PLAN_SKIPS), "40");
+    struct strbuf phrase;
+    strbuf_init(&phrase, alloc_heap());
+    plan_phrase(plan, NULL, 0, &phrase);
+    assert_string_equal(phrase.text, "reconcile rg2 1 skip-up-to 40");
+    strbuf_destroy(&phrase);
+}
+
 static void accepting_the_loss_of_mqtt_messages_empties_the_three_streams(void **state)
 {
     (void)state;
@@ -552,6 +590,7 @@ int main(void)
         TEST(each_stage_is_finished_from_the_record_alone),
         TEST(a_fenced_stream_without_a_mirror_can_be_unfenced),
         TEST(the_marker_takes_the_stream_home_and_is_deleted),
+        TEST(finished_history_is_skipped_only_with_its_number_in_the_phrase),
         TEST(accepting_the_loss_of_mqtt_messages_empties_the_three_streams),
         TEST(an_accepted_loss_does_not_hide_that_mqtt_is_down),
         TEST(a_servers_consumer_of_retained_messages_is_recreated),

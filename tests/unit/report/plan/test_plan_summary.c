@@ -64,6 +64,30 @@ static void each_verb_says_what_it_does(void **state)
     }
 }
 
+static void it_counts_repeats_and_says_who_gets_a_history_again(void **state)
+{
+    (void)state;
+    struct plan_stream stream = {.name = "LATE", .replays_to = "worker"};
+    const struct plan_tail tail = {.name = "LATE", .missing = 60, .repeats = 50};
+    struct plan plan = {.strategy = &strategy_names_not_kept,
+                        .verb = VERB_RECONCILE,
+                        .from = "rg1",
+                        .to = "rg2",
+                        .streams = &stream,
+                        .stream_count = 1,
+                        .tails = &tail,
+                        .tail_count = 1};
+    assert_string_equal(row_of(&plan, NULL, "Consumers"), "repeat up to 50 messages");
+    assert_string_equal(row_of(&plan, NULL, "Replays"),
+                        "the history of LATE goes to worker again; "
+                        "--skip-finished leaves out what folders show as finished by all");
+    stream.skips_finished = true;
+    plan.skipped = 40;
+    assert_string_equal(row_of(&plan, NULL, "Replays"), "");
+    assert_string_equal(row_of(&plan, NULL, "Skips"),
+                        "up to 40 finished messages; their set-aside folders stay");
+}
+
 static void with_kept_names_it_says_what_really_moves(void **state)
 {
     struct plan_step steps[] = {{.id = "move.A"}, {.id = "move-mirror.A"}, {.id = "mirror.A"}};
@@ -477,6 +501,7 @@ int main(void)
         cmocka_unit_test(incomplete_listings_are_noted_but_waiting_readers_are_not),
         cmocka_unit_test(no_loss_is_promised_beside_a_finding_that_can_lose_messages),
         cmocka_unit_test(each_verb_says_what_it_does),
+        cmocka_unit_test(it_counts_repeats_and_says_who_gets_a_history_again),
         cmocka_unit_test(with_kept_names_it_says_what_really_moves),
         cmocka_unit_test(a_stream_with_two_kinds_of_steps_is_counted_once),
         cmocka_unit_test(folders_without_a_proof_are_a_permanent_loss),
