@@ -18,7 +18,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from dataclasses import astuple, dataclass
+from dataclasses import astuple, dataclass, replace
 from pathlib import Path
 
 import floor
@@ -29,6 +29,7 @@ from servers import die_with_parent, server_path
 
 HOLD = "2s"
 MESSAGES = 3  # in each stream before the outage
+TRAFFIC_S = 8  # long enough for the observer to measure a rate
 FIRST_ACK_S = 0.7
 LARGE, LARGE_FIRST_ACK_S = 1000, 2
 TIMES_THE_FLOOR = {True: 1.5, False: 1.3}  # with and without names kept
@@ -41,9 +42,10 @@ DEFAULT_ROWS = ["2", "202", "2002", "names-202", "names-2002"]
 class Row:
     streams: int
     keeps_names: bool
+    has_traffic: bool = False
 
     def __str__(self) -> str:
-        return f"{self.streams} streams" + (", --keep-names" if self.keeps_names else "")
+        return f"{self.streams} streams" + (", --keep-names" if self.keeps_names else "") + (", with traffic" if self.has_traffic else "")
 
 
 @dataclass
@@ -111,6 +113,12 @@ class Outage:
             self.streams = await side_by_side(fill_one, self.names())
             await side_by_side(wait_for_mirror, self.streams)
 
+    async def send_traffic(self) -> None:
+        """Each stream gets two messages a second, so each may have lost some and needs a gap in its sequences."""
+        async with Connection(self.port) as nats:
+            for _ in range(2 * TRAFFIC_S):
+                await asyncio.gather(asyncio.sleep(0.5), *(nats.request(stream.subject, {}) for stream in self.streams))
+
     def move_meta_leader(self) -> bool:
         async def step_down() -> None:
             async with Connection(self.port, "sys") as nats:
@@ -174,6 +182,8 @@ def outage_of(program: str, row: Row, kind: type[Outage] = Outage) -> Iterator[O
                               preexec_fn=die_with_parent) as outage.observer:
             try:
                 say.wait("every mirror is caught up", outage.is_observed, 120)
+                if row.has_traffic:
+                    asyncio.run(outage.send_traffic())
                 outage.lose_primary()
                 say.wait("rg1 is DOWN and the failover has a plan", outage.has_plan, 60)
                 yield outage
@@ -294,11 +304,13 @@ def main() -> None:
     words.add_argument("rows", nargs="*", type=parse_row, default=[parse_row(text) for text in DEFAULT_ROWS], metavar="ROW",
                        help=f"a number of streams, or names-NUMBER for --keep-names (default: {' '.join(DEFAULT_ROWS)})")
     words.add_argument("--only", choices=("farshore", "floor"), help="skip the other contender")
+    words.add_argument("--traffic", action="store_true", help="publish to every stream until the outage")
     words.add_argument("--runs", type=int, default=1, help="print the medians of so many runs of each contender, in turn")
     words.add_argument("--extra", type=shlex.split, default=[], help="more arguments for the run, as in --extra='--parallel 8'")
     words.add_argument("--keep", type=Path, metavar="DIR", help="copy the run's output, journal and recordings to DIR/ROW")
     words.add_argument("--by-hand", action="store_true", help="prepare the first row's lab, print the command, and wait")
     options = words.parse_args()
+    options.rows = [replace(row, has_traffic=options.traffic) for row in options.rows]
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the lab is taken down
     if options.by_hand:
         wait_for_operator(options.rows[0], options)
