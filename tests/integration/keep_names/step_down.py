@@ -97,12 +97,13 @@ def stop_for_space(site):
     machine, line = crash(site)
     retry("the step-down", lambda: not claims_to_lead(site))
     site.publish("local", ["x" * 100_000] * 25)
-    for start in (lambda: machine.paste(line).wait(), lambda: machine.resume(machine.last_run())):
-        run = start()
-        check("the run stops for the account's limit", run.code == STOPPED and "G34" in run.text, run.text)
-        check("ORDERS is not fenced", site.ask("STREAM.NAMES", {"subject": "orders.new"})["streams"] == ["ORDERS"])
-    run = machine.paste(machine.printed_run(machine.farshore("plan", "failover", "--no-keep-names")) or "false").wait()
-    check("a failover without the names is DONE", run.code == DONE, run.text)
+    run = machine.paste(line).wait()
+    check("the run stops for the account's limit", run.code == STOPPED and "G34" in run.text, run.text)
+    check("ORDERS is not fenced", site.ask("STREAM.NAMES", {"subject": "orders.new"})["streams"] == ["ORDERS"])
+    check("JOBS is failed over, and a server is removed", site.info("JOBS")["cluster"]["name"] == "west" and "is removed" in run.text, run.text)
+    site.ask("STREAM.DELETE.LOCAL")
+    run = machine.resume(machine.last_run())
+    check("with space, the resumed run fences ORDERS although a server is removed", run.code == DONE, run.text)
 
 
 # For each part, its test and the options of its deployment.

@@ -257,10 +257,8 @@ static void add_announcements(struct plan_ctx *ctx, bool is_undo)
     struct announcement announcement = {.name = ""};
     bool is_only = is_one_enough(ctx);
     const char *raw = find_next_statsz(ctx, &announcement.name);
-    /* A server that an earlier failover removed from the meta group is no stream's peer any more. */
-    uint32_t removed = judge_awaited_server(ctx->model);
-    if (is_only && raw != NULL && removed != ROW_NONE &&
-        text_equal(announcement.name, ctx->model->servers[removed].name)) {
+    /* A removed server is no stream's peer any more, and a resumed run may fence after its own removal. */
+    if (is_only && raw != NULL && text_equal(announcement.name, plan_leaving_server(ctx))) {
         raw = find_next_statsz(ctx, &announcement.name);
     }
     if (raw == NULL && has_unseen_origin(ctx->plan)) {
