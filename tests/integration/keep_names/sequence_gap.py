@@ -108,12 +108,16 @@ def lose_domain(site, apps):
     retry("the readers on the mirrors", lambda: all(site.info(name)["state"]["consumer_count"] for name in ("KV_LIVE", "FEED")))
 
 
+def gives_all_a_gap(site):
+    return not isinstance(site, Domains) and server_version() >= (2, 12)
+
+
 def fail_over_after_kill(site, stop_at):
     """The first run dies before it purges its markers. Another machine finishes."""
     plan = site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
     gaps = {row["stream"]: row["sequence_gap"] for row in plan["streams"] if "sequence_gap" in row}
     check("the streams with readers and the buckets get a gap, without a waiver",
-          set(gaps) == {"KV_LIVE", "FEED", "KV_IDLE"} and "G35" not in plan["confirm"], plan)
+          set(gaps) == {"KV_LIVE", "FEED", "KV_IDLE", *["PLAIN"] * gives_all_a_gap(site)} and "G35" not in plan["confirm"], plan)
     check("the plan shows the gap", "sequences, which delay its writes by about" in site.farshore("plan", "failover", "--verbose").stdout)
     killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f"STREAM.PURGE.FEED{site.suffix}", "FS_STOP_WHERE": "before", "FS_STOP_SKIP": "1",
               "XDG_STATE_HOME": os.path.join(site.dir, "killed")}
@@ -133,7 +137,8 @@ def check_streams(site, when, region, idle_end):
           (state["messages"], config["max_msgs"]) == (3, 3) and state["last_seq"] >= idle_end, (state, config))
     consumer = site.ask("CONSUMER.INFO.KV_IDLE.latecomer", region=region)
     check(f"a consumer before the gap has its deliver policy {when}", consumer["config"]["deliver_policy"] == "new", consumer)
-    check(f"a stream without readers has no gap {when}", last_seq(site, "PLAIN", region) == 1)
+    check(f"a stream without readers has a gap only where all streams get one {when}",
+          (last_seq(site, "PLAIN", region) > 1) == gives_all_a_gap(site))
 
 
 def check_mirrors(site):

@@ -39,4 +39,5 @@ def check_move_to_dead_region(site, machine):
             machine.take_step(step["command"])
         site.pause(2)
     check("ORDERS has every message after its move to the dead region", site.payloads("ORDERS") == written)
-    check("ORDERS accepts writes again", site.publish("orders.new", [len(written)])["seq"] == len(written) + 1)
+    last = site.info("ORDERS")["state"]["last_seq"]
+    check("ORDERS accepts writes again", site.publish("orders.new", [len(written)])["seq"] == last + 1 > len(written))
