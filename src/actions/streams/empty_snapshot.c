@@ -10,12 +10,14 @@
 #include <string.h>
 
 #include "actions/client/bulk.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/util/small_json.h"
 
 #define BLOCK 512
 #define PATH_BYTES 1100
+#define VARINT_BYTES 10
 #define CHUNK_WAIT_NS (4 * NS_PER_S) /* the server drops the restore after 5 s */
 #define END_WAIT_NS (30 * NS_PER_S)
 
@@ -41,23 +43,43 @@ static void put_word(struct strbuf *out, uint32_t word)
     strbuf_put_bytes(out, (const char *)bytes, sizeof(bytes));
 }
 
-/* Append the bytes as tar blocks, padded with zeros. Each block is an uncompressed S2 chunk. */
-static void put_blocks(struct strbuf *out, const char *bytes, size_t length)
+/* Append the bytes as uncompressed S2 chunks. */
+static void put_chunks(struct strbuf *out, const char *bytes, size_t length)
 {
     static const char identifier[] = "\xff\x06\0\0S2sTwO";
     if (out->length == 0) {
         strbuf_put_bytes(out, identifier, sizeof(identifier) - 1);
     }
     for (size_t at = 0; at < length; at += BLOCK) {
-        char block[BLOCK] = {0};
-        memcpy(block, bytes + at, length - at < BLOCK ? length - at : BLOCK);
-        put_word(out, (BLOCK + 4U) << 8 | 1);
-        put_word(out, masked_crc32c(block, BLOCK));
-        strbuf_put_bytes(out, block, BLOCK);
+        size_t count = length - at < BLOCK ? length - at : BLOCK;
+        put_word(out, ((uint32_t)count + 4U) << 8 | 1);
+        put_word(out, masked_crc32c(bytes + at, count));
+        strbuf_put_bytes(out, bytes + at, count);
     }
 }
 
+/* Write the number as Go's binary.PutUvarint() does. Returns its length, at most VARINT_BYTES. */
+static size_t write_varint(unsigned char *out, uint64_t number)
+{
+    size_t length = 0;
+    for (; number > 127; number >>= 7) {
+        out[length++] = (unsigned char)(number | 128);
+    }
+    out[length] = (unsigned char)number;
+    return length + 1;
+}
+
 /* ---- the tar archive ---- */
+
+/* Append the bytes as tar blocks, padded with zeros. */
+static void put_blocks(struct strbuf *out, const char *bytes, size_t length)
+{
+    for (size_t at = 0; at < length; at += BLOCK) {
+        char block[BLOCK] = {0};
+        memcpy(block, bytes + at, length - at < BLOCK ? length - at : BLOCK);
+        put_chunks(out, block, BLOCK);
+    }
+}
 
 static void put_entry(struct strbuf *out, char type, const char *path, const char *bytes,
                       size_t length)
@@ -97,11 +119,8 @@ void empty_snapshot_add_consumer(struct strbuf *snapshot, const char *name, stru
     unsigned char state[32] = {22, 2};
     size_t length = 2;
     for (int i = 0; i < 2; i++) {
-        uint64_t rest = floor;
-        for (length++; rest > 127; rest >>= 7) {
-            state[length++] = (unsigned char)(rest | 128);
-        }
-        state[length++] = (unsigned char)rest;
+        length += write_varint(state + length, 0);
+        length += write_varint(state + length, floor);
     }
     put_consumer_file(snapshot, name, "meta.inf", config.text, config.length);
     put_consumer_file(snapshot, name, "meta.sum", "", 0); /* only has to exist */
@@ -116,6 +135,52 @@ void empty_snapshot_finish(struct strbuf *snapshot, const char *stream, const ch
     put_entry(snapshot, '0', "meta.inf", config.text, config.length);
     snapshot->has_failed = snapshot->has_failed || config.has_failed;
     strbuf_destroy(&config);
+}
+
+/* ---- the archive of 2.15 ---- */
+
+static void put_archive_entry(struct strbuf *out, const char *path, struct json_span content)
+{
+    /* The path's length, a time, a sequence, and the lengths of the headers and of the content. */
+    const uint64_t numbers[] = {strlen(path), 0, 0, 0, content.length};
+    unsigned char header[ARRAY_COUNT(numbers) * VARINT_BYTES];
+    size_t length = 0;
+    for (size_t i = 0; i < ARRAY_COUNT(numbers); i++) {
+        length += write_varint(header + length, numbers[i]);
+    }
+    put_chunks(out, (const char *)header, length);
+    put_chunks(out, path, strlen(path));
+    put_chunks(out, content.text, content.length);
+}
+
+void empty_archive_begin(struct strbuf *snapshot, uint64_t first_seq, uint64_t consumer_count)
+{
+    uint64_t last_seq = first_seq > 0 ? first_seq - 1 : 0;
+    const char *state =
+        JSON_BODY(JSON_UINT("first_seq", last_seq + 1), JSON_UINT("last_seq", last_seq),
+                  JSON_UINT("consumer_count", consumer_count));
+    put_chunks(snapshot, "NATSARC1", 8);
+    put_archive_entry(snapshot, "state.json", json_span_text(state));
+}
+
+void empty_archive_add_consumer(struct strbuf *snapshot, const char *name, struct json_span config,
+                                uint64_t floor)
+{
+    char path[PATH_BYTES];
+    struct strbuf content;
+    strbuf_init(&content, alloc_heap());
+    (void)snprintf(path, sizeof(path), "consumers/%s", name);
+    JSON_PUT(&content, JSON_SPAN("config", config),
+             JSON_NESTED("state", JSON_NESTED("delivered", JSON_UINT("stream_seq", floor)),
+                         JSON_NESTED("ack_floor", JSON_UINT("stream_seq", floor))));
+    put_archive_entry(snapshot, path, json_span_buf(&content));
+    snapshot->has_failed = snapshot->has_failed || content.has_failed;
+    strbuf_destroy(&content);
+}
+
+void empty_archive_finish(struct strbuf *snapshot)
+{
+    put_archive_entry(snapshot, "", json_span_text(""));
 }
 
 /* ---- sending ---- */

@@ -7,7 +7,10 @@
  *         the state of a consumer in memory, which starts at the first message instead.
  *         The archive has no end blocks, which are optional. At those, 2.15 creates the stream without
  *         waiting for the end of the restore, and keeps it, never started, if that end does not come.
- * Source: nats-server server/stream.go RestoreStream(), server/store.go encodeConsumerState()
+ *         From 2.15 on, servers also restore an archive format of their own. That keeps the state of a
+ *         consumer in memory, but no creation time, and its end mark is not optional.
+ * Source: nats-server server/stream.go RestoreStream(), server/store.go encodeConsumerState(),
+ *         server/stream_backup.go RestoreStreamV2()
  */
 #ifndef FARSHORE_ACTIONS_EMPTY_SNAPSHOT_H
 #define FARSHORE_ACTIONS_EMPTY_SNAPSHOT_H
@@ -26,6 +29,15 @@ void empty_snapshot_add_consumer(struct strbuf *snapshot, const char *name, stru
  * the creation time for the restoring server's replica, as a JSON string; NULL leaves it to that server.
  */
 void empty_snapshot_finish(struct strbuf *snapshot, const char *stream, const char *created);
+
+/*
+ * The same in the format of 2.15: begin, add exactly that many consumers, and finish. A mirror that is
+ * restored from it ignores its opt_start_seq, and starts at first_seq.
+ */
+void empty_archive_begin(struct strbuf *snapshot, uint64_t first_seq, uint64_t consumer_count);
+void empty_archive_add_consumer(struct strbuf *snapshot, const char *name, struct json_span config,
+                                uint64_t floor);
+void empty_archive_finish(struct strbuf *snapshot);
 
 /* Send the snapshot to the subject that STREAM.RESTORE returned, and end the restore. */
 enum fs_status empty_snapshot_send(struct api *api, const struct api_right *right,

@@ -17,7 +17,6 @@ from servers import server_version
 # A consumer takes some messages and acknowledges the first ones of them; `rest` is what it must get after the failover.
 Row = collections.namedtuple("Row", "config takes acks rest since keeps_from", defaults=[(2, 10), (2, 10)])
 NEW, LAST, MEMORY = {"deliver_policy": "new"}, {"deliver_policy": "last"}, {"mem_storage": True}
-NEVER = (99,)
 
 
 def after(floor, step=1):
@@ -52,7 +51,7 @@ def table(stream):
         "paused": Row(NEW, 2, 2, after(22), since=(2, 11)),
         "new-memory": Row({**NEW, **MEMORY}, 3, 3, after(23), keeps_from=(2, 12)),
         "push-memory": Row({**push("memory"), **MEMORY}, 4, 3, after(3), keeps_from=(2, 14)),
-        "new-push-memory": Row({**NEW, **push("both"), **MEMORY}, 3, 2, after(22), keeps_from=NEVER),
+        "new-push-memory": Row({**NEW, **push("both"), **MEMORY}, 3, 2, after(22), keeps_from=(2, 15)),
     }
 
 
@@ -92,12 +91,14 @@ def verify(site, stream, rows, before, warnings):
         info = west.api(f"CONSUMER.INFO.{stream}.{name}")
         is_kept = server_version() >= row.keeps_from
         is_named = any(name in text.replace(",", " ").replace(":", " ").split() for text in warnings if stream in text)
-        check(f"{stream} {name[:30]}: G25 names it only if its policy changes", is_named != is_kept, warnings)
+        may_change = not is_kept or name == "new-push-memory"  # if its stream cannot begin with one replica
+        check(f"{stream} {name[:30]}: G25 names it only if its policy may change", is_named == may_change, warnings)
         if is_kept:
             check(f"{stream} {name[:30]}: its config is unchanged", info["config"] == {**before[name]["config"], **(
                 {"pause_until": "2200-01-01T00:00:00Z", "metadata": info["config"]["metadata"]} if name == "paused" else {})}, info)
             declare(west, stream, name, row)
-        if is_kept and server_version() >= (2, 12) and row.config.get("deliver_policy") in ("new", "last"):
+        has_times = server_version() >= (2, 12) and (stream != "MEMORY" or server_version() < (2, 15))  # its snapshot has none
+        if is_kept and has_times and row.config.get("deliver_policy") in ("new", "last"):
             times = [datetime.datetime.fromisoformat(each["created"][:19]) for each in (info, before[name])]
             check(f"{stream} {name[:30]}: its creation time is unchanged", times[0] == times[1], times)
         if name == "paused":
@@ -114,7 +115,9 @@ def main():
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
-    tables = {"WHOLE": {name: row for name, row in table("WHOLE").items() if server_version() >= row.since},
+    tables = {"WHOLE": {name: row for name, row in table("WHOLE").items() if server_version() >= row.since and "memory" not in name},
+              "MEMORY": {name: row for name, row in table("MEMORY").items()
+                         if server_version() >= row.since and ("memory" in name or server_version() >= (2, 15))},
               "TRIMMED": {name: row for name, row in table("TRIMMED").items() if name in ("new", "new-double", "new-unacked", "push")}}
     with Deployment(sys.argv[1], servers=2, origins={name: {"subjects": [name + ".>"]} for name in tables}) as site:
         before = {stream: prepare(site, stream, rows) for stream, rows in tables.items()}

@@ -1,19 +1,24 @@
 #!/usr/bin/env python3
 """An application declares its stream or consumer at the worst moment of a failover that keeps names.
 
-The incident harness finds such moments by chance. Here each run is held at one, and has a stream of its own.
+The incident harness finds such moments by chance. In `moments`, each run is held at one, and has a stream of its own.
+In `throughout`, services declare their consumers from the outage on, and read as soon as they can.
 
 Usage: declaring.py FARSHORE STOP_AT
 """
+import contextlib
 import json
 import sys
+import threading
 import time
 
+import parts
 from checks import check, retry
 from deployment import ACCOUNT
 from guards import AFTER_LOSS
 from matrix_client import Connection
-from on_call import KILLED, Hold, Incident, skip_old_servers
+from on_call import FAILED_OVER, KILLED, Hold, Incident, skip_old_servers
+from servers import server_version
 
 OVERLAP = 10065
 SENT, ACKED = 12, 5  # before the outage
@@ -140,11 +145,12 @@ def consumer_during_the_copy(site):
 
 
 def consumer_created_first(site):
-    """No snapshot holds the position of a consumer in memory."""
+    """Before 2.15, no snapshot holds the position of a consumer in memory."""
     created = []
     site.fail_over("MEMORY", "mirror.MEMORY", lambda: created.append(site.declare_worker("MEMORY")))
-    check("the application's consumer started at the first message", created[0]["num_pending"] == SENT, created)
-    check("it was moved, and not replaced", site.ask("CONSUMER.INFO.MEMORY.worker")["created"][:23] == created[0]["created"][:23])
+    finished = SENT - created[0]["num_pending"]
+    check("from 2.15 on, the application finds it at its floor", finished == (ACKED if server_version() >= (2, 15) else 0), created)
+    check("it was not replaced", site.ask("CONSUMER.INFO.MEMORY.worker")["created"][:23] == created[0]["created"][:23])
     site.verify("MEMORY", SENT - ACKED)
 
 
@@ -179,9 +185,8 @@ def interest_before_the_consumer(site):
     site.verify("DROPPED", SENT - ACKED)
 
 
-def main():
-    skip_old_servers()
-    with Site(sys.argv[1], sys.argv[2], servers=1, origins=OWNERS, consumers=CONSUMERS) as site:
+def moments(farshore, stop_at):
+    with Site(farshore, stop_at, servers=1, origins=OWNERS, consumers=CONSUMERS) as site:
         site.publish("shared.idle", ["idle"], "east")
         for name in WORKED:
             site.publish(name.lower() + ".new", bodies("old", 1, SENT), "east")
@@ -196,4 +201,114 @@ def main():
             situation(site)
 
 
-main()
+# ---- services that declare throughout ----
+
+IN_MEMORY, NEW = {"storage": "memory"}, {"deliver_policy": "new"}
+SERVED = {  # a stream's config, and those of its consumers
+    "CACHE": (IN_MEMORY, {"all": {}, "new": NEW, "push": {**NEW, "deliver_subject": "push.cache"}, "single": {"num_replicas": 1}}),
+    "NEWS": ({**IN_MEMORY, "retention": "interest"}, {"all": {}, "new": NEW}),
+    "TASKS": ({**IN_MEMORY, "retention": "workqueue"}, {"all": {}}),
+    "MIXED": ({}, {"file": NEW, "memory": {"mem_storage": True}}),
+    "FULL": ({"max_consumers": 2}, {"all": {}, "new": NEW}),
+    "STALLED": (IN_MEMORY, {"all": {}}),
+    "HALTED": ({**IN_MEMORY, "allow_msg_ttl": True}, {"all": {}, "new": NEW}),  # its copy does not serve
+}
+DURABLES = {(stream, name): {"durable_name": name, "ack_policy": "explicit", "ack_wait": 600 * 10**9, **config}
+            for stream, (_, consumers) in SERVED.items() for name, config in consumers.items()}
+
+
+class Service(threading.Thread):
+    """Declares its consumer every 50 ms until that succeeds, and then reads from it."""
+
+    def __init__(self, site, stream, name):
+        super().__init__(daemon=True)
+        self.link, self.stream, self.consumer = Connection(site.client(ACCOUNT, "west")), stream, name
+        self.got, self.is_stopping = [], threading.Event()
+        self.start()
+
+    def run(self):
+        with contextlib.suppress(OSError):  # the servers end before a pull does
+            self.work()
+
+    def work(self):
+        body = json.dumps({"stream_name": self.stream, "config": DURABLES[self.stream, self.consumer]})
+        info = None
+        while "config" not in (info or {}) and not self.is_stopping.wait(0.05):
+            info = self.link.request(f"$JS.API.CONSUMER.CREATE.{self.stream}.{self.consumer}", body, seconds=0.3)
+        while not self.is_stopping.is_set():
+            self.got += self.link.consume(info, SENT - ACKED, SENT)
+            time.sleep(0.05)
+
+    def verify(self):
+        rest = list(range(ACKED + 1, SENT + 1))
+        retry(f"the messages of {self.stream} {self.consumer}", lambda: SENT in self.got)
+        self.is_stopping.set()
+        check(f"{self.stream} {self.consumer} gets each open message once, and no other", self.got == rest, self.got)
+
+
+def start_services(site, streams):
+    return [Service(site, stream, name) for stream, name in DURABLES if stream in streams]
+
+
+def killed_in_the_restore(site):
+    """The server has the whole snapshot, but not the request that ends the restore."""
+    stop = {"LD_PRELOAD": site.stop_at, "FS_STOP_TEXT": '"subject":"$JS.SNAPSHOT.RESTORE.STALLED.', "FS_STOP_WHERE": "behind"}
+    machine = site.machine()
+    run = machine.begin("failover", "--streams", "STALLED", waive=["G23:*"], retry_on=AFTER_LOSS, stop=stop)
+    check("the run is killed", run.code == KILLED, run.text)
+    check("the copy exists, and has not started", "mirror" not in site.info("STALLED"), site.info("STALLED"))
+    service = Service(site, "STALLED", "all")
+    site.expire_lock()
+    run = machine.resume(machine.last_run(), retry_on=AFTER_LOSS)
+    check("the resumed run is DONE", run.code == 0, run.text)
+    service.verify()
+
+
+def killed_while_closed(site):
+    run = site.machine().begin("failover", waive=["G23:*", "G25"], retry_on=AFTER_LOSS, stop=site.killed_at("mirror.HALTED"))
+    check("the run is killed", run.code == KILLED, run.text)
+    closed = site.ask("CONSUMER.INFO.HALTED.all")
+    check("the consumer is closed, at its floor", "max_expires" in closed["config"] and closed["num_pending"] == SENT - ACKED, closed)
+    site.expire_lock()
+    machine = site.machine()
+    advice = retry("the end of the lock", lambda: (found := machine.status()["next"])["step"] != "wait" and found)
+    check("NEXT names the stream", "HALTED" in json.dumps(advice), advice)
+    services = [Service(site, "HALTED", "new")]  # the other one stays closed until the next run
+    machine.follow_next(FAILED_OVER)
+    for service in [*services, Service(site, "HALTED", "all")]:
+        service.verify()
+
+
+def throughout(farshore, stop_at):
+    if server_version() < (2, 15):
+        print("before nats-server 2.15, no snapshot holds the position of a consumer in memory: skipped")
+        sys.exit(77)
+    origins = {name: {"subjects": [name.lower() + ".>"], **config} for name, (config, _) in SERVED.items()}
+    with Incident(farshore, stop_at, origins=origins, consumers=DURABLES) as site:
+        for stream in SERVED:
+            site.publish(stream.lower() + ".new", bodies("old", 1, SENT), "east")
+        site.wait_until_mirrored()
+        with Connection(site.client(ACCOUNT, "east")) as east:
+            for stream, name in DURABLES:
+                east.consume(east.api(f"CONSUMER.INFO.{stream}.{name}"), ACKED, ACKED)
+        site.add_consumer("MIXED", "sentinel")
+        site.remember_configs()
+        site.wait_until_saved("sentinel")
+        site.lose("east")
+        streams = [name for name in SERVED if name not in ("STALLED", "HALTED")]
+        services = start_services(site, streams)
+        run = site.machine().begin("failover", "--streams", ",".join(streams), waive=["G23:*", "G25"], retry_on=AFTER_LOSS)
+        check("the failover is DONE", run.code == 0, run.text)
+        for service in services:
+            service.verify()
+        killed_in_the_restore(site)
+        killed_while_closed(site)
+
+
+def main(farshore, stop_at):
+    for part in parts.select([moments, throughout]):
+        skip_old_servers()
+        part(farshore, stop_at)
+
+
+main(*sys.argv[1:])

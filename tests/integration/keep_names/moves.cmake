@@ -1,7 +1,7 @@
 fs_lab_test(keep_names reclaim.py RUNS farshore PARTS DEFAULT release:tails EXTENDED tsan:kinds)
 fs_lab_test(keep_names_matrix matrix.py RUNS farshore PARTS)
 fs_script_test(matrix_traits matrix_test.py)
-fs_lab_test(keep_names_declaring declaring.py RUNS farshore stop_at DEFAULT release)
+fs_lab_test(keep_names_declaring declaring.py RUNS farshore stop_at PARTS DEFAULT release:moments)
 fs_lab_test(keep_names_move_copies move_copies.py RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_moved_mirrors moved_mirrors.py RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_move_declaring move_declaring.py RUNS farshore PARTS

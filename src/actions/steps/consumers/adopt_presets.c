@@ -4,12 +4,16 @@
  * Why:   an application that declared a consumer first would start it at the first message.
  * How:   the stream is restored from a snapshot that has those consumers and no messages. If the
  *        servers refuse that, it is created without them, and ADOPT adds them later.
+ *        The snapshot is a tar archive, which keeps creation times. If a consumer is in memory, it
+ *        has the format of 2.15 instead, because only that keeps such a consumer's position.
  * Facts: a server drops a restore after 5 s without a chunk, as when a run is killed or frozen, but
  *        the name stays taken. With one replica, no stream remains. With more, the other replicas
  *        elect a leader and copy the messages, without the consumers and without that server.
+ *        In the format of 2.15, a stream with one replica may remain, which never starts to copy.
  *        The restoring server of a replicated stream does not take the creation time that the meta
  *        group has assigned (core/health/sourcing/split_identity.h). So the stream begins with one replica
  *        where it can, and otherwise the snapshot gets the time that the other replicas report.
+ *        Only a tar archive can carry that time.
  * See:   step_adopt.c; actions/streams/empty_snapshot.h
  */
 #include "step_adopt.h"
@@ -23,6 +27,7 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/plan/preset.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/json_lines.h"
 #include "farshore/core/util/small_json.h"
@@ -33,6 +38,11 @@
 #define SILENT_NS (3 * NS_PER_S) /* a replica responds to its leader every second */
 #define GATHER_NS (100 * NS_PER_MS)
 #define TIME_BYTES 64
+
+struct snapshot {
+    struct strbuf bytes;
+    bool is_archive; /* it has the format of 2.15 */
+};
 
 /* ---- the snapshot ---- */
 
@@ -55,20 +65,48 @@ bool step_restores_presets(const struct step_ctx *ctx)
     return step_has_planned(ctx, PLAN_PRESETS) && !is_saved_later(ctx);
 }
 
+uint64_t adopt_count_presets(const struct step_ctx *ctx)
+{
+    uint64_t count = 0;
+    for (struct json_list rows = json_list(step_planned(ctx, PLAN_PRESETS), "");
+         json_list_object(&rows);) {
+        count++;
+    }
+    return count;
+}
+
+/* True if the stream that is being created has other replicas, whose creation time it must get. */
+static bool has_followers(const struct step_ctx *ctx)
+{
+    return stream_config_of(step_body(ctx)).num_replicas > 1 && step_restores_presets(ctx);
+}
+
+static bool needs_archive(const struct step_ctx *ctx)
+{
+    for (struct json_list rows = json_list(step_planned(ctx, PLAN_PRESETS), "");
+         json_list_object(&rows);) {
+        if (json_is_true(rows.item, PRESET_NEEDS_ARCHIVE)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool serves_during_copy(const struct step_ctx *ctx)
 {
     return json_is_true(step_planned(ctx, PLAN_SERVES), "");
 }
 
 /* List the edits of a preset consumer's config. ADOPT undoes them, for which it needs the mark. */
-static size_t list_presetting(const struct adoption *adoption, char expires[NUMBER_TEXT_BYTES],
-                              struct edit out[CLOSING_EDITS + 2])
+static size_t list_presetting(const struct adoption *adoption, bool is_archived,
+                              char expires[NUMBER_TEXT_BYTES], struct edit out[CLOSING_EDITS + 2])
 {
     struct step_ctx *ctx = adoption->ctx;
     size_t count = adopt_list_closing(adoption, "\"" PRESET_MARK "\"", expires, out);
     bool is_in_memory = json_is_true(adoption->config, "mem_storage") ||
                         stream_config_of(step_body(ctx)).is_in_memory;
-    bool is_open = (serves_during_copy(ctx) && !is_in_memory) || bridge_pauses(ctx, adoption->name);
+    bool is_at_floor = is_archived || !is_in_memory;
+    bool is_open = (serves_during_copy(ctx) && is_at_floor) || bridge_pauses(ctx, adoption->name);
     count = is_open ? 1 : count;
     uint64_t replicas = json_u64(adoption->config, "num_replicas");
     /* The copy may begin with one replica. With 0, each of its servers has the consumer. */
@@ -84,7 +122,7 @@ static size_t list_presetting(const struct adoption *adoption, char expires[NUMB
 
 /* Add a recorded consumer to the snapshot. */
 static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
-                                 struct strbuf *snapshot, struct err *err)
+                                 struct snapshot *snapshot, struct err *err)
 {
     char name[STREAM_NAME_BYTES] = "", expires[NUMBER_TEXT_BYTES];
     struct edit edits[CLOSING_EDITS + 4];
@@ -101,7 +139,7 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
     text_copy(adoption.interim, sizeof(adoption.interim), ctx->step->expect);
     strbuf_init(&created, alloc_heap());
     strbuf_init(&config, alloc_heap());
-    size_t count = list_presetting(&adoption, expires, edits);
+    size_t count = list_presetting(&adoption, snapshot->is_archive, expires, edits);
     if (bridge_pauses(ctx, name)) {
         edits[count++] = (struct edit){"pause_until", "\"" BRIDGE_PAUSED_UNTIL "\""};
     }
@@ -118,7 +156,8 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
             edit_object(adoption.config.text, adoption.config.length, edits, count, &config, err);
     }
     if (status == ST_OK) {
-        empty_snapshot_add_consumer(snapshot, name, json_span_buf(&config), adoption.floor);
+        (snapshot->is_archive ? empty_archive_add_consumer : empty_snapshot_add_consumer)(
+            &snapshot->bytes, name, json_span_buf(&config), adoption.floor);
     }
     strbuf_destroy(&config);
     strbuf_destroy(&created);
@@ -178,17 +217,19 @@ static const char *query_created(struct step_ctx *ctx, char out[TIME_BYTES])
 
 /* Complete the snapshot of these consumers, and send it. */
 static enum fs_status send_snapshot(struct step_ctx *ctx, const char *subject,
-                                    const struct strbuf *consumers, struct api_reply *reply,
+                                    const struct snapshot *consumers, struct api_reply *reply,
                                     struct err *err)
 {
     char created[TIME_BYTES];
     struct strbuf snapshot;
-    bool has_followers =
-        stream_config_of(step_body(ctx)).num_replicas > 1 && step_restores_presets(ctx);
     strbuf_init(&snapshot, alloc_heap());
-    strbuf_put_bytes(&snapshot, consumers->text, consumers->length);
-    empty_snapshot_finish(&snapshot, ctx->step->stream,
-                          has_followers ? query_created(ctx, created) : NULL);
+    strbuf_put_bytes(&snapshot, consumers->bytes.text, consumers->bytes.length);
+    if (consumers->is_archive) {
+        empty_archive_finish(&snapshot);
+    } else {
+        empty_snapshot_finish(&snapshot, ctx->step->stream,
+                              has_followers(ctx) ? query_created(ctx, created) : NULL);
+    }
     enum fs_status status = snapshot.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : empty_snapshot_send(ctx->api, &ctx->right, ctx->step->region,
@@ -212,14 +253,24 @@ static bool has_lost_replica(const struct stream_info *info)
     return false;
 }
 
+/* True if the server has read a whole archive, but the end of its restore never came. */
+static bool is_unstarted(const struct step_ctx *ctx, const struct stream_info *info)
+{
+    return needs_archive(ctx) && info->config.num_replicas == 1 && info->state.messages == 0 &&
+           !json_has(info->raw, "mirror");
+}
+
 bool step_is_left_by_restore(struct step_ctx *ctx, const struct stream_info *info)
 {
     char name[STREAM_NAME_BYTES];
     struct api_reply reply = {0};
-    bool is_left = false;
-    if (!stream_config_mirrors(&info->config, ctx->step->expect) || !has_lost_replica(info)) {
+    if (!stream_config_mirrors(&info->config, ctx->step->expect)) {
         return false;
     }
+    if (!has_lost_replica(info)) {
+        return is_unstarted(ctx, info);
+    }
+    bool is_left = false;
     struct json_list rows = json_list(step_planned(ctx, PLAN_PRESETS), "");
     while (!is_left && json_list_object(&rows) &&
            json_get_text(rows.item, "name", name, sizeof(name))) {
@@ -248,7 +299,7 @@ static enum fs_status free_name(struct step_ctx *ctx, struct api_reply *reply, s
 
 /* One attempt. *is_taken is set if it, or an earlier one, may have left the name taken. */
 static enum fs_status send_restore(struct step_ctx *ctx, const char *body,
-                                   const struct strbuf *snapshot, struct api_reply *reply,
+                                   const struct snapshot *snapshot, struct api_reply *reply,
                                    bool *is_taken, struct err *err)
 {
     char subject[NATS_SUBJECT_BYTES];
@@ -266,14 +317,14 @@ static enum fs_status send_restore(struct step_ctx *ctx, const char *body,
 }
 
 /* Returns ST_END if the servers do not restore the snapshot. */
-static enum fs_status restore(struct step_ctx *ctx, const struct strbuf *snapshot,
+static enum fs_status restore(struct step_ctx *ctx, const struct snapshot *snapshot,
                               struct api_reply *reply, struct err *err)
 {
     struct strbuf body;
     bool is_taken = true;
     strbuf_init(&body, alloc_heap());
     JSON_PUT(&body, JSON_RAW("config", ctx->body), JSON_RAW("state", "{}"));
-    enum fs_status status = body.has_failed || snapshot->has_failed
+    enum fs_status status = body.has_failed || snapshot->bytes.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : ST_OK;
     for (int i = 0; status == ST_OK && is_taken && i < RESTORES_MOST; i++) {
@@ -300,19 +351,27 @@ enum fs_status step_send_with_presets(struct step_ctx *ctx, struct api_reply *re
                                       struct err *err)
 {
     const char *presets = plan_step_value(ctx->step, PLAN_PRESETS);
-    struct strbuf snapshot;
+    struct snapshot snapshot = {.is_archive = needs_archive(ctx) && !has_followers(ctx)};
     enum fs_status status = presets != NULL ? ST_OK : ST_END;
-    strbuf_init(&snapshot, alloc_heap());
+    strbuf_init(&snapshot.bytes, alloc_heap());
+    if (snapshot.is_archive) {
+        empty_archive_begin(&snapshot.bytes, stream_config_of(step_body(ctx)).mirror.opt_start_seq,
+                            adopt_count_presets(ctx));
+    }
     for (struct json_list rows = json_list(json_span_text(presets), "");
          status == ST_OK && json_list_object(&rows);) {
-        status = add_preset(ctx, rows.item, &snapshot, err);
+        /* In a tar archive it would start at the first message, so its policy must require that. */
+        bool is_misplaced = !snapshot.is_archive && json_is_true(rows.item, PRESET_NEEDS_ARCHIVE) &&
+                            !json_is_true(rows.item, "is_preset");
+        status = is_misplaced ? ST_OK : add_preset(ctx, rows.item, &snapshot, err);
     }
+    status = status == ST_OK && snapshot.bytes.length == 0 ? ST_END : status;
     if (status == ST_OK) {
         status = restore(ctx, &snapshot, reply, err);
     } else if (status == ST_REFUSED) { /* a consumer must not keep the stream from being created */
         err_reset(err);
         status = ST_END;
     }
-    strbuf_destroy(&snapshot);
+    strbuf_destroy(&snapshot.bytes);
     return status == ST_END ? step_send(ctx, reply, err) : status;
 }

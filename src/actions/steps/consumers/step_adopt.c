@@ -37,7 +37,8 @@
 
 #define MARK "farshore: being moved to its ack floor" /* description while it is closed */
 #define STREAM_REPLY_NS (10 * NS_PER_S)
-#define RESET_LEVEL 4 /* the API level of nats-server 2.14 */
+#define RESET_LEVEL 4   /* the API level of nats-server 2.14 */
+#define ARCHIVE_LEVEL 5 /* that of 2.15, which restores the position of a consumer in memory */
 
 /* Whether a consumer exists and is still closed to its clients, and why. */
 enum closure {
@@ -494,6 +495,19 @@ static enum fs_status check_passed(const struct adoption *adoption, struct posit
     return status == ST_OK && passed > position.deliveries ? ST_END : status;
 }
 
+/* The same for a consumer of the new stream. With message TTLs, the interim stream also holds ALIGN's
+ * marker, which no consumer gets, so the new stream must confirm the count. */
+static enum fs_status check_skipped(const struct adoption *adoption, struct position position)
+{
+    enum fs_status status = check_passed(adoption, position);
+    if (status != ST_END || !adoption->may_reuse || adoption->is_queue || !has_interim(adoption)) {
+        return status;
+    }
+    struct adoption own = *adoption;
+    text_copy(own.interim, sizeof(own.interim), adoption->ctx->step->stream);
+    return check_passed(&own, position);
+}
+
 /* ST_END if a client's last_per_subject consumer may be going to pass over replaced values after its
  * floor. A stream that is copied for its name has such consumers before any client can create them. */
 static enum fs_status check_pending(const struct adoption *adoption, struct json_span info)
@@ -513,22 +527,32 @@ static enum fs_status check_pending(const struct adoption *adoption, struct json
     return status == ST_OK && due > json_u64(info, "num_pending") ? ST_END : status;
 }
 
+/* The API level of the server that has reported the consumer; 0 before 2.11. */
+static uint64_t level_of(struct json_span info)
+{
+    char level[NUMBER_TEXT_BYTES] = "";
+    (void)json_get_text(json_member(json_get(info, "config.metadata"), "_nats.level"), "", level,
+                        sizeof(level));
+    return json_u64(json_span_text(level), "");
+}
+
 /*
- * Open a preset consumer. It is before its floor if it is in memory, or if the interim stream's
- * consumer went on. It is past its floor if the messages between are not its own, or if a client
+ * Open a preset consumer. It is before its floor if it is in memory and came from a tar archive, or
+ * if the interim stream's consumer went on. It is past its floor if the messages between are not its own, or if a client
  * pulled them. In any other case the servers did not keep its position.
  */
-static enum fs_status open_preset(const struct adoption *adoption)
+static enum fs_status open_preset(const struct adoption *adoption, struct json_span info)
 {
     struct position position = {0};
     enum fs_status status = read_position(adoption, &position);
     if (status == ST_OK && position.delivered < adoption->floor) {
         status = position.unacked > 0 ? ST_END : skip_old(adoption, position);
     } else if (status == ST_OK && position.delivered > adoption->floor) {
-        if (adoption->is_in_memory || json_is_true(adoption->config, "mem_storage")) {
-            position.deliveries = 0;
+        bool is_in_memory = adoption->is_in_memory || json_is_true(adoption->config, "mem_storage");
+        if (is_in_memory && level_of(info) < ARCHIVE_LEVEL) {
+            position.deliveries = 0; /* they were of old messages */
         }
-        status = check_passed(adoption, position);
+        status = check_skipped(adoption, position);
     }
     if (status == ST_END) {
         return recreate_by_sequence(adoption);
@@ -540,13 +564,9 @@ static enum fs_status open_preset(const struct adoption *adoption)
 
 static enum fs_status advance_open(const struct adoption *adoption, struct json_span info)
 {
-    char level[NUMBER_TEXT_BYTES] = "";
     struct position position = position_of(info);
-    (void)json_get_text(json_member(json_get(info, "config.metadata"), "_nats.level"), "", level,
-                        sizeof(level));
-    bool can_reset =
-        step_has_planned(adoption->ctx, PLAN_CAN_RESET) ||
-        (adoption->has_own_start && json_u64(json_span_text(level), "") >= RESET_LEVEL);
+    bool can_reset = step_has_planned(adoption->ctx, PLAN_CAN_RESET) ||
+                     (adoption->has_own_start && level_of(info) >= RESET_LEVEL);
     enum fs_status status = can_reset && has_fixed_start(adoption) ? reset(adoption) : ST_END;
     /* Beside a client, the last fetch may get a new message, which only an ack policy redelivers. */
     bool may_lose = json_is_text(adoption->config, "ack_policy", "none") &&
@@ -574,7 +594,7 @@ static enum fs_status move_open(const struct adoption *planned, struct json_span
     bool is_floor_unproved = planned->is_listed && (!has_fixed_start(planned) ||
                                                     json_has(planned->config, "opt_start_time"));
     if (position.delivered > adoption.floor && may_start_later(planned, adoption.config)) {
-        status = check_passed(&adoption, position);
+        status = check_skipped(&adoption, position);
     } else if (is_floor_unproved) {
         return ST_OK;
     }
@@ -798,7 +818,8 @@ static enum fs_status place(struct adoption *adoption, struct api_reply *reply,
     if (is_created) {
         status = create(adoption, status == ST_OK);
     } else if (status == ST_OK) {
-        status = closure == CLOSED_PRESET ? open_preset(adoption) : move_open(adoption, *info);
+        status =
+            closure == CLOSED_PRESET ? open_preset(adoption, *info) : move_open(adoption, *info);
         status = status == ST_OK ? adopt_purge_finished(adoption) : status;
         if (is_in_place(adoption, *info)) {
             return status;

@@ -44,6 +44,8 @@ enum fs_status adopt_find_floor(struct adoption *adoption, bool is_of_mirror);
  * is the step's result. */
 enum fs_status adopt_existing(struct step_ctx *ctx, struct json_span config, uint64_t floor,
                               struct api_reply *reply, struct err *err);
+/* The number of consumers in the PLAN_PRESETS of the step. */
+uint64_t adopt_count_presets(const struct step_ctx *ctx);
 /* Purge a work queue's jobs up to the floor. */
 enum fs_status adopt_purge_finished(const struct adoption *adoption);
 

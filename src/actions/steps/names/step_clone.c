@@ -14,6 +14,7 @@
  */
 #include <inttypes.h>
 
+#include "actions/steps/consumers/step_adopt.h"
 #include "actions/steps/limits/step_resize.h"
 #include "actions/streams/bucket.h"
 #include "actions/streams/stream_reader.h"
@@ -133,10 +134,15 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
     const char *mirror = JSON_BODY(JSON_TEXT("name", ctx->step->expect),
                                    JSON_IF(first_seq > 1, JSON_UINT("opt_start_seq", first_seq)));
     char max_bytes[NUMBER_TEXT_BYTES];
-    struct edit edits[3] = {{"mirror", mirror}};
+    struct edit edits[4] = {{"mirror", mirror}};
     size_t count = 1;
     if (is_single) {
         edits[count++] = (struct edit){"num_replicas", "1"};
+    }
+    /* The run must be able to read the copy. Its promotion restores the limit. */
+    uint64_t slots = stream_config_of_text(ctx->step->body).max_consumers;
+    if (slots > 0 && adopt_count_presets(ctx) >= slots) {
+        edits[count++] = (struct edit){"max_consumers", "-1"};
     }
     if (state_of(ctx)->max_bytes != 0) {
         number_print_i64(max_bytes, state_of(ctx)->max_bytes);
@@ -369,7 +375,7 @@ static enum step_check check_cloned(struct step_ctx *ctx)
     if (!state_of(ctx)->is_created && step_is_left_by_restore(ctx, &info)) {
         return step_report(
             ctx, STEP_CHECK_NO,
-            "a failed restore has left the mirror without a replica and its consumers");
+            "a failed restore has left the mirror incomplete, and without its consumers");
     }
     if (needs_link(ctx, &info)) {
         return step_report(ctx, STEP_CHECK_NO, "the mirror has no contact with its origin");

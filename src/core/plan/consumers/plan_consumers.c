@@ -17,7 +17,11 @@
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/plan/preset.h"
 #include "farshore/core/util/wide.h"
+
+/* In a move record: the servers restore any consumer at its position, as they do from 2.15 on. */
+#define RESTORES_ALL "restores_all"
 
 const char *plan_consumer_body(struct plan *plan, const char *target, const char *config)
 {
@@ -288,20 +292,36 @@ static void put_start(const struct consumer_fit *row, int64_t origin_created_ns,
 
 /* What the stream's record says about all of its consumers. */
 struct preset_rule {
-    bool is_possible; /* a preset consumer keeps its position, and fits max_consumers */
+    bool restores_all, has_slots, is_in_memory;
     bool may_replay, may_drop;
-    uint64_t first_seq;
+    uint64_t first_seq, last_seq;
 };
 
+static bool is_in_memory(const struct preset_rule *rule, struct json_span row)
+{
+    return rule->is_in_memory || json_is_true(row, "config.mem_storage");
+}
+
+/* Does the consumer's start depend on when it is created, or lie where sequences may be reused? */
+static bool may_skip(const struct preset_rule *rule, struct json_span config)
+{
+    return json_is_text(config, "deliver_policy", "new") ||
+           json_is_text(config, "deliver_policy", "last") ||
+           json_is_text(config, "deliver_policy", "last_per_subject") ||
+           json_u64(config, "opt_start_seq") > rule->last_seq + 1;
+}
+
 /* Would it do harm if the consumer did not exist from its stream's first moment? An application
- * would create it at the first message, and interest retention would drop its messages. Before 2.12,
- * a restored consumer with several replicas often fails, which is worse than a replay. */
+ * would create it where its policy starts, and interest retention would drop its messages. */
 static bool is_needed_at_once(const struct preset_rule *rule, struct json_span row)
 {
     uint64_t floor = json_u64(row, "ack_seq");
-    bool would_replay = rule->may_replay && floor > 0 && floor >= rule->first_seq;
-    return rule->is_possible && !json_is_true(row, "config.mem_storage") &&
-           (would_replay || rule->may_drop);
+    bool would_replay = floor > 0 && floor >= rule->first_seq;
+    if (rule->restores_all) {
+        return would_replay || rule->may_drop || may_skip(rule, json_get(row, "config"));
+    }
+    return rule->has_slots && !is_in_memory(rule, row) &&
+           ((would_replay && rule->may_replay) || rule->may_drop);
 }
 
 static struct preset_rule read_preset_rule(const struct plan_stream *stream, bool serves)
@@ -312,11 +332,15 @@ static struct preset_rule read_preset_rule(const struct plan_stream *stream, boo
     for (struct json_list rows = json_list(record, "consumers"); json_list_object(&rows);) {
         count++;
     }
-    bool has_slots = slots == 0 || count + 1 < slots; /* some stay free to read the copy */
-    return (struct preset_rule){.is_possible = has_slots && !config.is_in_memory,
-                                .may_replay = stream->recipe != RECIPE_RESTORE,
-                                .may_drop = !serves && config.retention == RETENTION_INTEREST,
-                                .first_seq = json_u64(record, "first_seq")};
+    return (struct preset_rule){
+        .restores_all = json_is_true(record, RESTORES_ALL),
+        .has_slots = slots == 0 || count + 1 < slots, /* some stay free to read the copy */
+        .is_in_memory = config.is_in_memory,
+        /* Before 2.12, a restored consumer with several replicas often fails, which is worse. */
+        .may_replay = stream->recipe != RECIPE_RESTORE,
+        .may_drop = !serves && config.retention == RETENTION_INTEREST,
+        .first_seq = json_u64(record, "first_seq"),
+        .last_seq = json_u64(record, "replicated_seq")};
 }
 
 static bool is_listed(const char *list, struct json_span row)
@@ -338,7 +362,11 @@ const char *plan_list_presets(struct plan *plan, const struct plan_stream *strea
          json_list_object(&rows);) {
         if (json_is_true(rows.item, "is_preset") || is_needed_at_once(&rule, rows.item) ||
             is_listed(bridged, rows.item)) {
-            plan_array_add(&presets, JSON_SPAN(NULL, rows.item));
+            const char *row = plan_keep_json(plan, rows.item);
+            if (rule.restores_all && is_in_memory(&rule, rows.item)) {
+                row = EDITED(plan, row, {PRESET_NEEDS_ARCHIVE, "true"});
+            }
+            plan_array_add(&presets, JSON_RAW(NULL, row));
         }
     }
     return plan_array_end_if_any(&presets);
@@ -367,6 +395,9 @@ void plan_put_consumers(struct plan_ctx *ctx, struct plan_stream *stream, struct
     take_limits(ctx, stream);
     plan_fit_consumers(ctx->model, stream, plan->alloc, &set);
     note_positions_age(ctx, stream, &set);
+    if (set.count > 0 && plan_survivors_have(ctx, 15)) {
+        json_bool(out, RESTORES_ALL, true);
+    }
     json_open(out, "consumers", '[');
     for (uint32_t i = 0; i < set.count; i++) {
         const struct consumer_fit *row = &set.rows[i];

@@ -62,6 +62,37 @@ static void a_long_name_is_not_cut(void **state)
     strbuf_destroy(&snapshot);
 }
 
+/* Replace the snapshot with the content of its S2 chunks. */
+static void unframe(void)
+{
+    struct strbuf framed = snapshot;
+    strbuf_init(&snapshot, alloc_heap());
+    for (size_t at = 10, length = 0; at < framed.length; at += 4 + length) {
+        const unsigned char *header = (const unsigned char *)framed.text + at;
+        length = header[1] + 256U * header[2];
+        strbuf_put_bytes(&snapshot, framed.text + at + 8, length - 4);
+    }
+    strbuf_destroy(&framed);
+}
+
+static void an_archive_has_its_start_the_floor_and_an_end_mark(void **state)
+{
+    static const char wanted[] =
+        "NATSARC1\x0a\0\0\0\x2fstate.json{\"first_seq\":6,\"last_seq\":5,\"consumer_count\":1}"
+        "\x0b\0\0\0\x55"
+        "consumers/c{\"config\":{},\"state\":{\"delivered\":{\"stream_seq\":300},"
+        "\"ack_floor\":{\"stream_seq\":300}}}\0\0\0\0\0";
+    (void)state;
+    strbuf_init(&snapshot, alloc_heap());
+    empty_archive_begin(&snapshot, 6, 1);
+    empty_archive_add_consumer(&snapshot, "c", json_span_text("{}"), 300);
+    empty_archive_finish(&snapshot);
+    unframe();
+    assert_int_equal(snapshot.length, sizeof(wanted) - 1);
+    assert_memory_equal(snapshot.text, wanted, snapshot.length);
+    strbuf_destroy(&snapshot);
+}
+
 static struct server {
     unsigned refused; /* the first so many chunks get this status */
     int status;
@@ -171,6 +202,7 @@ int main(void)
         cmocka_unit_test(it_has_the_floor_and_no_end_blocks),
         cmocka_unit_test(the_creation_time_keeps_its_nanoseconds),
         cmocka_unit_test(a_long_name_is_not_cut),
+        cmocka_unit_test(an_archive_has_its_start_the_floor_and_an_end_mark),
         cmocka_unit_test(only_a_chunk_that_reached_nobody_is_sent_again)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -456,6 +456,36 @@ static void a_consumer_with_a_history_is_created_with_its_stream(void **state)
     assert_false(move_is_reserving(body_of("unreserve.X_M")));
 }
 
+static void plan_x_on(const char *version, const char *config)
+{
+    world.version = version;
+    put_x(config, 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+}
+
+static void a_consumer_in_memory_comes_with_its_stream_in_an_archive(void **state)
+{
+    (void)state;
+    plan_x_on("2.15.2", ORIGIN("X", LIMITS ",\"storage\":\"memory\""));
+    assert_non_null(strstr(value_of("mirror.X", PLAN_PRESETS), "\"needs_archive\":true"));
+}
+
+static void a_consumer_that_takes_the_last_slot_comes_with_its_stream(void **state)
+{
+    (void)state;
+    plan_x_on("2.15.2", ORIGIN("X", LIMITS ",\"max_consumers\":1"));
+    assert_non_null(strstr(value_of("mirror.X", PLAN_PRESETS), "\"ack_seq\":90"));
+    assert_null(strstr(value_of("mirror.X", PLAN_PRESETS), "needs_archive"));
+}
+
+static void before_2_15_a_consumer_in_memory_follows_the_copy(void **state)
+{
+    (void)state;
+    plan_x_on("2.14.1", ORIGIN("X", LIMITS ",\"storage\":\"memory\""));
+    assert_null(plan_step_value(&plan->steps[plan_find_step(plan, "mirror.X")], PLAN_PRESETS));
+}
+
 static void a_bucket_serves_nothing_while_it_copies(void **state)
 {
     (void)state;
@@ -1402,6 +1432,9 @@ int main(void)
         TEST(interest_comes_after_the_consumers),
         TEST(only_the_copy_has_a_placement_that_its_owner_did_not_declare),
         TEST(a_consumer_with_a_history_is_created_with_its_stream),
+        TEST(a_consumer_in_memory_comes_with_its_stream_in_an_archive),
+        TEST(a_consumer_that_takes_the_last_slot_comes_with_its_stream),
+        TEST(before_2_15_a_consumer_in_memory_follows_the_copy),
         TEST(a_bucket_serves_nothing_while_it_copies),
         TEST(without_the_option_buckets_stay_and_the_plan_says_what_is_down),
         TEST(each_fault_of_a_tail_mirror_is_a_warning_with_a_count),
