@@ -12,7 +12,7 @@ It sends nothing, so that audit_test.py can give it any ledger. Each event of a 
     missed      id                 a KV get returned "key not found"
     paused      consumer           the consumer is paused, although no run is under way
     leftover    consumer           a consumer of farshore's exists, although no run is under way
-    locked      until              the process holds the lock from `at` until then
+    locked      until, seq         the process holds the lock from `at` until then
     ended       loop               a Consume loop or a KV watcher has ended
     refused     error              a plain create with the owner's config failed
     rejected    request, code      the servers responded to a write or a declare with this `error`
@@ -270,6 +270,24 @@ def check_twice(books):
     counts = collections.Counter(books.stored)
     if twice := {name for name, count in counts.items() if count > max(1 + (name in books.resent), books.inherited[name])}:
         yield f"messages are stored twice: {sample(twice)}"
+
+
+def check_reused(books):
+    """A sequence must name one acknowledged message for ever, unless a failover's plan said that the gap may not suffice.
+
+    No gap covers what a region without self-fencing goes on writing after the plan. So of that time, only the stored messages count.
+    """
+    outages = (books.outage, books.evidence.earlier and books.evidence.earlier.outage)
+    if any(outage and books.name in outage.short_gaps for outage in outages):
+        return
+    writes = [event for kind in ("written", "locked") for event in books.events[kind]
+              if not (books.is_race(event["at"]) and event["at"] > books.outage.planned_at)]
+    names = collections.defaultdict(set)
+    for event in writes + [event for event in books.events["stored"] if event["id"] in books.written]:
+        if "seq" in event:
+            names[event["seq"]].add(event.get("id") or f"the lock of {event['by']} at {event['at']}")
+    if reused := sorted(seq for seq in names if len(names[seq]) > 1):
+        yield f"sequences are used twice: {sample(list(map(str, reused)))}; {reused[0]} names {' and '.join(sorted(names[reused[0]]))}"
 
 
 def check_sourced_twice(books):
@@ -656,7 +674,7 @@ CHECKS = {"used": check_used, "replicated": check_replicated, "loss": check_loss
           "placed": check_placed, "mirror": check_mirror, "order": check_order, "finished": check_finished, "leftover": check_leftover,
           "copies": check_copies, "tail": check_tail, "tight": check_tight, "content": check_content, "latest": check_latest,
           "rejected": check_rejected, "pause": check_pause, "surplus": check_surplus, "sourced_twice": check_sourced_twice,
-          "unsourced": check_unsourced}
+          "unsourced": check_unsourced, "reused": check_reused}
 CHECKS_BY_STATE = {"live": CHECKS, "stranded": {"stranded": check_stranded, "returned": check_returned},
                    "deleted": {"deleted": check_deleted, "answers": check_answers}}
 SERVER_CHECKS = {"killed": check_killed, "held": check_held, "aside": check_aside, "budget": check_budget}

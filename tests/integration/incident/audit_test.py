@@ -89,8 +89,40 @@ class Doctored(unittest.TestCase):
         self.evidence.stored["ORDERS"].append("m4")
         self.expect("twice ORDERS")
 
+    def reuse(self):
+        """The promoted stream gives m4 the sequence of the unreplicated m3."""
+        self.drop(event="written", stream="ORDERS", id="m4")
+        self.add(130, "written", "ORDERS", id="m4", seq=3, sent=130)
+
+    def test_reused_sequences_fail_unless_the_plan_named_their_stream(self):
+        self.reuse()
+        self.expect("reused ORDERS")
+        self.outage.short_gaps.add("NEWS")
+        self.expect("reused ORDERS")
+        self.outage.short_gaps.add("ORDERS")
+        self.expect()
+
+    def test_reused_sequences_include_those_of_stored_messages_and_of_a_lock(self):
+        self.add(190, "stored", "ORDERS", id="m3", seq=5)  # a reconciled message has two sequences
+        self.expect()
+        self.add(190, "stored", "ORDERS", id="m4", seq=3)
+        self.add(91, "locked", "KV_LOCKS", until=94, seq=7, by="east")
+        self.add(126, "locked", "KV_LOCKS", until=129, seq=7)
+        self.expect("reused ORDERS", "reused KV_LOCKS")
+
+    def test_reused_sequences_of_an_isolated_region_are_excused_only_after_the_plan_and_without_self_fencing(self):
+        self.isolate()
+        self.add(126, "written", "ORDERS", id="m7", seq=4, sent=126, by="east")
+        self.add(190, "stored", "ORDERS", id="m4", seq=4)
+        self.expect()
+        self.outage.is_fenced = True
+        self.expect("reused ORDERS")
+        self.outage.is_fenced = False
+        self.add(190, "stored", "ORDERS", id="m4", seq=5)
+        self.expect("reused ORDERS")
+
     def test_order_of_the_unreplicated_messages_must_be_that_of_the_old_stream(self):
-        self.add(99.5, "written", "ORDERS", id="m5", seq=4, sent=99.5)
+        self.add(99.5, "written", "ORDERS", id="m5", seq=5, sent=99.5)
         self.evidence.is_drained = False
         self.evidence.stored["ORDERS"] += ["m3", "m5"]
         self.expect()
@@ -427,9 +459,9 @@ class Doctored(unittest.TestCase):
 
     def test_watched_fails_if_a_reader_that_was_ahead_skips_an_update(self):
         self.get_ahead()
-        self.expect("watched KV_T")
+        self.expect("watched KV_T", "reused KV_T")
         self.evidence.is_drained = False
-        self.expect()
+        self.expect("reused KV_T")
 
     def test_watched_excuses_only_the_reused_sequences_if_the_plan_warned_of_a_short_gap(self):
         self.get_ahead()

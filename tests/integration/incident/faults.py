@@ -200,6 +200,11 @@ class Schedule:
                 sys.exit(f"{fault} needs one of the moments {DURING_RUNS}, one of the faults {list(RUN_FAULTS)}, and a step")
         return faults
 
+    def can_save_memory(self):
+        """Whether a stream in memory must lose nothing. That takes a failover, and a tail mirror that has the last writes on its disk."""
+        may_return = any(fault.kind == "region_returns" for fault in self.list_faults())
+        return (self.topology, self.outage) == ("gateways", "crash") and self.partial != "disks_fail" and not may_return
+
     def needs_arbiter(self):
         return self.self_fence or any(fault.kind == "arbiter" for fault in self.list_faults())
 

@@ -42,7 +42,7 @@ from on_call import skip_old_servers  # noqa: E402
 from servers import server_version  # noqa: E402
 from sites import DistantSite, DomainSite, GatewaySite  # noqa: E402
 from stories import IsolationStory, Story  # noqa: E402
-from workload import pick_large_streams, pick_streams  # noqa: E402
+from workload import pick_large_streams, pick_memory_streams, pick_streams  # noqa: E402
 
 
 def part(seed, **fields):
@@ -132,6 +132,8 @@ def play(farshore, stop_at, schedule):
         schedule = dataclasses.replace(schedule, servers=WITH_ARBITER)
     print(" ".join(f"{key}={value}" for key, value in dataclasses.asdict(schedule).items()), flush=True)
     began, streams = time.monotonic(), pick_streams(random.Random(f"streams {schedule.seed}"), server_version())
+    if schedule.can_save_memory():
+        streams += pick_memory_streams(server_version())
     if schedule.large:
         streams += pick_large_streams(random.Random(f"large streams {schedule.seed}"), server_version())
     if schedule.dead_observer:

@@ -87,6 +87,9 @@ class Site(Incident):
             for name, (region, sources) in self.sourcing.items():
                 self.add_stream(ACCOUNT, region, name, sources=[{"name": source} for source in sources])
             retry("the mirrors", lambda: self.farshore("setup", "--mirrors", "--yes").returncode == 0)
+            if in_memory := [f"{ACCOUNT}/{name}" for name, config in self.origins.items() if config.get("storage") == "memory"]:
+                options = ("--tail-mirrors", "--streams", ",".join(in_memory), "--yes")  # no gate can save these
+                retry("the tail mirrors", lambda: self.farshore("setup", *options).returncode == 0)
 
     def list_configs(self, region):
         """Of the streams that the running servers of the region have, with repeats."""

@@ -78,6 +78,11 @@ def pick_streams(dice, version):
     return allow_overwrites(streams, version)
 
 
+def pick_memory_streams(version):
+    """The services keep declaring its consumer, so that one of them meets each moment of a run. Older servers may then replay it."""
+    return [{**stream("EVENTS", 3, "limits", "relay", storage="memory"), "is_redeclared": True}] if version >= (2, 15) else []
+
+
 def pick_large_streams(dice, version):
     """Each has ballast, which app/main.go describes."""
     streams = [{**stream("BULK", 3, "limits", "puller", "pusher"), "push": ["pusher"]}, bucket("CACHE", 3)]
@@ -234,6 +239,7 @@ class Workload:
             name = entry["name"]
             kinds = () if entry.get("is_lock") or "objects" in entry else ("written", "watched") if is_watched(entry) else ("written",)
             kinds += ("set",) if entry.get("is_overwritten") else ()
+            kinds += ("redeclared",) if entry.get("is_redeclared") else ()
             kinds += ("got",) if "bucket" in entry and entry.get("ballast") else ()
             wanted += [(kind, name, service) for kind in kinds for service in self.names(entry.get("owner", f"service-{place}"))]
             wanted += [("acked", name, consumer) for consumer in entry["consumers"] if consumer not in entry["offline"]]

@@ -72,6 +72,8 @@ type stream struct {
 	IsFollowed bool `json:"is_followed"`
 	// Each service overwrites keys or objects of its own.
 	IsOverwritten bool `json:"is_overwritten"`
+	// Each service keeps declaring the consumers.
+	IsRedeclared bool `json:"is_redeclared"`
 	// No stream has this name any more, so a get without a response is not repeated.
 	IsGone bool `json:"is_gone"`
 }
@@ -231,6 +233,25 @@ func forEach(js jetstream.JetStream, work func(*client)) {
 	group.Wait()
 }
 
+func (c *client) consumerConfig(durable string) jetstream.ConsumerConfig {
+	return jetstream.ConsumerConfig{Durable: durable, AckPolicy: jetstream.AckExplicitPolicy, AckWait: 5 * time.Second,
+		FilterSubject: c.filter()}
+}
+
+// redeclare declares a pull consumer for ever. After a failure it tries again at once, so it is among the first to find a new stream.
+func (c *client) redeclare(ctx context.Context, durable string) {
+	for pause(ctx, 20, 40) {
+		attempt, cancel := context.WithTimeout(ctx, time.Second)
+		_, err := c.js.CreateOrUpdateConsumer(attempt, c.Name, c.consumerConfig(durable))
+		cancel()
+		if err == nil {
+			record("redeclared", c.Name, fields{"consumer": durable})
+			pause(ctx, 100, 300)
+			rest(ctx, 1000, 2000)
+		}
+	}
+}
+
 func (c *client) declare(ctx context.Context) (err error) {
 	mayUpdate := c.Declare == "update" || c.Declare == "both" && pick(0, 1) == 1
 	defer func() { c.noteRejection(err, "declare") }()
@@ -249,8 +270,7 @@ func (c *client) declare(ctx context.Context) (err error) {
 		_, err = c.js.CreateStream(ctx, *c.Config)
 	}
 	for _, durable := range c.Consumers {
-		config := jetstream.ConsumerConfig{Durable: durable, AckPolicy: jetstream.AckExplicitPolicy, AckWait: 5 * time.Second,
-			FilterSubject: c.filter()}
+		config := c.consumerConfig(durable)
 		if err == nil && slices.Contains(c.Push, durable) {
 			config.DeliverSubject, config.DeliverGroup = "deliver."+durable, durable
 			c.push[durable], err = c.js.CreateOrUpdatePushConsumer(ctx, c.Name, config)
@@ -474,6 +494,9 @@ func runService(js jetstream.JetStream, prepare func(*client, context.Context) e
 		check(retry(context.Background(), func(ctx context.Context) error { return prepare(c, ctx) }))
 		record("started", c.Name, fields{})
 		for _, durable := range c.Consumers {
+			if c.IsRedeclared {
+				go c.redeclare(writing, durable)
+			}
 			go func() {
 				if slices.Contains(c.Offline, durable) {
 					<-writing.Done()
