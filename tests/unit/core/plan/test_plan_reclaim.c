@@ -1402,6 +1402,19 @@ static void the_cancel_command_quotes_the_name_for_a_shell(void **state)
     strbuf_destroy(&command);
 }
 
+static int run_tests_of_the_copy(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_consumer_with_a_history_is_created_with_its_stream),
+        TEST(a_consumer_in_memory_comes_with_its_stream_in_an_archive),
+        TEST(a_consumer_that_takes_the_last_slot_comes_with_its_stream),
+        TEST(before_2_15_a_consumer_in_memory_follows_the_copy),
+        TEST(a_bucket_serves_nothing_while_it_copies),
+        TEST(only_the_copy_has_a_placement_that_its_owner_did_not_declare),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1430,12 +1443,6 @@ int main(void)
         TEST(jobs_that_were_done_but_not_replicated_are_not_reconciled),
         TEST(a_tail_mirror_that_a_move_has_just_deleted_is_not_held),
         TEST(interest_comes_after_the_consumers),
-        TEST(only_the_copy_has_a_placement_that_its_owner_did_not_declare),
-        TEST(a_consumer_with_a_history_is_created_with_its_stream),
-        TEST(a_consumer_in_memory_comes_with_its_stream_in_an_archive),
-        TEST(a_consumer_that_takes_the_last_slot_comes_with_its_stream),
-        TEST(before_2_15_a_consumer_in_memory_follows_the_copy),
-        TEST(a_bucket_serves_nothing_while_it_copies),
         TEST(without_the_option_buckets_stay_and_the_plan_says_what_is_down),
         TEST(each_fault_of_a_tail_mirror_is_a_warning_with_a_count),
         TEST(a_tail_mirror_needs_only_what_its_origin_holds_by_day_and_by_night),
@@ -1467,5 +1474,5 @@ int main(void)
         TEST(a_tail_mirror_is_still_held_where_there_are_gates),
         TEST(gates_cover_neither_memory_nor_a_server_without_one),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL) + run_tests_of_the_copy();
 }
