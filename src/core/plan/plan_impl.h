@@ -293,8 +293,6 @@ void plan_add_home(struct plan_ctx *ctx, const struct plan_stream *stream, const
 /* Groups of steps that several verbs share. Each adds what the plan needs, or nothing. */
 void plan_add_rescue(struct plan_ctx *ctx);
 void plan_add_shrink(struct plan_ctx *ctx); /* after a rescue, make the quorum last */
-/* The dead server that a failover has removed from the meta group or may remove, or NULL. */
-const char *plan_leaving_server(struct plan_ctx *ctx);
 void plan_add_rejoin(struct plan_ctx *ctx); /* wait for the server that this has removed */
 void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wave);
 /* End the announcements of a first wave that was not the last. */

@@ -115,12 +115,14 @@ static const char *find_next_statsz(const struct plan_ctx *ctx, const char **ser
 /*
  * Servers accept a fence once any of the stream's own servers appears online. Which servers hold a
  * stream is unknown, so announcing one is enough only if every stream has a replica on every
- * server.
+ * server. A server that is removed from the meta group is no stream's peer any more, and a resumed run
+ * may fence after the removal that follows its own rescue.
  */
 static bool is_one_enough(struct plan_ctx *ctx)
 {
     uint64_t servers = 0;
-    bool is_enough = true;
+    bool is_enough = plan_find_step(ctx->plan, "rescue") == SIZE_MAX &&
+                     judge_awaited_server(ctx->model) == ROW_NONE;
     for (uint32_t i = 0; i < ctx->model->server_count; i++) {
         servers += may_hold_streams(ctx, &ctx->model->servers[i]) ? 1 : 0;
     }
@@ -257,10 +259,6 @@ static void add_announcements(struct plan_ctx *ctx, bool is_undo)
     struct announcement announcement = {.name = ""};
     bool is_only = is_one_enough(ctx);
     const char *raw = find_next_statsz(ctx, &announcement.name);
-    /* A removed server is no stream's peer any more, and a resumed run may fence after its own removal. */
-    if (is_only && raw != NULL && text_equal(announcement.name, plan_leaving_server(ctx))) {
-        raw = find_next_statsz(ctx, &announcement.name);
-    }
     if (raw == NULL && has_unseen_origin(ctx->plan)) {
         add_silent_peers(ctx, is_undo);
     } else if (raw == NULL || !is_only) {

@@ -120,10 +120,11 @@ static bool is_safer(const struct risk *risk, const char *name, const struct ris
                                                       : strcmp(name, best_name) < 0;
 }
 
-/* Fill in `shrink` with the requested member of the dead region, or else the one with the least at risk. */
-static struct risk choose_server(struct plan_ctx *ctx, struct plan_shrink *shrink)
+/* Fill in plan->shrink with the requested member of the dead region, or else the one with the least at risk. */
+static struct risk choose_server(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
+    struct plan_shrink *shrink = &ctx->plan->shrink;
     const char *wanted = ctx->request->removed_server;
     struct risk best = {0};
     for (uint32_t i = 0; i < model->server_count; i++) {
@@ -141,19 +142,6 @@ static struct risk choose_server(struct plan_ctx *ctx, struct plan_shrink *shrin
     shrink->at_risk = best.names;
     shrink->is_unknown = best.count == UINT32_MAX;
     return best;
-}
-
-const char *plan_leaving_server(struct plan_ctx *ctx)
-{
-    struct plan_shrink shrink = {0};
-    uint32_t removed = judge_awaited_server(ctx->model);
-    if (removed != ROW_NONE) {
-        return ctx->model->servers[removed].name;
-    }
-    if (plan_find_step(ctx->plan, "rescue") != SIZE_MAX) {
-        (void)choose_server(ctx, &shrink);
-    }
-    return shrink.server;
 }
 
 /* The roles follow the mirrors, so they no longer name the dead region once its mirrors are promoted. */
@@ -210,7 +198,7 @@ void plan_add_shrink(struct plan_ctx *ctx)
     bool has_rescue = rescue != SIZE_MAX;
     shrink->obstacle = has_rescue ? obstacle_of_shrink(ctx, &plan->steps[rescue]) : NULL;
     if (has_rescue && shrink->obstacle == NULL) {
-        struct risk risk = choose_server(ctx, shrink);
+        struct risk risk = choose_server(ctx);
         if (shrink->server == NULL) {
             shrink->obstacle = JOIN(plan, "the meta group has no known member ",
                                     wanted != NULL ? "of that name " : "", "in ", plan->from);
