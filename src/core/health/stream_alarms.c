@@ -81,9 +81,11 @@ static bool has_step_of(const struct model *model, const struct run_row *run,
 static bool undoes_run(const struct model *model, const struct run_row *run,
                        const struct stream_row *row, uint32_t region)
 {
+    /* A failback has the regions of its failover. */
+    const char *left = (run->traits & RUN_RETURNS_HOME) != 0 ? run->to : run->from;
     return run->state == ACT_DONE && (run->traits & RUN_MOVES_LIVE) != 0 &&
            row->mirror == ROW_NONE && region != ROW_NONE &&
-           text_equal(model->regions[region].name, run->from) &&
+           text_equal(model->regions[region].name, left) &&
            !was_recorded_before(model, (struct version){0, 6, 0});
 }
 

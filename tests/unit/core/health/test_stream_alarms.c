@@ -148,6 +148,19 @@ static void a_run_that_becomes_known_late_or_stops_explains_the_move(void **stat
     assert_false(world_has_change(&world, "without a farshore run"));
 }
 
+/* A failback has the regions of its failover, so it moves the streams to `from`. */
+static void a_failbacks_last_move_may_be_seen_after_its_end(void **state)
+{
+    (void)state;
+    post_run("switchover", ACT_RUNNING, moves_orders);
+    move(ORIGIN, RG2, 4);
+    post_run("switchover", ACT_DONE, moves_orders);
+    pass(30);
+    post_run("failback", ACT_DONE, moves_orders);
+    move(ORIGIN, RG1, 0);
+    assert_int_equal(alarms().counts[ALARM_MOVED], 0);
+}
+
 static void post_lock(enum lock_state lock)
 {
     world_post(&world, &(struct event){.type = EVT_LOCK, .u.lock = {.state = lock, .age_ns = -1}});
@@ -379,6 +392,8 @@ static void during_its_copy_an_unprotected_stream_has_its_own_name(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_failbacks_last_move_may_be_seen_after_its_end,
+                                        names_begin, names_end),
         cmocka_unit_test_setup_teardown(
             a_process_that_cannot_see_runs_does_not_claim_that_there_was_none, names_begin,
             names_end),
