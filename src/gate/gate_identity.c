@@ -24,6 +24,7 @@
 
 struct evidence {
     char account[JSZ_NAME_BYTES], name[JSZ_NAME_BYTES];
+    const char *region; /* the server's; NULL if unknown */
     bool is_dated;
     int64_t created_ns;
     const struct gate_replica *newest; /* of the streams of its name; NULL if there is none */
@@ -63,22 +64,35 @@ static bool is_deleted(const struct gate_store *live, const struct gate_replica 
     return false;
 }
 
-/* A failover creates the successor, and then the mirror with the tail record. */
+/*
+ * A failover creates the successor, and then the mirror with the tail record. The folders of a restored
+ * successor have the earlier time of its copy. So in the region that took over, which still has both
+ * streams, only a folder with the origin's own time is the origin's.
+ */
 static bool is_after_failover(const struct gate_store *live, const struct evidence *found,
                               const struct gate_replica *mirror)
 {
     const struct gate_replica *successor =
         find_newest(live, (struct gate_name){found->account, found->name}, mirror->created_ns);
-    return found->created_ns >= mirror->created_ns ||
-           (successor != NULL && found->created_ns >= successor->created_ns &&
-            mirror->origin_created_ns > 0 &&
-            successor->created_ns - SKEW_NS > mirror->origin_created_ns);
+    if (found->created_ns >= mirror->created_ns) {
+        return true;
+    }
+    if (successor == NULL || mirror->origin_created_ns <= 0) {
+        return false;
+    }
+    if (found->region != NULL && text_equal(successor->region, found->region) &&
+        text_equal(mirror->region, found->region)) {
+        return found->created_ns - SKEW_NS > mirror->origin_created_ns;
+    }
+    return found->created_ns >= successor->created_ns &&
+           successor->created_ns - SKEW_NS > mirror->origin_created_ns;
 }
 
-static void gather(const struct gate_store *live, const struct gate_stream *folder,
-                   struct evidence *found, struct gate_mirror *mirror)
+static void gather(const struct gate_store *live, const char *region,
+                   const struct gate_stream *folder, struct evidence *found,
+                   struct gate_mirror *mirror)
 {
-    *found = (struct evidence){0};
+    *found = (struct evidence){.region = region};
     *mirror = (struct gate_mirror){0};
     (void)text_clean(found->account, JSZ_NAME_BYTES, folder->account, strlen(folder->account));
     (void)text_clean(found->name, JSZ_NAME_BYTES, folder->name, strlen(folder->name));
@@ -124,7 +138,7 @@ enum gate_identity gate_identify(const struct gate_store *live, const char *regi
                                  struct gate_mirror *mirror)
 {
     struct evidence found;
-    gather(live, folder, &found, mirror);
+    gather(live, region, folder, &found, mirror);
     enum tri listed = find_in_record(live, &found, region);
     bool is_listed = listed != TRI_NO;
     if (!is_listed && (was_proven || (!mirror->has_after_seq && !live->is_meta_unreadable))) {
@@ -159,11 +173,11 @@ enum gate_identity gate_identify(const struct gate_store *live, const char *regi
     return GATE_IS_UNKNOWN; /* the meta state was read only in part */
 }
 
-bool gate_identify_by_tail(const struct gate_store *live, const struct gate_stream *folder,
-                           struct gate_mirror *mirror)
+bool gate_identify_by_tail(const struct gate_store *live, const char *region,
+                           const struct gate_stream *folder, struct gate_mirror *mirror)
 {
     struct evidence found;
-    gather(live, folder, &found, mirror);
+    gather(live, region, folder, &found, mirror);
     return mirror->has_after_seq && !found.is_alive &&
            (mirror->origin_created_ns <= 0 ||
             found.created_ns >= mirror->origin_created_ns - SKEW_NS);

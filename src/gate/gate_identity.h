@@ -25,7 +25,7 @@ enum gate_identity gate_identify(const struct gate_store *live, const char *regi
                                  struct gate_mirror *mirror);
 
 /* For a folder that was GATE_IS_UNKNOWN, and may be old by now: does a tail record describe it? */
-bool gate_identify_by_tail(const struct gate_store *live, const struct gate_stream *folder,
-                           struct gate_mirror *mirror);
+bool gate_identify_by_tail(const struct gate_store *live, const char *region,
+                           const struct gate_stream *folder, struct gate_mirror *mirror);
 
 #endif

@@ -167,7 +167,7 @@ static enum fs_status judge_unidentified(struct gate_judging *judging,
     if (status == ST_OK &&
         store_read_config(path, names[0], names[1], judging->key, &config, NULL) == ST_OK) {
         stream.config = config.text;
-        if (!gate_identify_by_tail(live, &stream, &mirror)) {
+        if (!gate_identify_by_tail(live, judging->region, &stream, &mirror)) {
             judging->unidentified++;
         } else if ((status = gate_move_identified(live, &stream, folder, err)) == ST_OK) {
             report_origin(judging, &stream, live->aside);

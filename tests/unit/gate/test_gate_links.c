@@ -41,6 +41,10 @@
     ",\\\"origin_created\\\":\\\"" origin "\\\"}\"}"
 #define FAILED_OVER SUCCESSOR "," MIRROR(LATER, TAIL_OF("tail", OLD, "41"))
 #define BACK_HOME ASSIGNED("ORDERS", NEW, "east", "")
+#define TAKEN_OVER                                                                                 \
+    ASSIGNED("ORDERS", MOVED, "east", "")                                                          \
+    "," ASSIGNED("ORDERS_MIRROR", LAST, "east",                                                    \
+                 ",\"mirror\":{\"name\":\"ORDERS\"}" TAIL_OF("tail", OLD, "41"))
 #define GONE DELETED("ORDERS")
 /* Lists SHOP/ORDERS of east. */
 #define RECORD                                                                                     \
@@ -468,6 +472,16 @@ static void the_copy_that_a_failover_restores_is_released(void **state)
     assert_string_equal(text_of(scene, KEPT "stream/msgs/2.blk"), "none");
 }
 
+/* A restored successor's folders keep the time of the copy, which may be long before the restore. */
+static void a_replica_of_a_restored_successor_is_released(void **state)
+{
+    static const struct removal rows[] = {
+        {NEW, "[" TAKEN_OVER "]", false, RELEASED},
+        {OLD, "[" TAKEN_OVER "]", false, OFFERED}, /* the origin was moving here */
+    };
+    check_removals(*state, rows, ARRAY_COUNT(rows));
+}
+
 static void a_folder_of_unknown_identity_is_kept_but_not_offered(void **state)
 {
     static const struct removal rows[] = {
@@ -709,6 +723,7 @@ int main(void)
         TEST(the_origin_that_a_failover_deleted_is_set_aside),
         TEST(a_namesake_of_the_origin_is_released),
         TEST(the_copy_that_a_failover_restores_is_released),
+        TEST(a_replica_of_a_restored_successor_is_released),
         TEST(a_folder_of_unknown_identity_is_kept_but_not_offered),
         TEST(a_kept_folder_is_offered_once_a_tail_record_identifies_it),
         TEST(a_second_origin_gets_the_position_of_its_own_tail),
