@@ -23,6 +23,7 @@
 
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
+#include "actions/steps/sourcing/source_header.h"
 #include "actions/streams/bucket.h"
 #include "actions/streams/schedule_table.h"
 #include "actions/streams/stored_message.h"
@@ -422,6 +423,29 @@ static bool is_sourced(const struct copying *copying, const struct stream_messag
                 : copy_is_sourced(message));
 }
 
+/*
+ * A queue that was created empty resumed each source after a saved position, so it never got the jobs that
+ * were waiting before that. Nor can they be copied, because their subjects belong to the source.
+ */
+static bool is_passed_job(const struct copying *copying, const struct stream_message *message)
+{
+    struct source_header header;
+    struct json_span consumers = json_span_buf(&copying->consumers);
+    if (copying->options.imports == NULL || copying->options.successor_seq > 0 ||
+        !copying->is_successor_queue ||
+        !source_header_read(stream_message_header(message, SOURCE_HEADER), &header) ||
+        queue_is_finished(consumers, copying->is_work_queue, message)) {
+        return false;
+    }
+    struct json_list sources = json_list(json_span_buf(&copying->config), "sources");
+    while (json_list_object(&sources)) {
+        if (source_header_matches(&header, sources.item)) {
+            return header.seq < json_u64(sources.item, "opt_start_seq");
+        }
+    }
+    return false;
+}
+
 static enum fs_status take_own(struct copying *copying, const struct stream_message *read,
                                bool is_bare, struct err *err)
 {
@@ -439,6 +463,10 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
     }
     if (copying->options.is_tail_mirror && tail_origin_seq(message) > copying->mirrored_last) {
         copying->mirrored_last = tail_origin_seq(message);
+    }
+    if (is_passed_job(copying, message)) {
+        copying->passed++;
+        return ST_OK;
     }
     if ((!copying_is_of_deleted(copying) && replayed_take(copying->replayed, message)) ||
         (copy_is_by_server(message) && decide_schedule(copying, message) != SCHEDULE_NEEDED) ||
@@ -662,7 +690,7 @@ static enum fs_status begin(struct copying *copying, const struct queried_stream
         return status;
     }
     copying->most_bytes = bulk_payload(options->api, options->successor_region);
-    copying->by_server = copying->mirrored_last = 0;
+    copying->by_server = copying->passed = copying->mirrored_last = 0;
     copying->max_age_ns = (int64_t)stream_config_of(json_span_buf(&copying->config)).max_age_ns;
     copying->is_compared = false;
     copying->has_sources =
@@ -851,6 +879,7 @@ void copying_state(const struct copying *copying, struct copying_state *out)
                                   .held = copying->state,
                                   .successor_last = copying->successor_state.last_seq,
                                   .finished = copying->finished,
+                                  .passed = copying->passed,
                                   .boundary = copying->boundary,
                                   .read = copying->read};
     if (copying->index != NULL) {

@@ -52,7 +52,7 @@ struct copying {
         refused; /* with options.delivers: has the folders, once they are loaded */
     struct strbuf refused_folders;
     struct strbuf consumers; /* of an old queue, or with skips_most; for queue_is_finished() */
-    uint64_t finished;
+    uint64_t finished, passed;
     bool is_work_queue;
     struct {
         pthread_t thread;

@@ -248,7 +248,7 @@ static struct tail_record record_after(const struct copying *copying, bool is_al
     const struct stream_state files = copying_imported(copying);
     if (files.messages > 0) {
         tail_record_add_import(&record, is_all ? files.last_seq : last, &copying->gaps);
-        if (copying->options.skips_most > 0 && copying->finished > 0) {
+        if ((copying->options.skips_most > 0 && copying->finished > 0) || copying->passed > 0) {
             record.has_left_out = true;
             record.has_earlier = false; /* so that no release deletes a folder as recovered */
         }
@@ -319,7 +319,7 @@ void copying_account(const struct copying *copying, struct copying_state *out)
     out->has_record = copying->has_record;
     if (!copying->options.delivers) {
         out->recovery =
-            (struct plan_recovery){.missing = tail_record_missing(&out->goal),
+            (struct plan_recovery){.missing = tail_record_missing(&out->goal) + copying->passed,
                                    .unknown = tail_record_unknown(&out->goal),
                                    .is_open = tail_record_is_open(&out->goal),
                                    .knows_no_gates = !out->goal.has_gates && !out->goal.is_imported,

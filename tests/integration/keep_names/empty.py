@@ -233,6 +233,27 @@ def sourced(farshore, _stop_at):
         check("the failback repeats no job", jobs("east") == ["new", "own", "home"], jobs("east"))
 
 
+def waiting_sourced_jobs(farshore, _stop_at):
+    """The folders have two jobs that FED had sourced, and one that was published to it."""
+    with Site(farshore, servers=1, has_gates=True) as site:
+        site.add_stream(ACCOUNT, "east", "FED", subjects=["fed"], retention="workqueue", sources=[{"name": "ORDERS"}])
+        site.add_consumer("FED", "runner", filter_subject="orders.>")
+        site.publish("orders.a", ["old-1", "old-2"], "east")
+        site.publish("fed", ["own"], "east")
+        site.accept_empty(FED=1000)
+        for _ in range(2):
+            site.wait_until_saved("runner")
+        site.lose("east")
+        site.finish("failover", waive=["G13", "G33:ORDERS"], retry_on=AFTER_LOSS)
+        gate.pass_gates(site)
+        site.start("east")
+        retry("a healthy east", lambda: all(row["verdict"] == "OK" for row in site.json("status")["regions"]))
+        lines = site.act("reconcile", *gate.export(site), waive=["G48"], retry_on=AFTER_RESTART)["lines"]
+        text = next(line["text"] for line in lines if line.get("step") == "import.FED")
+        check("the published job is back", site.payloads("FED") == ['"own"'], site.payloads("FED"))
+        check("the sourced jobs count as lost", "2 left out, jobs from before" in text and "2 or more messages are lost" in text, lines)
+
+
 def check_devices(site, server, stage):
     with site.device(server, "sender", is_clean=True) as sender:
         sender.publish("alerts/fire", stage)
@@ -286,5 +307,5 @@ def mqtt(farshore, _stop_at):
 
 
 if __name__ == "__main__":
-    for part in parts.select([killed_then_retired, left_down, gated, sourced, mqtt]):
+    for part in parts.select([killed_then_retired, left_down, gated, sourced, waiting_sourced_jobs, mqtt]):
         part(*sys.argv[1:3])

@@ -52,7 +52,7 @@ static struct finding examine_record(const struct plan_ctx *ctx, const struct pl
         return (struct finding){0};
     }
     if (record.has_left_out || stream->skips_finished) {
-        return (struct finding){.unproved = "its finished messages were not restored"};
+        return (struct finding){.unproved = "its finished or sourced messages were not restored"};
     }
     if (!record.has_earlier) {
         return (struct finding){
