@@ -135,7 +135,7 @@ static void add_names(struct summary *summary)
         summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "Clients");
     }
     if (has_second_gap) {
-        strbuf_put(out, "before nats-server 2.12, each stream rejects writes twice");
+        strbuf_put(out, "counters, and all streams before nats-server 2.12, reject writes twice");
         summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "Writes");
     }
 }

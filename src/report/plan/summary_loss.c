@@ -357,7 +357,9 @@ static void add_replays(struct summary *summary)
         phase_put_count(count - 1, "other stream", out);
     }
     if (count > 0) {
-        strbuf_put(out, "; --skip-finished leaves out what folders show as finished by all");
+        strbuf_put(out, plan->skipped > 0
+                            ? "; no folder shows a message as finished by all"
+                            : "; --skip-finished leaves out what folders show as finished by all");
         summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "Replays");
     }
     if (plan->skipped > 0) {

@@ -540,7 +540,7 @@ static void check_retention(struct guard_ctx *ctx)
     } else if (!guard_has_found(ctx)) {
         FIND(ctx, GUARD_GO, 0,
              is_any_relocated(plan) ? "relocated streams keep their consumers and acknowledgements"
-                                    : "every stream has the retention policy limits");
+                                    : "every promoted stream has the retention policy limits");
     }
     guard_find_finished(ctx);
 }

@@ -124,8 +124,9 @@ static const char *explain_reuse(struct plan_ctx *ctx, const struct plan_stream 
     int64_t lead = bound_lead(ctx, stream), sequences = stream->naming.gap.sequences;
     if (sequences == 0) {
         return JOIN(ctx->plan, stream->origin, " gets no gap in its sequences, because ",
-                    obstacle != NULL ? obstacle
-                                     : "that needs nats-server 2.12 and a super-cluster");
+                    obstacle != NULL
+                        ? obstacle
+                        : "it is a counter, or lacks nats-server 2.12 or a super-cluster");
     }
     if (lead >= 0 && lead <= sequences) {
         return NULL;
