@@ -76,7 +76,7 @@ static const struct brief notes[] = {
     {"G66", "restore-gap", "an application that declares a stream during the run can stop it"},
     {"G67", "copy", "listings briefly incomplete"},
     {"G67", "long-copy", "listings are incomplete during the copy; stop clean-up jobs"},
-    {"G53", "awaited", "the run first waits up to 5 minutes for a server to join"},
+    {"G53", "awaited", "the run first waits up to 7 minutes for a server to join"},
 };
 
 /* Of these guards, only the notes above can lose messages. */
