@@ -76,10 +76,11 @@ class Words(unittest.TestCase):
         """An option is refused for exactly the verbs whose help omits it, unless released versions ignored it there."""
         moves, names = "failover, switchover and failback", "failover, switchover, reconcile, demote and failback"
         owners = {"--region": "return", "--mirror": "promote, failover, switchover and reclaim", "--create-empty": "failover",
-                  "--stream-config": "fence, unfence, reopen, promote, consumers, failover and reclaim", "--except": "failover",
+                  "--stream-config": "fence, unfence, reopen, promote, consumers, failover and reclaim",
+                  "--except": "failover, switchover, demote and failback",
                   "--import": "reconcile, demote and failback", "--unknown-floors": "consumers, failover and reclaim",
                   "--without-dns": moves, "--without-kubernetes": moves, "--without-steps": moves, "--max-erase": "repair",
-                  "--without-workloads": "failover",
+                  "--without-workloads": "failover", "--skip-finished": "reconcile, demote and failback",
                   "--backup": "failover, switchover, failback and restore", "--keep-names": names, "--no-keep-names": names}
         values = {"--recipe": "restore", "--unknown-floors": "skip", "--for": "1s"}
         every = options_in(run("help", "plan").stdout)

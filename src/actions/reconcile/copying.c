@@ -23,9 +23,9 @@
 
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
-#include "actions/steps/sourcing/source_header.h"
 #include "actions/streams/bucket.h"
 #include "actions/streams/schedule_table.h"
+#include "actions/streams/source_header.h"
 #include "actions/streams/stored_message.h"
 #include "copy_message.h"
 #include "copying_impl.h"

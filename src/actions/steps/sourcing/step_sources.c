@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "actions/steps/step.h"
+#include "actions/streams/source_header.h"
 #include "actions/streams/stream_reader.h"
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
@@ -24,7 +25,6 @@
 #include "farshore/core/plan/plan_source_values.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/stream_ref.h"
-#include "source_header.h"
 
 #define PATTERN_BYTES 1024
 #define FIRST_WINDOW 256 /* sequences; each further window is four times as large */

@@ -14,10 +14,10 @@
 #include "actions/client/bulk.h"
 #include "actions/reconcile/copy_message.h"
 #include "actions/reconcile/subject_route.h"
+#include "actions/streams/source_header.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/stream_ref.h"
-#include "source_header.h"
 
 #define MEMORY_BYTES ((size_t)64 << 20) /* for each stream that is filled at the same time */
 #define SKEW_NS (10 * NS_PER_S)         /* largest assumed clock skew between regions */

@@ -4,7 +4,7 @@
 #include "support/cmocka_all.h"
 
 #include "actions/reconcile/subject_route.h"
-#include "actions/steps/sourcing/source_header.h"
+#include "actions/streams/source_header.h"
 
 static bool matches(const char *value, const char *entry)
 {
