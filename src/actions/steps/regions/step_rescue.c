@@ -3,10 +3,12 @@
  *                 OFFLINE: have the meta leader flag one of that region's servers offline.
  *
  * Facts: servers from 2.15 on accept the request individually. They refuse it while they still know
- *        a leader: for 5 s after the leader crashed, or 17 s if it survived. A new leader is then
- *        elected within a second. A rescue expires after five minutes, and cannot be renewed while
+ *        a leader: each for 4 to 9 s after the leader crashed, or 17 s if it survived. Only a server
+ *        that has accepted can win the election, and only if no other one has a longer meta log.
+ *        That takes a second. A rescue expires after five minutes, and cannot be renewed while
  *        there is a leader.
  * Rules: a server that claims to lead counts only if it is in contact with a quorum of peers.
+ *        One server's acceptance proves nothing, so the request is repeated until a leader exists.
  * See:   core/plan/plan_step.h; run_step.c renews an expired rescue
  */
 #include <string.h>
@@ -23,6 +25,7 @@
 #define GATHER_NS (400 * NS_PER_MS) /* for all servers' replies */
 #define ALIVE_NS (3 * NS_PER_S)     /* peers contact the leader every second */
 #define LAPSE_NS (20 * NS_PER_S)    /* no step starts this close to the end of a rescue */
+#define ELECTION_NS (2 * NS_PER_S)  /* another request would restart the election */
 
 #define HAS_QUORUM_TEXT "the meta group has a leader with a quorum"
 
@@ -120,6 +123,30 @@ static enum step_check check_quorum(struct step_ctx *ctx)
     return checked;
 }
 
+static bool await_election(struct step_ctx *ctx)
+{
+    struct meta_leader leader;
+    struct wait wait = wait_begin_for(WAIT_READ_BACK, ELECTION_NS);
+    bool is_elected = step_query_meta_leader(ctx, &leader);
+    while (!is_elected && wait_retry(&wait)) {
+        is_elected = step_query_meta_leader(ctx, &leader);
+    }
+    return is_elected;
+}
+
+/* Reach the servers that refused or missed the accepted request. The step's check has the verdict. */
+static void repeat_until_elected(struct step_ctx *ctx, const struct api_request *request,
+                                 struct wait *wait)
+{
+    struct api_reply reply = {0};
+    enum fs_status status = ST_OK;
+    while (status == ST_OK && !await_election(ctx) && !wait_is_over(wait) &&
+           !step_is_stopping(ctx)) {
+        status = api_change(ctx->api, &ctx->right, request, &reply, NULL);
+    }
+    api_reply_end(&reply);
+}
+
 static enum fs_status execute_rescue(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct api_request request = {.region = ctx->step->region,
@@ -130,8 +157,11 @@ static enum fs_status execute_rescue(struct step_ctx *ctx, struct api_reply *rep
                                         .wait_ns = GATHER_NS};
     for (struct wait wait = wait_begin(WAIT_RESCUE);; (void)wait_pause(&wait)) {
         enum fs_status status = api_change(ctx->api, &ctx->right, &request, reply, err);
-        bool is_final = status != ST_OK || reply->outcome == OUTCOME_OK || reply->is_unsent;
-        if (is_final || wait_is_over(&wait)) {
+        if (status == ST_OK && reply->outcome == OUTCOME_OK) {
+            repeat_until_elected(ctx, &request, &wait);
+            return ST_OK;
+        }
+        if (status != ST_OK || reply->is_unsent || wait_is_over(&wait)) {
             return status;
         }
         if (check_quorum(ctx) == STEP_CHECK_YES) { /* recovered without a rescue */
