@@ -124,12 +124,13 @@ groups:
         expr: |
           farshore_meta_survives_loss == 0
           and ignoring (role) farshore_region_verdict{role="primary"}
+          unless ignoring (region) farshore_meta_two_regions_accepted == 1
         for: 30m
         labels:
           severity: warning
         annotations:
           summary: 'The meta group would lose its quorum with region {{ $labels.region }}.'
-          description: 'Start the servers that are down, or add an arbiter in a third region.'
+          description: 'Start the servers that are down, add an arbiter in a third region, or see what "farshore check" offers.'
           runbook: docs/on-call/symptoms.md#the-meta-group-has-no-quorum
 
       # Only a stretch cluster has this metric.

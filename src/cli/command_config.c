@@ -28,6 +28,7 @@
 struct config_args {
     bool has_no_system_account;
     const char *primary;
+    const char *accept_two_regions;
     struct discovery_kube_options kube;
     struct setup_rbac_subjects subjects;
 };
@@ -38,6 +39,9 @@ static const struct option_spec own_table[] = {
     {"--primary", "REGION",
      "the primary, by its cluster or JetStream domain (default: by the mirrors)",
      OPTION_IN(struct config_args, primary)},
+    {"--accept-two-regions", "REASON",
+     "accept having no third region, which ends the warning about the quorum",
+     OPTION_IN(struct config_args, accept_two_regions)},
     {"--kube-context", "REGION=NAME",
      "the kubeconfig context that watches a region; may be repeated",
      OPTION_IN(struct config_args, kube.contexts)},
@@ -192,12 +196,16 @@ static int init(const struct options *options)
     if (is_template && args->primary != NULL) {
         return usage_error("config init: --primary needs --context or --url");
     }
+    if (args->accept_two_regions != NULL && args->accept_two_regions[0] == '\0') {
+        return usage_error("config init: --accept-two-regions needs a reason");
+    }
     struct discovery *found = calloc(1, sizeof(*found));
     if (found == NULL) {
         return command_fail(EXIT_CONFIG, "out of memory");
     }
     found->has_no_system_account = args->has_no_system_account;
     found->wanted_primary = args->primary;
+    found->accept_two_regions = args->accept_two_regions;
     int code = is_template ? 0 : read_discovery_options(found, options, false);
     if (code == 0 && !config_find(options->config, path, sizeof(path))) {
         code = command_fail(EXIT_CONFIG,
@@ -309,7 +317,8 @@ static int run_config(const struct options *options)
     size_t most = strcmp(word, "check") == 0 ? 2 : 1;
     const struct config_args *args = options->own;
     if ((option_first_given(discovery_options.table, options, NULL) != NULL ||
-         args->has_no_system_account || args->primary != NULL || args->kube.kubeconfig != NULL ||
+         args->has_no_system_account || args->primary != NULL || args->accept_two_regions != NULL ||
+         args->kube.kubeconfig != NULL ||
          args->kube.contexts.count + args->kube.operate_contexts.count > 0) &&
         strcmp(word, "init") != 0) {
         return usage_error("only config init takes these options");

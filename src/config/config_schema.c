@@ -382,6 +382,11 @@ static const struct config_key failover_keys[] = {
      .offset = AT(config_failover, accept),
      .map = &accept_map,
      .help = "known risks that need no waiver"},
+    {.name = "accept_two_regions",
+     .kind = KIND_TEXT,
+     .offset = AT(config_failover, accept_two_regions),
+     .help = "why having no third region is acceptable; ends the warning about the meta quorum "
+             "while a failover would leave one that lasts"},
     STEPS(config_failover),
 };
 static const struct config_map failover_map = {

@@ -254,11 +254,18 @@ static void put_failover(const struct discovery *found, struct strbuf *out)
               "--tail-mirrors`.\n");
     if (found->old_version[0] == '\0') {
         strbuf_put(out, "failover:\n  keep_names: true\n");
-        return;
+    } else {
+        strbuf_put(out, "failover:\n  keep_names: false  # needs nats-server 2.10; a server runs ");
+        discovery_put_quoted(out, found->old_version);
+        strbuf_put(out, "\n");
     }
-    strbuf_put(out, "failover:\n  keep_names: false  # needs nats-server 2.10; a server runs ");
-    discovery_put_quoted(out, found->old_version);
-    strbuf_put(out, "\n");
+    if (found->accept_two_regions != NULL) {
+        strbuf_put(out,
+                   "  # No warning about the quorum, while a failover would leave one that lasts.\n"
+                   "  accept_two_regions: ");
+        discovery_put_quoted(out, found->accept_two_regions);
+        strbuf_put(out, "\n");
+    }
 }
 
 static void put_rest(struct strbuf *out)

@@ -209,17 +209,19 @@ static void put_first_events(struct session *session)
     strbuf_init(&empties, alloc_heap());
     put_accepted_empties(config, &empties);
     const char *accept_empty = empties.length > 0 ? empties.text : NULL;
-    struct event settings = {.type = EVT_SETTINGS,
-                             .u.settings = {.interval_ns = interval_of(session),
-                                            .hold_ns = config->verdict.hold_ns,
-                                            .clear_ns = config->verdict.clear_ns,
-                                            .lag_warn_ns = config->objectives.lag_warn_ns,
-                                            .rpo_ns = config->objectives.rpo_ns,
-                                            .api_rto_ns = config->objectives.api_rto_ns,
-                                            .stream_rto_ns = config->objectives.stream_rto_ns,
-                                            .accept_loss = accepted.text,
-                                            .accept_empty = accept_empty,
-                                            .keeps_names = config->failover.keeps_names}};
+    struct event settings = {
+        .type = EVT_SETTINGS,
+        .u.settings = {.interval_ns = interval_of(session),
+                       .hold_ns = config->verdict.hold_ns,
+                       .clear_ns = config->verdict.clear_ns,
+                       .lag_warn_ns = config->objectives.lag_warn_ns,
+                       .rpo_ns = config->objectives.rpo_ns,
+                       .api_rto_ns = config->objectives.api_rto_ns,
+                       .stream_rto_ns = config->objectives.stream_rto_ns,
+                       .accept_loss = accepted.text,
+                       .accept_empty = accept_empty,
+                       .accept_two_regions = config->failover.accept_two_regions,
+                       .keeps_names = config->failover.keeps_names}};
     bus_put(&session->bus, &settings);
     strbuf_destroy(&accepted);
     strbuf_destroy(&empties);

@@ -61,13 +61,14 @@ static void login_done(void *context, const struct login *login,
     }
 }
 
-/* Consumers are needed by the observer, and by every mode that plans or checks a failover. */
+/* Consumers are needed by the observer, and by every mode that plans or checks a failover.
+ * With failover.accept_two_regions, each mode plans one for its preview. */
 enum feed_consumers session_consumers(const struct feed_env *env)
 {
     const char *mode = env->options->mode;
     bool has_plans = strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0 ||
                      strcmp(mode, "plan") == 0 || strcmp(mode, "run") == 0 ||
-                     strcmp(mode, "check") == 0;
+                     strcmp(mode, "check") == 0 || env->config->failover.accept_two_regions != NULL;
     return env->options->is_observer || has_plans ? FEED_CONSUMERS_ALL : FEED_CONSUMERS_NONE;
 }
 

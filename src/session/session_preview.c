@@ -24,15 +24,17 @@
 static bool is_same(const struct preview *a, const struct preview *b)
 {
     return strcmp(a->command, b->command) == 0 && strcmp(a->obstacle, b->obstacle) == 0 &&
-           strcmp(a->remedy, b->remedy) == 0 && text_equal(a->instead, b->instead);
+           strcmp(a->remedy, b->remedy) == 0 && text_equal(a->instead, b->instead) &&
+           a->removes_server == b->removes_server;
 }
 
-static void find_obstacle(const struct model *model, const struct config *config,
-                          struct preview *out)
+static void make_preview(const struct model *model, const struct config *config,
+                         struct preview *out)
 {
     struct step_view step;
     preview_choose(model, &step);
     preview_make(model, &step, config_accept_list(config), alloc_heap(), out);
+    out->removes_server = preview_removes_server(model, config_accept_list(config), alloc_heap());
 }
 
 static void publish(struct session_preview *self, const struct preview *found)
@@ -47,7 +49,7 @@ static void publish(struct session_preview *self, const struct preview *found)
 static void find_timed(struct session_preview *self, const struct model *model)
 {
     int64_t began_ns = clock_mono_ns(), cpu_ns = clock_cpu_ns();
-    find_obstacle(model, self->config, &self->found);
+    make_preview(model, self->config, &self->found);
     self->cost_ns = clock_cpu_ns() - cpu_ns;
     self->is_quick = clock_mono_ns() - began_ns < QUICK_NS;
 }
@@ -93,7 +95,8 @@ void session_preview_update(struct session_preview *self, struct loop_queue *loo
     self->is_quick = self->is_quick && is_repeated;
     text_copy(self->command, sizeof(self->command), command);
     self->plan_ns = now_ns + PAUSE_NS;
-    if (!preview_has_plan(model, &step)) {
+    if (!preview_has_plan(model, &step) && !preview_needs_failover(model)) {
+        self->is_quick = false; /* the next plan may be a failover's */
         publish(self, &(struct preview){0});
         return;
     }
@@ -112,7 +115,7 @@ void session_preview_update(struct session_preview *self, struct loop_queue *loo
 void session_preview_check(struct session_preview *self)
 {
     struct preview found;
-    find_obstacle(self->bus->model, self->config, &found);
+    make_preview(self->bus->model, self->config, &found);
     publish(self, &found);
 }
 

@@ -173,8 +173,9 @@ struct config_failover {
     struct config_place place;
     bool keeps_names;
     int64_t max_sequence_gap;
-    struct config_list priority; /* const char *: account/stream */
-    struct config_list accept;   /* struct config_accept */
+    struct config_list priority;    /* const char *: account/stream */
+    struct config_list accept;      /* struct config_accept */
+    const char *accept_two_regions; /* the team's reason; NULL: not accepted */
     struct config_steps steps;
 };
 

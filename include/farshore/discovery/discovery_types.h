@@ -105,6 +105,7 @@ struct discovery {
     size_t order[DISCOVERY_LOGINS]; /* indexes of logins, as the configuration lists them */
     bool has_no_system_account;     /* set by the caller: only the logins' own accounts are read */
     const char *wanted_primary;     /* set by the caller: a region or a domain; NULL none */
+    const char *accept_two_regions; /* set by the caller: the team's reason; NULL none */
     size_t silent_streams;          /* of those accounts, that did not respond */
     struct config_tls tls;          /* of the options; its place has line 0 when they give none */
     char tls_paths[3][DISCOVERY_PATH_BYTES];

@@ -16,6 +16,7 @@
 #include "core/util/line.h"
 #include "farshore/base/text.h"
 #include "farshore/core/guards/guard.h"
+#include "farshore/core/health/view_two_regions.h"
 #include "farshore/core/plan/plan_pending.h"
 #include "farshore/core/plan/verb.h"
 
@@ -197,6 +198,30 @@ void preview_make(const struct model *model, const struct step_view *step,
     plan_destroy(plan);
 }
 
+bool preview_needs_failover(const struct model *model)
+{
+    return two_regions_reason(model) != NULL && preview_is_affordable(model) &&
+           two_regions_are_acceptable(model, true) && !two_regions_are_acceptable(model, false);
+}
+
+bool preview_removes_server(const struct model *model, struct accept_list accept,
+                            const struct fs_alloc *alloc)
+{
+    if (!preview_needs_failover(model)) {
+        return false;
+    }
+    const struct plan_request request = {.accept = accept,
+                                         .assumes_death = true,
+                                         .omits_consumers = true,
+                                         .is_without_dns = true,
+                                         .is_without_kubernetes = true};
+    struct plan *plan = make_plan(model, request, VERB_FAILOVER, alloc);
+    bool is_planned =
+        plan != NULL && !plan->has_failed && plan->lack == NULL && plan->shrink.is_planned;
+    plan_destroy(plan);
+    return is_planned;
+}
+
 struct event preview_event(const struct preview *preview)
 {
     bool is_stopped = preview->command[0] != '\0';
@@ -204,5 +229,6 @@ struct event preview_event(const struct preview *preview)
                           .u.preview = {.command = is_stopped ? preview->command : NULL,
                                         .obstacle = is_stopped ? preview->obstacle : NULL,
                                         .remedy = is_stopped ? preview->remedy : NULL,
-                                        .instead = preview->instead}};
+                                        .instead = preview->instead,
+                                        .removes_server = preview->removes_server}};
 }

@@ -1,5 +1,6 @@
 /*
- * source_preview.c - why the plan of the command that NEXT would name cannot run.
+ * source_preview.c - why the plan of the command that NEXT would name cannot run, and whether a
+ * failover would remove a server.
  *
  * Why:   building a plan is too slow for each frame, and a replay must show what the console showed.
  * See:   core/advice/preview.c
@@ -20,6 +21,7 @@ static void apply_preview(struct model *model, const struct event *any)
     model_set_text(model, &model->previews->obstacle, event->obstacle);
     model_set_text(model, &model->previews->remedy, event->remedy);
     model_set_text(model, &model->previews->instead, event->instead);
+    model->previews->removes_server = event->removes_server;
 }
 
 static const struct event_field preview_fields[] = {
@@ -27,6 +29,7 @@ static const struct event_field preview_fields[] = {
     TEXT("obstacle", preview.obstacle),
     TEXT("remedy", preview.remedy),
     TEXT("instead", preview.instead),
+    BOOL("removes_server", preview.removes_server),
 };
 
 static const struct event_info events[] = {
@@ -44,6 +47,7 @@ static const struct state_field preview_columns[] = {
     COLUMN("obstacle", obstacle, STATE_TEXT),
     COLUMN("remedy", remedy, STATE_TEXT),
     COLUMN("instead", instead, STATE_TEXT),
+    COLUMN_ADDED("removes_server", removes_server, STATE_BOOL),
 };
 #undef ROW
 

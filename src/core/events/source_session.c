@@ -37,6 +37,7 @@ static void apply_settings(struct model *model, const struct event *any)
     model->stream_rto_ns = wide_count(event->stream_rto_ns);
     model_set_raw(model, &model->accept_loss, event->accept_loss);
     model_set_raw(model, &model->accept_empty, event->accept_empty);
+    model_set_text(model, &model->accept_two_regions, event->accept_two_regions);
     model->keeps_names = event->keeps_names;
 }
 
@@ -145,6 +146,7 @@ static const struct event_field settings_fields[] = {
     TEXT("accept_loss", settings.accept_loss),
     BOOL("keeps_names", settings.keeps_names),
     TEXT("accept_empty", settings.accept_empty),
+    TEXT("accept_two_regions", settings.accept_two_regions),
 };
 
 static const struct event_field tick_fields[] = {
@@ -317,6 +319,7 @@ static const struct state_field model_columns[] = {
     COLUMN_ADDED("observer_check_problem", observer.check_problem, STATE_TEXT),
     COLUMN_ADDED("observer_is_check_stop", observer.is_check_stop, STATE_BOOL),
     COLUMN_ADDED("observer_failing_webhook", observer.failing_webhook, STATE_TEXT),
+    COLUMN_ADDED("accept_two_regions", accept_two_regions, STATE_TEXT),
 };
 #undef ROW
 

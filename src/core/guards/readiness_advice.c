@@ -308,6 +308,20 @@ static const char *entry_of(const struct symptom *row)
                                         : row->item->accept;
 }
 
+static void add_pasted(struct advice *advice, const char *yaml, enum ready_result result)
+{
+    for (; *yaml != '\0'; yaml += strcspn(yaml, "\n") + 1) {
+        put_start(advice, yaml, strcspn(yaml, "\n"));
+        add_line(advice, READY_LINE_PASTE, result);
+    }
+}
+
+static void offer_acceptance(struct advice *advice, enum ready_result result)
+{
+    strbuf_put(&advice->text, "accept the risk in the configuration, with your reason:");
+    add_line(advice, READY_LINE_OR, result);
+}
+
 /* The entries to paste into the configuration, under their keys. */
 static void add_entries(struct advice *advice, const struct symptom *first)
 {
@@ -319,13 +333,11 @@ static void add_entries(struct advice *advice, const struct symptom *first)
             continue;
         }
         if (shown == 0 && row->cause.section == NULL) {
-            strbuf_put(&advice->text, "accept the risk in the configuration, with your reason:");
-            add_line(advice, READY_LINE_OR, first->result);
+            offer_acceptance(advice, first->result);
         }
         const char *keys = row->cause.section != NULL ? row->cause.section : READY_ACCEPT_SECTION;
-        for (; shown == 0 && *keys != '\0'; keys += strcspn(keys, "\n") + 1) {
-            put_start(advice, keys, strcspn(keys, "\n"));
-            add_line(advice, READY_LINE_PASTE, first->result);
+        if (shown == 0) {
+            add_pasted(advice, keys, first->result);
         }
         STRBUF_PUT(&advice->text, "    - ", entry_of(row));
         if (!is_repeated(advice, from)) {
@@ -365,6 +377,10 @@ static void add_problem(struct advice *advice, struct symptom *first)
         strbuf_reset(&advice->text);
     }
     add_entries(advice, first);
+    if (first->cause.setting != NULL) {
+        offer_acceptance(advice, first->result);
+        add_pasted(advice, first->cause.setting, first->result);
+    }
 }
 
 static void add_problems(struct advice *advice, enum ready_result result, bool is_first)

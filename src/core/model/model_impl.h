@@ -65,9 +65,10 @@ struct model {
     uint64_t subjects_revision;
     struct model_overflow overflow;
     char *version, *mode, *context, *operator_name, *host;
-    char *accept_loss;  /* "account/stream", joined by blanks; NULL none */
-    char *accept_empty; /* as in evt_settings */
-    bool keeps_names;   /* failover.keep_names */
+    char *accept_loss;        /* "account/stream", joined by blanks; NULL none */
+    char *accept_empty;       /* as in evt_settings */
+    char *accept_two_regions; /* as in evt_settings */
+    bool keeps_names;         /* failover.keep_names */
     int64_t interval_ns, hold_ns, clear_ns, lag_warn_ns;
     int64_t rpo_ns, api_rto_ns, stream_rto_ns; /* objectives; 0 none known */
     int64_t late_ns, late_mono_ns;
@@ -127,7 +128,7 @@ struct model {
     struct holder_row *holders; /* of the lock: one row, once its state is known */
     struct move_row *moves;     /* that runs have stored and not finished */
     uint32_t run_count, run_capacity, holder_count, holder_capacity, move_count, move_capacity;
-    struct preview_row *previews; /* one row, once a plan of NEXT has been stopped */
+    struct preview_row *previews; /* one row, once a preview has found something */
     uint32_t preview_count, preview_capacity;
     struct incident_row *incidents; /* one row, once there has been an outage */
     uint32_t incident_count, incident_capacity;

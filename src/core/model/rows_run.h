@@ -82,6 +82,7 @@ struct move_row {
 /* The latest evt_preview. */
 struct preview_row {
     char *command, *obstacle, *remedy, *instead;
+    bool removes_server;
 };
 
 /* Older versions run steps in order, and leave out only steps that are done. */

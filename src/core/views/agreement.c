@@ -15,6 +15,7 @@
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/health/fate.h"
 #include "farshore/core/health/view_coverage.h"
+#include "farshore/core/health/view_two_regions.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/core/views/view_topology.h"
@@ -291,6 +292,11 @@ static bool confirms_streams(const struct agreement *agreement, const struct mod
 
 /* ---- what only `status` shows ---- */
 
+static bool has_listed_consumers(const struct server_row *row)
+{
+    return !row->has_jetstream || row->sole_durables != NULL;
+}
+
 static bool has_report(const struct agreement *agreement, const struct model *model)
 {
     for (uint32_t i = 0; i < model->dns_count; i++) {
@@ -317,7 +323,9 @@ static bool has_report(const struct agreement *agreement, const struct model *mo
             return false;
         }
     }
-    return true;
+    /* Whether two regions are accepted depends on where the primary's consumers are. */
+    return two_regions_reason(model) == NULL || !two_regions_are_acceptable(model, true) ||
+           have_all_servers(model, model_roles(model).primary, has_listed_consumers);
 }
 
 /* ---- a reconcile ---- */

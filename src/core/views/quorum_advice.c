@@ -16,6 +16,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/number.h"
 #include "farshore/core/advice/advice.h"
+#include "farshore/core/health/view_two_regions.h"
 #include "farshore/core/views/view_account_api.h"
 #include "farshore/core/views/view_rescue.h"
 
@@ -123,6 +124,9 @@ static bool report_fragile(const struct model *model, struct quorum_advice *out)
     }
     if (is_any && wiring_is_stretched(model)) {
         out->severity = SEV_WARN;
+    } else if (is_any && two_regions_are_accepted(model)) {
+        out->severity = SEV_INFO;
+        LINE_ADD(out->text, sizeof(out->text), "; accepted: ", two_regions_reason(model));
     } else if (is_any && server_find_removed(model) != ROW_NONE &&
                model->meta.alive == model->meta.quorum) {
         out->severity = SEV_WARN;

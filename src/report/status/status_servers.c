@@ -6,6 +6,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/advice/advice.h"
+#include "farshore/core/health/view_two_regions.h"
 #include "farshore/core/views/view_account_api.h"
 #include "farshore/core/views/view_rescue.h"
 #include "farshore/core/views/view_topology.h"
@@ -278,6 +279,7 @@ static void json_meta(const struct status_input *in, struct json_out *out)
         json_tri(out, region.name, view_meta_survives(model, i));
     }
     json_close(out, '}');
+    json_bool(out, "two_regions_accepted", two_regions_are_accepted(model));
     json_text(out, "last_leader", meta.last_leader);
     json_age(out, "leader_age_ms", meta.leader_age_ns);
     put_advice(out, model);
@@ -355,6 +357,9 @@ static void metrics_meta(const struct status_input *in, struct strbuf *out)
     prom_single(out, "farshore_meta_rescue_left_seconds",
                 "The longest that the active rescue of the meta quorum can still last",
                 prom_age(rescue.left_ns));
+    prom_single(out, "farshore_meta_two_regions_accepted",
+                "1 if accept_two_regions is set, and a failover would leave a quorum that lasts",
+                prom_tri(two_regions_are_accepted(model) ? TRI_YES : TRI_NO));
     prom_head(out, "farshore_meta_survives_loss",
               "1 if the quorum would survive the loss of the region", NULL);
     for (size_t i = 0; i < view_regions(model); i++) {
@@ -426,7 +431,7 @@ const struct status_section section_meta = {
     .judge = evaluate_meta,
 };
 
-/* Two regions have this warning for good, so it is evaluated last, and hides no other. */
+/* Two regions have this warning until they are accepted, so it is evaluated last, and hides no other. */
 static void evaluate_survival(const struct model *model, struct judgement *out)
 {
     char what[VIEW_REASON_BYTES];
@@ -434,6 +439,9 @@ static void evaluate_survival(const struct model *model, struct judgement *out)
     evaluate_meta(model, &of_meta);
     if (of_meta.code != STATUS_OK) {
         return; /* that names the cause */
+    }
+    if (two_regions_are_accepted(model)) {
+        return;
     }
     for (size_t i = 0; i < view_regions(model) && shares_quorum(model); i++) {
         struct region_view region;

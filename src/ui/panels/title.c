@@ -10,6 +10,7 @@
 
 #include "farshore/base/duration.h"
 
+#include "farshore/core/health/view_two_regions.h"
 #include "farshore/core/views/view_stretch.h"
 #include "farshore/core/views/view_topology.h"
 #include "ui/widgets/dns.h"
@@ -71,7 +72,7 @@ static enum severity title_trouble(const struct model *model, char *out, size_t 
     }
     for (size_t i = 0; i < view_regions(model) && view_topology(model) != TOPOLOGY_SINGLE_CLUSTER;
          i++) {
-        if (view_meta_survives(model, i) == TRI_NO) {
+        if (view_meta_survives(model, i) == TRI_NO && !two_regions_are_accepted(model)) {
             view_region(model, i, &region);
             (void)snprintf(out, out_bytes, "no quorum if %.40s fails", region.name);
             return SEV_WARN;

@@ -78,6 +78,7 @@ struct top_facts {
     struct rescue_view rescue;
     char fatal[64];         /* regions that the quorum would not survive: "rg2, rg3"; "" none */
     bool is_survival_known; /* of every region */
+    bool is_fatal_accepted; /* by failover.accept_two_regions */
 };
 
 void top_facts_read(const struct model *model, struct top_facts *out);

@@ -10,6 +10,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/health/view_moved.h"
+#include "farshore/core/health/view_two_regions.h"
 #include "farshore/core/views/view_kept.h"
 
 #include "screen.h"
@@ -101,6 +102,7 @@ static void read_survival(const struct model *model, struct top_facts *out)
     struct region_view view;
     size_t used = 0;
 
+    out->is_fatal_accepted = two_regions_are_accepted(model);
     out->is_survival_known = out->regions > 0;
     for (size_t i = 0; i < out->regions; i++) {
         enum tri survives = view_meta_survives(model, i);

@@ -58,6 +58,8 @@ static void outlook_segment(const struct top_facts *facts, struct segment *out)
         (void)snprintf(text, sizeof(text), "its rescue ends %s",
                        rescue_print_end(end, &facts->rescue));
         segment_set(out, facts->rescue.is_alarm ? ROLE_CRIT : ROLE_TEXT, 1, text);
+    } else if (facts->is_fatal_accepted) {
+        segment_set(out, ROLE_TEXT, 4, "two regions, as accepted");
     } else if (has_counts && meta->alive.number == meta->quorum.number) {
         segment_set(out, ROLE_WARN, 1, "no further server may fail");
     } else if (facts->fatal[0] != '\0') {

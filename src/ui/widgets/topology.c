@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "farshore/core/health/view_two_regions.h"
 #include "farshore/core/views/view_stretch.h"
 #include "farshore/core/views/view_topology.h"
 
@@ -181,7 +182,8 @@ static void draw_meta(const struct model *model, const struct area *area, int y,
     view_meta(model, &meta);
     struct stream_quorum_view group = {.replicas = (uint32_t)meta.size.number,
                                        .alive = (uint32_t)meta.alive.number,
-                                       .has_quorum = meta.has_quorum};
+                                       .has_quorum = meta.has_quorum,
+                                       .is_accepted = two_regions_are_accepted(model)};
     for (size_t i = 0; i < columns->regions; i++) {
         group.survives[i] = view_meta_survives(model, i);
     }

@@ -25,6 +25,7 @@ KUBE = {part: f'farshore_kubernetes_status{{region="rg2",role="standby",part="{p
         for part in ("api", "nodes", "workloads", "velero", "argocd", "external_secrets", "gateways")}
 COVERAGE, EXPIRY = (f'farshore_readiness_result{{check="{check}"}}' for check in ("coverage", "expiry"))
 CHECK_AGE, PAUSED = "farshore_readiness_age_seconds", "farshore_readiness_paused"
+ACCEPTED = "farshore_meta_two_regions_accepted"
 STOPS = "1+0x9 stale"  # the series ends after ten minutes
 
 HEALTHY = {
@@ -66,6 +67,9 @@ CASES: list[tuple[str, dict[str, str | None]]] = [
     ("MetaQuorumLost", {'farshore_domain_has_quorum{region="rg2"}': "0"}),
     ("MetaQuorumEnding", {"farshore_meta_rescue_alarm": "1"}),
     ("MetaQuorumAtRisk", {'farshore_meta_survives_loss{region="rg1"}': "0"}),
+    ("MetaQuorumAtRisk", {'farshore_meta_survives_loss{region="rg1"}': "0", ACCEPTED: "0"}),
+    ("MetaQuorumAtRisk", {'farshore_meta_survives_loss{region="rg1"}': "0", ACCEPTED: "1+0x4 0+0x40"}),
+    ("", {'farshore_meta_survives_loss{region="rg1"}': "0", ACCEPTED: "1"}),
     ("StreamsWithoutQuorum", {"farshore_streams_without_quorum": "2"}),
     ("TwoWriters", {'farshore_stream_alarm{kind="TWO WRITERS",account="APP",stream="KV_LOCKS"}': "1"}),
     ("JobsTaken", {'farshore_stream_alarm{kind="JOBS TAKEN",account="APP",stream="JOBS"}': "1"}),

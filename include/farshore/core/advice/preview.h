@@ -14,6 +14,7 @@ struct preview {
     char command[ADVICE_BYTES]; /* as step_command() writes it; "": no obstacle is known */
     char obstacle[ADVICE_BYTES], remedy[ADVICE_BYTES];
     const char *instead; /* a verb that can run, and leads to the same state; static, or NULL */
+    bool removes_server; /* the result of preview_removes_server() */
 };
 
 /* The step that the rules choose, whatever an earlier preview has found. */
@@ -28,6 +29,13 @@ bool preview_has_plan(const struct model *model, const struct step_view *step);
 /* accept is failover.accept. This takes as long as building the plan. */
 void preview_make(const struct model *model, const struct step_view *step,
                   struct accept_list accept, const struct fs_alloc *alloc, struct preview *out);
+
+/* True if failover.accept_two_regions is set, and only a failover's plan can tell whether it applies. */
+bool preview_needs_failover(const struct model *model);
+
+/* Would a failover remove a server if the primary died now? False unless preview_needs_failover(). */
+bool preview_removes_server(const struct model *model, struct accept_list accept,
+                            const struct fs_alloc *alloc);
 
 /* The event borrows from the preview. */
 struct event preview_event(const struct preview *preview);

@@ -74,9 +74,10 @@ struct evt_move {
     const char *mirror; /* NULL in recordings of earlier releases */
 };
 
-/* The members of struct preview (preview.h). All are NULL once no obstacle is known. */
+/* The members of struct preview (preview.h). The texts are NULL once no obstacle is known. */
 struct evt_preview {
     const char *command, *obstacle, *remedy, *instead;
+    bool removes_server;
 };
 
 /*

@@ -34,6 +34,7 @@ struct evt_settings {
     bool keeps_names;
     const char
         *accept_empty; /* failover.accept: "LIMIT:account/stream", joined by blanks; NULL none */
+    const char *accept_two_regions; /* the team's reason; NULL: not accepted */
 };
 
 struct evt_region {

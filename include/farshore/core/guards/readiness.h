@@ -36,6 +36,7 @@ struct ready_cause {
     const char *follows;     /* id of a check; if that is as bad, people see only its result */
     const char *list;        /* introduces the items' names, which replace their texts */
     const char *section; /* the YAML keys above the item's `entry`; each ends with a line feed */
+    const char *setting; /* lines of YAML that accept the whole problem; or NULL */
     bool is_first;       /* among the problems with the same result */
 };
 

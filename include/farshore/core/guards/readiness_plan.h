@@ -66,6 +66,7 @@ struct ready_plan {
     const char *why;        /* there is no plan; may be NULL if the state is UNKNOWN */
     const char *confirm;    /* the confirmation phrase; NULL if a guard refuses the plan */
     bool has_logins;        /* the operator's logins have fetched its live facts */
+    bool removes_server;    /* from the meta group, so that the quorum outlasts the rescue */
     int64_t writes_ns;      /* estimated time until the last stream accepts writes; 0 if unknown */
     bool is_writes_partial; /* a part of that time is unknown */
     struct ready_finding *findings;

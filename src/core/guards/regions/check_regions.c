@@ -16,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/login_refusal.h"
 #include "farshore/core/formats/scaling.h"
+#include "farshore/core/health/view_two_regions.h"
 #include "farshore/core/views/view_account_api.h"
 
 /* ---- regions ---- */
@@ -394,12 +395,24 @@ const struct ready_check_def ready_check_versions = {
 
 /* ---- quorum ---- */
 
+#define TWO_REGIONS_KEY "failover.accept_two_regions"
+
 /* Of two regions only one can have the majority, and a failover needs it in the standby. */
 static bool has_standby_majority(const struct ready_ctx *ctx)
 {
     uint32_t primary = model_find_region(ctx->model, ctx->primary);
     return view_regions(ctx->model) == 2 && primary != ROW_NONE && ctx->standby != NULL &&
            view_meta_survives(ctx->model, primary) == TRI_YES;
+}
+
+static bool is_acceptable(const struct ready_ctx *ctx)
+{
+    return two_regions_are_acceptable(ctx->model, ctx->facts->plan.removes_server);
+}
+
+static bool is_accepted(const struct ready_ctx *ctx)
+{
+    return two_regions_reason(ctx->model) != NULL && is_acceptable(ctx);
 }
 
 static void judge_loss(struct ready_ctx *ctx, uint32_t index, const char *region)
@@ -418,12 +431,18 @@ static void judge_loss(struct ready_ctx *ctx, uint32_t index, const char *region
         ITEM(ctx, READY_GO, region,
              "has the majority, which a failover needs; losing this region breaks the quorum");
         EVIDENCE(ctx, "; the quorum survives losing ", ctx->primary, ", but not ", region);
+    } else if (is_accepted(ctx)) {
+        ITEM(ctx, READY_GO, region, "losing this region breaks the quorum, which ", TWO_REGIONS_KEY,
+             " accepts");
     } else {
         enum tri has_rescue = versions_all_from(ctx->model, index, 2, 15, 0);
         if (has_rescue == TRI_YES) {
             ctx->cause.consequence =
                 "If a region fails, no application can declare a stream or a consumer until "
                 "a failover or a rescue has restored JetStream's quorum.";
+        }
+        if (is_acceptable(ctx)) {
+            ctx->cause.setting = "failover:\n  accept_two_regions: WHY\n";
         }
         ITEM(ctx, READY_WARN, region, "losing this region breaks the quorum", words[has_rescue]);
     }
@@ -501,6 +520,18 @@ static void advise(struct ready_ctx *ctx, const struct meta_view *meta)
     }
 }
 
+/* Say whether the key applies. */
+static void report_acceptance(struct ready_ctx *ctx)
+{
+    const char *reason = two_regions_reason(ctx->model);
+    if (is_accepted(ctx)) {
+        EVIDENCE(ctx, "; two regions are accepted: ", reason);
+    } else if (reason != NULL && ready_count(ctx, READY_WARN) > 0) {
+        ADD_REMEDY(ctx, TWO_REGIONS_KEY " applies only while all servers are up, and a failover "
+                                        "is known to leave a quorum that lasts");
+    }
+}
+
 static void check_meta_leader(struct ready_ctx *ctx, enum tri has_quorum)
 {
     if (has_quorum == TRI_YES) {
@@ -545,6 +576,7 @@ static void check_quorum(struct ready_ctx *ctx)
     report_losses(ctx, READY_WARN, " would break the quorum");
     report_losses(ctx, READY_UNKNOWN, " has an unknown effect");
     advise(ctx, &meta);
+    report_acceptance(ctx);
 }
 
 const struct ready_check_def ready_check_quorum = {

@@ -14,6 +14,7 @@
 #include "core/health/run_effects.h"
 #include "core/model/wiring.h"
 #include "farshore/base/text.h"
+#include "farshore/core/health/view_two_regions.h"
 #include "witness_impl.h"
 
 static bool is_peer_alive(const struct peer_row *peer)
@@ -367,7 +368,11 @@ static void update_survival(struct model *model)
         model->meta.survives[i] = survives;
         const char *name = model->regions[i].name;
         if (survives == TRI_NO) {
-            CHANGE(model, SEV_WARN, "JetStream quorum would not survive the loss of ", name);
+            /* No plan exists yet to tell whether the key applies. The title warns if it does not. */
+            bool is_expected =
+                two_regions_reason(model) != NULL && two_regions_are_acceptable(model, true);
+            CHANGE(model, is_expected ? SEV_INFO : SEV_WARN,
+                   "JetStream quorum would not survive the loss of ", name);
         } else if (before == TRI_NO) {
             CHANGE(model, SEV_INFO, "JetStream quorum would survive the loss of ", name);
         }

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "farshore/core/formats/meta_members.h"
 #include "support/core/ready_world.h"
 
 static void a_well_world_is_go_in_every_check(void **state)
@@ -165,6 +166,44 @@ static void a_standby_with_the_majority_is_go(void **state)
     world.is_alive[5] = false;
     world_seconds(&world, 25);
     expect_text("quorum", READY_WARN, "losing rg1, rg2 would break the quorum");
+    ready_world_end();
+}
+
+static bool offers_two_regions(void)
+{
+    bool is_offered = false;
+    for (uint32_t i = 0; i < report.line_count; i++) {
+        is_offered = is_offered || strstr(report.lines[i].text, "accept_two_regions: WHY") != NULL;
+    }
+    return is_offered;
+}
+
+static void two_regions_can_be_accepted_while_all_servers_are_up(void **state)
+{
+    (void)state;
+    ready_world_begin(6);
+    for (unsigned i = 0; i < 3; i++) {
+        struct event listing = {.type = EVT_STREAMS,
+                                .u.streams = {.server = world_server_name(i),
+                                              .cluster = "rg1",
+                                              .is_complete = true,
+                                              .is_leaders_only = true,
+                                              .has_consumers = true,
+                                              .sole_durables = SOLE_DURABLES_NONE}};
+        world_post(&world, &listing);
+    }
+    expect("quorum", READY_WARN);
+    assert_true(offers_two_regions());
+    struct event settings = {.type = EVT_SETTINGS,
+                             .u.settings = {.interval_ns = NS_PER_S,
+                                            .hold_ns = 10 * NS_PER_S,
+                                            .accept_two_regions = "no third site"}};
+    world_post(&world, &settings);
+    expect_text("quorum", READY_GO, "two regions are accepted: no third site");
+    world.is_alive[5] = false;
+    world_seconds(&world, 25);
+    expect_text("quorum", READY_WARN, "applies only while all servers are up");
+    assert_false(offers_two_regions());
     ready_world_end();
 }
 
@@ -502,6 +541,7 @@ int main(void)
         cmocka_unit_test(the_quorum_says_whose_loss_takes_it),
         cmocka_unit_test(one_more_server_is_offered_only_to_two_equal_regions),
         cmocka_unit_test(a_standby_with_the_majority_is_go),
+        cmocka_unit_test(two_regions_can_be_accepted_while_all_servers_are_up),
         cmocka_unit_test(a_lost_quorum_stops),
         cmocka_unit_test(a_leader_in_the_primary_is_told),
         cmocka_unit_test(a_fenced_stream_is_to_be_brought_home),
