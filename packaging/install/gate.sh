@@ -33,25 +33,39 @@ is_config_valid() {
     "/proc/$pid/exe" -t -c "$SERVER_CONFIG" >/dev/null 2>&1
 }
 
-# add_tag FILE...: a second server_tags would replace the first, so an existing list is extended.
+# count WORD FILE...: how often the files have it, outside of lines that are only a comment.
+count() {
+    word=$1
+    shift
+    grep -hvE '^\s*(#|//)' "$@" | grep -oiE "$word" | wc -l
+}
+
+# leave_tag REASON
+leave_tag() {
+    fail "the server's configuration is unchanged, because $1.
+Add \"farshore:gate\" to its server_tags. If $SERVER_CONFIG and its includes have none, add this line:
+    server_tags: [\"farshore:gate\"]
+Then run this again."
+}
+
+# add_tag FILE...: a second server_tags would replace the first. So this edits only if it has read every
+# file, those have no server_tags or one plain list, and the server can test the result.
 add_tag() {
-    by_hand="add \"farshore:gate\" to server_tags in $SERVER_CONFIG, and run this again"
-    key='^([^#/]*server_tags"?[[:space:]:=]*'
-    target=$(grep -liE "$key)" "$@") || target=
-    if [ -z "$target" ]; then
-        target=$SERVER_CONFIG edit="\$a server_tags: [\"farshore:gate\"]"
-    elif [ -f "$target" ] && grep -qiE "$key\[)" "$target"; then
-        edit="s%$key\[)%\1\"farshore:gate\", %I"
-    else
-        fail "server_tags is not one list: $by_hand"
-    fi
-    # A configuration that uses the service's variables cannot be tested from here.
-    was_valid=true
-    is_config_valid || was_valid=false
+    list='^(\s*"?server_tags"?\s*[:=]?\s*\[)'
+    for file in "$@"; do
+        [ -f "$file" ] || leave_tag "this script cannot follow an include"
+    done
+    [ "$(count '(^|[[:space:]{,;])include\s' "$@")" -eq $(($# - 1)) ] || leave_tag "this script cannot follow an include"
+    case $(count server_tags "$@"),$(count "$list" "$@") in
+    0,0) target=$SERVER_CONFIG edit="\$a server_tags: [\"farshore:gate\"]" ;;
+    1,1) target=$(grep -liE "$list" "$@") edit="s%$list%\1\"farshore:gate\", %I" ;;
+    *) leave_tag "server_tags is not one list at the start of a line" ;;
+    esac
+    is_config_valid || leave_tag "\"nats-server -t\" rejects it here, perhaps for lack of the service's variables"
     sed -E --follow-symlinks --in-place=.before-farshore "$edit" "$target"
-    if $was_valid && ! is_config_valid; then
+    if ! is_config_valid; then
         cp "$(realpath "$target").before-farshore" "$target"
-        fail "nats-server rejected the change, which was undone: $by_hand"
+        leave_tag "nats-server rejected the edit"
     fi
     echo "Added the tag farshore:gate to $target"
 }
@@ -81,6 +95,6 @@ install_etc "${DESTDIR:-}/etc/farshore-gate" "$user"
 install_for_server farshore-watcher.service /etc/systemd/system
 start_unit farshore-watcher
 install_for_server farshore-gate.conf "/etc/systemd/system/$UNIT.d"
-sed -E 's%(^|\s)(#|//).*%%' "$@" | grep -q farshore:gate || add_tag "$@"
+sed -E 's%(^|\s)(#|//).*%%' "$@" | grep -qE "farshore:gate([]\"',[:space:]]|\$)" || add_tag "$@"
 systemctl reload "$UNIT" || fail "$UNIT cannot reload: restart it, so that it reports the tag"
 echo "The gate and the watcher are installed for $STORE"
