@@ -6,6 +6,14 @@
  */
 #include "setup_shares.h"
 
+#include <string.h>
+
+static const struct {
+    const char *name, *text;
+} comparison[] = {
+#include "builtin_comparison.h"
+};
+
 static const char functions[] =
     "add_export() {\n"
     "  from=$1 subject=$2; shift 2\n"
@@ -24,6 +32,40 @@ static const char functions[] =
     "\"$@\"\n"
     "  rm farshore-activation.jwt\n"
     "}\n";
+
+/* What the script adds to one account, as the arguments of compare_account. */
+static void put_additions(const struct share_names *names, enum share_account account,
+                          struct strbuf *out)
+{
+    const struct account_share *share = NULL;
+    const struct share_mapping *mapping = NULL;
+    for (size_t i = 0; (share = account_share_at(i)) != NULL; i++) {
+        bool exports = share->exporter == account && share->renamed == NULL;
+        if (share_is_named(names, share) && (exports || share->importer == account)) {
+            STRBUF_PUT(out, " \\\n  '", exports ? "exports " : "imports ", share->subject, "'");
+        }
+    }
+    for (size_t i = 0; (mapping = share_mapping_at(i)) != NULL; i++) {
+        if (mapping->account == account) {
+            STRBUF_PUT(out, " \\\n  'mappings ", mapping->from, " ", mapping->to, "'");
+        }
+    }
+}
+
+void setup_put_nsc_comparison(const struct share_names *names, struct strbuf *out)
+{
+    const char *after_first_line = strchr(comparison[0].text, '\n') + 1;
+    STRBUF_PUT(out, after_first_line, "\npull_accounts \"$@\"\n");
+    for (enum share_account account = 0; account < SHARE_ACCOUNTS; account++) {
+        if (names->of[account] != NULL) {
+            strbuf_put(out, "compare_account ");
+            strbuf_put_shell(out, names->of[account]);
+            put_additions(names, account, out);
+            strbuf_put_char(out, '\n');
+        }
+    }
+    strbuf_put_char(out, '\n');
+}
 
 static void put_nsc_share(const struct share_names *names, const struct account_share *share,
                           struct strbuf *out)

@@ -255,6 +255,11 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role, const c
     if (role == SETUP_OPERATOR_APP && account != NULL && ctx->facts->domain != NULL) {
         setup_link_test_subjects(is_home, &publish, &subscribe);
     }
+    if (role == SETUP_OPERATOR_APP) {
+        STRBUF_PUT(ctx->out, ctx->is_nsc ? "" : "      ",
+                   "# This user may publish to > because a failover probes and refills every "
+                   "stream, also a new one.\n");
+    }
     if (ctx->is_nsc) {
         put_nsc_user(ctx->out, account_name, user, publish.text, subscribe.text);
     } else {
@@ -332,6 +337,7 @@ static void put_script(const struct advice_ctx *ctx)
     const struct setup_account *account = NULL;
     const char *system = ctx->names.of[SHARE_SYSTEM];
     strbuf_put(out, script_start);
+    setup_put_nsc_comparison(&ctx->names, out);
     put_system_users(ctx);
     if (ctx->home == &new_home) {
         strbuf_put(out, "add_account " SHARE_HOME_NAME "\nnsc edit account --name " SHARE_HOME_NAME

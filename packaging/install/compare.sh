@@ -1,0 +1,129 @@
+#!/bin/sh
+# A push replaces an account's whole JWT, so an outdated nsc store would undo revocations and other
+# changes. compare_account stops this script unless the servers have what the store has.
+refuse() {
+    echo "users.sh: $*" >&2
+    exit 1
+}
+
+cannot_compare() {
+    refuse "cannot read the servers' accounts, so nothing was changed: $1. If you have compared them" \
+        "with your nsc store yourself, repeat this with FARSHORE_ACCOUNTS_COMPARED=yes."
+}
+
+operator_field() {
+    nsc describe operator --field "nats.$1" 2>/dev/null | tr -d '"'
+}
+
+# name_of KEY [NSC-OPTION...]: the table has the current account in bold.
+name_of() {
+    key=$1
+    shift
+    nsc "$@" list accounts 2>&1 | sed "s/$(printf '\033')\[[0-9;]*m//g" | sed -n "s/^| *\(.*[^ ]\) *| *$key .*/\1/p"
+}
+
+scratch() {
+    nsc --all-dirs "$pulled" "$@" >>"$pulled/log" 2>&1
+}
+
+# This alone uses your keys, to log in as "nsc push" does. An incomplete pull must not pass for missing accounts.
+pull() {
+    nsc --config-dir "$pulled" --data-dir "$pulled" pull --all --overwrite-newer "$@" >"$pulled/log" 2>&1 &&
+        ! grep -qF '[ERR' "$pulled/log"
+}
+
+# pull_accounts PUSH-OPTION...: "nsc pull" overwrites its store, and takes the URL from the operator.
+# So it gets a temporary store, with an operator of its own.
+pull_accounts() {
+    [ "${FARSHORE_ACCOUNTS_COMPARED:-}" != yes ] || return 0
+    pulled=$(mktemp -d)
+    trap 'rm -rf "$pulled"' EXIT
+    url=$(operator_field account_server_url) system_key=$(operator_field system_account) user='' option=''
+    system=$(name_of "${system_key:-none}")
+    for word in "$@"; do
+        shift
+        case $option$word in
+        -u | --account-jwt-server-url | --system-account | --system-user | --timeout) option=$word= && continue ;;
+        -u=* | --account-jwt-server-url=*) word=$option$word url=${word#*=} ;;
+        --system-account=*) word=$option$word system=${word#*=} ;;
+        --system-user=*) word=$option$word user=${word#*=} ;;
+        --timeout=*) ;;
+        *) set -- "$@" "$word" ;;
+        esac
+        option=
+    done
+    case $url in
+    nats://* | ws://* | wss://*) ;;
+    *) cannot_compare "no NATS resolver is named, as by -u nats://HOST:4222" ;;
+    esac
+    [ -n "$system" ] || cannot_compare "nsc has no system account"
+    nsc describe account --name "$system" --raw >"$pulled/system.jwt"
+    [ -z "$user" ] || nsc describe user --account "$system" --name "$user" --raw >"$pulled/user.jwt"
+    {
+        scratch add operator --name farshore-scratch --generate-signing-key &&
+            scratch edit operator --require-signing-keys &&
+            scratch import account --file "$pulled/system.jwt" --force &&
+            scratch edit operator --system-account "$system" &&
+            { [ -z "$user" ] || scratch import user --file "$pulled/user.jwt"; } &&
+            pull_from_any "$@" ${user:+--system-user "$user"}
+    } || cannot_compare "$(grep -E '\[ERR|^Error' "$pulled/log" | sed -n '1,2p' | tr -s '\n ' ' ' | cut -c 1-300)"
+}
+
+# Each server is tried with a signing key of the system account, and then with its identity key.
+pull_from_any() {
+    for one in $(echo "$url" | tr , ' '); do
+        for is_strict in true false; do
+            scratch edit operator --require-signing-keys=$is_strict --account-jwt-server-url "$one" && pull "$@" && return
+        done
+    done
+    return 1
+}
+
+# settings_of [OWN...]: turn the JSON of an account into a line for each setting. Left out are the
+# date and the signer, and each OWN export, import or mapping that is as this script adds it.
+settings_of() {
+    OWN=$(printf '\n%s' "$@" .) awk '
+        function is_own(subject) { return index(ENVIRON["OWN"], "\n" section " " subject "\n") }
+        function is_addition(  part) {
+            split(item, part, "\"")
+            if (section == "mappings")
+                return item !~ /[}],/ && item !~ /"cluster"/ && is_own(part[2] " " part[6])
+            if (!match(item, /"subject": "[^"]*"/) || !is_own(substr(item, RSTART + 12, RLENGTH - 13)))
+                return 0
+            return section == "imports" ||
+                item ~ /^[{]("(name|subject|type|response_type)": "[^"]*",?|"token_req": true,?)*[}]$/ && item ~ /"token_req"/
+        }
+        { sub(/^[ \t]+/, ""); gsub(/\\u003e/, ">") }
+        /^[]}]/ { depth-- }
+        depth == 2 { section = $1; gsub(/[":]/, "", section) }
+        { item = item $0 }
+        /[[{]$/ { if (++depth <= 3) item = ""; next }
+        depth <= 3 {
+            sub(/,$/, "", item)
+            if (item !~ /^([]}]|"(jti|iat|iss)": .*|"[a-z_]*": [{][}])$/ && !(depth == 3 && is_addition()))
+                print (depth == 3 ? section " " : "") item
+            item = ""
+        }' | sort
+}
+
+# compare_account NAME [OWN...]
+compare_account() {
+    [ "${FARSHORE_ACCOUNTS_COMPARED:-}" != yes ] || return 0
+    account=$1
+    shift
+    key=$(nsc describe account --name "$account" --field sub 2>/dev/null | tr -d '"')
+    theirs=$(name_of "${key:-none}" --all-dirs "$pulled")
+    [ -n "$theirs" ] || [ -d "$pulled/farshore-scratch/accounts/$account" ] || return 0
+    [ -n "$key" ] || refuse "the servers have an account $account that your nsc store lacks, so nothing was changed." \
+        "Get the current store and its keys, and repeat this."
+    nsc --all-dirs "$pulled" describe account --name "${theirs:-$account}" --json >"$pulled/servers.json"
+    nsc describe account --name "$account" --json >"$pulled/store.json"
+    settings_of "$@" <"$pulled/servers.json" >"$pulled/servers"
+    settings_of "$@" <"$pulled/store.json" >"$pulled/store"
+    grep -q '^"sub"' "$pulled/store" || cannot_compare "the output of \"nsc describe\" has an unknown form"
+    [ -n "$(comm -3 "$pulled/servers" "$pulled/store")" ] || return 0
+    comm -23 "$pulled/servers" "$pulled/store" | sed -n '1,3s/^/only on the servers: /p' | cut -c 1-160 >&2
+    comm -13 "$pulled/servers" "$pulled/store" | sed -n '1,3s/^/only in your store:  /p' | cut -c 1-160 >&2
+    refuse "the account $account differs between the servers and your nsc store, so nothing was changed." \
+        "Update the store, as with \"nsc pull --all\", or push your own changes. Then repeat this."
+}
