@@ -65,3 +65,8 @@ bool sole_durables_have(const char *list, const char *account_key, const char *s
     print_item(account_key, stream, item);
     return strcmp(list, EVERY_STREAM) == 0 || strstr(list, item) != NULL;
 }
+
+size_t sole_durables_count(const char *list)
+{
+    return strcmp(list, EVERY_STREAM) == 0 ? SIZE_MAX : strlen(list) / (ITEM_BYTES - 1);
+}

@@ -25,6 +25,8 @@
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/promoted.h"
 #include "farshore/core/formats/replaced.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/health/view_coverage.h"
 
 #define SETTLED_NS (15 * NS_PER_S)
 #define BUSY_NS (5 * NS_PER_S) /* a client that works on a message has no request waiting */
@@ -423,20 +425,27 @@ static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream
     decode_put_lost(jsz->decode, "consumers of a stream", count - DECODE_CONSUMERS);
 }
 
-/* Only the server that has a consumer lists it. */
-static void note_sole_durables(struct jsz *jsz, const struct jsz_stream *stream)
+/* Only the server that has a consumer lists it. A client recreates an ordered one by itself. */
+static bool has_sole_consumer(const struct jsz_stream *stream)
 {
-    if (has_one_replica(stream)) {
-        return;
-    }
     for (struct json_list list = json_list(stream->consumers, ""); json_list_object(&list);) {
         struct json_span config = json_get(list.item, "config");
-        if (json_u64(config, "num_replicas") == 1 && json_has(config, "durable_name")) {
-            sole_durables_add(jsz->sole_durables,
-                              jsz->account_key != NULL ? jsz->account_key : jsz->account,
-                              stream->name);
-            return;
+        struct json_list others = json_list(list.item, "cluster.replicas");
+        if (!json_list_object(&others) &&
+            (consumer_outlives_client(config) || consumer_is_ephemeral(config))) {
+            return true;
         }
+    }
+    return false;
+}
+
+/* The row of a stream names the server of its only replica, but no mirror's row is handed over. */
+static void note_sole_durables(struct jsz *jsz, const struct jsz_stream *stream)
+{
+    bool is_listed = has_one_replica(stream) ? stream->has_mirror : has_sole_consumer(stream);
+    if (is_listed && !coverage_is_own(stream->name)) {
+        sole_durables_add(jsz->sole_durables,
+                          jsz->account_key != NULL ? jsz->account_key : jsz->account, stream->name);
     }
 }
 

@@ -33,7 +33,7 @@ bool removed_server_find(struct json_span config, char out[REMOVED_RECORD_BYTES]
 bool removed_server_read(const char *record, struct removed_server *out);
 
 /*
- * ---- the replicated streams with a durable consumer that has its only replica on one server ----
+ * ---- the mirrors, and the streams with a consumer, whose only replica is on one server ----
  *
  * The list is a server's, and is saved every few seconds, so it holds hashes. It is never empty.
  */
@@ -44,5 +44,6 @@ bool removed_server_read(const char *record, struct removed_server *out);
 /* The list starts as SOLE_DURABLES_NONE. Once it is full, it has every stream. */
 void sole_durables_add(char list[SOLE_DURABLES_BYTES], const char *account_key, const char *stream);
 bool sole_durables_have(const char *list, const char *account_key, const char *stream);
+size_t sole_durables_count(const char *list); /* SIZE_MAX if it is full */
 
 #endif

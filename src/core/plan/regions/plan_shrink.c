@@ -66,25 +66,43 @@ static void add_risk(struct plan *plan, struct risk *risk, bool is_whole,
     risk->names = risk->names != NULL ? JOIN(plan, risk->names, ", ", text) : text;
 }
 
+/* The server listed streams that this process has no row for, because mirrors are not handed over. */
+static void add_unnamed(struct plan *plan, struct risk *risk, size_t listed, size_t known)
+{
+    if (listed <= known) {
+        return;
+    }
+    size_t count = listed == SIZE_MAX ? 1 : listed - known;
+    const char *text = listed == SIZE_MAX
+                           ? "any mirror with one replica"
+                           : JOIN(plan, "the messages or a consumer of ", plan_print(plan, count),
+                                  count == 1 ? " mirror" : " mirrors");
+    risk->count += (uint32_t)count;
+    risk->names = risk->names != NULL ? JOIN(plan, risk->names, ", and ", text) : text;
+}
+
 static struct risk risk_of(const struct plan_ctx *ctx, const struct server_row *server)
 {
     const struct model *model = ctx->model;
     struct plan *plan = ctx->plan;
     struct risk risk = {0};
+    size_t known = 0;
     if (server->sole_durables == NULL || !saved_state_is_current(model, ctx->from)) {
         return (struct risk){.count = UINT32_MAX,
-                             .names = "any stream or durable consumer with one replica, because no "
+                             .names = "any stream or consumer with one replica, because no "
                                       "observer has saved where they are"};
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->account == NULL || row->region != ctx->from || row->gone_mono_ns != NEVER) {
+        if (row->account == NULL || row->region == ROW_NONE) {
             continue;
         }
         bool is_sole = text_equal(row->sole_server, server->name);
-        bool has_durable = sole_durables_have(server->sole_durables,
-                                              view_account_key(model, row->account), row->stream);
-        if ((!is_sole && !has_durable) || is_dispensable(ctx, row)) {
+        bool is_listed = sole_durables_have(server->sole_durables,
+                                            view_account_key(model, row->account), row->stream);
+        bool is_there = row->region == ctx->from && row->gone_mono_ns == NEVER;
+        known += is_listed ? 1 : 0;
+        if (!is_there || (!is_sole && !is_listed) || is_dispensable(ctx, row)) {
             continue;
         }
         if (is_deleted_by_plan(plan, row)) {
@@ -97,6 +115,7 @@ static struct risk risk_of(const struct plan_ctx *ctx, const struct server_row *
         risk.names =
             JOIN(plan, risk.names, " and ", plan_print(plan, risk.count - NAMED_MOST), " more");
     }
+    add_unnamed(plan, &risk, sole_durables_count(server->sole_durables), known);
     return risk;
 }
 

@@ -132,6 +132,23 @@ static void only_the_option_removes_a_server_that_has_something_at_risk(void **s
     assert_non_null(strstr(plan->lack, "no known member of that name in rg1"));
 }
 
+static void a_listed_stream_without_a_row_is_at_risk(void **state)
+{
+    (void)state;
+    begin(6);
+    sole_durables_add(durables[0], "APP", "ARCHIVE");
+    sole_durables_add(durables[1], "APP", "SHARED");
+    sole_durables_add(durables[1], "APP", "SECOND_ARCHIVE");
+    sole_durables_add(durables[1], "TENANT", "ARCHIVE");
+    put_stream("SHARED", 0, false);
+    list_durables();
+    plan_world_kill(false);
+    fail_over(NULL);
+    assert_string_equal(removed(), "rg1-n3");
+    fail_over("rg1-n2");
+    assert_note("a consumer of APP/SHARED, and the messages or a consumer of 2 mirrors");
+}
+
 static void gates_make_a_tail_mirror_needless(void **state)
 {
     (void)state;
@@ -224,6 +241,7 @@ static void a_full_list_of_sole_durables_has_every_stream(void **state)
         assert_true(sole_durables_have(list, "APP", name));
     }
     assert_true(sole_durables_have(list, "APP", "OTHER"));
+    assert_true(sole_durables_count(list) == SIZE_MAX);
 }
 
 int main(void)
@@ -231,6 +249,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(the_last_step_removes_a_server_without_anything_of_its_own, end),
         cmocka_unit_test_teardown(only_the_option_removes_a_server_that_has_something_at_risk, end),
+        cmocka_unit_test_teardown(a_listed_stream_without_a_row_is_at_risk, end),
         cmocka_unit_test_teardown(gates_make_a_tail_mirror_needless, end),
         cmocka_unit_test_teardown(an_unknown_placement_is_at_risk, end),
         cmocka_unit_test_teardown(no_server_is_removed_with_a_quorum_or_with_less_than_half, end),
