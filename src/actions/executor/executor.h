@@ -60,6 +60,7 @@ struct run_shrink {
     bool has_thread, has_run;
     atomic_bool is_claimed;       /* by that thread, or by the plan's order */
     size_t steps_left;            /* that it must follow; under exec->mutex, like `failure` */
+    size_t deletes_left;          /* of origins, if its server is only safe without them */
     char failure[ERR_TEXT_BYTES]; /* why it failed; else empty */
 };
 
@@ -130,6 +131,9 @@ void run_put_outcome(const struct executor *exec, struct strbuf *out);
 void run_stages(struct executor *exec);
 
 /* ---- run_step.c ---- */
+
+/* A rescued meta quorum lasts only five minutes. Renew it for this step if it has lapsed. */
+void run_hold_quorum(struct executor *exec, size_t index, bool is_unsure);
 
 enum run_step_end {
     STEP_END_OK,          /* also for a postponed consumer step */

@@ -4,6 +4,8 @@
  * Why:   the step is planned last, where it delays no application and the dead origins are already deleted.
  *        A large copy, or a workload that does not start, can take longer than a rescue lasts.
  * How:   a thread runs the step out of turn, once the rescue is old and every dead origin is fenced.
+ *        If the server has the only replica of an origin, the step also follows the deletes, because a run
+ *        that dies must leave that origin whole. The thread renews the rescue until then.
  * Rules: its failure does not stop the run. The result says that the quorum will end.
  * See:   step_shrink.c; tests/integration/keep_names/lasting_quorum.py
  */
@@ -17,6 +19,7 @@
 #include "farshore/core/formats/run_outcome.h"
 
 #define DUE_NS (200 * NS_PER_S) /* of the rescue's 300 s; the rest is for retries */
+#define RENEW_PAUSES 30 /* between two checks of the quorum, which hold up the other steps */
 
 static bool is_dead_fence(const struct plan_step *step)
 {
@@ -36,6 +39,14 @@ static bool is_due(struct executor *exec)
     return is_it;
 }
 
+static bool awaits_deletes(struct executor *exec)
+{
+    pthread_mutex_lock(&exec->mutex);
+    bool is_it = exec->shrink.deletes_left > 0;
+    pthread_mutex_unlock(&exec->mutex);
+    return is_it;
+}
+
 static void *watch(void *context)
 {
     struct executor *exec = context;
@@ -44,6 +55,11 @@ static void *watch(void *context)
     while (!atomic_load(&exec->shrink.is_claimed) && !run_is_stopping(exec)) {
         if (!is_due(exec)) {
             (void)wait_pause(&wait);
+        } else if (awaits_deletes(exec)) {
+            (void)wait_pause(&wait);
+            if (wait.pauses % RENEW_PAUSES == 0) {
+                run_hold_quorum(exec, exec->shrink.index, false);
+            }
         } else if (!atomic_exchange(&exec->shrink.is_claimed, true)) {
             run_step(exec, exec->shrink.index, &result);
             exec->shrink.has_run = true;
@@ -56,12 +72,18 @@ void run_shrink_begin(struct executor *exec)
 {
     const struct run_options *options = exec->options;
     struct run_shrink *shrink = &exec->shrink;
+    size_t deletes = 0;
     for (size_t i = 0; i < options->step_count; i++) {
         const struct plan_step *step = &options->steps[i];
         if (!run_is_done(options, i) && !run_is_skipped(options, i)) {
             shrink->index = step->kind == DO_SHRINK ? i : shrink->index;
             shrink->steps_left += step->kind == DO_RESCUE || is_dead_fence(step) ? 1 : 0;
+            deletes += step->kind == DO_ERASE ? 1 : 0;
         }
+    }
+    if (shrink->index != RUN_NONE &&
+        plan_step_value(&options->steps[shrink->index], PLAN_NEEDS_DELETES) != NULL) {
+        shrink->deletes_left = deletes;
     }
     shrink->has_thread = shrink->index != RUN_NONE && !options->is_aborting &&
                          thread_start(&shrink->thread, watch, exec, NULL) == ST_OK;
@@ -92,6 +114,8 @@ void run_shrink_note(struct executor *exec, const struct step_ctx *ctx, bool is_
     } else if ((ctx->step->kind == DO_RESCUE || is_dead_fence(ctx->step)) &&
                shrink->steps_left > 0) {
         shrink->steps_left--;
+    } else if (ctx->step->kind == DO_ERASE && is_done && shrink->deletes_left > 0) {
+        shrink->deletes_left--;
     }
 }
 

@@ -349,8 +349,7 @@ bool run_is_stopping(const struct executor *exec)
     return exec->options->is_stopping != NULL && atomic_load(exec->options->is_stopping);
 }
 
-/* A rescued meta quorum lasts only five minutes. Renew it if it has lapsed. */
-static void hold_quorum(struct executor *exec, size_t index, bool is_unsure)
+void run_hold_quorum(struct executor *exec, size_t index, bool is_unsure)
 {
     const struct run_hooks *hooks = &exec->options->hooks;
     bool is_of_stream = false;
@@ -401,7 +400,7 @@ static bool may_wait(struct attempt *attempt)
 static enum fs_status check_guards(struct attempt *attempt, struct err *err)
 {
     for (bool is_again = false;; is_again = true) {
-        hold_quorum(attempt->exec, attempt->index, is_again); /* the rescue may have lapsed early */
+        run_hold_quorum(attempt->exec, attempt->index, is_again); /* it may have lapsed early */
         attempt->is_of_stream = false;
         enum fs_status status =
             run_judge(attempt->exec, attempt->group, attempt->index, &attempt->is_of_stream, err);
