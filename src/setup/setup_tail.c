@@ -41,7 +41,9 @@ enum fs_status setup_tail_config(const struct ready_stream *origin, uint64_t mir
                                           .origin = origin->name,
                                           .placement = json_span_buf(&placement),
                                           .start_seq = after_seq + 1,
-                                          .max_bytes = max_bytes};
+                                          .max_bytes = max_bytes,
+                                          .replicas =
+                                              tail_mirror_replicas(json_span_text(origin->config))};
     tail_mirror_put_config(&spec, out);
     bool has_failed = out->has_failed || placement.has_failed;
     strbuf_destroy(&placement);

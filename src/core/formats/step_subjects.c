@@ -143,9 +143,9 @@ DECLARE(rejoin, LIST(JSZ(REQUIRED), UPDATES_JOURNAL), .is_never_urgent = true);
 DECLARE(repair,
         LIST(READS_BOTH, JSZ(SOMETIMES), FETCHES("{stream}"), FETCHES("{expect}"),
              FETCHES("{tail}"), STREAM(SOMETIMES, "INFO.{tail}"),
-             STREAM(SOMETIMES, "UPDATE.{stream}"), STREAM(SOMETIMES, "PURGE.{stream}"),
-             STREAM(SOMETIMES, "MSG.DELETE.{stream}"), STREAM(SOMETIMES, "PURGE.{tail}"),
-             STREAM(SOMETIMES, "MSG.DELETE.{tail}")),
+             STREAM(SOMETIMES, "UPDATE.{tail}"), STREAM(SOMETIMES, "UPDATE.{stream}"),
+             STREAM(SOMETIMES, "PURGE.{stream}"), STREAM(SOMETIMES, "MSG.DELETE.{stream}"),
+             STREAM(SOMETIMES, "PURGE.{tail}"), STREAM(SOMETIMES, "MSG.DELETE.{tail}")),
         .is_never_urgent = true);
 
 DECLARE(hold, LIST(STREAM(REQUIRED, "UPDATE.{stream}"), STREAM(REQUIRED, "NAMES")), .reclaim = TAIL,

@@ -21,8 +21,10 @@
 #include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/small_json.h"
+#include "farshore/core/util/wide.h"
 
 #define PREFIX_LENGTH (sizeof(TAIL_MIRROR_PREFIX) - 1)
+#define REPLICAS_MOST 3
 #define SHORTEST_WINDOW_NS (100 * NS_PER_MS) /* it must keep every id that its origin stored */
 
 bool tail_mirror_name(const char *origin, char out[STREAM_NAME_BYTES])
@@ -74,6 +76,13 @@ const char *tail_mirror_obstacle(struct json_span config, struct json_span consu
     return NULL;
 }
 
+/* The origin proves that its account, its region and its tags allow that many. */
+int64_t tail_mirror_replicas(struct json_span origin_config)
+{
+    const struct stream_config origin = stream_config_of(origin_config);
+    return origin.is_in_memory ? wide_clamp(wide_signed(origin.num_replicas), 1, REPLICAS_MOST) : 1;
+}
+
 void tail_mirror_put_config(const struct tail_mirror_spec *spec, struct strbuf *out)
 {
     const struct json_item source =
@@ -83,7 +92,8 @@ void tail_mirror_put_config(const struct tail_mirror_spec *spec, struct strbuf *
         out, JSON_TEXT("name", spec->name),
         JSON_TEXT("description", "farshore: the newest messages, for reconcile after a failover"),
         JSON_TEXT("retention", "limits"), JSON_TEXT("storage", "file"), JSON_TEXT("discard", "old"),
-        JSON_INT("max_bytes", spec->max_bytes), JSON_INT("num_replicas", 1),
+        JSON_INT("max_bytes", spec->max_bytes),
+        JSON_INT("num_replicas", wide_later(spec->replicas, 1)),
         JSON_INT("duplicate_window", SHORTEST_WINDOW_NS),
         JSON_BOOL("allow_rollup_hdrs", true), /* an object store's roll-up would stall it */
         JSON_SPAN("placement", spec->placement), JSON_LIST("sources", source));

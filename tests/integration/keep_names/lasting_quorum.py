@@ -21,8 +21,8 @@ REQUEST_S = 5  # the client libraries' default timeout
 
 
 class TwoRegions(Deployment):
-    def __init__(self, farshore):
-        super().__init__(farshore, servers=3, origins={"ORDERS": {**ORIGINS["ORDERS"], "num_replicas": 3}}, has_tails=False)
+    def __init__(self, farshore, origins=None):
+        super().__init__(farshore, servers=3, origins=origins or {"ORDERS": {**ORIGINS["ORDERS"], "num_replicas": 3}}, has_tails=False)
 
     def super_cluster(self, sizes=None, *options):
         super().super_cluster({region: size for region, size in sizes.items() if region != "arbiter"}, *options)
@@ -65,12 +65,13 @@ def leave_on_two_servers(site):
     def place_durable():
         site.request("$JS.API.CONSUMER.DELETE.SHARED.reader")
         site.add_consumer("SHARED", "reader", num_replicas=1)
-        second = site.ask("CONSUMER.INFO.SHARED.reader")["cluster"]["leader"]
-        return second != first and second
+        server = site.ask("CONSUMER.INFO.SHARED.reader")["cluster"]["leader"]
+        return server != first and server
 
-    (third,) = set(site.regions["east"]) - {first, retry("a durable on another server", place_durable)}
+    second = retry("a durable on another server", place_durable)
+    (third,) = set(site.regions["east"]) - {first, second}
     retry("the observer's list of that durable",
-          lambda: any(len(line.get("sole_durables") or "") > 1 for line in site.stored_lines("servers")))
+          lambda: any(line.get("server") == second and len(line.get("sole_durables") or "") > 1 for line in site.stored_lines("servers")))
     return third
 
 
@@ -179,8 +180,67 @@ def long_run(farshore):
         check("ORDERS has its name", site.region_of("ORDERS") == "west" and site.payloads("ORDERS") == ['"before"'])
 
 
+def sole_replicas(farshore):
+    """What stands in a removal's way, and what does not: tail mirrors, a team's archive, a named consumer and an ordered one."""
+    with TwoRegions(farshore, {"ORDERS": {**ORIGINS["ORDERS"], "num_replicas": 3, "storage": "memory"}}) as site:
+        tail = "FARSHORE_TAIL_ORDERS"
+        check("setup creates the tail mirror", site.farshore("setup", "--tail-mirrors", "--yes").returncode == 0)
+        config = site.info(tail)["config"]
+        check("it has its origin's replicas", config["num_replicas"] == 3, config)
+        site.ask("STREAM.DELETE." + tail)
+        site.ask("STREAM.CREATE." + tail, {**config, "num_replicas": 1})  # as version 0.6.0 created it
+        site.publish("orders.new", ["early"], "east")
+        retry("the tail mirror's message", lambda: site.payloads(tail) == ['"early"'])
+        site.wait_until_mirrored()
+        site.finish("repair")
+        retry("the new replicas", lambda: [peer["current"] for peer in site.info(tail)["cluster"].get("replicas", ())] == [True, True])
+        site.publish("orders.new", ["late"], "east")
+        retry("both messages in the tail mirror", lambda: site.payloads(tail) == ['"early"', '"late"'])
+
+        site.add_stream(ACCOUNT, "east", "SHARED", subjects=["shared"], num_replicas=3)
+        site.add_stream(ACCOUNT, "east", "ARCHIVE", mirror={"name": "ORDERS"}, num_replicas=1)
+        archive = site.info("ARCHIVE")["cluster"]["leader"]
+
+        def place(name, servers, **settings):
+            site.request("$JS.API.CONSUMER.DELETE.SHARED." + name)
+            body = {"stream_name": "SHARED", "config": {"name": name, "inactive_threshold": 3600 * 10**9, **settings}}
+            server = site.ask("CONSUMER.CREATE.SHARED." + name, body)["cluster"]["leader"]
+            return server in servers and server
+
+        others = set(site.regions["east"]) - {archive}
+        named = retry("a named consumer", lambda: place("named", others, ack_policy="explicit"))
+        free = retry("an ordered consumer", lambda: place("ordered", others - {named}, ack_policy="none", mem_storage=True))
+        retry("the observer's lists", lambda: {archive, named} == set(site.regions["east"]) & {
+            line["server"] for line in site.stored_lines("servers") if len(line.get("sole_durables") or "") > 1})
+        site.crash("SHARED")
+        plan = site.plan("failover", "--waive", "G4", retry_on=AFTER_LOSS)
+        check("the plan removes the server of the ordered consumer", free in removal(plan)["title"], finding(plan, "G71"))
+        for server, loss in ((archive, "1 mirror"), (named, f"a consumer of {ACCOUNT}/SHARED")):
+            text = finding(site.plan("failover", "--waive", "G4", "--remove-server", server, retry_on=AFTER_LOSS), "G71")["text"]
+            check(f"G71 names {loss}", loss in text, text)
+
+
+def after_deletes(farshore):
+    """After a separate rescue the removal is due at once, but each server has the only replica of an origin."""
+    with TwoRegions(farshore, {name: {"subjects": [name.lower() + ".>"], "num_replicas": 1} for name in ("ORDERS", "A", "B")}) as site:
+        check("each server has an origin", len({site.info(name)["cluster"]["leader"] for name in site.origins}) == 3)
+        started, released = (os.path.join(site.dir, name) for name in ("started", "released"))
+        step = {"name": "slow", "timeout": "10m", "command": ["sh", "-c", f"touch {started}; until [ -e {released} ]; do sleep 1; done"]}
+        site.change_settings(lambda settings: settings["failover"].update(steps=[step]))
+        retry("the observer's lists", lambda: all(line.get("sole_durables") for line in site.stored_lines("servers")))
+        site.crash()
+        site.finish("rescue", retry_on=AFTER_LOSS)
+        plan = site.plan("failover", retry_on=AFTER_LOSS)
+        run = site.spawn(*site.run_words("failover", plan, waive=["G33:*"]))
+        retry("the slow step", lambda: os.path.exists(started))
+        time.sleep(3 * REQUEST_S)  # a removal takes a third of that
+        check("no server is removed while its origin exists", len(site.members()) == 6 and run.poll() is None)
+        write_private(released, "")
+        check("the run ends well, and has removed a server", run.wait() == 0 and len(site.members()) == 5)
+
+
 if __name__ == "__main__":
-    for part in parts.select([round_trip, denied, waiting_clients, long_run]):
+    for part in parts.select([round_trip, denied, waiting_clients, long_run, sole_replicas, after_deletes]):
         if server_version() < (2, 15):
             print("a rescue needs nats-server 2.15: skipped")
             sys.exit(77)

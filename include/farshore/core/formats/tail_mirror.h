@@ -22,7 +22,8 @@
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/stream_ref.h"
 
-#define TAIL_MIRROR_HELD "_HELD." /* begins the subject of one that is held */
+#define TAIL_MIRROR_HELD "_HELD."            /* begins the subject of one that is held */
+#define TAIL_MIRROR_REPLICAS "tail_replicas" /* the value of a step REPAIR that adds replicas */
 #define TAIL_MIRROR_PREFIX "FARSHORE_TAIL_"
 #define TAIL_MIRROR_BYTES (INT64_C(64) << 20) /* its max_bytes, unless the user chose another */
 
@@ -43,11 +44,18 @@ bool tail_mirror_is_too_old(const char *server_version);
 const char *tail_mirror_obstacle(struct json_span config, struct json_span consumers,
                                  const char *server_version);
 
+/*
+ * The replicas that the tail mirror of an origin with this config should have. That of a stream in memory
+ * has the only copy of its last messages, so with one replica a failover could not remove its server.
+ */
+int64_t tail_mirror_replicas(struct json_span origin_config);
+
 struct tail_mirror_spec {
     const char *name, *origin;
     struct json_span placement; /* the JSON object that puts it beside the origin */
     uint64_t start_seq;         /* the first message that it copies; 0 or 1: all */
     int64_t max_bytes;
+    int64_t replicas; /* 0 means one */
 };
 
 /* Append the config of a new tail mirror. */

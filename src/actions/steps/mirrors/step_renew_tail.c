@@ -100,6 +100,7 @@ static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, bool 
     if (spec.origin == NULL || !json_get_i64(step_body(ctx), "max_bytes", &spec.max_bytes)) {
         return err_set(err, ST_INVALID, "the step does not describe a tail mirror");
     }
+    (void)json_get_i64(step_body(ctx), "num_replicas", &spec.replicas);
     struct strbuf config, marked;
     strbuf_init(&config, alloc_heap());
     strbuf_init(&marked, alloc_heap());

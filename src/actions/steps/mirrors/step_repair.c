@@ -17,7 +17,9 @@
 #include "actions/steps/step.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/plan/plan_repair.h"
+#include "farshore/core/util/edit.h"
 #include "farshore/core/util/small_json.h"
 #include "repair_impl.h"
 
@@ -208,6 +210,34 @@ static enum fs_status update_mirror(struct step_ctx *ctx, struct copy_scan *scan
     return status;
 }
 
+/* The servers copy the tail mirror's messages to its new replicas. */
+static enum fs_status add_tail_replicas(struct step_ctx *ctx, const struct copy_scan *scan,
+                                        const char *replicas, struct api_reply *reply,
+                                        struct err *err)
+{
+    if (scan->tail[0] == '\0') {
+        return err_set(err, ST_REFUSED, "the tail mirror has changed since the plan: plan again");
+    }
+    struct api_reply info = {0};
+    struct strbuf config, body;
+    strbuf_init(&config, alloc_heap());
+    strbuf_init(&body, alloc_heap());
+    const struct edit edit = {"num_replicas", replicas};
+    enum fs_status status =
+        copy_query(&scan->pair, JS_STREAM_INFO, copy_tail_of(scan), NULL, &info, err);
+    struct json_span tail = copy_config_of(&info);
+    status = status == ST_OK ? plan_read_config(tail.text, tail.length, &config, err) : status;
+    status =
+        status == ST_OK ? edit_object(config.text, config.length, &edit, 1, &body, err) : status;
+    if (status == ST_OK) {
+        status = send_change(ctx, JS_STREAM_UPDATE, copy_tail_of(scan), &body, reply, err);
+    }
+    strbuf_destroy(&body);
+    strbuf_destroy(&config);
+    api_reply_end(&info);
+    return status;
+}
+
 /* ST_OK if the scan allows what the step was confirmed for. most is NULL if it may not erase. */
 static enum fs_status check_scan(const struct copy_scan *scan, const char *most, struct err *err)
 {
@@ -253,6 +283,10 @@ static enum fs_status execute_repair(struct step_ctx *ctx, struct api_reply *rep
     status = status == ST_OK && most != NULL ? erase_all(&mirror) : status;
     bool updates = step->body != NULL && scan.settings.length > 0;
     status = status == ST_OK && updates ? update_mirror(ctx, &scan, reply, err) : status;
+    const char *replicas = plan_step_value(step, TAIL_MIRROR_REPLICAS);
+    if (status == ST_OK && replicas != NULL) {
+        status = add_tail_replicas(ctx, &scan, replicas, reply, err);
+    }
     if (status == ST_OK) {
         reply->code = 0;
         char of_tail[64] = "";
@@ -260,7 +294,8 @@ static enum fs_status execute_repair(struct step_ctx *ctx, struct api_reply *rep
             (void)snprintf(of_tail, sizeof(of_tail), ", and %" PRIu64 " from the tail mirror",
                            tail.erased);
         }
-        (void)step_done(reply, "%" PRIu64 " erased from the mirror%s%s", mirror.erased, of_tail,
+        (void)step_done(reply, "%" PRIu64 " erased from the mirror%s%s%s", mirror.erased, of_tail,
+                        replicas != NULL ? ", which now has more replicas" : "",
                         updates ? "; the mirror has its origin's limits" : "");
     }
     copy_scan_end(&scan);

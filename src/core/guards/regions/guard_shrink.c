@@ -64,8 +64,9 @@ static void report_unplanned(struct guard_ctx *ctx)
                shrink->server, ".");
     /* `check` may not have listed the consumers, whereas an observer has. */
     guard_day(ctx)->outlook = shrink->is_unknown ? OUTLOOK_HOLDS : OUTLOOK_WARNS;
-    guard_day(ctx)->remedy = "give those streams three replicas or a mirror, run an observer and "
-                             "the gates, or " EXTRA_SERVER;
+    guard_day(ctx)->remedy =
+        "give those streams three replicas or a mirror, run an observer and "
+        "the gates, run `farshore plan repair` for tail mirrors, or " EXTRA_SERVER;
 }
 
 static void check_lasting(struct guard_ctx *ctx)

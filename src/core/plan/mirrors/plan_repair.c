@@ -12,10 +12,12 @@
 
 #include "core/health/mirrors/origin_break.h"
 #include "core/plan/logins/plan_accounts.h"
+#include "core/plan/plan_index.h"
 #include "core/plan/plan_select.h"
 #include "core/plan/sourcing/plan_sources.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/overrides.h"
+#include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/stream_ref.h"
 #include "farshore/core/views/view_account.h"
 
@@ -127,7 +129,22 @@ static int64_t count_erased(const struct plan_copy *copy)
     return (int64_t)(copy->excess > copy->tail_excess ? copy->excess : copy->tail_excess);
 }
 
-static const char *describe(struct plan *plan, const struct plan_copy *copy, bool erases)
+/* The replicas that a tail mirror with too few is to get; otherwise 0. */
+static int64_t count_tail_replicas(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                   const struct plan_copy *copy)
+{
+    if (copy->tail == NULL || stream->lack != NULL) {
+        return 0;
+    }
+    const struct stream_row *origin = plan_row_named(ctx->model, stream->account, stream->origin);
+    const struct stream_row *tail = plan_row_named(ctx->model, stream->account, copy->tail);
+    int64_t wanted =
+        tail_mirror_replicas(json_span_text(origin != NULL ? origin->raw_config : NULL));
+    return tail != NULL && tail->sole_server != NULL && wanted > 1 ? wanted : 0;
+}
+
+static const char *describe(struct plan *plan, const struct plan_copy *copy, bool erases,
+                            int64_t tail_replicas)
 {
     struct ready_number count, all;
     struct strbuf text;
@@ -143,6 +160,10 @@ static const char *describe(struct plan *plan, const struct plan_copy *copy, boo
     if (copy->differences != NULL) {
         STRBUF_PUT(&text, text.length > 0 ? "; " : "", "correct ", copy->differences);
     }
+    if (tail_replicas > 0) {
+        STRBUF_PUT(&text, text.length > 0 ? "; " : "", "give ", copy->tail, " ",
+                   ready_print(&count, tail_replicas), " replicas");
+    }
     return plan_keep_end(plan, &text);
 }
 
@@ -154,7 +175,8 @@ static void add_step(struct plan_ctx *ctx, struct plan_stream *stream, const str
 {
     struct plan *plan = ctx->plan;
     bool erases = stream->lack == NULL;
-    stream->note = describe(plan, copy, erases);
+    int64_t tail_replicas = count_tail_replicas(ctx, stream, copy);
+    stream->note = describe(plan, copy, erases, tail_replicas);
     const char *label = plan_label(plan, stream->mirror, stream->mirror_region);
     struct plan_step *step = STEP_IN(ctx, plan->to, DO_REPAIR, JOIN(plan, "repair.", stream->name),
                                      label, ": ", stream->note);
@@ -165,6 +187,9 @@ static void add_step(struct plan_ctx *ctx, struct plan_stream *stream, const str
         step_sends(plan, step, JS_STREAM_UPDATE, stream->mirror, plan_keep(plan, copy->settings));
     }
     step_add_text(plan, step, PLAN_TAIL, copy->tail);
+    if (tail_replicas > 0) {
+        step_add_number(plan, step, TAIL_MIRROR_REPLICAS, (uint64_t)tail_replicas);
+    }
     if (erases && (count_erased(copy) > 0 || copy->keeps_more)) {
         step_add_number(plan, step, PLAN_ERASES_MOST, (uint64_t)count_erased(copy));
         plan->repair.erased += count_erased(copy);
@@ -189,7 +214,9 @@ static void plan_mirror(struct plan_ctx *ctx, struct plan_stream *stream)
                             "count keeps growing, so plan again with a higher --max-erase");
     }
     bool only_raises = copy->is_trusted && copy->settings != NULL && !copy->keeps_more;
-    if (stream->lack == NULL ? copy->settings != NULL || count_erased(copy) > 0 : only_raises) {
+    bool differs = copy->settings != NULL || count_erased(copy) > 0 ||
+                   count_tail_replicas(ctx, stream, copy) > 0;
+    if (stream->lack == NULL ? differs : only_raises) {
         add_step(ctx, stream, copy);
     }
 }

@@ -728,7 +728,8 @@ static void add_tail(struct plan_ctx *ctx, const struct plan_stream *stream, con
         .name = tail_in_record(plan, stream),
         .origin = stream->origin,
         .placement = json_span_text(goal_in_record(plan, stream, false)),
-        .max_bytes = plan_read_number(stream->record, RELOCATE_TAIL_BYTES)};
+        .max_bytes = plan_read_number(stream->record, RELOCATE_TAIL_BYTES),
+        .replicas = tail_mirror_replicas(plan_recorded_origin(stream).raw)};
     if (spec.name == NULL) {
         return;
     }

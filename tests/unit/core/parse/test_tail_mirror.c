@@ -53,6 +53,18 @@ static void new_one_sources_its_origin_and_never_expires(void **state)
     strbuf_destroy(&text);
 }
 
+static void only_that_of_a_stream_in_memory_has_several_replicas(void **state)
+{
+    (void)state;
+    assert_int_equal(
+        tail_mirror_replicas(json_span_text("{\"storage\":\"file\",\"num_replicas\":3}")), 1);
+    assert_int_equal(tail_mirror_replicas(json_span_text("{\"storage\":\"memory\"}")), 1);
+    assert_int_equal(
+        tail_mirror_replicas(json_span_text("{\"storage\":\"memory\",\"num_replicas\":2}")), 2);
+    assert_int_equal(
+        tail_mirror_replicas(json_span_text("{\"storage\":\"memory\",\"num_replicas\":5}")), 3);
+}
+
 static void held_one_says_where_reconcile_begins(void **state)
 {
     struct strbuf text;
@@ -115,6 +127,7 @@ int main(void)
         cmocka_unit_test(a_work_queue_needs_durable_consumers_for_all_its_subjects),
         cmocka_unit_test(interest_streams_and_schedules_need_2_15),
         cmocka_unit_test(new_one_sources_its_origin_and_never_expires),
+        cmocka_unit_test(only_that_of_a_stream_in_memory_has_several_replicas),
         cmocka_unit_test(held_one_says_where_reconcile_begins),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
