@@ -135,7 +135,8 @@ class OneWayOut(unittest.TestCase):
         self.assertEqual(self.wait_for_end(), "DONE", self.console.text())
         self.assertTrue(self.accepts(*UNMIRRORED))
         self.console.wait(r"still down: (ANALYTICS/)?CLICKS\b(?!,)")
-        retry("the post-mortem", lambda: re.search(r"still accepted no writes: \S*CLICKS\.", self.site.farshore("export", "--format", "markdown").stdout), 30)
+        retry("the post-mortem", lambda: re.search(r"still accepted no writes: \S*CLICKS\.",
+                                                   self.site.farshore("export", "--format", "markdown").stdout), 30)
 
     def test_known_by_day(self):
         operator = self.operator

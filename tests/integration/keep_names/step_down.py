@@ -100,7 +100,8 @@ def stop_for_space(site):
     run = machine.paste(line).wait()
     check("the run stops for the account's limit", run.code == STOPPED and "G34" in run.text, run.text)
     check("ORDERS is not fenced", site.ask("STREAM.NAMES", {"subject": "orders.new"})["streams"] == ["ORDERS"])
-    check("JOBS is failed over, and a server is removed", site.info("JOBS")["cluster"]["name"] == "west" and "is removed" in run.text, run.text)
+    check("JOBS is failed over, and a server is removed",
+          site.info("JOBS")["cluster"]["name"] == "west" and "is removed" in run.text, run.text)
     site.ask("STREAM.DELETE.LOCAL")
     run = machine.resume(machine.last_run())
     check("with space, the resumed run fences ORDERS although a server is removed", run.code == DONE, run.text)

@@ -84,7 +84,8 @@ def main():
             if is_edited:
                 check(f"{name}: the script succeeds", done.returncode == 0, done.stderr)
             else:
-                check(f"{name}: the script prints the line", done.returncode == 1 and 'server_tags: ["farshore:gate"]' in done.stderr, done.stderr)
+                check(f"{name}: the script prints the line", done.returncode == 1 and 'server_tags: ["farshore:gate"]' in done.stderr,
+                      done.stderr)
                 check(f"{name}: no file changes", all(path.read_text() == text for path, text in host.texts.items()))
             found = host.with_server(host.tags)
             check(f"{name}: the server keeps its tags", found == sorted(tags + ["farshore:gate"] * is_edited), found)
