@@ -231,8 +231,8 @@ def pick_protection(picked):
 
 
 def pick_servers(picked):
-    """A third of the seeds have two regions of three servers. The choice has dice of its own."""
-    is_drawn = picked.removed_last or random.Random(f"servers {picked.seed}").random() < 1 / 3
+    """Two thirds of the seeds have two regions of three servers. The choice has dice of its own."""
+    is_drawn = picked.removed_last or random.Random(f"servers {picked.seed}").random() < 2 / 3
     return TWO_REGIONS if is_drawn and picked.topology == "gateways" and not picked.needs_arbiter() else WITH_ARBITER
 
 
@@ -247,6 +247,12 @@ def settle(picked, given):
     if given.get("fails_back") is False:
         picked = dataclasses.replace(picked, second="no")
     return dataclasses.replace(picked, **given)
+
+
+def pick_link(seed):
+    """The fields of a seed that is given alone. Of those with two regions, one in five has a cut link."""
+    is_cut = pick_schedule(seed).servers == TWO_REGIONS and random.Random(f"link {seed}").random() < 1 / 5
+    return {"outage": "both_ways"} if is_cut else {}
 
 
 def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", tenants="yes", starve="no", day="yes",

@@ -12,7 +12,8 @@ distance=far or any delays the links, large=yes adds streams that are bridged, a
 Tenants create and delete streams throughout. tenants=no turns them off, and tenants.py explains a list; likewise day=no and day.py.
 sourcing=yes adds a stream in each region that sources others, and sourcing=no leaves them out.
 Most seeds have gates and watchers; gates=no leaves only tail mirrors. second=yes or short adds a second outage, and second=no does not.
-servers=3+3 leaves out the arbiter, as a third of the seeds do from nats-server 2.15 on; servers=3+4 has one more in west instead.
+servers=3+3 leaves out the arbiter, as two thirds of the seeds do from nats-server 2.15 on; servers=3+4 has one more in west instead.
+Without any FIELD, a fifth of the seeds with 3+3 have outage=both_ways.
 outage_s=1800 keeps east away for so long after the failover. standby_restart=yes and removed_last=yes add to that outage and its end.
 operator_clock_s=7200 and observer_clock_s=-300 give those processes a clock that is fast or slow by so many seconds.
 FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
@@ -35,7 +36,7 @@ import time
 sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("keep_names", "domains")]
 
 import parts  # noqa: E402
-from faults import EXTRA_SERVER, IN_COPY, OLD_LIMIT, OUTAGES, SIZES, TWO_REGIONS, WITH_ARBITER, Schedule, pick_schedule  # noqa: E402
+from faults import EXTRA_SERVER, IN_COPY, OLD_LIMIT, OUTAGES, SIZES, TWO_REGIONS, WITH_ARBITER, Schedule, pick_link, pick_schedule  # noqa: E402
 from isolation import WatchedSite  # noqa: E402
 from mid_move import Death, pick_death, play_mid_move  # noqa: E402
 from on_call import skip_old_servers  # noqa: E402
@@ -163,7 +164,7 @@ def main():
     if words[1:] == ["mid_move"]:
         chosen = [pick_death(int(words[0]))]
     elif words:
-        chosen = [pick_schedule(int(words[0]), **dict(map(parse_field, words[1:])))]
+        chosen = [pick_schedule(int(words[0]), **(dict(map(parse_field, words[1:])) or pick_link(int(words[0]))))]
     else:
         chosen = [PARTS[name] for name in parts.select(PARTS)]
     for schedule in chosen:

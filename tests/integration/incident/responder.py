@@ -50,6 +50,22 @@ CAUSES = {  # with the guards that may refuse for a while
 Trap = collections.namedtuple("Trap", "verb step strike")
 
 
+class Pause(Hold):
+    """Holds a run before the outcome of a step, besides any Hold for a fault."""
+
+    def __init__(self, site, step):
+        super().__init__(site, step)
+        self.env = {"LD_PRELOAD": site.stop_at, "FS_PAUSE_TEXT": self.env["FS_STOP_TEXT"], "FS_PAUSE_HOLD": self.fifo}
+
+
+def open_as_console(responder, step, line):
+    """For scripts, the JSON names only the rescue. The text names the plan that the console opens, which may be the whole failover."""
+    if step["step"] != "rescue" or not line:
+        return line
+    match = re.search(r"^how: `(farshore plan (?:failover|rescue)[^`]*)`", responder.machine.farshore("status").text, re.MULTILINE)
+    return match and match[1]
+
+
 def import_exports(responder, step, line):
     """With watchers, the operator has no shell on the servers."""
     if "gate export" in f"{step['text']} {step['cost']}" and line and not responder.site.has_watchers:
@@ -120,7 +136,8 @@ def move_stranded(responder, step, line):
 
 
 # Each gets NEXT and its command, and returns the command to paste.
-CHORES = (import_exports, restart_server, restart_outsider, leave_to_observer, acknowledge_harm, delete_mirror_of_run, move_stranded)
+CHORES = (open_as_console, import_exports, restart_server, restart_outsider, leave_to_observer, acknowledge_harm, delete_mirror_of_run,
+          move_stranded)
 
 
 class Responder:
@@ -138,6 +155,7 @@ class Responder:
         self.stopped_pods = []  # their names, until the goal is reached
         self.causes = ()  # of CAUSES: what the story has done before the present goal
         self.runs, self.planned = [], ("", [])  # their commands; the verb and the step ids of the latest plan that was run
+        self.after_rescue = None  # called once, while the next run that has a rescue waits after that step
         self.traps = []  # they fire in this order
         self.struck = None  # the run that the fault hit, until its goal is reached
 
@@ -250,10 +268,18 @@ class Responder:
 
     def launch(self, line, plan, env=None):
         self.site.workload.switch("calm", False)
-        self.runs.append(self.machine.paste(line, env))
+        has_rescue = any(step["id"] == "rescue" for step in plan.get("steps", ()))
+        pause = Pause(self.site, "rescue") if has_rescue and self.after_rescue else None
+        run = self.machine.paste(line, {**(env or {}), **(pause.env if pause else {})})
+        self.runs.append(run)
         self.has_moved |= plan.get("verb", "").startswith(("failover", "switchover", "failback"))
-        self.on_run(plan, self.runs[-1])
-        return self.runs[-1]
+        if pause and pause.catches(run, RUN_S):
+            self.site.note(f"the run of {plan['verb']} waits after its rescue")
+            action, self.after_rescue = self.after_rescue, None
+            action()
+            pause.release()
+        self.on_run(plan, run)
+        return run
 
     def start(self, line, plan):
         """Starts the run. If the next trap is for its verb, holds it at a step for the fault."""
@@ -286,28 +312,6 @@ class Responder:
                 sys.exit(f"NEXT does not give {what}: {status['summary']}: {status['next']}")
             self.site.pause(2)
         self.site.note(f"{status['summary']}; NEXT: {status['next']['text']}")
-
-    def rescue(self):
-        """Waits until NEXT offers a rescue, and runs it. The rescue of an earlier incident may still last, and NEXT then offers none.
-
-        Without an observer, NEXT names the failover, which waits for the hold and begins with the rescue. That part runs alone here,
-        so that the auditor can read the mirrors before they are promoted.
-        """
-        def read_command():
-            step = self.machine.status()["next"]
-            line = step.get("command") or ""
-            is_unobserved = step["step"] == "wait" and self.site.observer.poll() is not None
-            return line.replace(" plan failover", " plan rescue") if is_unobserved else line
-
-        def is_rescued():
-            leader = self.site.find_leader(self.site.regions["west"])
-            return leader and self.site.monitor(leader, "jsz")["meta_cluster"].get("rescue")
-
-        self.progressed, self.deadline, self.causes = time.monotonic(), time.monotonic() + 120, ["the outage"]
-        while not (self.paste(line) if " plan rescue" in (line := read_command()) else is_rescued()):
-            if time.monotonic() > self.deadline:
-                sys.exit(f"NEXT does not lead to a rescue: {line}")
-            self.site.pause(1)
 
     def follow(self, *goals, after=(), first=None, last=None, seconds=420):
         """Does what NEXT says until one of the goals is reached. first is a command that NEXT never names, such as a switchover's.

@@ -91,12 +91,20 @@ class Site(Incident):
                 options = ("--tail-mirrors", "--streams", ",".join(in_memory), "--yes")  # no gate can save these
                 retry("the tail mirrors", lambda: self.farshore("setup", *options).returncode == 0)
 
+    def read_configs(self, server):
+        report = retry(server, lambda: self.monitor(server, "jsz?accounts=true&streams=true&config=true"))
+        return [row["config"] for account in report.get("account_details", ()) for row in account.get("stream_detail", ())
+                if row.get("config")]
+
     def list_configs(self, region):
         """Of the streams that the running servers of the region have, with repeats."""
         for server in set(self.regions[region]) & set(self.running):
-            report = retry(server, lambda server=server: self.monitor(server, "jsz?accounts=true&streams=true&config=true"))
-            yield from (row["config"] for account in report.get("account_details", ()) for row in account.get("stream_detail", ())
-                        if row.get("config"))
+            yield from self.read_configs(server)
+
+    def list_sole_streams(self, region):
+        """For each running server of the region, the names of its streams with one replica."""
+        return {server: {config["name"] for config in self.read_configs(server) if config["num_replicas"] == 1}
+                for server in self.regions[region] if server in self.running}
 
     def bounce(self, name, seconds):
         self.kills.append(time.time())

@@ -12,7 +12,7 @@ from audit import LAGGING, Books, Evidence, Isolation, Outage, audit, summarize
 from day import Day
 from faults import EXTRA_SERVER, IN_COPY, PARTIAL_FAULTS, RUN_FAULTS, TWO_REGIONS, change_configs_unobserved
 from isolation import BOTH_WAYS, INSIDE
-from on_call import DONE, FAILED_OVER, HOME, SWITCHED
+from on_call import DONE, FAILED_OVER, HOME, SWITCHED, TAIL
 from pod_starts import find_longest, list_waits
 from responder import Responder, Trap
 from servers import server_version
@@ -34,6 +34,7 @@ class Story:
         self.site, self.schedule, self.workload, self.outage, self.domain_moves = site, schedule, site.workload, None, []
         self.day, self.earlier = Day(site, schedule.day, schedule.seed), None  # the last evidence of the first incident, in the second
         self.tenants = site.tenants = Tenants(site, self.day.add_tenants(schedule.tenants), schedule.seed, server_version())
+        self.sole_streams = {}  # for each server of east that ran until the outage, its streams with one replica
         self.awaited = None  # the verb of the next run, the moment that it begins, and the region in which tenants then create streams
         self.responder = Responder(site, self.note_plan, self.note_run)
         self.responder.waivers.update(["G25"] * (schedule.dead_observer or schedule.partial != "none"))
@@ -273,13 +274,12 @@ class Story:
             if schedule.tail_s:
                 site.cut_replication()
                 site.pause(schedule.tail_s)
+            self.sole_streams = site.list_sole_streams("east")
             site.crash()
             self.outage = Outage(time.time(), unseen_s=time.time() - began)
             site.note("east has crashed")
-            if schedule.servers == TWO_REGIONS:  # no mirror can be read without a meta leader
-                self.responder.rescue()
-            self.note_mirrors()
-            self.tenants.reach("outage", "west")
+            self.accept_late_tenants()
+            self.with_meta_leader(self.reach_outage)
             self.starvation.reach("outage")
             may_return = any(fault.kind == "region_returns" for fault in self.faults)
             self.await_run("failover", "leaving", "west")
@@ -296,25 +296,44 @@ class Story:
             sys.exit("no plan has bridged BULK, so the incident proves nothing about a bridge")
         self.tenants.reach("away", "west")
 
+    def with_meta_leader(self, action):
+        """No mirror can be read and no stream created without a meta leader, which two equal regions get only from the run's rescue."""
+        if self.schedule.servers == TWO_REGIONS:
+            self.responder.after_rescue = action
+        else:
+            action()
+
+    def reach_outage(self):
+        self.note_mirrors()
+        self.tenants.reach("outage", "west")
+
     def note_mirrors(self):
-        """Records what the outage has left. The operator accepts that a new stream has no mirror, or that no check has seen it."""
+        """Records what the outage has left."""
         events = self.workload.read("west", self.site.suffix, self.site.streams + self.tenants.note_crash())
         self.outage.replicated = list_ids(events)
         self.outage.values = {(event["stream"], event["key"]): event["id"] for event in events if event["event"] == "value"}
+
+    def accept_late_tenants(self):
+        """The operator accepts that a new stream has no mirror, or that no check has seen it."""
         for entry in (entry for entry in self.tenants.entries if entry["moment"] == "late"):
             entry["was_known"] = f'"{entry["name"]}"' in json.dumps(self.site.stored_lines("streams"))
             self.responder.accepted.update((guard, entry["name"]) for guard in ("G4", "G60"))
 
+    def list_removable(self):
+        """The servers of east whose removal erases nothing. Only an observer that runs until the outage can tell a plan which they are."""
+        if self.schedule.dead_observer or self.schedule.starve != "no" or self.outage.has_returned_early:
+            return []
+        on_disk = [name for name, config in self.site.origins.items() if config.get("storage") != "memory"]
+        spared = {*self.outage.loss, *(TAIL + name for name in on_disk if self.site.has_gates)}
+        return [server for server, names in self.sole_streams.items() if names <= spared]
+
     def check_lasting_quorum(self):
-        """A short outage would hide that the quorum ends with the rescue. Some stories keep a failover from removing a server."""
-        schedule = self.schedule
-        if schedule.servers != TWO_REGIONS:
+        """A short outage would hide that the quorum ends with the rescue."""
+        if self.schedule.servers != TWO_REGIONS:
             return
-        is_excused = (schedule.list_faults() or schedule.starve != "no" or schedule.dead_observer or not schedule.watchers
-                      or self.tenants.entries)
-        if removed := self.site.list_removed():
-            self.site.note(f"the meta group is without {', '.join(removed)}")
-        if len(removed) > 1 or not (removed or is_excused):
+        removed, removable = self.site.list_removed(), self.list_removable()
+        self.site.note(f"the meta group is without {removed}, and these could safely be removed: {removable}")
+        if len(removed) > 1 or (removable and not removed):
             sys.exit(f"the failover should have removed one server from the meta group, and has removed {removed}")
 
     def stay_away(self):
@@ -448,7 +467,7 @@ class IsolationStory(Story):
 
     def note_plan(self, plan):
         if plan["verb"].startswith("failover") and not self.outage.loss:
-            self.note_mirrors()  # in a one-way outage they may have grown until now
+            self.with_meta_leader(self.note_mirrors)  # in a one-way outage they may have grown until now
         super().note_plan(plan)
 
     def flap(self):
@@ -465,6 +484,8 @@ class IsolationStory(Story):
         self.outage = Isolation(time.time(), inside=INSIDE, is_fenced=schedule.self_fence and schedule.outage != "frozen")
         self.responder.expects_harm = not self.outage.is_fenced
         blocked = [schedule.blocked] if schedule.outage == "one_way" else BOTH_WAYS
+        self.sole_streams = site.list_sole_streams("east")
+        self.accept_late_tenants()
         site.cut(blocked)
         if schedule.outage == "flapping":
             self.flap()

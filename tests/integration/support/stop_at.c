@@ -7,6 +7,7 @@
  *        it, or "torn" in its middle. What the process did between two lines lies before the second.
  *        With FS_STOP_HOLD, a fifo, the thread waits there until somebody has opened and closed it; else
  *        the process is killed.
+ *        FS_PAUSE_TEXT and the fifo FS_PAUSE_HOLD hold the thread before another line, or before the same.
  *        With FS_CLOCK_OFF_S, the process also reads a wall clock that is so many seconds ahead.
  * Rules: nothing of it is in the product. The first such write counts, or the one after FS_STOP_SKIP of them.
  *        With FS_STOP_AFTER, only the writes after the first one that has that text count.
@@ -46,20 +47,34 @@ int clock_gettime(clockid_t clock, struct timespec *now)
     return result;
 }
 
+static void hold(const char *fifo)
+{
+    char byte;
+    int fd = open(fifo, O_RDONLY | O_CLOEXEC); /* waits for a writer */
+    while (fd >= 0 && read(fd, &byte, 1) > 0) {
+    }
+    (void)close(fd);
+}
+
+static void pause_before(const void *bytes, size_t count)
+{
+    const char *text = getenv("FS_PAUSE_TEXT");
+    const char *fifo = getenv("FS_PAUSE_HOLD");
+    if (text != NULL && fifo != NULL && memmem(bytes, count, text, strlen(text)) != NULL) {
+        hold(fifo);
+    }
+}
+
 static void stop(void)
 {
     const char *fifo = getenv("FS_STOP_HOLD");
-    char byte;
     if (fifo == NULL) {
         (void)kill(getpid(), SIGKILL);
         for (;;) {
             (void)pause();
         }
     }
-    int fd = open(fifo, O_RDONLY | O_CLOEXEC); /* waits for a writer */
-    while (fd >= 0 && read(fd, &byte, 1) > 0) {
-    }
-    (void)close(fd);
+    hold(fifo);
 }
 
 static bool follows_first_line(const void *bytes, size_t count)
@@ -82,8 +97,12 @@ ssize_t write(int fd, const void *bytes, size_t count)
     const char *text = getenv("FS_STOP_TEXT");
     const char *where = getenv("FS_STOP_WHERE");
     memcpy(&next, &symbol, sizeof(next));
-    if (text == NULL || where == NULL || count < 5 || memcmp(bytes, "{\"n\":", 5) != 0 ||
-        !follows_first_line(bytes, count) || memmem(bytes, count, text, strlen(text)) == NULL ||
+    if (count < 5 || memcmp(bytes, "{\"n\":", 5) != 0) {
+        return next(fd, bytes, count);
+    }
+    pause_before(bytes, count);
+    if (text == NULL || where == NULL || !follows_first_line(bytes, count) ||
+        memmem(bytes, count, text, strlen(text)) == NULL ||
         atomic_fetch_add(&seen, 1) != (skip != NULL ? strtol(skip, NULL, 10) : 0)) {
         return next(fd, bytes, count);
     }
