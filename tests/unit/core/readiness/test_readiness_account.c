@@ -55,6 +55,7 @@ static void a_users_key_is_shortened(void **state)
     standby_login()->account = "OTHER";
     standby_login()->user = "UDXU4RCSJNZOIQHZNWXHXORDPRTGNJAHAHFRGZNEEJCPQTT2M7NLCNF4";
     expect_text("logins", READY_STOP, "works as UDXU4R...CNF4 in account OTHER");
+    ready_world_end();
 }
 
 static void a_login_of_another_account_stops_and_names_it(void **state)
