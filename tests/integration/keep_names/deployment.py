@@ -211,9 +211,15 @@ class Deployment(Testbed):
         return found
 
     def wait_until_mirrored(self):
+        """A mirror passes a failover's gap in the sequences only with a later message, so the last message's time counts too."""
+        def has_all(name, origin):
+            mirror = self.info(name + "_MIRROR")["state"]
+            is_at_gap = origin.get("num_deleted") and all(mirror[key] == origin[key] for key in ("last_ts", "messages"))
+            return mirror["last_seq"] >= origin["last_seq"] or is_at_gap
+
         for name in self.origins:
-            last = self.info(name)["state"]["last_seq"]
-            retry(f"the mirror of {name}", lambda name=name, last=last: self.info(name + "_MIRROR")["state"]["last_seq"] >= last)
+            origin = self.info(name)["state"]
+            retry(f"the mirror of {name}", lambda name=name, origin=origin: has_all(name, origin))
 
     def stored_lines(self, key):
         """The events that the observer has stored under this key."""
