@@ -25,7 +25,7 @@ static const struct run_step_row *find_rescue_step(const struct run_row *run)
     return NULL;
 }
 
-/* A step that finds a quorum sends nothing, and the rescue behind that quorum may be minutes older. */
+/* A step that finds a quorum sends nothing, and the rescue that gave it may be minutes older. */
 static bool has_sent(const struct run_step_row *step)
 {
     return step->text != NULL &&

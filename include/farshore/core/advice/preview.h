@@ -30,7 +30,7 @@ bool preview_has_plan(const struct model *model, const struct step_view *step);
 void preview_make(const struct model *model, const struct step_view *step,
                   struct accept_list accept, const struct fs_alloc *alloc, struct preview *out);
 
-/* True if failover.accept_two_regions is set, and only a failover's plan can tell whether it applies. */
+/* True if failover.accept_two_regions is set, and only a failover's plan shows whether it applies. */
 bool preview_needs_failover(const struct model *model);
 
 /* Would a failover remove a server if the primary died now? False unless preview_needs_failover(). */

@@ -368,7 +368,7 @@ static void update_survival(struct model *model)
         model->meta.survives[i] = survives;
         const char *name = model->regions[i].name;
         if (survives == TRI_NO) {
-            /* No plan exists yet to tell whether the key applies. The title warns if it does not. */
+            /* No plan exists yet to show whether the key applies. The title warns if it does not. */
             bool is_expected =
                 two_regions_reason(model) != NULL && two_regions_are_acceptable(model, true);
             CHANGE(model, is_expected ? SEV_INFO : SEV_WARN,
