@@ -43,7 +43,7 @@ static void outlook_segment(const struct top_facts *facts, struct segment *out)
     char text[SEGMENT_BYTES];
 
     segment_set(out, ROLE_TEXT, 4, "");
-    if (meta->has_quorum == TRI_NO && has_counts) {
+    if (meta->has_quorum == TRI_NO && meta->quorum.trust != TRUST_UNKNOWN) {
         (void)snprintf(text, sizeof(text), "%lld servers needed", (long long)meta->quorum.number);
         segment_set(out, ROLE_CRIT, 2, text);
     } else if (facts->topology == TOPOLOGY_SINGLE_CLUSTER) {

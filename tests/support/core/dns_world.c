@@ -36,12 +36,17 @@ static const struct plan_record records[] = {{.name = "api.example.org.",
 struct plan_record dns_records[2];
 struct plan_facts dns_facts;
 
-void dns_world_begin_mirrored(void)
+void dns_world_reset_records(void)
 {
     memcpy(dns_records, records, sizeof(records));
     dns_facts = plan_world_told;
     dns_facts.records = dns_records;
     dns_facts.record_count = 2;
+}
+
+void dns_world_begin_mirrored(void)
+{
+    dns_world_reset_records();
     plan_world_begin("2.15.2", 7);
 }
 

@@ -10,6 +10,9 @@
 extern struct plan_record dns_records[2];
 extern struct plan_facts dns_facts;
 
+/* Only those, for a world that is begun in another way. */
+void dns_world_reset_records(void);
+
 /* Both streams moved to rg2, and are fenced in rg1. */
 void dns_world_begin(void);
 /* They live in rg1, and rg2 mirrors them. */

@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "farshore/core/advice/preview.h"
+#include "farshore/core/formats/meta_members.h"
 #include "support/cmocka_all.h"
 
 struct world world;
@@ -91,11 +93,10 @@ void plan_world_second(void)
     put_streams("EVENTS", "EVENTS_MIRROR");
 }
 
-void plan_world_begin(const char *version, unsigned servers)
+static void populate(const char *version)
 {
-    world_begin(&world, servers);
     world.version = version;
-    world.leader = servers == 7 ? 6 : 3;
+    world.leader = world.servers == 7 ? 6 : 3;
     seq = 1000;
     for (unsigned i = 0; i < 5; i++) {
         plan_world_second();
@@ -121,6 +122,39 @@ void plan_world_begin(const char *version, unsigned servers)
     put_push("rg1-n1",
              "{\"server\":{\"name\":\"rg1-n1\",\"id\":\"NA\",\"seq\":18446744073709551614},"
              "\"statsz\":{\"mem\":1,\"jetstream\":{\"stats\":{}},\"cpu\":0.5}}");
+}
+
+void plan_world_begin(const char *version, unsigned servers)
+{
+    world_begin(&world, servers);
+    populate(version);
+}
+
+void plan_world_begin_two_regions(void)
+{
+    world_begin(&world, 6);
+    world.followers_list_peers = true;
+    world_post(&world, &(struct event){.type = EVT_SETTINGS,
+                                       .u.settings = {.interval_ns = NS_PER_S,
+                                                      .hold_ns = 10 * NS_PER_S,
+                                                      .clear_ns = 10 * NS_PER_S,
+                                                      .lag_warn_ns = 180 * NS_PER_S,
+                                                      .rpo_ns = 300 * NS_PER_S,
+                                                      .accept_two_regions = "no third site"}});
+    populate("2.15.2");
+    for (unsigned i = 0; i < 3; i++) {
+        world_post(&world, &(struct event){.type = EVT_STREAMS,
+                                           .u.streams = {.server = world_server_name(i),
+                                                         .cluster = "rg1",
+                                                         .is_complete = true,
+                                                         .is_leaders_only = true,
+                                                         .has_consumers = true,
+                                                         .sole_durables = SOLE_DURABLES_NONE}});
+    }
+    const struct preview preview = {.removes_server = preview_removes_server(
+                                        world.model, (struct accept_list){0}, alloc_heap())};
+    struct event event = preview_event(&preview);
+    world_post(&world, &event);
 }
 
 void plan_world_kill(bool is_graceful)

@@ -31,6 +31,9 @@ extern const struct plan_facts plan_world_told;
 /* All well for some seconds. version: of all servers, "2.15.2". servers: 7 or 6. */
 void plan_world_begin(const char *version, unsigned servers);
 
+/* Two regions of three with failover.accept_two_regions, which applies. */
+void plan_world_begin_two_regions(void);
+
 int plan_world_end(void **state); /* the teardown of each test that began it */
 
 /* A second in which the streams live in those regions that do. */

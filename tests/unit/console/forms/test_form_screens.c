@@ -72,14 +72,10 @@ static void shoot_sizes(const char *name, const char *const *words)
     shoot(name, 80, 24, words);
 }
 
-static void make_plan(bool is_dead, bool keeps_names)
+static void plan_failover(bool keeps_names)
 {
     const struct plan_request request = {
         .verb = VERB_FAILOVER, .keeps_names = keeps_names, .max_sequence_gap = 100000};
-    dns_world_begin_mirrored();
-    if (is_dead) {
-        plan_world_kill(false);
-    }
     facts = (struct plan_facts){
         .is_armed = true,
         .armed_left_ns = 30 * NS_PER_MINUTE,
@@ -91,6 +87,15 @@ static void make_plan(bool is_dead, bool keeps_names)
         .record_count = dns_facts.record_count};
     plan = plan_make(world.model, &facts, &request, alloc_heap());
     assert_non_null(plan);
+}
+
+static void make_plan(bool is_dead, bool keeps_names)
+{
+    dns_world_begin_mirrored();
+    if (is_dead) {
+        plan_world_kill(false);
+    }
+    plan_failover(keeps_names);
 }
 
 /* As the console does: what can be waived is part of the phrase. */
@@ -269,6 +274,23 @@ static void a_step_that_failed_is_shown_in_full(void **state)
     shoot_sizes("progress-stopped", IN_VIEW("1 refused", "step 7", "(10023)", "skip EVENTS"));
 }
 
+static void a_failover_of_two_regions_shows_its_rescue_and_its_removal(void **state)
+{
+    (void)state;
+    dns_world_reset_records();
+    plan_world_begin_two_regions();
+    world.leader = -1;
+    plan_world_kill(false);
+    plan_failover(true);
+    fill_plan_form(PLAN_PAGE_SUMMARY);
+    shoot("two-regions-failover", 120, 36, IN_VIEW("meta quorum", "remove 1 dead server"));
+    shoot("two-regions-failover", 80, 24, IN_VIEW("meta quorum", "remove 1 dead server"));
+    run_until("rescue", ACT_STEP_RUNNING, NULL);
+    fill_run_form(false);
+    shoot("two-regions-progress", 120, 36, IN_VIEW("meta quorum", "remove 1 dead server"));
+    shoot("two-regions-progress", 80, 24, IN_VIEW("meta quorum", "remove 1 dead server"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -280,6 +302,7 @@ int main(void)
         cmocka_unit_test_teardown(progress_has_a_line_for_each_phase, end),
         cmocka_unit_test_teardown(a_failover_is_done_except_the_streams_left_out, end),
         cmocka_unit_test_teardown(a_step_that_failed_is_shown_in_full, end),
+        cmocka_unit_test_teardown(a_failover_of_two_regions_shows_its_rescue_and_its_removal, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

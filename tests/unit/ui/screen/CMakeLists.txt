@@ -17,3 +17,5 @@ fs_test(applications_page GOLDEN ui LIBS PkgConfig::UTF8PROC
         SUPPORT core/applications_world core/names_world core/world ui/golden)
 fs_test(list_keys GOLDEN large SUPPORT core/large_world ui/frame ui/golden WRAP term_yank
         LIBS PkgConfig::UTF8PROC)
+fs_test(two_regions_golden GOLDEN ui LIBS PkgConfig::UTF8PROC
+        SUPPORT core/plan_world core/world ui/colour ui/golden)
