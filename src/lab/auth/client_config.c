@@ -108,6 +108,17 @@ static void put_region(struct strbuf *out, const struct lab_layout *layout, int 
     }
 }
 
+/* A lab without an arbiter has none on purpose, so it is calm until a fault. */
+static void put_failover(struct strbuf *out, const struct lab_layout *layout)
+{
+    if (layout->topology == LAB_TOPOLOGY_3_3) {
+        strbuf_printf(out, "failover: {%saccept_two_regions: this lab has no third site}\n",
+                      layout->keeps_names ? "keep_names: true, " : "");
+    } else if (layout->keeps_names) {
+        strbuf_put(out, "failover: {keep_names: true}\n");
+    }
+}
+
 static enum fs_status write_gate_config(const struct lab_layout *layout, int own, struct err *err)
 {
     char address[LAB_NAME_BYTES], name[2 * LAB_NAME_BYTES];
@@ -171,7 +182,7 @@ enum fs_status client_config_write(const struct lab_layout *layout, struct err *
     /* Across domains each region has a lock, and each mirror already has its origin's name. */
     if (layout_jetstreams(layout) == 1) {
         strbuf_put(&out, "lock: {region: rg2}\n");
-        strbuf_put(&out, layout->keeps_names ? "failover: {keep_names: true}\n" : "");
+        put_failover(&out, layout);
     }
     if (layout_has_dns(layout)) {
         dns_put_config(&out, layout);

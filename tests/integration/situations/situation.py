@@ -113,6 +113,7 @@ class Scene(contextlib.ExitStack):
         super().__init__()
         self.lab, self.say = lab, say
         text = re.sub(r"(?m)^verdict: .*$", f"verdict: {{hold: {hold_s}s, clear: {hold_s}s}}", pathlib.Path(lab.config).read_text("utf-8"))
+        text = re.sub(r"accept_two_regions: [^,}]*", "", text)  # the situations without an arbiter expect its warning
         self.config = write_private(os.path.join(lab.dir, "situation.yaml"), text)
         self.facts: Facts = {}
         self.saved: dict[str, Any] = {}  # for the repair
