@@ -62,7 +62,8 @@ static void read_trend(const struct wall *wall, struct trend_view *out)
 }
 
 struct chart {
-    const char *title, *unit;
+    const char *title;
+    const char *per; /* what follows "messages": "/s" or "" */
     const struct trend *trend;
     int64_t now; /* -1 unknown */
     int64_t top;
@@ -85,7 +86,8 @@ static void draw_chart(const struct area *area, const struct chart *chart,
         wall_text_add(&caption, ROLE_UNKNOWN, 2, "unknown now");
     } else {
         (void)number_print_grouped(text, chart->now);
-        wall_text_add(&caption, ROLE_TEXT, 2, "%s %s", text, chart->unit);
+        wall_text_add(&caption, ROLE_TEXT, 2, "%s message%s%s", text, chart->now == 1 ? "" : "s",
+                      chart->per);
         wall_text_brief(&caption, "%s", text);
     }
     if (!has_axes && area->rows > 1) {
@@ -118,13 +120,13 @@ void wall_draw_charts(const struct wall *wall)
     view_trend(wall->screen->model, VIEW_NO_STREAM, TREND_MINUTE, &minute);
     bool is_current = wall->facts.has_data && minute.ended_at_ns == 0;
     draw_chart(&first,
-               &(struct chart){"WRITES", "messages/s", &view.writes,
+               &(struct chart){"WRITES", "/s", &view.writes,
                                is_current ? minute.writes.steps[TREND_STEPS - 1] : -1,
                                spark_scale(spark_peak(&view.writes)), NULL},
                &view);
     draw_chart(
         &second,
-        &(struct chart){"MIRROR LAG", "messages", &view.lag,
+        &(struct chart){"MIRROR LAG", "", &view.lag,
                         is_current ? minute.lag.steps[TREND_STEPS - 1] : -1, spark_lag_scale(&view),
                         wall->facts.top.outage.is_unprotected &&
                                 !wall->facts.top.outage.is_partial && wall->facts.run.run == NULL

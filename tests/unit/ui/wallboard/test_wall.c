@@ -120,6 +120,22 @@ static void a_congested_link_is_on_the_board(void **state)
     world_destroy(&world);
 }
 
+static void a_lag_of_one_message_is_in_the_singular(void **state)
+{
+    static struct world world;
+
+    (void)state;
+    world_init(&world, 2);
+    world.mirror[0].behind = 1;
+    world_start(&world);
+    world_run(&world, 20);
+    struct ui *ui = open_wall(120, 36, NULL);
+    (void)ui_draw(ui, world.model);
+    assert_true(holds(ui, "MIRROR LAG   1 message "));
+    ui_destroy(ui);
+    world_destroy(&world);
+}
+
 static void a_dead_standby_leaves_the_service_unprotected(void **state)
 {
     static struct world world;
@@ -647,6 +663,7 @@ int main(void)
         cmocka_unit_test(a_board_that_cannot_read_the_buckets_marks_its_figure),
         cmocka_unit_test(the_on_call_comes_from_the_configuration),
         cmocka_unit_test(a_congested_link_is_on_the_board),
+        cmocka_unit_test(a_lag_of_one_message_is_in_the_singular),
         cmocka_unit_test(every_other_key_does_nothing),
         cmocka_unit_test(the_same_model_gives_the_same_board),
     };
