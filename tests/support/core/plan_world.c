@@ -141,6 +141,13 @@ void plan_world_begin_two_regions(void)
                                                       .lag_warn_ns = 180 * NS_PER_S,
                                                       .rpo_ns = 300 * NS_PER_S,
                                                       .accept_two_regions = "no third site"}});
+    world.leader = 3;
+    for (unsigned i = 1; i < 6; i++) { /* rg1-n1 replies after the meta leader */
+        world.unheard_ns[i] = world.unheard_ns[0] = 100 * WORLD_MS;
+        world_answer(&world, i, world_region_name(i));
+    }
+    world_meta(&world, 3);
+    world_tick(&world);
     populate("2.15.2");
     for (unsigned i = 0; i < 3; i++) {
         world_post(&world, &(struct event){.type = EVT_STREAMS,

@@ -368,9 +368,10 @@ static void update_survival(struct model *model)
         model->meta.survives[i] = survives;
         const char *name = model->regions[i].name;
         if (survives == TRI_NO) {
-            /* No plan exists yet to show whether the key applies. The title warns if it does not. */
-            bool is_expected =
-                two_regions_reason(model) != NULL && two_regions_are_acceptable(model, true);
+            /* Whether the key applies is unknown until every server has replied and a plan
+             * exists. The title warns if it does not. */
+            bool is_expected = two_regions_reason(model) != NULL && model->region_count == 2 &&
+                               model->meta.alive == model->meta.size;
             CHANGE(model, is_expected ? SEV_INFO : SEV_WARN,
                    "JetStream quorum would not survive the loss of ", name);
         } else if (before == TRI_NO) {
