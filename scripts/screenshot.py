@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Write the manual's pictures from one real incident: the console, its form, the wallboard, the replay, and the animated failover.
 
-Starts a lab in a temporary folder, runs the programs in a private tmux server, and follows the tutorial by keys. The only edits
-of a screen are that the local user, host and state folder get neutral names. The animation shortens the waits, and the console's
-clock in it shows the real time. Takes about three minutes, and leaves nothing running.
+Starts a lab of two regions of three in a temporary folder, runs the programs in a private tmux server, and fails over and reconciles
+by keys. The only edits of a screen are that the local user, host and state folder get neutral names. The animation shortens the waits,
+and the console's clock in it shows the real time. Takes about three minutes, and leaves nothing running.
 """
 
 import argparse
@@ -32,6 +32,7 @@ COLS, ROWS = 120, 30
 TALL_ROWS = 36  # for the wallboard's large letters, and the replay's timeline
 FRAMES_PER_S = 4
 KEY_S = 0.1  # faster keys count as a paste
+CUT_S = 1.2  # strands some messages; after a cut of two seconds, rg1 would stay SUSPECT until the operator asserts its death
 TITLES = {"console": "The farshore console while region rg1 is down", "form": "The form of a failover",
           "wallboard": "The wallboard while region rg1 is down", "replay": "The replay of an incident, with its timeline"}
 
@@ -97,11 +98,11 @@ class Terminals:
 
 
 def play_failover(terminals: Terminals, fault: list[str]) -> dict[str, str]:
-    with terminals.scene("Two NATS regions. Every stream in rg1 has a mirror in rg2.", 2):
+    with terminals.scene("Two NATS regions of three servers. Every stream in rg1 has a mirror in rg2.", 2):
         terminals.watch(2)
-    with terminals.scene("rg1 is cut off, and dies. farshore waits until that is certain.", 3):
+    with terminals.scene("rg1 dies, and JetStream loses its quorum. farshore waits until the outage is certain.", 3):
         terminals.run(*fault, "cut", "rg1-rg2")
-        terminals.watch(3)
+        terminals.watch(CUT_S)
         terminals.run(*fault, "kill", "rg1")
         terminals.wait_for(r"NEXT +\[n\] fail over")
     with terminals.scene("It shows the messages at risk, and the next step: press n.", 2.5):
@@ -118,7 +119,7 @@ def play_failover(terminals: Terminals, fault: list[str]) -> dict[str, str]:
     with terminals.scene("The plan says what moves and what is lost. You type the phrase.", 4.5):
         terminals.watch(3)
         terminals.type_phrase("failover")
-    with terminals.scene("farshore fences the streams, promotes the mirrors and flips DNS.", 3):
+    with terminals.scene("farshore restores the quorum, fences the streams, promotes the mirrors and flips DNS.", 4):
         terminals.press("Enter")
         terminals.wait_for("Outcome +")
     with terminals.scene("The streams are in rg2, with their names and consumers.", 2):
@@ -141,14 +142,15 @@ def play_return(terminals: Terminals, fault: list[str]) -> None:
     terminals.press("Enter")
     terminals.wait_for("Outcome +")
     terminals.press("Escape")
-    terminals.watch(15)
+    terminals.watch(30)  # long enough for the timeline's label "no mirror"
 
 
 def capture_incident(farshore: str, server: str | None, folder: str) -> tuple[dict[str, str], list[Scene]]:
     terminals, lab = Terminals(folder), ["--dir", f"{folder}/lab"]
     fault = [farshore, "lab", "fault", *lab]
     try:
-        up = terminals.run(farshore, "lab", "up", *lab, "--keep-names", *(["--nats-server", server] if server else []))
+        up = terminals.run(farshore, "lab", "up", *lab, "--keep-names", "--topology", "3+3",
+                           *(["--nats-server", server] if server else []))
         console = [farshore, "--config", up.splitlines()[-1]]
         terminals.open("wallboard", TALL_ROWS, [*console, "wall"])
         terminals.open("console", ROWS, console)
@@ -202,7 +204,7 @@ def write_pictures(screens: dict[str, str], scenes: list[Scene], folder: pathlib
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--farshore", default=ROOT / "build/release/bin/farshore", help="default: the release build")
-    parser.add_argument("--nats-server", help="2.10 or later (default: the one that `farshore lab up` finds)")
+    parser.add_argument("--nats-server", help="2.15 or later (default: the one that `farshore lab up` finds)")
     parser.add_argument("--output", type=pathlib.Path, default=ROOT / "docs/pictures", help="default: docs/pictures")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the lab is stopped
