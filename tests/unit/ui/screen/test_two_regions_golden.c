@@ -25,10 +25,15 @@ struct shot {
 };
 
 static const struct shot screens[] = {
-    {.name = "console", .keys = ""},      {.name = "wall", .keys = "", .is_wall = true},
-    {.name = "evidence", .keys = "e"},    {.name = "links", .keys = "l", .has_legend = true},
-    {.name = "raft", .keys = "R"},        {.name = "log", .keys = "L"},
-    {.name = "servers", .keys = "\t\tz"}, {.name = "region", .keys = "\t\t\r"},
+    {.name = "console", .keys = ""},
+    {.name = "wall", .keys = "", .is_wall = true},
+    {.name = "evidence", .keys = "e"},
+    {.name = "topology", .keys = "eG"},
+    {.name = "links", .keys = "l", .has_legend = true},
+    {.name = "raft", .keys = "R"},
+    {.name = "log", .keys = "L"},
+    {.name = "servers", .keys = "\t\tz"},
+    {.name = "region", .keys = "\t\t\r"},
 };
 
 static const int sizes[][2] = {{120, 36}, {80, 24}};
