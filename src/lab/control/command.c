@@ -295,6 +295,8 @@ static const struct subcommand fault_subcommand = {
         "Servers; REGION is rg1, rg2 or rg3, NODE as rg1-n1; or dns, "
         "with ns1 to ns3 and resolver:\n"
         "  kill REGION[/NODE]     SIGKILL; a whole region takes its application endpoint along\n"
+        "  crash rg1|rg2          kill, and the writes of the last 2 s never reach the other "
+        "region\n"
         "  term REGION[/NODE]     SIGTERM: a graceful shutdown\n"
         "  stop REGION[/NODE]     SIGSTOP: frozen, sockets stay open; "
         "a region with its application\n"

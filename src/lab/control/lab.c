@@ -17,6 +17,7 @@
 #include "clean.h"
 #include "client.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "lab/env/process.h"
@@ -62,13 +63,12 @@ static enum fs_status request(const char *wanted_dir, const char *text, int time
     return status;
 }
 
-enum fs_status lab_fault(const char *dir, int argc, const char *const *argv, char *reply,
-                         size_t reply_bytes, struct err *err)
+static enum fs_status send_fault(const char *dir, int argc, const char *const *argv, char *reply,
+                                 size_t reply_bytes, struct err *err)
 {
     struct strbuf text;
     struct strbuf answer;
 
-    text_copy(reply, reply_bytes, "");
     strbuf_init(&text, alloc_heap());
     strbuf_init(&answer, alloc_heap());
     strbuf_put(&text, "fault");
@@ -86,6 +86,34 @@ enum fs_status lab_fault(const char *dir, int argc, const char *const *argv, cha
     strbuf_destroy(&text);
     strbuf_destroy(&answer);
     return status;
+}
+
+#define CRASH_STALL_NS (2 * NS_PER_S) /* too short to count as a partition */
+
+/* The writes of the region's last seconds stay in the stalled link, and the cut discards them. */
+static enum fs_status crash(const char *dir, const char *const *argv, char *reply,
+                            size_t reply_bytes, struct err *err)
+{
+    static const char *const stall[] = {"stall", "rg1-rg2"}, *const cut[] = {"cut", "rg1-rg2"},
+                             *const heal[] = {"heal", "rg1-rg2"};
+    char unused[ERR_TEXT_BYTES];
+    enum fs_status status = send_fault(dir, 2, stall, unused, sizeof(unused), err);
+    if (status == ST_OK) {
+        (void)clock_sleep_ns(CRASH_STALL_NS);
+        status = send_fault(dir, 2, argv, reply, reply_bytes, err);
+    }
+    status = status == ST_OK ? send_fault(dir, 2, cut, unused, sizeof(unused), err) : status;
+    return status == ST_OK ? send_fault(dir, 2, heal, unused, sizeof(unused), err) : status;
+}
+
+enum fs_status lab_fault(const char *dir, int argc, const char *const *argv, char *reply,
+                         size_t reply_bytes, struct err *err)
+{
+    bool is_crash = argc == 2 && text_equal(argv[0], "crash") &&
+                    (text_equal(argv[1], "rg1") || text_equal(argv[1], "rg2"));
+    text_copy(reply, reply_bytes, "");
+    return is_crash ? crash(dir, argv, reply, reply_bytes, err)
+                    : send_fault(dir, argc, argv, reply, reply_bytes, err);
 }
 
 enum fs_status lab_status(const char *dir, char **json_out, struct err *err)

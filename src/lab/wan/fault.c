@@ -18,6 +18,7 @@
 enum fault_form {
     FORM_TARGET,  /* REGION[/NODE] */
     FORM_SERVERS, /* the same, but only NATS servers */
+    FORM_PAIRED,  /* rg1|rg2 */
     FORM_LINK,    /* A-B */
     FORM_DELAY,   /* A-B MS */
     FORM_RATE,    /* A-B BYTES */
@@ -36,6 +37,7 @@ struct fault_verb {
 
 static const struct fault_verb fault_table[] = {
     {.name = "kill", .kind = FAULT_KILL, .form = FORM_TARGET},
+    {.name = "crash", .kind = FAULT_KILL, .form = FORM_PAIRED}, /* lab_fault() does the rest */
     {.name = "term", .kind = FAULT_TERM, .form = FORM_TARGET},
     {.name = "stop", .kind = FAULT_STOP, .form = FORM_TARGET},
     {.name = "cont", .kind = FAULT_CONT, .form = FORM_TARGET},
@@ -57,8 +59,8 @@ static const struct fault_verb fault_table[] = {
 #define NAMES_MAX (LAB_REGIONS_MAX + 1 + LAB_SERVERS_MAX)
 
 static const char *const verb_names[FAULT_VERBS + 1] = {
-    "kill", "term",  "stop",      "cont", "start",   "rebuild", "replace", "cut", "stall",
-    "heal", "delay", "bandwidth", "app",  "control", "disk",    "rate",    NULL,
+    "kill",  "crash", "term",  "stop",      "cont", "start",   "rebuild", "replace", "cut",
+    "stall", "heal",  "delay", "bandwidth", "app",  "control", "disk",    "rate",    NULL,
 };
 
 const char *const *fault_verbs(void)
@@ -235,6 +237,8 @@ static const char *form_usage(enum fault_form form)
     case FORM_TARGET:
     case FORM_SERVERS:
         return "REGION[/NODE]";
+    case FORM_PAIRED:
+        return "rg1|rg2";
     case FORM_LINK:
         return "A-B";
     case FORM_DELAY:
@@ -255,8 +259,8 @@ static const char *form_usage(enum fault_form form)
 
 static int form_words(enum fault_form form)
 {
-    return form == FORM_TARGET || form == FORM_SERVERS || form == FORM_LINK ||
-                   form == FORM_CONTROL || form == FORM_MESSAGES
+    return form == FORM_TARGET || form == FORM_SERVERS || form == FORM_PAIRED ||
+                   form == FORM_LINK || form == FORM_CONTROL || form == FORM_MESSAGES
                ? 1
                : 2;
 }
@@ -275,6 +279,8 @@ static enum fs_status parse_form(const struct lab_layout *layout, enum fault_for
                        (out->node >= layout->node_count || out->region >= layout->region_count)
                    ? err_set(err, ST_INVALID, "only a region or a NATS server can be rebuilt")
                    : status;
+    case FORM_PAIRED:
+        return parse_region(layout, words[0], LAB_ENDPOINTS, &out->region, err);
     case FORM_LINK:
         return parse_link(layout, words[0], out, err);
     case FORM_DELAY:
@@ -304,7 +310,7 @@ enum fs_status fault_parse(const struct lab_layout *layout, int count, const cha
     out->node = -1;
     if (count < 1) {
         return err_set(err, ST_INVALID,
-                       "a fault is needed: kill, term, stop, cont, start, rebuild, replace, "
+                       "a fault is needed: kill, crash, term, stop, cont, start, rebuild, replace, "
                        "cut, stall, heal, delay, "
                        "bandwidth, app, control, disk or rate");
     }

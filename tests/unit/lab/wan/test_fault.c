@@ -82,6 +82,7 @@ static void mistakes_name_the_nearest_name(void **state)
         {"app ok rg3", "unknown region"},
         {"delay rg1-rg2 1.5", "whole number"},
         {"delay rg1-rg2 60001", "whole number"},
+        {"crash rg3", "unknown region"},
         {"bandwidth rg1-rg2 -1", "whole number"},
         {"rate 0", "messages per second from 1 to"},
         {"rate rg1 5", "usage: fault rate N"},
@@ -89,7 +90,7 @@ static void mistakes_name_the_nearest_name(void **state)
         {"rebuild dns/ns1", "only a region or a NATS server"},
         {"heal", "usage: fault heal A-B"},
         {"disk full", "usage: fault disk"},
-        {"explode rg1", "expected kill, term"},
+        {"explode rg1", "expected kill, crash, term"},
     };
 
     (void)state;
@@ -115,7 +116,7 @@ static void the_verbs_for_completion_are_all_parsed(void **state)
         assert_non_null(strstr(err.text, "usage: fault"));
         count++;
     }
-    assert_int_equal(count, 16);
+    assert_int_equal(count, 17);
 }
 
 static void kubernetes_processes_are_targets_in_their_own_region(void **state)
