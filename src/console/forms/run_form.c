@@ -27,6 +27,7 @@
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_applications.h"
 #include "farshore/core/views/view_dns.h"
+#include "farshore/core/views/view_return.h"
 #include "farshore/report/guard_words.h"
 #include "guard_lines.h"
 
@@ -504,6 +505,25 @@ static void add_applications(const struct model *model, const struct run_view *r
     }
 }
 
+/* The countdown is the model's, because a step reports only every few seconds. */
+static void add_rejoin(const struct model *model, enum run_place place, const struct run_view *run,
+                       uint32_t present, struct ui_form *out)
+{
+    struct run_step_view step;
+    struct rejoin_view rejoin;
+    char time[REJOIN_TEXT_BYTES], text[sizeof(out->lines[0].text)];
+    view_rejoin(model, &rejoin);
+    if (rejoin.server == NULL || run->state != ACT_RUNNING || present >= run->known) {
+        return;
+    }
+    view_run_step(model, place, present, &step);
+    if (step_class_of(step.id).phase == PHASE_REJOIN) {
+        (void)snprintf(text, sizeof(text), "%.180s rejoins the meta group %s", rejoin.server,
+                       rejoin_print_time(time, &rejoin));
+        ui_form_add(out, SEV_INFO, "Waiting", "", -1, text);
+    }
+}
+
 static void add_approval(const struct model *model, enum run_place place, struct ui_form *out)
 {
     struct approval_view approval;
@@ -548,6 +568,7 @@ bool run_form(const struct model *model, enum run_place place, bool lists_steps,
     }
     add_gap(model, place, false, out);
     add_applications(model, &run, out);
+    add_rejoin(model, place, &run, present, out);
     add_approval(model, place, out);
     if (run.state == ACT_DONE) {
         add_names(model, place, &run, out);

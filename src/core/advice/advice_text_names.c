@@ -7,6 +7,7 @@
 #include "advice_text.h"
 #include "core/health/recovery/unrecovered.h"
 #include "core/util/line.h"
+#include "farshore/core/views/view_return.h"
 
 /* "ORDERS and 2 more" */
 static void add_streams(char out[ADVICE_BYTES], struct stream_count streams)
@@ -102,10 +103,17 @@ void step_text_held(const struct step_region *region, struct step_view *out)
 
 void step_text_failback(const struct step_region *region, struct step_view *out)
 {
+    struct rejoin_view rejoin;
+    char time[REJOIN_TEXT_BYTES];
+    view_rejoin(region->now->model, &rejoin);
     if (text_equal(region->now->switched_to, region->successor->name)) {
         /* A failback would bring only these streams home, and leave origins beside the lock. */
         out->verb = "demote";
         SAY(out, "demote ", region->name, " to complete the switchover: it has no mirror of ");
+    } else if (region->awaited != NULL && rejoin.left_ns > 0) {
+        out->left_ns = rejoin.left_ns;
+        SAY(out, "fail back to ", region->name, ", which waits until ", rejoin.server, " rejoins ",
+            rejoin_print_time(time, &rejoin), ": ", region->name, " has no mirror of ");
     } else {
         SAY(out, "fail back to ", region->name, ", or demote it to standby: it has no mirror of ");
     }

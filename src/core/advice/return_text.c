@@ -92,9 +92,11 @@ static void put_under_way(const struct model *model, size_t region, const struct
 {
     struct return_server_view server;
     if (view->has_gates && view->alive == view->servers && view->awaited != NULL) {
-        STRBUF_PUT(out, "wait for ", view->awaited,
-                   ", which joins the meta group by itself five minutes after the "
-                   "failover removed it. A reconcile need not wait for that");
+        struct rejoin_view rejoin;
+        char time[REJOIN_TEXT_BYTES];
+        view_rejoin(model, &rejoin);
+        STRBUF_PUT(out, "wait for ", view->awaited, ", which joins the meta group by itself ",
+                   rejoin_print_time(time, &rejoin), ". A reconcile need not wait for that");
         return;
     }
     if (view->has_gates) {

@@ -483,6 +483,7 @@ static const struct state_field server_columns[] = {
     COLUMN_ADDED("is_rescue_timed", meta.is_rescue_timed, STATE_BOOL),
     COLUMN_ADDED("rescue_mono_ns", meta.rescue_mono_ns, STATE_TIME),
     COLUMN_DERIVED("id_mono_ns", id_mono_ns, STATE_TIME),
+    COLUMN_ADDED("removed_at_ns", removed_at_ns, STATE_I64),
 };
 #undef ROW
 

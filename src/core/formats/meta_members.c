@@ -32,7 +32,8 @@ bool removed_server_find(struct json_span config, char out[REMOVED_RECORD_BYTES]
 bool removed_server_read(const char *record, struct removed_server *out)
 {
     struct json_span json = json_span_text(record);
-    *out = (struct removed_server){.members = wide_signed(json_u64(json, "members"))};
+    *out = (struct removed_server){.members = wide_signed(json_u64(json, "members")),
+                                   .at_ns = wide_signed(json_u64(json, "at"))};
     return json_get_text(json, "server", out->server, sizeof(out->server)) &&
            json_get_text(json, "region", out->region, sizeof(out->region)) &&
            out->server[0] != '\0' && out->members > 0;

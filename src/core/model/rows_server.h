@@ -110,7 +110,8 @@ struct server_row {
     uint64_t foreign_hash; /* of the row whose name it is reporting another stream under; 0 none */
     int64_t consumers_mono_ns; /* last complete list of its consumers; 0 never */
     char *sole_durables;       /* of that list (meta_members.h); NULL unknown */
-    char *removed_in; /* the account whose record says that a failover removed it; NULL none */
+    char *removed_in;      /* the account whose record says that a failover removed it; NULL none */
+    int64_t removed_at_ns; /* of that record, by the clock of the run's host; 0 unknown */
     int64_t max_ack_pending, max_batch; /* its limits for each consumer; 0 none */
     int64_t max_consumers;              /* of a stream that sets no limit; 0 none */
     enum server_state state;

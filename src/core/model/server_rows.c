@@ -381,6 +381,7 @@ void server_note_removed(struct model *model, const char *account, const char *r
         struct server_row *row = &model->servers[i];
         if (i == server) {
             model_set_text(model, &row->removed_in, account);
+            row->removed_at_ns = removed.at_ns;
             row->has_jetstream = true;
         } else if (text_equal(row->removed_in, account)) {
             model_free_text(model, &row->removed_in);

@@ -12,9 +12,12 @@
 
 #include "core/health/judge.h"
 #include "core/health/recovery/moved.h"
+#include "core/util/line.h"
 #include "farshore/base/array.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/core/views/view_topology.h"
 
@@ -189,6 +192,33 @@ static bool has_left(const struct run_view *run, const char *region)
 {
     return run->state == ACT_DONE && text_equal(run->from, region) &&
            (run->traits & RUN_ABANDONS_FROM) != 0;
+}
+
+#define REJOIN_S 300 /* peerRemoveTimeout in nats-server's raft.go */
+
+void view_rejoin(const struct model *model, struct rejoin_view *out)
+{
+    uint32_t server = judge_awaited_server(model);
+    const struct server_row *row = server != ROW_NONE ? &model->servers[server] : NULL;
+    *out = (struct rejoin_view){.server = row != NULL ? row->name : NULL, .left_ns = -1};
+    if (row != NULL && row->removed_at_ns > 0) {
+        int64_t age_s = wide_add(model->at_ns, -row->removed_at_ns) / NS_PER_S;
+        out->left_ns = wide_clamp(REJOIN_S - age_s, 0, REJOIN_S) * NS_PER_S;
+    }
+}
+
+const char *rejoin_print_time(char out[REJOIN_TEXT_BYTES], const struct rejoin_view *rejoin)
+{
+    char clock[DURATION_TEXT_BYTES];
+    line_set(out, REJOIN_TEXT_BYTES,
+             rejoin->left_ns > 0    ? "in about "
+             : rejoin->left_ns == 0 ? "any moment now"
+                                    : "within 5 minutes");
+    if (rejoin->left_ns > 0) {
+        (void)duration_print_clock(clock, rejoin->left_ns);
+        line_add(out, REJOIN_TEXT_BYTES, clock);
+    }
+    return out;
 }
 
 void view_return(const struct model *model, size_t region, struct return_view *out)

@@ -24,6 +24,7 @@ void peer_id_of_digest(const unsigned char *digest, char out[PEER_ID_LENGTH + 1]
 struct removed_server {
     char server[256], region[256];
     int64_t members; /* that the region had before */
+    int64_t at_ns;   /* just before the removal; 0 unknown */
 };
 
 /* The record's JSON in a stream's config. False if there is none. */

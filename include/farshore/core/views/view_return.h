@@ -19,6 +19,18 @@
 /* Does every JetStream server of the region start through a gate? False while that is unknown. */
 bool view_has_gates(const struct model *model, size_t region);
 
+/* The server that a failover removed from the meta group, which ignores it for five minutes. */
+struct rejoin_view {
+    const char *server; /* NULL none, or it is a member again */
+    int64_t left_ns;    /* of those five minutes, in whole seconds; 0 they are over; -1 unknown */
+};
+
+void view_rejoin(const struct model *model, struct rejoin_view *out);
+
+#define REJOIN_TEXT_BYTES 32
+/* When a running server rejoins: "in about 03:42", "any moment now" or "within 5 minutes". Returns out. */
+const char *rejoin_print_time(char out[REJOIN_TEXT_BYTES], const struct rejoin_view *rejoin);
+
 enum return_moment {
     RETURN_AS_ALWAYS, /* no stream of it is known to be elsewhere */
     RETURN_READY,     /* silent: nothing was started yet */

@@ -15,6 +15,7 @@
 
 #include "actions/client/api_impl.h"
 #include "actions/steps/step.h"
+#include "farshore/base/clock.h"
 #include "farshore/core/formats/meta_members.h"
 #include "farshore/core/formats/replaced.h"
 #include "farshore/core/util/edit.h"
@@ -179,6 +180,19 @@ static enum fs_status prove_removable(struct step_ctx *ctx, struct api_reply *re
                          (long long)members->alive, (long long)members->size);
 }
 
+/* The plan's record, with the time from which every console counts down to the server's return. */
+static enum fs_status record_removal(struct step_ctx *ctx, struct err *err)
+{
+    struct removed_server removed;
+    char record[REMOVED_RECORD_BYTES];
+    if (!removed_server_read(plan_step_value(ctx->step, PLAN_REMOVED), &removed)) {
+        return err_set(err, ST_INVALID, "the step has no valid record of the removal");
+    }
+    JSON_PRINT(record, JSON_TEXT("server", removed.server), JSON_TEXT("region", removed.region),
+               JSON_INT("members", removed.members), JSON_INT("at", clock_wall_ns()));
+    return store_record(ctx, record, err);
+}
+
 static enum fs_status prepare_removal(struct step_ctx *ctx, struct err *err)
 {
     struct api_reply reply = {0};
@@ -189,7 +203,7 @@ static enum fs_status prepare_removal(struct step_ctx *ctx, struct err *err)
         status = ctx->record_replaced(ctx->executor, err);
     }
     if (status == ST_OK) {
-        status = store_record(ctx, plan_step_value(ctx->step, PLAN_REMOVED), err);
+        status = record_removal(ctx, err);
     }
     for (struct wait wait = wait_begin(WAIT_FLAGGED_OFFLINE); status == ST_OK;) {
         status = prove_removable(ctx, &reply, &members, err);

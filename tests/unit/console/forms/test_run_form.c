@@ -456,6 +456,40 @@ static void a_run_that_is_done_names_the_missing_applications(void **state)
     assert_non_null(strstr(form.lines[1].text, "0 of 1 client back in rg3; missing: billing"));
 }
 
+static void expect_waiting(const char *text)
+{
+    static struct ui_form form;
+    assert_true(run_form(world.model, RUN_HERE, false, &form));
+    assert_string_equal(form.lines[1].mark, text[0] != '\0' ? "Waiting" : "");
+    assert_string_equal(form.lines[1].text, text);
+}
+
+static void the_wait_for_a_removed_server_has_a_countdown(void **state)
+{
+    char record[128];
+    struct event step = {
+        .type = EVT_STEP,
+        .u.step = {.run = RUN, .id = "rejoin", .title = "wait", .state = ACT_STEP_RUNNING}};
+    (void)state;
+    run_until(0, ACT_STEP_RUNNING, NULL);
+    (void)snprintf(record, sizeof(record),
+                   "{\"server\":\"rg1-n9\",\"region\":\"rg1\",\"members\":3,\"at\":%lld}",
+                   (long long)model_at_ns(world.model));
+    world_put(&world, (struct event){.type = EVT_STREAM_CONFIG,
+                                     .u.stream_config = {.server = "rg2-n1",
+                                                         .cluster = "rg2",
+                                                         .account = "APP",
+                                                         .stream = "FARSHORE_JOURNAL",
+                                                         .removed = record}});
+    expect_waiting(""); /* another step does not wait for it */
+    world_put(&world, step);
+    expect_waiting("rg1-n9 rejoins the meta group in about 05:00");
+    world_run(&world, 78);
+    expect_waiting("rg1-n9 rejoins the meta group in about 03:42");
+    world_run(&world, 230);
+    expect_waiting("rg1-n9 rejoins the meta group any moment now");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -465,6 +499,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_was_chosen_is_asked_for_by_a_sentence, begin, end),
         cmocka_unit_test_setup_teardown(a_run_that_is_done_names_the_missing_applications, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(the_wait_for_a_removed_server_has_a_countdown, begin, end),
         cmocka_unit_test(it_can_be_stopped_before_its_first_step),
         cmocka_unit_test_setup_teardown(what_the_choices_mean_stands_in_the_form, begin, end),
         cmocka_unit_test_setup_teardown(its_report_is_plain_text, begin, end),

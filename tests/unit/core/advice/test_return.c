@@ -394,7 +394,7 @@ static void the_return_names_the_server_that_the_failover_removed(void **state)
     for (unsigned i = 0; i < 3; i++) {
         start_one(i);
     }
-    says(return_advice, "wait for rg1-n3, which joins the meta group by itself");
+    says(return_advice, "wait for rg1-n3, which joins the meta group by itself within 5 minutes");
 }
 
 /* The servers' names do not give the StatefulSet's, because the chart may add a prefix. */

@@ -7,6 +7,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/advice/view_outage.h"
+#include "farshore/core/util/small_json.h"
 #include "support/core/names_world.h"
 
 #define AT_HOME(members)                                                                           \
@@ -235,6 +236,55 @@ static void a_return_does_not_wait_for_a_removed_server_to_join(void **state)
     assert_int_equal(moved_of(0).state, MOVED_NOTHING);
 }
 
+static void record_removal(int64_t at_ns)
+{
+    char record[128];
+    JSON_PRINT(record, JSON_TEXT("server", "rg1-n1"), JSON_TEXT("region", "rg1"),
+               JSON_INT("members", 3), JSON_IF(at_ns > 0, JSON_INT("at", at_ns)));
+    struct event event = {.type = EVT_STREAM_CONFIG,
+                          .u.stream_config = {.server = "rg2-n1",
+                                              .cluster = "rg2",
+                                              .account = "APP",
+                                              .stream = "FARSHORE_JOURNAL",
+                                              .removed = record}};
+    world_post(&world, &event);
+}
+
+static void expect_next(const char *start, int64_t left_ns)
+{
+    struct step_view next;
+    struct alarms_view all;
+    struct outage_view view;
+    view_situation(world.model, &next, &all, &view);
+    next.text[strlen(start)] = '\0';
+    assert_string_equal(next.text, start);
+    assert_int_equal(next.left_ns, left_ns);
+}
+
+static void next_counts_down_until_the_removed_server_can_rejoin(void **state)
+{
+    (void)state;
+    add_gates();
+    kill_rg1();
+    fail_over(AT_HOME(GATES));
+    world.is_removed[0] = true;
+    record_removal(0);
+    bring_rg1_back();
+    streams[MIRROR].more = AT_HOME(GATES ",\\\"imported\\\":true,\\\"imported_seq\\\":140");
+    post_run("reconcile", ACT_DONE, no_steps);
+    pass(3);
+    expect_next("fail back to rg1, or demote", -1); /* the record has no time */
+    record_removal(world.at_ns + 60 * NS_PER_S);    /* the run's clock is ahead */
+    expect_next("fail back to rg1, which waits until rg1-n1 rejoins in about 05:00: ",
+                300 * NS_PER_S);
+    record_removal(world.at_ns - 70 * NS_PER_S);
+    pass(8);
+    expect_next("fail back to rg1, which waits until rg1-n1 rejoins in about 03:42: ",
+                222 * NS_PER_S);
+    pass(222);
+    expect_next("fail back to rg1, or demote", -1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
 
 int main(void)
@@ -251,6 +301,7 @@ int main(void)
         TEST(a_fenced_origin_strands_its_messages_too),
         TEST(a_return_through_gates_is_no_critical_alarm),
         TEST(a_return_does_not_wait_for_a_removed_server_to_join),
+        TEST(next_counts_down_until_the_removed_server_can_rejoin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
