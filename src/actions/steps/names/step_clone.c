@@ -653,27 +653,41 @@ static void evaluate_creation(struct step_ctx *ctx, struct api_reply *reply)
 }
 
 /* An interrupted run may already have created the clone, perhaps with one replica. */
+static enum fs_status continue_existing(struct step_ctx *ctx, const struct api_reply *found,
+                                        struct api_reply *reply, struct err *err)
+{
+    const struct stream_info info = step_info_of(found);
+    if (needs_restart(ctx, &info)) {
+        return restart(ctx, &info, reply, err);
+    }
+    if (!stream_config_mirrors(&info.config, ctx->step->expect)) {
+        return err_set(err, ST_REFUSED, "%s", ctx->text);
+    }
+    if (info.config.num_replicas < planned_replicas(ctx)) {
+        /* With its sign: a stream without a limit must not get the planned one. */
+        (void)json_get_i64(info.config.raw, "max_bytes", &state_of(ctx)->max_bytes);
+        return grow(ctx, info.config.mirror.opt_start_seq, reply, err);
+    }
+    reply->outcome = OUTCOME_OK;
+    reply->code = 0;
+    return info.config.num_replicas > 1 ? restore_link(ctx, err) : ST_OK;
+}
+
 static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct api_reply found = {0};
-    enum step_check checked = step_take_stream(ctx, &found);
-    const struct stream_info info = step_info_of(&found);
     enum fs_status status = ST_OK;
-    if (checked != STEP_CHECK_YES) {
+    bool exists = step_take_stream(ctx, &found) == STEP_CHECK_YES;
+    if (!exists) {
         status = create(ctx, reply, err);
         evaluate_creation(ctx, reply);
-    } else if (needs_restart(ctx, &info)) {
-        status = restart(ctx, &info, reply, err);
-    } else if (!stream_config_mirrors(&info.config, ctx->step->expect)) {
-        status = err_set(err, ST_REFUSED, "%s", ctx->text);
-    } else if (info.config.num_replicas < planned_replicas(ctx)) {
-        /* With its sign: a stream without a limit must not get the planned one. */
-        (void)json_get_i64(info.config.raw, "max_bytes", &state_of(ctx)->max_bytes);
-        status = grow(ctx, info.config.mirror.opt_start_seq, reply, err);
-    } else {
-        reply->outcome = OUTCOME_OK;
-        status = info.config.num_replicas > 1 ? restore_link(ctx, err) : ST_OK;
     }
+    /* Busy servers may apply an earlier create, which timed out, after they reported no stream. */
+    if (!exists && status == ST_OK && reply->code == API_NAME_IN_USE) {
+        (void)check_cloned(ctx);
+        exists = step_take_stream(ctx, &found) == STEP_CHECK_YES;
+    }
+    status = exists ? continue_existing(ctx, &found, reply, err) : status;
     api_reply_end(&found);
     return status;
 }

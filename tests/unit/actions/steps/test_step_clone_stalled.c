@@ -18,6 +18,7 @@ static struct servers {
     int followers;
     long long silent_s; /* since its last contact with its origin */
     bool is_deleted;
+    bool is_late; /* an earlier create of the copy is applied only before the next one */
 } servers;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
@@ -50,7 +51,13 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     servers.copied += is_copy ? servers.per_read : 0;
     api_reply_end(reply);
     strbuf_init(&reply->body, alloc_heap());
+    if (is_copy && servers.is_late) {
+        reply->outcome = OUTCOME_REFUSED;
+        reply->code = API_NO_STREAM;
+        return ST_OK;
+    }
     reply->outcome = OUTCOME_OK;
+    reply->code = 0;
     strbuf_printf(&reply->body,
                   "{\"config\":{\"num_replicas\":%d,\"mirror\":{\"name\":\"A\"}},"
                   "\"mirror\":{\"active\":%lld},"
@@ -65,7 +72,13 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
                                  const struct api_request *request, struct api_reply *reply,
                                  struct err *err)
 {
-    (void)api, (void)right, (void)reply;
+    (void)api, (void)right;
+    if (strstr(request->subject, "CREATE") != NULL) {
+        servers.is_late = false;
+        reply->outcome = OUTCOME_REFUSED;
+        reply->code = API_NAME_IN_USE;
+        return ST_OK;
+    }
     assert_string_equal(request->subject, "$JS.API.STREAM.DELETE.COPY");
     servers.is_deleted = true;
     return err_set(err, ST_REFUSED, "the test ends here");
@@ -122,11 +135,34 @@ static void a_scaled_mirror_without_contact_is_not_done(void **state)
     assert_int_equal(check_mirror(silent, true), STEP_CHECK_NO); /* although it has every message */
 }
 
+static void a_copy_whose_create_was_applied_late_is_continued(void **state)
+{
+    (void)state;
+    const struct plan_step step = {.kind = DO_CLONE,
+                                   .subject = "$JS.API.STREAM.CREATE.COPY",
+                                   .stream = "COPY",
+                                   .expect = "A",
+                                   .body = "{}"};
+    struct step_value *values = NULL;
+    struct step_ctx ctx = {.step = &step, .body = step.body, .values = &values};
+    struct api_reply reply = {0};
+    struct err err = {0};
+    servers = (struct servers){.is_late = true};
+    assert_int_equal(step_begin(&ctx, &err), ST_OK);
+    assert_int_equal(step_ops_clone.execute(&ctx, &reply, &err), ST_OK);
+    assert_false(servers.is_late);
+    assert_int_equal(reply.outcome, OUTCOME_OK);
+    assert_int_equal(reply.code, 0);
+    api_reply_end(&reply);
+    step_end(&ctx);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_old_copy_that_stands_still_is_deleted),
         cmocka_unit_test(a_scaled_mirror_without_contact_is_not_done),
+        cmocka_unit_test(a_copy_whose_create_was_applied_late_is_continued),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
