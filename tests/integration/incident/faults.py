@@ -168,7 +168,7 @@ class Schedule:
     calm: bool = False  # the applications slow down while no run is under way, which saves CPU time
     pods: bool = True  # without the restarting pods, the incident is a control
     tenants: str = "no"  # yes, the default, lets the seed choose; or a list with commas, which tenants.py describes
-    distance: str = "none"  # far puts the regions 80 ms apart and the operators 150 ms away; any lets the seed choose
+    distance: str = "none"  # far puts the regions 80 ms apart and the operators 150 ms away, and narrow adds 100 Mbit/s; or any
     large: bool = False  # adds a stream, a bucket and a work queue of 120 MB each; the faults IN_COPY imply it
     sourcing: bool = False  # adds the streams of workload.SOURCING on nats-server 2.15 and later; half of a super-cluster's crashes do
     fails_back: bool = True  # otherwise the incident ends when NEXT offers the failback, which saves minutes
@@ -250,9 +250,11 @@ def settle(picked, given):
 
 
 def pick_link(seed):
-    """The fields of a seed that is given alone. Of those with two regions, one in five has a cut link."""
-    is_cut = pick_schedule(seed).servers == TWO_REGIONS and random.Random(f"link {seed}").random() < 1 / 5
-    return {"outage": "both_ways"} if is_cut else {}
+    """The fields of a seed that is given alone. Of those with two regions, one in five has a cut link, and one a narrow link."""
+    if pick_schedule(seed).servers != TWO_REGIONS:
+        return {}
+    draw = random.Random(f"link {seed}").random()
+    return {"outage": "both_ways"} if draw < 1 / 5 else {"distance": "narrow"} if draw < 2 / 5 else {}
 
 
 def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", tenants="yes", starve="no", day="yes",

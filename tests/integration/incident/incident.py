@@ -13,7 +13,7 @@ Tenants create and delete streams throughout. tenants=no turns them off, and ten
 sourcing=yes adds a stream in each region that sources others, and sourcing=no leaves them out.
 Most seeds have gates and watchers; gates=no leaves only tail mirrors. second=yes or short adds a second outage, and second=no does not.
 servers=3+3 leaves out the arbiter, as two thirds of the seeds do from nats-server 2.15 on; servers=3+4 has one more in west instead.
-Without any FIELD, a fifth of the seeds with 3+3 have outage=both_ways.
+Without any FIELD, a fifth of the seeds with 3+3 have outage=both_ways, and another fifth distance=narrow, which also limits the link.
 outage_s=1800 keeps east away for so long after the failover. standby_restart=yes and removed_last=yes add to that outage and its end.
 operator_clock_s=7200 and observer_clock_s=-300 give those processes a clock that is fast or slow by so many seconds.
 FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
@@ -41,9 +41,11 @@ from isolation import WatchedSite  # noqa: E402
 from mid_move import Death, pick_death, play_mid_move  # noqa: E402
 from on_call import skip_old_servers  # noqa: E402
 from servers import server_version  # noqa: E402
-from sites import DistantSite, DomainSite, GatewaySite  # noqa: E402
+from sites import DistantSite, DomainSite, GatewaySite, NarrowLinkSite  # noqa: E402
 from stories import IsolationStory, Story  # noqa: E402
 from workload import pick_large_streams, pick_memory_streams, pick_streams  # noqa: E402
+
+CRASH_SITES = {"none": GatewaySite, "far": DistantSite, "narrow": NarrowLinkSite}  # by the distance
 
 
 def part(seed, **fields):
@@ -96,8 +98,11 @@ def check_servers(schedule):
 def pick_site(schedule):
     """The class of the site, its options, and the class of the story."""
     check_servers(schedule)
-    if schedule.distance != "none" and (schedule.distance, schedule.topology, schedule.outage) != ("far", "gateways", "crash"):
-        sys.exit("distance is none, far or any; it needs the topology gateways and the outage crash")
+    is_gateway_crash = (schedule.topology, schedule.outage) == ("gateways", "crash")
+    if schedule.distance not in CRASH_SITES or (schedule.distance != "none" and not is_gateway_crash):
+        sys.exit("distance is none, far, narrow or any; it needs the topology gateways and the outage crash")
+    if schedule.distance == "narrow" and schedule.servers == WITH_ARBITER:
+        sys.exit(f"distance=narrow needs two regions without an arbiter, such as servers={TWO_REGIONS} on nats-server 2.15")
     faults = [fault.kind for fault in schedule.list_faults()]
     if set(IN_COPY) & set(faults) and (schedule.topology, schedule.story, schedule.large) != ("gateways", "outage", True):
         sys.exit("a fault in a copy needs large streams, the topology gateways and the story outage, which makes that copy")
@@ -114,7 +119,7 @@ def pick_site(schedule):
             sys.exit(f"self_fence and encrypted need one of the outages {', '.join(OUTAGES)}")
         if schedule.topology == "domains":
             return DomainSite, {}, Story
-        return DistantSite if schedule.distance == "far" else GatewaySite, protection, Story
+        return CRASH_SITES[schedule.distance], protection, Story
     others = (schedule.topology, schedule.story, faults, schedule.partial, schedule.dead_observer, schedule.gates, schedule.starve)
     if schedule.outage not in OUTAGES or others != ("gateways", "outage", [], "none", False, True, "no"):
         sys.exit(f"outage is crash, any, or one of {', '.join(OUTAGES)}; only a crash goes with gates=no, another topology, story or fault")

@@ -19,6 +19,7 @@ import sys
 import time
 
 from audit import Disk
+from bandwidth import CATCHUP_MIB, Link, NarrowRelay
 from checks import ApiError, retry
 from deployment import ACCOUNT, Deployment, is_regional
 from leaf_deployment import Domains, other_of
@@ -444,6 +445,31 @@ class DistantSite(Distant, GatewaySite):
 
     def start_applications(self, *places):
         self.set_distance()
+        super().start_applications(*places)
+
+
+class NarrowLinkSite(DistantSite):
+    """The gateways also share 100 Mbit/s in each direction, and the servers have the setting that the manual gives for such a link."""
+
+    def __init__(self, *arguments, **options):
+        self.link = Link()
+        super().__init__(*arguments, **options)
+
+    def relay_url(self, relays, url):
+        port = url.rpartition(":")[2]
+        if relays is self.gateway_relays and port not in relays:
+            region = "west" if any(relay.port == int(port) for relay in self.relays.values()) else "east"
+            relays[port] = NarrowRelay(int(port), region, self.link)
+        return super().relay_url(relays, url)
+
+    def server_config(self, region, name):
+        return super().server_config(region, name).replace("max_file: ", f"max_outstanding_catchup: {CATCHUP_MIB}MB, max_file: ")
+
+    def adapt_settings(self, settings):
+        return super().adapt_settings({**settings, "link": {"max_outstanding_catchup": f"{CATCHUP_MIB}MiB"}})
+
+    def start_applications(self, *places):
+        self.link.mbit = 100
         super().start_applications(*places)
 
 

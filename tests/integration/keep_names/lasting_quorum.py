@@ -220,7 +220,7 @@ def sole_replicas(farshore):
             check(f"G71 names {loss}", loss in text, text)
 
 
-def after_deletes(farshore):
+def after_deletes(farshore, slow_s=3 * REQUEST_S):
     """After a separate rescue the removal is due at once, but each server has the only replica of an origin."""
     with TwoRegions(farshore, {name: {"subjects": [name.lower() + ".>"], "num_replicas": 1} for name in ("ORDERS", "A", "B")}) as site:
         check("each server has an origin", len({site.info(name)["cluster"]["leader"] for name in site.origins}) == 3)
@@ -233,14 +233,19 @@ def after_deletes(farshore):
         plan = site.plan("failover", retry_on=AFTER_LOSS)
         run = site.spawn(*site.run_words("failover", plan, waive=["G33:*"]))
         retry("the slow step", lambda: os.path.exists(started))
-        time.sleep(3 * REQUEST_S)  # a removal takes a third of that
-        check("no server is removed while its origin exists", len(site.members()) == 6 and run.poll() is None)
+        time.sleep(slow_s)  # a removal takes about 5 s
+        check("there is a meta leader, and no server is removed while its origin exists", len(site.members()) == 6 and run.poll() is None)
         write_private(released, "")
         check("the run ends well, and has removed a server", run.wait() == 0 and len(site.members()) == 5)
 
 
+def late_deletes(farshore):
+    """The deletes come after the end of the rescue, so the run must renew it."""
+    after_deletes(farshore, RESCUE_S + 40)
+
+
 if __name__ == "__main__":
-    for part in parts.select([round_trip, denied, waiting_clients, long_run, sole_replicas, after_deletes]):
+    for part in parts.select([round_trip, denied, waiting_clients, long_run, sole_replicas, after_deletes, late_deletes]):
         if server_version() < (2, 15):
             print("a rescue needs nats-server 2.15: skipped")
             sys.exit(77)
