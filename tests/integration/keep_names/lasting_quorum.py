@@ -227,7 +227,8 @@ def after_deletes(farshore, slow_s=3 * REQUEST_S):
         started, released = (os.path.join(site.dir, name) for name in ("started", "released"))
         step = {"name": "slow", "timeout": "10m", "command": ["sh", "-c", f"touch {started}; until [ -e {released} ]; do sleep 1; done"]}
         site.change_settings(lambda settings: settings["failover"].update(steps=[step]))
-        retry("the observer's lists", lambda: all(line.get("sole_durables") for line in site.stored_lines("servers")))
+        retry("the observer's lists", lambda: set(site.regions["east"]) <= {
+            line["server"] for line in site.stored_lines("servers") if line.get("sole_durables")})
         site.crash()
         site.finish("rescue", retry_on=AFTER_LOSS)
         plan = site.plan("failover", retry_on=AFTER_LOSS)
