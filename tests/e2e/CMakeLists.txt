@@ -17,7 +17,7 @@ fs_e2e(drill_wan PARTS)
 fs_e2e(config_secrets DEFAULT asan)
 fs_e2e(habits)
 fs_e2e(inputs DEFAULT release)
-fs_e2e(journey QUICK release)
+fs_e2e(journey QUICK release TIMEOUT 1200) # the failback waits five minutes for the removed server
 fs_e2e(journey_domains)
 fs_e2e(journey_gates)
 fs_e2e(large DEFAULT release)

@@ -1,8 +1,9 @@
 """From the death of a region to the finished failback, in an 80x24 tmux, with the next-step key and the forms' phrases alone.
 
 It follows docs/start/tutorial.md: it takes every command from that page, runs it as written, and compares the output that the page
-shows. A command that the journey does not run fails it. The link is cut before the kill, while the workload writes.
-The reconcile gets no file from the servers' hosts. In the end, the post-mortem is compared with the lab's ledger.
+shows. A command that the journey does not run fails it. The lab has two regions of three, and rg1 crashes while the workload writes.
+The reconcile gets no file from the servers' hosts. The replay and the export read the recording while the failback waits for the
+removed server. In the end, the post-mortem is compared with the lab's ledger.
 """
 
 import contextlib
@@ -19,10 +20,13 @@ import labs
 import manual
 from incident import TIME
 from post_mortem import RATE_S, SAMPLE_S, PostMortem, range_of, read_acks
+from servers import server_version
 
 PAGE = "docs/start/tutorial.md"
 STRANDED = r"\d\+? (messages )?stranded"
 HEADLINE = r"\A.*\n.*"
+COUNTDOWN = rf"Waiting +rg1-n\d rejoins the meta group in about ({TIME})"
+REJOIN_S = 300
 
 
 class Tutorial:
@@ -93,6 +97,9 @@ class Journey(incident.Incident):
     """Every stage, in order."""
 
     def setUp(self):
+        if server_version() < (2, 15):
+            print("SKIPPED ALL: two regions of three need nats-server 2.15")
+            self.skipTest("no rescue")
         self.page, self.during = Tutorial(), {}
         super().setUp()
 
@@ -135,7 +142,7 @@ class Journey(incident.Incident):
         return recording
 
     def run_replay(self):
-        """Without a file, it finds the console's recording, and the digit of a chapter leads there."""
+        """Without a file, it finds the recording that the console is writing, and the digit of a chapter leads there."""
         command = self.page.take("farshore replay")
         replay = self.lab.open(command, "replay")
         self.addCleanup(replay.tmux, "kill-server")
@@ -143,19 +150,35 @@ class Journey(incident.Incident):
         expect_output(command, chapter.string)
         replay.press(chapter[1])
         replay.wait(HEADLINE + "rg1 is DOWN")
+        replay.press("q")
+        self.say.wait("the replay has ended", lambda: not replay.text(), 30)
 
-    def run_export(self, review):
-        """Without a file, it prints the post-mortem of the console's recording."""
+    def run_export(self):
+        """Without a file, it prints the post-mortem of that recording. Returns its section on the loss, which is final by now."""
         command = self.page.take("farshore export")
         done = self.lab.shell(command)
         self.assertEqual(done.returncode, 0, done.stdout)
         expect_output(command, done.stdout)
-        self.assertIn(review.page, done.stdout)
+        return re.search(r"(?s)## Net loss\n.*?\n## ", done.stdout)[0]
+
+    def fail_back(self):
+        """The page's review fills the wait for the removed server. Returns the export's section on the loss."""
+        console = self.console
+        self.open_next(rf"\[n\] fail back to rg1, which waits until rg1-n\d rejoins in about {TIME}", "FAILBACK of rg1")
+        self.start("failback")
+        countdown = console.wait(COUNTDOWN)
+        self.page.expect_excerpt(countdown.string)
+        self.say.wait("the countdown falls", lambda: console.wait(COUNTDOWN)[1] < countdown[1], 30)
+        self.run_replay()
+        loss = self.run_export()
+        self.assertEqual(console.wait_for_end("failback", REJOIN_S + 200), "DONE", console.text())
+        console.wait("Outcome +" + incident.FAILED_BACK)
+        return loss
 
     def expect_same_replay(self, recording):
         """Every frame of the console, with its incident line, is drawn again from the recording."""
         done = subprocess.run([incident.PROGRAM, "verify", "--frames", recording], capture_output=True, text=True, check=False,
-                              timeout=120)
+                              timeout=300)
         self.say.check(done.returncode == 0, "verify --frames: " + done.stdout + done.stderr)
 
     def expect_true_times(self, review, stages, acks):
@@ -174,8 +197,7 @@ class Journey(incident.Incident):
         review.expect_row("rg1", 0, stopped - SAMPLE_S, r"[^#]+")
         review.expect_row("rg1", *dead, r"[#A-Z]+")
         review.expect_row("rg1", self.during["return"][1], time.time(), r"[^#]+")
-        for region in ("rg2", "rg3"):
-            review.expect_row(region, *dead, r"[^#]*-[^#]*")
+        review.expect_row("rg2", *dead, r"[^#]*-[^#]*")
         review.expect_row("writes", 0, stopped - 1, r".*[^_ ]")
         review.expect_row("writes", stopped, resumed, r".*_.*")
         review.expect_row("writes", stopped + RATE_S, resumed - RATE_S, r"[_?]*")
@@ -197,26 +219,22 @@ class Journey(incident.Incident):
 
     def test_keys_alone(self):
         console, wall = self.console, self.wall
-        console.wait("all 3 regions are OK for 00:(0[6-9]|[1-5])")  # enough samples for the loss
-        self.inject("cut")
-        console.wait("mirrors are stalled")
+        console.wait("both regions are OK for 00:(0[6-9]|[1-5])")  # enough samples for the loss
         with self.timing("outage"):
-            self.inject("kill")
+            self.inject("crash")
             for screen in (console, wall):
                 screen.wait(rf"{TIME} of RTO {TIME} +detected {TIME} +\[failover\] +apps +return +reconcile +failback")
         with self.timing("failover"):
-            self.fail_over(words_most=93)
+            self.fail_over(words_most=101)
         self.open_next("repair rg1", "return rg1: READY")
         for screen in (console, wall):
             screen.wait(rf"failover {TIME} +apps {TIME} +\[return\]")
         console.wait(HEADLINE + STRANDED)
         wall.wait(STRANDED)
         console.press("Escape")
-        self.inject("heal")
-        console.wait("healed")
         with self.timing("return"):
             self.inject("start")
-            console.wait(rf"return {TIME} +\[reconcile\]", 120)  # before nats-server 2.12.4, the gates wait up to 65 s
+            console.wait(rf"return {TIME} +\[reconcile\]", 120)
         console.wait(HEADLINE + STRANDED)
         stranded = self.audit()
         self.open_next(r"\[n\] reconcile", "RECONCILE rg1")
@@ -228,13 +246,13 @@ class Journey(incident.Incident):
         self.run_audit()
         console.press("Escape")
         self.assertNotRegex(console.wait(rf"reconcile {TIME} +\[failback\]").string, HEADLINE + STRANDED)
-        self.open_next(r"\[n\] fail back", "FAILBACK of rg1")
         with self.timing("failback"):
-            self.confirm("failback", incident.FAILED_BACK, 200)
+            early_loss = self.fail_back()
         console.press("Escape")
         self.expect_same_line(incident.ALL_STAGES, console, wall, self.open("late console"))
         stages = console.wait(incident.ALL_STAGES)[0]
         self.expect_nothing_missing()
+        console.wait("two regions, as accepted", 60)
         acks = read_acks(os.path.join(self.lab.dir, "acked"))  # the ledger ends with the lab
         recording = self.end_console()
         self.expect_same_replay(recording)
@@ -244,8 +262,7 @@ class Journey(incident.Incident):
         review.expect_counts(*glob.glob(os.path.join(self.folder, "wallboard", "farshore", "recordings", "*.frec")))
         self.expect_true_loss(review, stranded, outcome)
         self.expect_true_chart(review, *self.expect_true_times(review, stages, acks), stranded["missing"])
-        self.run_replay()
-        self.run_export(review)
+        self.assertIn(early_loss, review.page)
         self.assertEqual(self.page.list_unused(), [], f"{PAGE} has commands or excerpts that this test leaves out")
 
 
