@@ -197,16 +197,20 @@ int64_t run_extrapolate_end(const struct run_row *run)
     if (run->link_ns != 0) { /* a few steps take nearly all the time, so their count says nothing */
         return run->link_ns > 0 ? wide_add(run->since.at_ns, run->link_ns) : 0;
     }
-    struct since last = run->since;
+    struct since first = run->since, last = run->since;
     int64_t done = 0, left = run->step_count - run->counts[ACT_STEP_DONE];
     for (uint32_t i = 0; i < run->step_count; i++) {
         const struct run_step_row *step = &run->steps[i];
         if (step->state == ACT_STEP_DONE && step->since.mono_ns >= run->since.mono_ns) {
             last = step->since.mono_ns > last.mono_ns ? step->since : last;
             done++;
+            if (step->class.phase == PHASE_REJOIN) { /* that wait says nothing of the pace */
+                first = step->since;
+                done = 0;
+            }
         }
     }
-    int64_t taken_ns = wide_count(last.mono_ns) - wide_count(run->since.mono_ns);
+    int64_t taken_ns = wide_count(last.mono_ns) - wide_count(first.mono_ns);
     return taken_ns >= PACE_LEAST_NS && done >= PACE_LEAST_STEPS
                ? wide_add(last.at_ns, wide_scale(taken_ns, left, done))
                : 0;

@@ -490,6 +490,24 @@ static void the_wait_for_a_removed_server_has_a_countdown(void **state)
     expect_waiting("rg1-n9 rejoins the meta group any moment now");
 }
 
+static void the_time_left_leaves_out_the_wait_for_a_removed_server(void **state)
+{
+    struct run_view run;
+    (void)state;
+    run_until(0, ACT_STEP_RUNNING, NULL);
+    world_run(&world, 240);
+    world_put(&world,
+              (struct event){.type = EVT_STEP,
+                             .u.step = {.run = RUN, .id = "rejoin", .state = ACT_STEP_DONE}});
+    for (int i = 1; i <= 5; i++) {
+        world_run(&world, 4);
+        tell_step(i, ACT_STEP_DONE, NULL);
+    }
+    world_run(&world, 1);
+    assert_true(view_run(world.model, RUN_HERE, &run));
+    assert_in_range(run.left_ns, 18 * NS_PER_S, 20 * NS_PER_S); /* five more steps of 4 s */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -500,6 +518,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_run_that_is_done_names_the_missing_applications, begin,
                                         end),
         cmocka_unit_test_setup_teardown(the_wait_for_a_removed_server_has_a_countdown, begin, end),
+        cmocka_unit_test_setup_teardown(the_time_left_leaves_out_the_wait_for_a_removed_server,
+                                        begin, end),
         cmocka_unit_test(it_can_be_stopped_before_its_first_step),
         cmocka_unit_test_setup_teardown(what_the_choices_mean_stands_in_the_form, begin, end),
         cmocka_unit_test_setup_teardown(its_report_is_plain_text, begin, end),
