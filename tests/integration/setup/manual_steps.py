@@ -2,7 +2,7 @@
 
 Usage: manual_steps.py FARSHORE
 
-The deployment is a super-cluster in operator mode, with TLS and a full resolver. The commands are read from the page. The
+The deployment is two regions of three in operator mode, with TLS and a full resolver. The commands are read from the page. The
 install scripts run as they are, but each host is a folder, and STAND_INS replace ssh and the programs that need root.
 """
 import os
@@ -66,7 +66,7 @@ class Site(Testbed):
             os.chmod(write_private(f"{self.dir}/bin/{name}", f"#!/bin/sh\n{script}\n"), 0o700)
         done = subprocess.run(["sh", "-ec", ACCOUNTS], env=self.env, cwd=self.dir, capture_output=True, text=True, check=False)
         check("nsc creates the accounts", done.returncode == 0, done.stderr)
-        self.super_cluster({"rg1": 3, "rg2": 3, "rg3": 1})
+        self.super_cluster({"rg1": 3, "rg2": 3})
         self.add_stream("billing", "rg1", "INVOICES", subjects=["invoices.>"])
         self.add_stream("shop", "rg1", "ORDERS", subjects=["orders.>"])
         self.add_stream("shop", "rg1", "KV_SESSIONS", subjects=["$KV.SESSIONS.>"], max_msgs_per_subject=1, discard="new",

@@ -16,10 +16,10 @@ SET_UP = "farshore setup logins --yes"
 
 
 class SmallSite(Site):
-    """One server in each region, and a second copy of the nsc store."""
+    """One server in each region, an arbiter, and a second copy of the nsc store."""
 
     def super_cluster(self, sizes):
-        super().super_cluster(dict.fromkeys(sizes, 1))
+        super().super_cluster(dict.fromkeys((*sizes, "rg3"), 1))
 
     def shell(self, text):
         done = subprocess.run(["sh", "-ec", text], env=self.env, cwd=self.dir, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,

@@ -17,17 +17,11 @@ REASON = "we have no third site"
 METRIC = "farshore_meta_two_regions_accepted"
 
 
-class Site(manual_steps.Site):
-    def super_cluster(self, sizes=None, more="", jetstream="", accounts=None):
-        super().super_cluster({"rg1": 3, "rg2": 3}, more, jetstream, accounts)
-
-
 def set_up(reader):
     commands = [command.text for command in manual.read_commands(manual_steps.PAGE)]
     for text in commands[:commands.index("farshore check")]:
-        option = f" --accept-two-regions '{REASON}'" if text.startswith("farshore config init") else ""
         code = 1 if text == "farshore setup logins" else 0
-        retry(text, lambda command=text + option, wanted=code: reader.shell(command).returncode == wanted)
+        retry(text, lambda command=text, wanted=code: reader.shell(command).returncode == wanted)
 
 
 def wait_for(reader, command, code, text):
@@ -69,7 +63,7 @@ def main():
     if not (nsc := os.environ.get("FARSHORE_NSC") or shutil.which("nsc")):
         print("no nsc (see scripts/fetch/nsc): skipped")
         sys.exit(77)
-    with Site([nsc]) as site:
+    with manual_steps.Site([nsc]) as site:
         reader = manual_steps.Reader(site)
         set_up(reader)
         is_green(reader)
