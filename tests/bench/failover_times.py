@@ -24,7 +24,7 @@ from pathlib import Path
 import floor
 from floor import Connection, Json, Stream, side_by_side
 from labs import Failure, Lab, Say
-from measuring import allow_all_probes, cpu_seconds, judge, proc_status
+from measuring import allow_all_probes, cpu_seconds, has_forgotten_meta_leader, judge, proc_status
 from servers import die_with_parent, server_path
 
 HOLD = "2s"
@@ -43,9 +43,11 @@ class Row:
     streams: int
     keeps_names: bool
     has_traffic: bool = False
+    has_arbiter: bool = True
 
     def __str__(self) -> str:
-        return f"{self.streams} streams" + (", --keep-names" if self.keeps_names else "") + (", with traffic" if self.has_traffic else "")
+        return (f"{self.streams} streams" + (", --keep-names" if self.keeps_names else "") + (", with traffic" if self.has_traffic else "")
+                + ("" if self.has_arbiter else ", no arbiter"))
 
 
 @dataclass
@@ -62,7 +64,7 @@ class Figures:
 
 
 class Outage:
-    """A lab with an observer. Both contenders reach it through the lab's proxy, and find the meta leader in the standby."""
+    """A lab with an observer. Both contenders reach it through the lab's proxy. Before the outage, the meta leader is in the standby."""
 
     def __init__(self, lab: Lab, row: Row) -> None:
         self.lab, self.row = lab, row
@@ -168,7 +170,8 @@ class Outage:
 @contextlib.contextmanager
 def outage_of(program: str, row: Row, kind: type[Outage] = Outage) -> Iterator[Outage]:
     say = Say(str(row))
-    with Lab(program, server_path(), say, "--rate", "0", "--streams", str(kind.lab_streams(row))) as lab:
+    topology = "3+3+1" if row.has_arbiter else "3+3"
+    with Lab(program, server_path(), say, "--topology", topology, "--rate", "0", "--streams", str(kind.lab_streams(row))) as lab:
         config = Path(lab.config)
         config.write_text(config.read_text().replace("hold: 10s", "hold: " + HOLD))
         allow_all_probes(lab.config)
@@ -185,6 +188,8 @@ def outage_of(program: str, row: Row, kind: type[Outage] = Outage) -> Iterator[O
                 if row.has_traffic:
                     asyncio.run(outage.send_traffic())
                 outage.lose_primary()
+                if not row.has_arbiter:
+                    say.wait("rg2 has no meta leader", lambda: has_forgotten_meta_leader(lab, "rg2"), 30)
                 say.wait("rg1 is DOWN and the failover has a plan", outage.has_plan, 60)
                 yield outage
             finally:
@@ -202,7 +207,8 @@ async def first_ack(outage: Outage) -> float:
 
 
 def time_floor(outage: Outage, began: float) -> Figures:
-    asyncio.run(floor.run(outage.port, outage.streams, outage.row.keeps_names))
+    run = floor.run if outage.row.has_arbiter else floor.run_with_rescue
+    asyncio.run(run(outage.port, outage.streams, outage.row.keeps_names))
     return Figures(done_s=time.monotonic() - began)
 
 
@@ -225,6 +231,9 @@ def time_farshore(outage: Outage, began: float, extra: list[str]) -> Figures:
             os.kill(last["keeper"], signal.SIGTERM)
     if last.get("result") != "DONE":
         raise Failure(f"the run is not DONE: {last} {(outage.state / 'stderr.txt').read_text()[-500:]}")
+    if not outage.row.has_arbiter:
+        print(*(f"{line['step']} took {line['ms']} ms" for line in lines if line.get("step") in ("rescue", "remove-peer") and "ms" in line),
+              sep="; ")
     figures.done_s, figures.cpu_s = last["t"], usage.ru_utime + usage.ru_stime
     figures.first_step_s = min(line["t"] - line["ms"] / 1000 for line in lines if "ms" in line)
     figures.writable_s = max(line["t"] for line in lines if re.fullmatch(r"promote\..*(?<!_MIRROR)", line.get("step", "")))
@@ -305,12 +314,13 @@ def main() -> None:
                        help=f"a number of streams, or names-NUMBER for --keep-names (default: {' '.join(DEFAULT_ROWS)})")
     words.add_argument("--only", choices=("farshore", "floor"), help="skip the other contender")
     words.add_argument("--traffic", action="store_true", help="publish to every stream until the outage")
+    words.add_argument("--no-arbiter", action="store_true", help="two regions of three, so that the failover begins with a rescue")
     words.add_argument("--runs", type=int, default=1, help="print the medians of so many runs of each contender, in turn")
     words.add_argument("--extra", type=shlex.split, default=[], help="more arguments for the run, as in --extra='--parallel 8'")
     words.add_argument("--keep", type=Path, metavar="DIR", help="copy the run's output, journal and recordings to DIR/ROW")
     words.add_argument("--by-hand", action="store_true", help="prepare the first row's lab, print the command, and wait")
     options = words.parse_args()
-    options.rows = [replace(row, has_traffic=options.traffic) for row in options.rows]
+    options.rows = [replace(row, has_traffic=options.traffic, has_arbiter=not options.no_arbiter) for row in options.rows]
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the lab is taken down
     if options.by_hand:
         wait_for_operator(options.rows[0], options)

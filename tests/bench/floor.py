@@ -167,3 +167,12 @@ async def run(port: int, streams: list[Stream], keeps_names: bool) -> None:
             await side_by_side(lambda pair: take_name(nats, *pair), promoted)
         else:
             await side_by_side(lambda stream: fail_over(nats, stream), streams)
+
+
+async def run_with_rescue(port: int, streams: list[Stream], keeps_names: bool) -> None:
+    """For two regions of three: the survivors get a quorum first, and the removal of one dead server then makes it last."""
+    async with Connection(port, "sys") as system, Connection(port) as nats:
+        await system.until("$JS.API.META.RESCUE", {"quorum_needed": 3})
+        await nats.until("$JS.API.STREAM.NAMES", {"subject": streams[0].subject}, timeout_s=0.1)  # only a meta leader replies
+        await run(port, streams, keeps_names)
+        await system.until("$JS.API.SERVER.REMOVE", {"peer": "rg1-n3"})

@@ -4,6 +4,8 @@ import os
 import time
 from pathlib import Path
 
+from testbed import Testbed
+
 UNDER_LOAD = ("G26", "G27")  # for retry_on: a benchmark's workload may put a region or a mirror behind for a moment
 
 
@@ -12,6 +14,11 @@ def allow_all_probes(config: str) -> None:
     path = Path(config)
     text = path.read_text(encoding="utf-8")
     path.write_text(text.replace("user: observe,", "user: app,").replace("password.observe", "password.app"), encoding="utf-8")
+
+
+def has_forgotten_meta_leader(site: Testbed, region: str) -> bool:
+    """Servers refuse a rescue while they remember a leader. They forget it within the default hold, but a benchmark's hold is shorter."""
+    return not any(site.monitor(name, "jsz").get("meta_cluster", {}).get("leader") for name in site.regions[region])
 
 
 def proc_status(pid: int) -> dict[str, int]:

@@ -3,7 +3,8 @@
 
 The stream has messages of 16 KiB, a publisher that sends 10 small messages a second, a nats.go Consume loop and a nats.py fetch loop.
 The bucket has values of 100 bytes, and a nats.go client that gets 50 random keys a second. All of them run with their default
-settings from before the outage. The floor is the time in which a plain mirror copies the same data, which is measured during the outage.
+settings from before the outage. The floor is the time in which a plain mirror copies the same data, which is measured during the outage,
+or before it if the outage leaves no quorum.
 """
 import argparse
 import collections
@@ -23,7 +24,7 @@ from clients import find_libraries  # noqa: E402
 from checks import check, retry  # noqa: E402
 from deployment import ORIGINS, Apps, Deployment  # noqa: E402
 from guards import AFTER_LOSS  # noqa: E402
-from measuring import judge, proc_status  # noqa: E402
+from measuring import has_forgotten_meta_leader, judge, proc_status  # noqa: E402
 from relay import Distant  # noqa: E402
 from servers import server_version  # noqa: E402
 
@@ -65,6 +66,15 @@ class Site(Distant, Deployment):
         seconds = time.time() - began
         retry("the end of the plain mirror", lambda: self.request("$JS.API.STREAM.DELETE.PLAIN") and "PLAIN" not in self.names())
         return seconds
+
+    def lose_primary(self) -> None:
+        self.kill("east")
+        if "arbiter" in self.regions:
+            self.wait_for_meta_leader()
+        else:
+            retry("the end of the meta leader's term", lambda: has_forgotten_meta_leader(self, "west"))
+        for server in self.regions["east"]:  # to save disk space
+            shutil.rmtree(os.path.join(self.dir, server))
 
     def fail_over(self):
         words = self.run_words("failover", self.plan("failover", retry_on=AFTER_LOSS), waive=["G23:*", "G33:*"])
@@ -135,13 +145,16 @@ def measure(args):
     name = "KV_PREFS" if args.keys else "ORDERS"
     libraries, reader = None if args.keys else find_libraries(), f"get:PREFS:{args.keys}"
     consumers = {("ORDERS", "fetcher"): {"filter_subject": LIVE}}
-    with Site(args.farshore, servers=args.replicas, origins={name: ORIGINS[name]}, consumers=consumers) as site:
+    with Site(args.farshore, servers=args.replicas, origins={name: ORIGINS[name]}, consumers=consumers,
+              has_arbiter=not args.no_arbiter) as site:
         if args.keys:
             site.fill_origin(name, "$KV.PREFS.{}", args.keys, VALUE_BYTES)
         else:
             site.fill_origin(name, "orders.bulk", args.megabytes * 10**6 // MESSAGE_BYTES, MESSAGE_BYTES)
         if args.far:
             site.set_distance()
+        if args.no_arbiter:
+            floor_s = site.time_plain_mirror(name)
         go = site.start_clients("go", [reader] if args.keys else [PUBLISHER, LOOPS["nats.go Consume"]], [site.apps_path, "-in-order"])
         if not args.keys:
             command = [f"{libraries}/bin/python", "-IB", TESTS / "integration" / "keep_names" / "apps" / "apps.py"]
@@ -149,17 +162,17 @@ def measure(args):
         site.wait_until_saved()
         time.sleep(3)
         lost_at = time.time()
-        site.lose("east")
-        for server in site.regions["east"]:  # to save disk space
-            shutil.rmtree(os.path.join(site.dir, server))
-        floor_s = site.time_plain_mirror(name)
+        site.lose_primary()
+        if not args.no_arbiter:
+            floor_s = site.time_plain_mirror(name)
         time.sleep(max(0, lost_at + (0 if args.keys else OUTAGE_S) - time.time()))
         run = site.fail_over()
         if args.keys:  # the recreated mirror responds to direct gets too
             site.wait_for_copy(name + site.suffix, args.keys)
         time.sleep(5)  # for a pause that begins with the last steps
         print(f"\nnats-server {'.'.join(map(str, server_version()))}, {f'{args.keys} keys' if args.keys else f'{args.megabytes} MB'}, "
-              f"R{args.replicas}, {'at a distance' if args.far else 'on loopback'}, load average {os.getloadavg()[0]:.1f}")
+              f"R{args.replicas}, {'no arbiter, ' if args.no_arbiter else ''}{'at a distance' if args.far else 'on loopback'}, "
+              f"load average {os.getloadavg()[0]:.1f}")
         print(f"the copy {run.steps['mirror.' + name]['ms'] / 1000:.1f} s; the floor, a plain mirror, {floor_s:.1f} s; "
               f"DONE {run.ended - run.began:.1f} s after the start of the run")
         results = report_bucket(go, reader, run) if args.keys else report_stream(go, python, run, lost_at)
@@ -174,6 +187,7 @@ def main():
     size.add_argument("--keys", type=int, help="measure a bucket with so many keys instead")
     parser.add_argument("--replicas", type=int, choices=(1, 2, 3), default=3, help="also the number of servers in each region")
     parser.add_argument("--far", action="store_true", help="the regions are 80 ms apart, and the operator is 150 ms away")
+    parser.add_argument("--no-arbiter", action="store_true", help="two equal regions, so that the failover begins with a rescue")
     parser.add_argument("--server", help="a nats-server program (default: FARSHORE_NATS_SERVER)")
     args = parser.parse_args()
     if args.server:
