@@ -6,7 +6,8 @@
  *        send.
  * Rules: a request that was never sent, or was denied, changed nothing; any other missing reply is
  *        UNKNOWN. A "no meta leader" error is only one server's view, so the real leader gets one
- *        more second to reply.
+ *        more second to reply. Once none has, a plan's next reads wait only for a prompt leader:
+ *        two equal regions have no leader before their failover, and each read would delay it.
  * See:   include/farshore/actions/api.h; api_judge.c
  */
 #include "farshore/actions/api.h"
@@ -35,6 +36,9 @@
 #define POLL_NS (60 * NS_PER_MS)      /* between is_seen() polls while no reply has come */
 #define FIRST_POLL_NS (4 * NS_PER_MS) /* if no reply is expected; doubles up to POLL_NS */
 #define LEADER_REPLY_NS NS_PER_S      /* wait for the leader's reply after API_LEADERLESS */
+#define PROMPT_LEADER_NS                                                                           \
+    (100 * NS_PER_MS)                 /* the same, beyond two round trips, if none is expected */
+#define LEADERLESS_NS (10 * NS_PER_S) /* for so long after a full wait, none is expected */
 
 /* ---- connections ---- */
 
@@ -207,6 +211,7 @@ struct pending_request {
     struct api_reply *reply;
     int64_t trip_ns; /* the link's round trip before this request */
     int64_t sent_ns, replied_ns, until_ns;
+    bool expects_no_leader;
     size_t replies;
 };
 
@@ -235,7 +240,9 @@ static bool take_reply(struct pending_request *pending, const struct nats_event 
     }
     reply->stored_seq = event->stored_seq;
     if (!is_gathered) { /* after API_LEADERLESS, wait briefly for another reply */
-        int64_t others_ns = event->mono_ns + LEADER_REPLY_NS;
+        int64_t others_ns =
+            event->mono_ns + (pending->expects_no_leader ? PROMPT_LEADER_NS + 2 * pending->trip_ns
+                                                         : LEADER_REPLY_NS);
         pending->until_ns = others_ns < pending->until_ns ? others_ns : pending->until_ns;
         strbuf_reset(&reply->body);
     }
@@ -355,6 +362,10 @@ static bool send_request(struct api *api, struct pending_request *pending, int64
         options.timeout_ns = wait_ns + pending->trip_ns;
         pending->sent_ns = clock_mono_ns();
         pending->until_ns = pending->sent_ns + options.timeout_ns;
+        if (api->is_of_step || !api_is_reading(request->subject)) {
+            api->pool->leaderless_until_ns = 0; /* a change may be the rescue */
+        }
+        pending->expects_no_leader = pending->sent_ns < api->pool->leaderless_until_ns;
         status = nats_queue_send(pending->queue, &link->nats, &message, &options);
         if (status == ST_INVALID) {
             set_unsent(pending->reply, "the request is too long", "");
@@ -372,6 +383,9 @@ static void note_reply(struct api *api, const struct pending_request *pending)
     int64_t took_ns = pending->replied_ns - pending->sent_ns;
     pthread_mutex_lock(&api->pool->mutex);
     link->is_unanswered = false;
+    if (pending->reply->code == API_LEADERLESS && !pending->expects_no_leader) {
+        api->pool->leaderless_until_ns = pending->replied_ns + LEADERLESS_NS;
+    }
     if (took_ns > 0 && (link->round_trip_ns == 0 || took_ns < link->round_trip_ns)) {
         link->round_trip_ns = took_ns;
     }

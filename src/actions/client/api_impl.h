@@ -106,6 +106,7 @@ struct api_pool {
     struct api *heartbeats;    /* api_for_heartbeat(); NULL before the first */
     struct lock_streams locks; /* lock_remember() */
     int64_t locks_until_ns;
+    int64_t leaderless_until_ns;     /* until then, a read expects no meta leader */
     const struct strategy *strategy; /* as in api_options */
     struct api first;                /* the other handles are listed after it */
     struct api nowhere;              /* a handle that matches no account and sends nothing */

@@ -47,8 +47,10 @@ enum fs_status __wrap_nats_conn_publish(struct nats_conn *conn, const struct nat
     (void)conn;
     server.on_sent(server.context, message->reply);
     for (size_t i = 0; i < 3 && answers[i] != NULL; i++) {
-        const struct nats_message answer = {
-            .subject = message->reply, .data = answers[i], .length = strlen(answers[i])};
+        const struct nats_message answer = {.subject = message->reply,
+                                            .data = answers[i],
+                                            .length = strlen(answers[i]),
+                                            .mono_ns = now_ns};
         server.on_message(server.context, 0, &answer);
     }
     return ST_OK;
@@ -114,6 +116,34 @@ static void where_no_other_answers_there_is_none(void **state)
     api_reply_end(&reply);
 }
 
+static int64_t wait_of(struct api *api)
+{
+    const struct api_request request = {.subject = "$JS.API.STREAM.NAMES"};
+    struct api_reply reply = {0};
+    assert_int_equal(api_read(api, &request, &reply, NULL), ST_OK);
+    assert_int_equal(reply.code, 10008);
+    int64_t waited_ns = reply.took_ns;
+    api_reply_end(&reply);
+    return waited_ns;
+}
+
+static void only_the_first_of_several_reads_waits_long_for_a_leader(void **state)
+{
+    (void)state;
+    const char *url = "nats://x";
+    const struct api_login login = {.region = "rg2", .urls = &url, .url_count = 1};
+    const struct api_options options = {"o", "r", &login, 1, false};
+    struct api *api = NULL;
+    answers[0] = LEADERLESS;
+    answers[1] = NULL;
+    assert_int_equal(api_open(&api, &options, NULL), ST_OK);
+    assert_true(wait_of(api) >= NS_PER_S);
+    assert_true(wait_of(api) < NS_PER_S);
+    now_ns += 10 * NS_PER_S;
+    assert_true(wait_of(api) >= NS_PER_S);
+    api_close(api);
+}
+
 static void any_other_answer_is_the_last(void **state)
 {
     (void)state;
@@ -128,6 +158,7 @@ int main(void)
         cmocka_unit_test(a_server_without_a_leader_does_not_speak_for_the_leader),
         cmocka_unit_test(nor_for_what_is_seen_to_be_so),
         cmocka_unit_test(where_no_other_answers_there_is_none),
+        cmocka_unit_test(only_the_first_of_several_reads_waits_long_for_a_leader),
         cmocka_unit_test(any_other_answer_is_the_last),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
