@@ -15,10 +15,12 @@
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_run.h"
 
-static const struct run_step_row *find_rescue_step(const struct run_row *run)
+#define REMOVAL_SEEN_NS (10 * NS_PER_S) /* two polls beside a busy run */
+
+static const struct run_step_row *find_step(const struct run_row *run, const char *id)
 {
     for (uint32_t i = 0; i < run->step_count; i++) {
-        if (text_equal(run->steps[i].id, "rescue")) {
+        if (text_equal(run->steps[i].id, id)) {
             return &run->steps[i];
         }
     }
@@ -37,7 +39,7 @@ static int64_t step_age_ns(const struct model *model, bool is_any)
 {
     int64_t newest_ns = -1;
     for (uint32_t i = 0; i < model->run_count; i++) {
-        const struct run_step_row *step = find_rescue_step(&model->runs[i]);
+        const struct run_step_row *step = find_step(&model->runs[i], "rescue");
         if (step != NULL && step->state == ACT_STEP_DONE && (is_any || has_sent(step)) &&
             step->since.mono_ns != NEVER) {
             int64_t age_ns = model_age(model, step->since.mono_ns);
@@ -63,6 +65,19 @@ static bool is_failing_over(const struct model *model)
     return false;
 }
 
+/* The run ends with the removal, before the polls show the smaller meta group. */
+static bool has_just_removed_peer(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        const struct run_step_row *step = find_step(&model->runs[i], "remove-peer");
+        if (step != NULL && step->state == ACT_STEP_DONE && step->since.mono_ns != NEVER &&
+            model_age(model, step->since.mono_ns) < REMOVAL_SEEN_NS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void view_rescue(const struct model *model, struct rescue_view *out)
 {
     const struct meta_state *meta = &model->meta;
@@ -83,7 +98,7 @@ void view_rescue(const struct model *model, struct rescue_view *out)
     out->left_ns = wide_count(RESCUE_NS - (step_ns > seen_ns ? step_ns : seen_ns));
     out->region = model->regions[leader->region].name;
     out->is_needed = meta->alive <= meta->size / 2;
-    out->is_alarm = out->is_needed && !is_failing_over(model);
+    out->is_alarm = out->is_needed && !is_failing_over(model) && !has_just_removed_peer(model);
 }
 
 const char *rescue_print_end(char out[RESCUE_TIME_BYTES], const struct rescue_view *rescue)

@@ -147,6 +147,19 @@ static void a_running_failover_raises_no_alarm(void **state)
     assert_true(rescue().is_alarm);
 }
 
+static void the_polls_get_a_moment_to_show_a_removal(void **state)
+{
+    (void)state;
+    post_run("failover", ACT_DONE, (const char *const[]){"remove-peer", NULL});
+    world_post(&world, &(struct event){.type = EVT_STEP,
+                                       .u.step = {.run = "20261123T031244Z-failover-9f3a",
+                                                  .id = "remove-peer",
+                                                  .state = ACT_STEP_DONE}});
+    assert_false(rescue().is_alarm);
+    pass(11);
+    assert_true(rescue().is_alarm);
+}
+
 static void a_rescue_that_is_no_longer_needed_raises_no_alarm(void **state)
 {
     (void)state;
@@ -231,6 +244,7 @@ int main(void)
         TEST(a_renewal_between_two_polls_starts_the_countdown_again),
         TEST(a_later_process_shows_a_bound_until_it_reads_the_run),
         TEST(a_running_failover_raises_no_alarm),
+        TEST(the_polls_get_a_moment_to_show_a_removal),
         TEST(a_paused_standby_server_is_a_reason_to_try_again),
         TEST(a_rescue_that_is_no_longer_needed_raises_no_alarm),
         TEST(after_the_rescue_there_is_no_quorum_and_another_can_be_planned),
