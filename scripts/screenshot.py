@@ -32,7 +32,6 @@ COLS, ROWS = 120, 30
 TALL_ROWS = 36  # for the wallboard's large letters, and the replay's timeline
 FRAMES_PER_S = 4
 KEY_S = 0.1  # faster keys count as a paste
-CUT_S = 1.2  # strands some messages; after a cut of two seconds, rg1 would stay SUSPECT until the operator asserts its death
 TITLES = {"console": "The farshore console while region rg1 is down", "form": "The form of a failover",
           "wallboard": "The wallboard while region rg1 is down", "replay": "The replay of an incident, with its timeline"}
 
@@ -101,9 +100,7 @@ def play_failover(terminals: Terminals, fault: list[str]) -> dict[str, str]:
     with terminals.scene("Two NATS regions of three servers. Every stream in rg1 has a mirror in rg2.", 2):
         terminals.watch(2)
     with terminals.scene("rg1 dies, and JetStream loses its quorum. farshore waits until the outage is certain.", 3):
-        terminals.run(*fault, "cut", "rg1-rg2")
-        terminals.watch(CUT_S)
-        terminals.run(*fault, "kill", "rg1")
+        terminals.run(*fault, "crash", "rg1")
         terminals.wait_for(r"NEXT +\[n\] fail over")
     with terminals.scene("It shows the messages at risk, and the next step: press n.", 2.5):
         terminals.watch(2.5)
@@ -133,7 +130,6 @@ def play_failover(terminals: Terminals, fault: list[str]) -> dict[str, str]:
 
 
 def play_return(terminals: Terminals, fault: list[str]) -> None:
-    terminals.run(*fault, "heal", "rg1-rg2")
     terminals.run(*fault, "start", "rg1")
     terminals.wait_for(r"NEXT +\[n\] reconcile")
     terminals.watch(3)
