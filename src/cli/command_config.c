@@ -196,7 +196,7 @@ static int init(const struct options *options)
     if (is_template && args->primary != NULL) {
         return usage_error("config init: --primary needs --context or --url");
     }
-    if (args->accept_two_regions != NULL && args->accept_two_regions[0] == '\0') {
+    if (args->accept_two_regions != NULL && !config_is_reason(args->accept_two_regions)) {
         return usage_error("config init: --accept-two-regions needs a reason");
     }
     struct discovery *found = calloc(1, sizeof(*found));

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
@@ -653,8 +654,26 @@ static void check_webhooks(const struct config *config, struct config_problems *
     }
 }
 
+bool config_is_reason(const char *text)
+{
+    static const char *const others[] = {"true", "false", "yes", "no", "on",
+                                         "off",  "0",     "1",   "why"};
+    for (size_t i = 0; i < ARRAY_COUNT(others); i++) {
+        if (strcasecmp(text, others[i]) == 0) {
+            return false;
+        }
+    }
+    return text[strspn(text, " \t")] != '\0';
+}
+
 static void check_accepted_risks(const struct config *config, struct config_problems *problems)
 {
+    const char *reason = config->failover.accept_two_regions;
+    if (reason != NULL && !config_is_reason(reason)) {
+        config_problem_add(problems, CONFIG_ERROR, config->failover.place,
+                           "failover.accept_two_regions takes your reason, such as \"we have no "
+                           "third site\"; to keep the warnings, remove the key");
+    }
     const struct config_accept *rows = config->failover.accept.rows;
     for (size_t i = 0; i < config->failover.accept.count; i++) {
         const char *risk = name_of(&names_accept_risk, rows[i].entry.risk);

@@ -455,7 +455,8 @@ static void parse_map(struct config_walk *walk, const yaml_node_t *node,
         follows_secret = key->source == SECRET_INLINE && strcmp(key->name, "user") != 0;
         uint64_t bit = UINT64_C(1) << index;
         if ((seen & bit) != 0) {
-            ERROR_AT(walk, name, "\"%s\" is given twice in %s", key->name, map->name);
+            ERROR_AT(walk, name, "\"%s\" is given twice in %s: merge the two into one", key->name,
+                     map->name);
             continue;
         }
         seen |= bit;

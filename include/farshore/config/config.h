@@ -81,6 +81,9 @@ bool config_region_has_urls(const struct config_region *region);
 /* The way to fail over that `domain` and failover.keep_names choose. */
 const struct strategy *config_strategy(const struct config *config);
 
+/* False for a value of failover.accept_two_regions that is blank, a switch, or the placeholder of `check`. */
+bool config_is_reason(const char *text);
+
 /* failover.accept; it borrows from the configuration. */
 struct accept_list config_accept_list(const struct config *config);
 
