@@ -164,7 +164,7 @@ class Journey(incident.Incident):
     def fail_back(self):
         """The page's review fills the wait for the removed server. Returns the export's section on the loss."""
         console = self.console
-        self.open_next(rf"\[n\] fail back to rg1, which waits until rg1-n\d rejoins in about {TIME}", "FAILBACK of rg1")
+        self.open_next(rf"\[n\] fail back to rg1 \(rg1-n\d rejoins in about {TIME}\)", "FAILBACK of rg1")
         self.start("failback")
         countdown = console.wait(COUNTDOWN)
         self.page.expect_excerpt(countdown.string)

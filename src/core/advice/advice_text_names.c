@@ -112,8 +112,8 @@ void step_text_failback(const struct step_region *region, struct step_view *out)
         SAY(out, "demote ", region->name, " to complete the switchover: it has no mirror of ");
     } else if (region->awaited != NULL && rejoin.left_ns > 0) {
         out->left_ns = rejoin.left_ns;
-        SAY(out, "fail back to ", region->name, ", which waits until ", rejoin.server, " rejoins ",
-            rejoin_print_time(time, &rejoin), ": ", region->name, " has no mirror of ");
+        SAY(out, "fail back to ", region->name, " (", rejoin.server, " rejoins ",
+            rejoin_print_time(time, &rejoin), "): ", region->name, " has no mirror of ");
     } else {
         SAY(out, "fail back to ", region->name, ", or demote it to standby: it has no mirror of ");
     }

@@ -134,8 +134,9 @@ static bool report_fragile(const struct model *model, struct quorum_advice *out)
     } else if (is_any) {
         out->severity = SEV_WARN;
         line_add(out->text, sizeof(out->text),
-                 is_two_equal(model) ? ": add an arbiter, keep the leader out of the primary; "
-                                     : "; ");
+                 is_two_equal(model) && two_regions_reason(model) == NULL
+                     ? ": add an arbiter, keep the leader out of the primary; "
+                     : "; ");
         line_add(out->text, sizeof(out->text), rescue_text(out->has_rescue));
     } else if (!is_all_known) {
         out->severity = SEV_UNKNOWN;

@@ -312,9 +312,8 @@ static void update_quorum(struct model *model, enum tri has_quorum)
     enum tri before = meta->has_quorum;
     meta->has_quorum = has_quorum;
     if (has_quorum == TRI_NO) {
-        CHANGE(
-            model, SEV_CRIT,
-            "JetStream meta group has NO QUORUM: no stream can be created, changed or failed over");
+        CHANGE(model, SEV_CRIT,
+               "JetStream meta group has NO QUORUM: no stream can be created or changed");
     } else if (has_quorum == TRI_YES && before == TRI_NO) {
         CHANGE(model, SEV_INFO, "JetStream meta group has a quorum again");
     }

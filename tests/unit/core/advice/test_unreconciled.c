@@ -275,12 +275,10 @@ static void next_counts_down_until_the_removed_server_can_rejoin(void **state)
     pass(3);
     expect_next("fail back to rg1, or demote", -1); /* the record has no time */
     record_removal(world.at_ns + 60 * NS_PER_S);    /* the run's clock is ahead */
-    expect_next("fail back to rg1, which waits until rg1-n1 rejoins in about 05:00: ",
-                300 * NS_PER_S);
+    expect_next("fail back to rg1 (rg1-n1 rejoins in about 05:00): ", 300 * NS_PER_S);
     record_removal(world.at_ns - 70 * NS_PER_S);
     pass(8);
-    expect_next("fail back to rg1, which waits until rg1-n1 rejoins in about 03:42: ",
-                222 * NS_PER_S);
+    expect_next("fail back to rg1 (rg1-n1 rejoins in about 03:42): ", 222 * NS_PER_S);
     pass(222);
     expect_next("fail back to rg1, or demote", -1);
 }
