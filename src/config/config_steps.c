@@ -5,7 +5,7 @@
  *        different key files make the same plan. A value with ${NAME} appears as it is written, except in a
  *        command's arguments, which every user of the machine can see anyway. A literal that may be a secret
  *        is hidden (config_steps_mask.h).
- * See:   docs/develop/stored-formats.md "Custom steps"; tests/unit/config/steps/test_config_steps.c
+ * See:   docs/develop/stored-formats.md "Custom steps"; tests/unit/config/test_config_steps.c
  */
 #include "farshore/config/config_steps.h"
 

@@ -2,7 +2,7 @@
  * config_steps_check.c - checks between the keys of the team's own steps.
  *
  * Rules: pure. Whether a program exists depends on the machine, so plans and `check` ask that.
- * See:   docs/tasks/custom-steps.md; tests/unit/config/steps/test_config_steps.c
+ * See:   docs/tasks/custom-steps.md; tests/unit/config/test_config_steps.c
  */
 #include <string.h>
 #include <strings.h>

@@ -4,7 +4,7 @@
  * Rules: an operator confirms a step by these texts, so names, placeholders and the rest of a path stay.
  *        The result is stored in journals and compared on a resume: a change of these rules must keep
  *        config_find_step() working for older journals.
- * See:   docs/tasks/custom-steps.md "Secrets and output"; tests/unit/config/steps/test_config_steps.c
+ * See:   docs/tasks/custom-steps.md "Secrets and output"; tests/unit/config/test_config_steps.c
  */
 #include "config_steps_mask.h"
 

@@ -2,7 +2,7 @@
  * config_steps_placeholders.c - warn about a word in braces that looks like a placeholder and is none.
  *
  * Rules: braces are also the syntax of JSON, shells, awk, jq and templates, and those get no warning.
- * See:   tests/unit/config/steps/test_config_steps.c
+ * See:   tests/unit/config/test_config_steps.c
  */
 #include <string.h>
 

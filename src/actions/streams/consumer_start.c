@@ -4,7 +4,7 @@
  * Why:   neither clue is enough. Times come from the clocks of different servers. Counting back by
  *        deliveries goes too far after redeliveries, and not far enough where a mirror still has
  *        messages that its origin erased. So the count decides, within the range that the times allow.
- * See:   consumer_start.h; tests/unit/actions/stream/test_consumer_start.c
+ * See:   consumer_start.h; tests/unit/actions/streams/test_consumer_start.c
  */
 #include "consumer_start.h"
 

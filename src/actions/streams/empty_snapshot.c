@@ -1,7 +1,7 @@
 /*
  * empty_snapshot.c - build the snapshot of a stream that has consumers, but no messages yet.
  *
- * See: empty_snapshot.h; tests/unit/actions/stream/test_empty_snapshot.c
+ * See: empty_snapshot.h; tests/unit/actions/streams/test_empty_snapshot.c
  */
 #include "empty_snapshot.h"
 

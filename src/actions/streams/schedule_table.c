@@ -3,7 +3,7 @@
  *
  * How:   each row keeps the highest sequence of each kind of message, so the order of reading does not
  *        matter.
- * See:   schedule_table.h; tests/unit/actions/stream/test_schedule_table.c
+ * See:   schedule_table.h; tests/unit/actions/streams/test_schedule_table.c
  */
 #include "schedule_table.h"
 

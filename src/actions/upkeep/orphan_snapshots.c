@@ -3,7 +3,7 @@
  *
  * Rules: backup.json is written last, so a folder without it is no snapshot. Only folders with a
  *        snapshot's name and files are counted and deleted.
- * See:   tests/unit/actions/stream/test_orphan_snapshots.c
+ * See:   tests/unit/actions/upkeep/test_orphan_snapshots.c
  */
 #include "farshore/actions/orphan_snapshots.h"
 

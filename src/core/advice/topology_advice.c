@@ -1,7 +1,7 @@
 /*
  * topology_advice.c - the next step where farshore cannot move streams between the regions.
  *
- * See: tests/unit/core/query/test_topology.c
+ * See: tests/unit/core/views/test_topology.c
  */
 #include "topology_advice.h"
 

@@ -4,7 +4,7 @@
  * How:   the struct is copied as it is, and each pointer in it is then replaced by one to a copy of its
  *        target. The tables' descriptions name most pointers; the rest are those that the sources free in
  *        their destroy hooks. All blocks are cut from a few chunks, which are freed together.
- * See:   tests/unit/core/sources/test_model_copy.c, which searches a copy for pointers into its original
+ * See:   tests/unit/core/events/test_model_copy.c, which searches a copy for pointers into its original
  */
 #include "farshore/core/events/model_copy.h"
 

@@ -1,7 +1,7 @@
 /*
  * outage_record.c - compare the stored record of an outage with the model, and write a new one.
  *
- * See:   include/farshore/core/events/outage_record.h; tests/unit/core/fate/test_outage_record.c
+ * See:   include/farshore/core/events/outage_record.h; tests/unit/core/events/test_outage_record.c
  */
 #include "farshore/core/events/outage_record.h"
 

@@ -6,7 +6,7 @@
  * source_dns.c is a complete example.
  *
  * Keys are string literals, because recordings and the state bucket store them: members may be
- * renamed, keys may not (tests/unit/core/sources/stored_format.txt).
+ * renamed, keys may not (tests/unit/core/events/stored_format.txt).
  */
 #ifndef FARSHORE_CORE_SOURCE_H
 #define FARSHORE_CORE_SOURCE_H

@@ -6,7 +6,7 @@
  * How:   every event that names an account passes through here before it is applied, and gets the
  *        display name of its key. All other tables can then compare names.
  * Rules: display names do not depend on the order of events, so that every process shows the same.
- * See:   include/farshore/core/views/view_account.h; tests/unit/core/sources/test_model_accounts.c
+ * See:   include/farshore/core/views/view_account.h; tests/unit/core/events/test_model_accounts.c
  */
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * Rules: a handover's parts may arrive in any order, and more than once. Of two samples the later one
  *        counts. The observer's times of the run's end and of each return replace this process's, so
  *        that all screens agree.
- * See:   core/health/consumers/applications.c draws the conclusions; tests/unit/core/harm/test_applications.c
+ * See:   core/health/consumers/applications.c draws the conclusions; tests/unit/core/health/consumers/test_applications.c
  */
 #include <string.h>
 

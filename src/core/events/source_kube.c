@@ -5,7 +5,7 @@
  * only renews its own time. Inherited workloads are used until this process completes a list of its
  * own.
  *
- * See:   farshore/core/events/events_kube.h; tests/unit/core/kube/test_kube_source.c
+ * See:   farshore/core/events/events_kube.h; tests/unit/core/events/test_kube_source.c
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Rules: a lag is believed only from the second report in a row with contact: right after a reconnect, a
  *        server still reports the lag from before the outage.
- * See:   core/health/sourcing/sourcing.c draws the conclusions; tests/unit/core/fate/test_sourcing.c
+ * See:   core/health/sourcing/sourcing.c draws the conclusions; tests/unit/core/health/sourcing/test_sourcing.c
  */
 #include "core/health/judge.h"
 #include "core/health/run_effects.h"

@@ -4,7 +4,7 @@
  * Both ends report each connection, so only the sender's counters are used. They start at 0 with
  * each connection, which is recognized by its age.
  *
- * See: core/views/view_transfer.c; tests/unit/core/query/test_transfer.c
+ * See: core/views/view_transfer.c; tests/unit/core/views/test_transfer.c
  */
 #include "core/model/rows_transfer.h"
 #include "farshore/core/util/wide.h"

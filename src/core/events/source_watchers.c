@@ -2,7 +2,7 @@
  * source_watchers.c - the watchers' reports, and the polls that a watcher has missed.
  *
  * Rules: a poll counts against a watcher only while its server responds.
- * See:   core/views/view_watchers.c; tests/unit/core/query/test_watchers.c
+ * See:   core/views/view_watchers.c; tests/unit/core/views/test_watchers.c
  */
 #include "farshore/base/text.h"
 #include "farshore/core/util/wide.h"

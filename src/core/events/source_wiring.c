@@ -6,7 +6,7 @@
  * How:   a server's connections to each other region are summed into the row that a gateway would
  *        have, so that links and witnesses are evaluated in one way. While an event is applied,
  *        model->event_region says in which domain its names are looked up.
- * See:   core/model/wiring.h; tests/unit/core/sources/test_model_wiring.c
+ * See:   core/model/wiring.h; tests/unit/core/events/test_model_wiring.c
  */
 #include <string.h>
 

@@ -15,7 +15,7 @@
  * A server reports a stream's state first, and then its mirror state, config and consumers, which have
  * no creation time. So the decision about the state also holds for what follows it from that server.
  *
- * See: tests/unit/core/sources/test_model_identity.c
+ * See: tests/unit/core/events/test_model_identity.c
  */
 #include "stream_identity.h"
 

@@ -3,7 +3,7 @@
  *
  * Facts: in operator mode USER.INFO has the key in `account` and, from 2.10 on with some releases, the
  *        name in `account_name`. CONNZ leaves `account` out for the global account.
- * See:   include/farshore/core/formats/account.h; tests/unit/core/parse/test_account.c
+ * See:   include/farshore/core/formats/account.h; tests/unit/core/formats/test_account.c
  */
 #include "farshore/core/formats/account.h"
 

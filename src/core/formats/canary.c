@@ -2,7 +2,7 @@
  * canary.c - the names of the canary's streams, the requests that its permit allows, and its result.
  *
  * Rules: the requests are an allowlist, so a new kind of step is refused until it is added here.
- * See:   include/farshore/core/formats/canary.h; tests/unit/core/access/test_canary.c
+ * See:   include/farshore/core/formats/canary.h; tests/unit/core/formats/test_canary.c
  */
 #include "farshore/core/formats/canary.h"
 

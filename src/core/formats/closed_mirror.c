@@ -1,7 +1,7 @@
 /*
  * closed_mirror.c - set a promoted mirror's max_consumers to 1, and restore it from its metadata.
  *
- * See:   include/farshore/core/formats/closed_mirror.h; tests/unit/core/consumer/test_closed_mirror.c
+ * See:   include/farshore/core/formats/closed_mirror.h; tests/unit/core/formats/test_closed_mirror.c
  */
 #include "farshore/core/formats/closed_mirror.h"
 

@@ -3,7 +3,7 @@
  *
  * Facts: a mirror keeps its origin's sequences and timestamps, and applies its own limits. It
  *        performs the roll-ups and message TTLs in the headers that it copies, if it allows them.
- * See:   include/farshore/core/formats/copy_compare.h; tests/unit/core/parse/test_copy_compare.c
+ * See:   include/farshore/core/formats/copy_compare.h; tests/unit/core/formats/test_copy_compare.c
  */
 #include "farshore/core/formats/copy_compare.h"
 

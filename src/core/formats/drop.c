@@ -4,7 +4,7 @@
  * Facts: a purge without a sequence above 1 removes all messages of its filter, and one beyond the
  *        stream's end also those that arrive before it. A first_seq above the first message empties
  *        the stream at its server's next start.
- * See:   include/farshore/core/formats/drop.h; tests/unit/core/parse/test_drop.c
+ * See:   include/farshore/core/formats/drop.h; tests/unit/core/formats/test_drop.c
  */
 #include "farshore/core/formats/drop.h"
 

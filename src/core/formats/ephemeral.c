@@ -1,7 +1,7 @@
 /*
  * ephemeral.c - recognize the ephemeral consumers that a failover recreates.
  *
- * See:   include/farshore/core/formats/ephemeral.h; tests/unit/core/consumer/test_consumer_fit.c
+ * See:   include/farshore/core/formats/ephemeral.h; tests/unit/core/plan/consumers/test_consumer_fit.c
  */
 #include "farshore/core/formats/ephemeral.h"
 

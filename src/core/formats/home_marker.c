@@ -1,7 +1,7 @@
 /*
  * home_marker.c - the names of home markers.
  *
- * See:   include/farshore/core/formats/home_marker.h; tests/unit/core/empty/test_plan_empty.c
+ * See:   include/farshore/core/formats/home_marker.h; tests/unit/core/plan/promotion/test_plan_empty.c
  */
 #include "farshore/core/formats/home_marker.h"
 

@@ -1,7 +1,7 @@
 /*
  * js_api.c - build and parse the subjects of the JetStream API.
  *
- * See:   include/farshore/core/formats/js_api.h; tests/unit/core/parse/test_js_api.c
+ * See:   include/farshore/core/formats/js_api.h; tests/unit/core/formats/test_js_api.c
  */
 #include "farshore/core/formats/js_api.h"
 

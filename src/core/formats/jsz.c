@@ -3,7 +3,7 @@
  *
  * How: servers write an account's name and key before its streams, which are then visited in place.
  *      In any other order the streams wait as a span until the account's object ends.
- * See: tests/unit/core/parse/test_jsz.c
+ * See: tests/unit/core/formats/test_jsz.c
  */
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/ephemeral.h"

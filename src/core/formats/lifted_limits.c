@@ -1,7 +1,7 @@
 /*
  * lifted_limits.c - lift a stream config's limits, and restore them from the note in its description.
  *
- * See:   include/farshore/core/formats/lifted_limits.h; tests/unit/core/parse/test_lifted_limits.c
+ * See:   include/farshore/core/formats/lifted_limits.h; tests/unit/core/formats/test_lifted_limits.c
  */
 #include "farshore/core/formats/lifted_limits.h"
 

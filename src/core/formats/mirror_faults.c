@@ -4,7 +4,7 @@
  * Facts: no update changes `storage` or `persist_mode`, leaves work queue retention, or turns off
  *        `deny_purge`. A sealed mirror accepts no write at all, so fate.c leaves its stream out.
  *        The promotion itself turns on what setting_rules.c marks as SETTING_RESTORED.
- * See:   include/farshore/core/formats/mirror_faults.h; tests/unit/core/parse/test_mirror_faults.c
+ * See:   include/farshore/core/formats/mirror_faults.h; tests/unit/core/formats/test_mirror_faults.c
  */
 #include "farshore/core/formats/mirror_faults.h"
 

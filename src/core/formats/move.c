@@ -1,7 +1,7 @@
 /*
  * move.c - read a move's record, and the temporary subjects of its two streams.
  *
- * See: include/farshore/core/formats/move.h; tests/unit/core/plan/test_plan_reclaim.c
+ * See: include/farshore/core/formats/move.h; tests/unit/core/plan/names/test_plan_reclaim.c
  */
 #include "farshore/core/formats/move.h"
 

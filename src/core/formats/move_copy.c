@@ -1,7 +1,7 @@
 /*
  * move_copy.c - see include/farshore/core/formats/move_copy.h.
  *
- * See: tests/unit/core/plan/test_plan_relocate.c
+ * See: tests/unit/core/plan/moves/test_plan_relocate.c
  */
 #include "farshore/core/formats/move_copy.h"
 

@@ -4,7 +4,7 @@
  * Facts: an update ends a mirror's direct gets only while no stream has its origin's name, and only
  *        on servers from 2.12.15 on: 2.10 and 2.11 keep the subscription. Before 2.15, a restart or a
  *        move can give a stream a new creation time, so there the messages have to differ too.
- * See:   include/farshore/core/formats/orphan.h; tests/unit/core/health/test_orphans.c
+ * See:   include/farshore/core/formats/orphan.h; tests/unit/core/health/mirrors/test_orphans.c
  */
 #include "farshore/core/formats/orphan.h"
 

@@ -3,7 +3,7 @@
  *
  * Facts: an update that changes only a source's start leaves its consumer and its position alone. The servers
  *        use the start only if they have no position, or find that the source was recreated.
- * See:   include/farshore/core/formats/overrides.h; tests/unit/core/plan/test_overrides.c
+ * See:   include/farshore/core/formats/overrides.h; tests/unit/core/formats/test_overrides.c
  */
 #include "farshore/core/formats/overrides.h"
 

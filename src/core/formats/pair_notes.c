@@ -1,7 +1,7 @@
 /*
  * pair_notes.c - read the notes and reservations of farshore's stream in a JetStream domain.
  *
- * See:   include/farshore/core/formats/pair_notes.h; tests/unit/core/parse/test_promoted.c
+ * See:   include/farshore/core/formats/pair_notes.h; tests/unit/core/formats/test_promoted.c
  */
 #include "farshore/core/formats/pair_notes.h"
 

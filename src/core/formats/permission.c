@@ -3,7 +3,7 @@
  *
  * Rules: without an allow list everything is allowed, and a deny entry outranks an allow entry. A subject
  *        with wildcards needs one allow entry that covers it, and no deny entry that touches it.
- * See:   tests/unit/core/access/test_permission.c
+ * See:   tests/unit/core/formats/test_permission.c
  */
 #include "farshore/core/formats/permission.h"
 

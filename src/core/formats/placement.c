@@ -1,7 +1,7 @@
 /*
  * placement.c - decide whether a region can host a stream under its owner's placement.
  *
- * See: include/farshore/core/formats/placement.h; tests/unit/core/parse/test_placement.c
+ * See: include/farshore/core/formats/placement.h; tests/unit/core/formats/test_placement.c
  */
 #include "farshore/core/formats/placement.h"
 #include "farshore/base/text.h"

@@ -1,7 +1,7 @@
 /*
  * promoted.c - the record of a promotion across JetStream domains, and the config that it gives a stream.
  *
- * See:   include/farshore/core/formats/promoted.h; tests/unit/core/parse/test_promoted.c
+ * See:   include/farshore/core/formats/promoted.h; tests/unit/core/formats/test_promoted.c
  */
 #include "farshore/core/formats/promoted.h"
 

@@ -1,7 +1,7 @@
 /*
  * reduced_mirror.c - lower a mirror's max_bytes, and restore it from the note in its metadata.
  *
- * See:   include/farshore/core/formats/reduced_mirror.h; tests/unit/core/plan/test_plan_space.c
+ * See:   include/farshore/core/formats/reduced_mirror.h; tests/unit/core/plan/limits/test_plan_space.c
  */
 #include "farshore/core/formats/reduced_mirror.h"
 

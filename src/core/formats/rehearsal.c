@@ -2,7 +2,7 @@
  * rehearsal.c - the names of a rehearsal's streams, the requests that its permit allows, and its result.
  *
  * Rules: the requests are an allowlist, so a new kind of request is refused until it is added here.
- * See:   include/farshore/core/formats/rehearsal.h; tests/unit/core/rehearsal/test_rehearsal.c
+ * See:   include/farshore/core/formats/rehearsal.h; tests/unit/core/formats/test_rehearsal.c
  */
 #include "farshore/core/formats/rehearsal.h"
 

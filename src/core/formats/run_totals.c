@@ -1,7 +1,7 @@
 /*
  * run_totals.c - count a run's steps by phase, and write and read its totals.
  *
- * See: tests/unit/core/query/test_run_parallel.c; tests/fuzz/fuzz_feeds_run.c
+ * See: tests/unit/core/model/test_run_parallel.c; tests/fuzz/fuzz_feeds_run.c
  */
 #include "farshore/core/formats/run_totals.h"
 

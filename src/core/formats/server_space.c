@@ -1,7 +1,7 @@
 /*
  * server_space.c - read a server's storage from its JSZ reply.
  *
- * See:   include/farshore/core/formats/server_space.h; tests/unit/core/parse/test_placement.c
+ * See:   include/farshore/core/formats/server_space.h; tests/unit/core/formats/test_placement.c
  */
 #include "farshore/core/formats/server_space.h"
 

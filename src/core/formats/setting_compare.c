@@ -4,7 +4,7 @@
  * Facts: servers leave out most fields that are 0, false or empty. They list imports and exports in any
  *        order, and add the imports of the system account's services and the mappings of their JetStream
  *        domain by themselves.
- * See:   include/farshore/core/formats/setting_compare.h; tests/unit/core/parse/test_setting_rules.c
+ * See:   include/farshore/core/formats/setting_compare.h; tests/unit/core/formats/test_setting_rules.c
  */
 #include "farshore/core/formats/setting_compare.h"
 

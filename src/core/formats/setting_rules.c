@@ -5,7 +5,7 @@
  *         a plan's hash. Add new ones at the end.
  * Source: nats-server server/monitor.go, jetstream.go, stream.go, consumer.go and jetstream_versioning.go;
  *         nats-io/jwt account_claims.go
- * See:    include/farshore/core/formats/setting_rules.h; tests/unit/core/parse/test_setting_rules.c
+ * See:    include/farshore/core/formats/setting_rules.h; tests/unit/core/formats/test_setting_rules.c
  */
 #include "farshore/core/formats/setting_rules.h"
 

@@ -3,7 +3,7 @@
  *
  * Rules: an entry covers all that src/actions sends on the step's behalf, including the rollback of a
  *        switchover. The API gate refuses anything else.
- * See:   tests/unit/core/access/test_step_subjects.c; tests/integration/setup/permissions.py
+ * See:   tests/unit/core/formats/test_step_subjects.c; tests/integration/setup/permissions.py
  */
 #include "farshore/core/formats/step_subjects.h"
 

@@ -3,7 +3,7 @@
  *
  * How:   one table for each object. A nested object is decoded while its span is measured, so that the
  *        text is read once; only the short lists of subjects are read again.
- * See:   include/farshore/core/formats/stream_info.h; tests/unit/core/parse/test_stream_info.c
+ * See:   include/farshore/core/formats/stream_info.h; tests/unit/core/formats/test_stream_info.c
  */
 #include "farshore/core/formats/stream_info.h"
 

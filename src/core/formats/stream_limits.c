@@ -1,7 +1,7 @@
 /*
  * stream_limits.c - classify streams and consumers, and compare the limits of two streams.
  *
- * See:   include/farshore/core/formats/stream_limits.h; tests/unit/core/plan/test_plan_reclaim.c
+ * See:   include/farshore/core/formats/stream_limits.h; tests/unit/core/plan/names/test_plan_reclaim.c
  */
 #include "farshore/core/formats/stream_limits.h"
 

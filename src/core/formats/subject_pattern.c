@@ -1,7 +1,7 @@
 /*
  * subject_pattern.c - fill in the placeholders of a declared subject, and match subjects against them.
  *
- * See: tests/unit/core/access/test_step_subjects.c
+ * See: tests/unit/core/formats/test_step_subjects.c
  */
 #include <string.h>
 

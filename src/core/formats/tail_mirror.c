@@ -7,7 +7,7 @@
  *        that only a source has a consumer for. On 2.12.15 a source of an interest stream removes
  *        messages that a durable consumer still needs, and a source stops at a message with
  *        Nats-Schedule.
- * See:   include/farshore/core/formats/tail_mirror.h; tests/unit/core/parse/test_tail_mirror.c
+ * See:   include/farshore/core/formats/tail_mirror.h; tests/unit/core/formats/test_tail_mirror.c
  */
 #include "farshore/core/formats/tail_mirror.h"
 

@@ -1,7 +1,7 @@
 /*
  * tail_record.c - read and write the record of a deleted origin's unreplicated messages.
  *
- * See:   include/farshore/core/formats/tail_record.h; tests/unit/core/parse/test_tail_record.c
+ * See:   include/farshore/core/formats/tail_record.h; tests/unit/core/formats/test_tail_record.c
  */
 #include "farshore/core/formats/tail_record.h"
 

@@ -3,7 +3,7 @@
  *
  * How:   `plan` has an item for each finding. A finding whose guard names another check also gives
  *        that check its result, and people see it only there.
- * See:   include/farshore/core/guards/forecast.h; tests/unit/core/forecast/test_forecast.c
+ * See:   include/farshore/core/guards/forecast.h; tests/unit/core/guards/test_forecast.c
  */
 #include <string.h>
 

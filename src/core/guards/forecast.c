@@ -3,7 +3,7 @@
  *
  * Rules: nothing is judged here. A finding keeps the guard's result, unless its guard says that it
  *        means something else by day (struct guard_day).
- * See:   include/farshore/core/guards/forecast.h; tests/unit/core/forecast/test_forecast.c
+ * See:   include/farshore/core/guards/forecast.h; tests/unit/core/guards/test_forecast.c
  */
 #include "farshore/core/guards/forecast.h"
 

@@ -2,7 +2,7 @@
  * guard_accepted.c - the set of reasons that a run's waivers cover.
  *
  * How: keys are kept sorted, because each finding is looked up before each step of a run.
- * See: tests/unit/core/guard/test_guard_accepted.c
+ * See: tests/unit/core/guards/test_guard_accepted.c
  */
 #include "farshore/core/guards/guard_accepted.h"
 

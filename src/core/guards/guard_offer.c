@@ -4,7 +4,7 @@
  * How:   the streams in the STOPs' scopes are excepted, and the plan is made again, until it has no STOP.
  *        For lack of space, each round excepts twice as many of the largest streams.
  * Rules: only a plan that was evaluated without a STOP is offered.
- * See:   docs/guide/fail-over.md "When some streams cannot fail over"; tests/unit/core/guard/test_guard_offer.c
+ * See:   docs/guide/fail-over.md "When some streams cannot fail over"; tests/unit/core/guards/test_guard_offer.c
  */
 #include <string.h>
 

@@ -6,7 +6,7 @@
  * How:   each result that is not GO is a symptom, and gets a consequence from its cause, its guard
  *        or its check. Symptoms with the same consequence are one problem. A symptom that follows
  *        from another check's result is left out.
- * See:   docs/guide/check.md "Check readiness"; tests/unit/core/readiness/test_readiness_advice.c
+ * See:   docs/guide/check.md "Check readiness"; tests/unit/core/guards/test_readiness_advice.c
  */
 #include <string.h>
 

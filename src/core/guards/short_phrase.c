@@ -5,7 +5,7 @@
  *        account, stream and state. It ignores numbers, ages and the order of the findings, so that
  *        `plan` and `run` agree on it.
  * Rules: the digest guards against a mistake, not against an attacker, who could ask for the phrase.
- * See:   tests/unit/core/guard/test_short_phrase.c
+ * See:   tests/unit/core/guards/test_short_phrase.c
  */
 #include "farshore/core/guards/short_phrase.h"
 

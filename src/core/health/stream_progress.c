@@ -4,7 +4,7 @@
  * A step's id names its stream, and the account only if the plan has several. A name without an account
  * that several accounts use therefore counts for none of them.
  *
- * See: tests/unit/core/query/test_stream_states.c
+ * See: tests/unit/core/health/test_stream_states.c
  */
 #include <string.h>
 

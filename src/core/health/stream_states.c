@@ -4,7 +4,7 @@
  * Why:   the state takes parsing a config, which is too slow for every frame. The sort keys need a
  *        memory, and a replay gives the same order only if the model has it.
  * Rules: plans and guards do not read the stored state, which may be an interval old.
- * See:   stream_life.c; tests/unit/core/query/test_stream_states.c
+ * See:   stream_life.c; tests/unit/core/health/test_stream_states.c
  */
 #include "stream_states.h"
 

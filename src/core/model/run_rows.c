@@ -3,7 +3,7 @@
  *
  * A run has up to RUN_STEPS_MOST steps and an event for each change, so no event may walk all of them.
  *
- * See: rows_run.h; tests/unit/core/query/test_run_parallel.c
+ * See: rows_run.h; tests/unit/core/model/test_run_parallel.c
  */
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * stream_traits.c - the parts of a stream's config that decide which messages it holds.
  *
- * See: tests/unit/core/fate/test_fate.c
+ * See: tests/unit/core/health/loss/test_fate.c
  */
 #include "stream_traits.h"
 

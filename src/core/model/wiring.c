@@ -3,7 +3,7 @@
  *
  * Rules: a super-cluster is assumed until a server reports that it has no gateway, so recordings
  *        from before EVT_WIRING replay unchanged.
- * See:   core/events/source_wiring.c; tests/unit/core/query/test_topology.c
+ * See:   core/events/source_wiring.c; tests/unit/core/views/test_topology.c
  */
 #include "wiring.h"
 

@@ -7,7 +7,7 @@
  *        bandwidth, of their route or of the link's direction, and the servers do the remaining work one piece after another.
  * Rules: what cannot be predicted makes a time partial. It never counts as zero.
  * See:   include/farshore/core/plan/estimate.h; actions/executor/run_graph.h;
- *        tests/unit/core/estimate/test_estimate.c
+ *        tests/unit/core/plan/test_estimate.c
  */
 #include "farshore/core/plan/estimate.h"
 

@@ -3,7 +3,7 @@
  *
  * Rules:  a measured rate replaces the built-in one, and already includes the round trips.
  * Source: docs/reference/benchmarks.md. tests/bench/plan_estimate.py prints the time of each kind of step.
- * See:    tests/unit/core/estimate/test_estimate.c
+ * See:    tests/unit/core/plan/test_estimate.c
  */
 #include "estimate_rates.h"
 

@@ -1,7 +1,7 @@
 /*
  * estimate_text.c - name the clients that wait for a stream's copy, for the plan and for `check`.
  *
- * See: tests/unit/core/readiness/test_readiness_rto.c
+ * See: tests/unit/core/guards/consumers/test_readiness_rto.c
  */
 #include <string.h>
 

@@ -5,7 +5,7 @@
  *        stream copies from the leader by itself.
  * Rules: nothing may hold back a failover, so its steps are never marked. Nor are those across JetStream
  *        domains, which no gateway joins.
- * See:   include/farshore/actions/link_pace.h; tests/unit/core/estimate/test_estimate_link.c
+ * See:   include/farshore/actions/link_pace.h; tests/unit/core/plan/test_estimate_link.c
  */
 #include "farshore/base/text.h"
 #include "farshore/core/formats/stream_info.h"

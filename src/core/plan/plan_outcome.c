@@ -3,7 +3,7 @@
  *
  * Rules: a dead origin's unreplicated messages are "stranded" while a reconcile can recover them, and "lost"
  *        otherwise. Both are ranges, because only the dead region knows its last writes.
- * See:   tests/unit/core/plan/test_plan_reclaim.c
+ * See:   tests/unit/core/plan/names/test_plan_reclaim.c
  */
 #include "farshore/core/plan/plan_outcome.h"
 

@@ -1,7 +1,7 @@
 /*
  * plan_pending.c - the facts that a plan is still waiting for.
  *
- * See:   include/farshore/core/plan/plan_pending.h; tests/unit/core/plan/test_plan_unseen.c
+ * See:   include/farshore/core/plan/plan_pending.h; tests/unit/core/plan/promotion/test_plan_unseen.c
  */
 #include "farshore/core/plan/plan_pending.h"
 

@@ -1,7 +1,7 @@
 /*
  * plan_sizes.c - copy the sizes, round-trip times and waiting consumers that an estimate needs into the plan.
  *
- * See: tests/unit/core/estimate/test_estimate.c
+ * See: tests/unit/core/plan/test_estimate.c
  */
 #include "plan_sizes.h"
 

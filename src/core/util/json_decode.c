@@ -4,7 +4,7 @@
  * How:   a table is searched row by row; tables are short, and the first byte settles most rows.
  * Rules: every value is consumed exactly once, whatever its type and whatever a callback does.
  *        Recursion is as deep as the tables, not as the input.
- * See:   tests/unit/core/json/test_json_decode.c; tests/fuzz/fuzz_core_json_decode.c
+ * See:   tests/unit/core/util/test_json_decode.c; tests/fuzz/fuzz_core_json_decode.c
  */
 #include "farshore/core/util/json_decode.h"
 

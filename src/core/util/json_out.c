@@ -1,7 +1,7 @@
 /*
  * json_out.c - write JSON into a strbuf.
  *
- * See: tests/unit/core/json/test_json_out.c
+ * See: tests/unit/core/util/test_json_out.c
  */
 #include "farshore/core/util/json_out.h"
 

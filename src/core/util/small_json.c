@@ -1,7 +1,7 @@
 /*
  * small_json.c - write a small JSON object in one expression.
  *
- * See: tests/unit/core/json/test_small_json.c
+ * See: tests/unit/core/util/test_small_json.c
  */
 #include "farshore/core/util/small_json.h"
 

@@ -1,7 +1,7 @@
 /*
  * accept.c - match the entries of failover.accept against streams and amounts.
  *
- * See: tests/unit/core/plan/test_plan_reclaim.c
+ * See: tests/unit/core/plan/names/test_plan_reclaim.c
  */
 #include "farshore/core/views/accept.h"
 

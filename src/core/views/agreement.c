@@ -3,7 +3,7 @@
  *
  * Rules: whatever is missing, old or different is a reason to keep observing. Only OK and DOWN can be
  *        confirmed, because every other verdict describes something that is changing.
- * See:   include/farshore/core/views/agreement.h; tests/unit/core/query/test_agreement.c
+ * See:   include/farshore/core/views/agreement.h; tests/unit/core/views/test_agreement.c
  */
 #include "farshore/core/views/agreement.h"
 

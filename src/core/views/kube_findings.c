@@ -4,7 +4,7 @@
  * A part whose list is not current is UNKNOWN, whatever its last numbers were. Of findings with the same
  * severity the first one counts, so causes come before their effects.
  *
- * See: docs/tasks/kubernetes.md; tests/unit/core/kube/test_kube_view.c
+ * See: docs/tasks/kubernetes.md; tests/unit/core/views/test_kube_view.c
  */
 #include "core/util/line.h"
 #include "farshore/base/duration.h"

@@ -4,7 +4,7 @@
  * One Argo CD often serves both clusters, so the cluster that lists an Application says nothing about
  * where it deploys. Its destination does, and so does the mark that it leaves on a workload.
  *
- * See: docs/tasks/kubernetes.md; tests/unit/core/kube_plan/test_kube_controllers.c
+ * See: docs/tasks/kubernetes.md; tests/unit/core/views/test_kube_controllers.c
  */
 #include "core/util/line.h"
 #include "farshore/base/text.h"

@@ -1,7 +1,7 @@
 /*
  * kube_unmatched.c - namespaces, workloads and Applications that are configured but exist in no cluster.
  *
- * See: tests/unit/core/kube/test_kube_view.c
+ * See: tests/unit/core/views/test_kube_view.c
  */
 #include "core/util/line.h"
 #include "kube_impl.h"

@@ -1,7 +1,7 @@
 /*
  * view_edges.c - the edges of the last minutes, and their copies of origins.
  *
- * See: include/farshore/core/views/view_edges.h; tests/unit/core/harm/test_edges.c
+ * See: include/farshore/core/views/view_edges.h; tests/unit/core/health/regions/test_edges.c
  */
 #include "farshore/core/views/view_edges.h"
 

@@ -4,7 +4,7 @@
  * Rules: an edge whose copies were not listed is taken to copy every origin of its account. That is so
  *        on old servers, with many edges, and for an edge that came after the last list. It is
  *        not taken to copy a mirror.
- * See:   include/farshore/core/views/view_readers.h; tests/unit/core/harm/test_edges.c
+ * See:   include/farshore/core/views/view_readers.h; tests/unit/core/health/regions/test_edges.c
  */
 #include "farshore/core/views/view_readers.h"
 

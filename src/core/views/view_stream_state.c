@@ -1,7 +1,7 @@
 /*
  * view_stream_state.c - each application stream's state, its progress in a run, and its history.
  *
- * See: tests/unit/core/query/test_stream_states.c
+ * See: tests/unit/core/health/test_stream_states.c
  */
 #include "farshore/core/views/view_stream_state.h"
 

@@ -3,7 +3,7 @@
  *
  * Rules: a quorum is a majority of all replicas, dead ones included. A replica on a server that never
  *        answered may be anywhere and may be alive, unless the meta leader reports that server silent.
- * See:   tests/unit/core/query/test_topology.c
+ * See:   tests/unit/core/views/test_topology.c
  */
 #include "farshore/core/views/view_stretch.h"
 

@@ -1,7 +1,7 @@
 /*
  * view_topology.c - recognise the topology, and describe it.
  *
- * See: tests/unit/core/query/test_topology.c
+ * See: tests/unit/core/views/test_topology.c
  */
 #include "farshore/core/views/view_topology.h"
 

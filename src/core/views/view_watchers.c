@@ -1,7 +1,7 @@
 /*
  * view_watchers.c - the state of each server's watcher.
  *
- * See: include/farshore/core/views/view_watchers.h; tests/unit/core/query/test_watchers.c
+ * See: include/farshore/core/views/view_watchers.h; tests/unit/core/views/test_watchers.c
  */
 #include "farshore/core/views/view_watchers.h"
 

@@ -5,7 +5,7 @@
  *        failover has worked only when consumers, work queues and buckets work too.
  * How:   `lab status` has each client's last success and its longest pauses. A client works again
  *        once it has had a success after the run; its longest pause during the phase is its outage.
- * See:   docs/tasks/drills.md "region-loss"; tests/unit/drill/test_drill_clients.c
+ * See:   docs/tasks/drills.md "region-loss"; tests/unit/drill/engine/test_drill_clients.c
  */
 #include <stdio.h>
 #include <string.h>

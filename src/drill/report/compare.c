@@ -2,7 +2,7 @@
  * compare.c - what got better or worse since an earlier report of the same drill.
  *
  * Two runs are two samples, so "noise" is a fixed margin and not a statistical test.
- * See: docs/tasks/drills.md "The report"; tests/unit/drill/test_compare.c
+ * See: docs/tasks/drills.md "The report"; tests/unit/drill/report/test_compare.c
  */
 #include "compare.h"
 

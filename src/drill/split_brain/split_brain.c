@@ -5,7 +5,7 @@
  * as a determined operator would, and passes only if farshore refuses it and no message is lost.
  * Then farshore loses the primary too, so that it looks dead. That failover happens, the network heals
  * while every server runs, and the drill passes only if the watchers have saved every message.
- * See: docs/tasks/drills.md "split-brain"; tests/unit/drill/test_split_brain.c
+ * See: docs/tasks/drills.md "split-brain"; tests/unit/drill/split_brain/test_split_brain.c
  */
 #include "split_brain.h"
 

@@ -3,7 +3,7 @@
  *
  * Why:   clients of a lab with TLS verify its servers as they would in production.
  * Rules: the CA's private key is never stored, so the CA can sign nothing else.
- * See:   tests/unit/lab/env/test_credentials.c
+ * See:   tests/unit/lab/auth/test_credentials.c
  */
 #include "certificates.h"
 

@@ -3,7 +3,7 @@
  *
  * Why:   a lab in operator mode must start on a machine that has no nsc.
  * How:   a JWT is base64url of a header, of the claims, and of the Ed25519 signature of both.
- * See:   credentials_operator.c for the claims; tests/unit/lab/env/test_credentials.c
+ * See:   credentials_operator.c for the claims; tests/unit/lab/auth/test_credentials.c
  */
 #include "jwt.h"
 

@@ -1,7 +1,7 @@
 /*
  * digest.c - one-way digests of bytes that may be secret.
  *
- * See: tests/unit/config/steps/test_config_steps.c
+ * See: tests/unit/config/test_config_steps.c
  */
 #include "farshore/net/digest.h"
 

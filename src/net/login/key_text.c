@@ -3,7 +3,7 @@
  *
  * How:   base32 without padding of the bytes, followed by their CRC-16/XMODEM, low byte first.
  * Rules: nothing is copied to a buffer here, as the bytes may be a seed.
- * See:   tests/unit/lab/env/test_credentials.c
+ * See:   tests/unit/lab/auth/test_credentials.c
  */
 #include "farshore/net/key_text.h"
 

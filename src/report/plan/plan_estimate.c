@@ -1,7 +1,7 @@
 /*
  * plan_estimate.c - a plan's estimate as text and JSON.
  *
- * See: docs/reference/formats.md "Estimate"; tests/unit/core/estimate/test_estimate.c
+ * See: docs/reference/formats.md "Estimate"; tests/unit/core/plan/test_estimate.c
  */
 #include "plan_estimate.h"
 

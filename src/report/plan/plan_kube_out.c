@@ -1,7 +1,7 @@
 /*
  * plan_kube_out.c - the Kubernetes part of a plan, as a table and as JSON.
  *
- * See: docs/tasks/kubernetes.md; tests/unit/core/kube_plan/test_kube_report.c
+ * See: docs/tasks/kubernetes.md; tests/unit/core/plan/kubernetes/test_kube_report.c
  */
 #include <string.h>
 

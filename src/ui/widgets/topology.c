@@ -1,7 +1,7 @@
 /*
  * topology.c - what the loss of a region would mean: a summary, JetStream domains, stream quorums.
  *
- * See:   tests/unit/ui/screen/test_topology.c
+ * See:   tests/unit/ui/widgets/test_topology.c
  */
 #include "topology.h"
 

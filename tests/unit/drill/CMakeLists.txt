@@ -1,6 +1,3 @@
 fs_test(drill GOLDEN drill SUPPORT ui/golden LIBS PkgConfig::CJSON)
-fs_test(drill_clients)
 fs_test(drill_wan)
-fs_test(compare GOLDEN drill SUPPORT ui/golden CORPUS drill_baseline)
 fs_test(engine)
-fs_test(split_brain)

@@ -10,7 +10,7 @@
  *        and may lead a consumer that delivers nothing. The consumers are assigned afterwards, and
  *        again every second until their server sees them. That outlasts a delete of the stream.
  * Rules: no wait may stop a failover, so each ends without an error when nothing progresses.
- * See:   step_clone.c; step_restore.c; tests/unit/actions/steps/test_consumer_replicas.c
+ * See:   step_clone.c; step_restore.c; tests/unit/actions/steps/consumers/test_consumer_replicas.c
  */
 #include <inttypes.h>
 

@@ -2,7 +2,7 @@
  * approval_key.c - read the key `approval`, and change it by compare-and-set.
  *
  * Why:   a decision and the run's timeout can cross. The servers accept exactly one of the two writes.
- * See:   approval_impl.h; tests/unit/actions/approval/test_approval.c
+ * See:   approval_impl.h; tests/unit/actions/steps/custom/test_approval.c
  */
 #include "actions/client/api_impl.h"
 #include "approval_impl.h"

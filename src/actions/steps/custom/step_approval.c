@@ -5,7 +5,7 @@
  *        leaves the step NOT STARTED, and a resumed run asks again with a new id.
  * Rules: only a decision on this very request counts. A request ends by compare-and-set, so a decision that
  *        the servers accepted first is honoured.
- * See:   approval_decide.c is the other side; tests/unit/actions/approval/test_approval.c
+ * See:   approval_decide.c is the other side; tests/unit/actions/steps/custom/test_approval.c
  */
 #include <stdlib.h>
 

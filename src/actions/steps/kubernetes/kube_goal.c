@@ -2,7 +2,7 @@
  * kube_goal.c - decide from an object whether a step's goal is reached, and what is missing.
  *
  * Rules: no timestamp of the cluster is compared with this machine's clock.
- * See:   core/plan/plan_kube.h has the goals; tests/unit/actions/kube/test_kube_goal.c
+ * See:   core/plan/plan_kube.h has the goals; tests/unit/actions/steps/kubernetes/test_kube_goal.c
  */
 #include "farshore/actions/kube_goal.h"
 

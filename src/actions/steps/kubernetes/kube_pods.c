@@ -2,7 +2,7 @@
  * kube_pods.c - find a workload's pods, and say why one of them is not Ready.
  *
  * Rules: only a pod's name and status are read. Its spec may hold secrets in environment variables.
- * See:   kube_goal.h; tests/unit/actions/kube/test_kube_goal.c
+ * See:   kube_goal.h; tests/unit/actions/steps/kubernetes/test_kube_goal.c
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * seq_set.c - the sequences that a stream holds, as ranges.
  *
- * See: repair_impl.h; tests/unit/actions/repair/test_seq_set.c
+ * See: repair_impl.h; tests/unit/actions/steps/mirrors/test_seq_set.c
  */
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
  *
  * Both checks read the model, as a plan does.
  *
- * See: core/plan/consumers/consumer_fit.h; tests/unit/core/consumer/test_consumer_text.c
+ * See: core/plan/consumers/consumer_fit.h; tests/unit/core/plan/consumers/test_consumer_text.c
  */
 #include "check_consumers.h"
 

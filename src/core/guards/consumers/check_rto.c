@@ -3,7 +3,7 @@
  *
  * Rules: the time counts from the primary's death. It is the hold, plus the estimate of the plan
  *        for that death (estimate.h). The time that the operator takes is not part of it.
- * See:   docs/reference/checks.md "Recovery time"; tests/unit/core/readiness/test_readiness_rto.c
+ * See:   docs/reference/checks.md "Recovery time"; tests/unit/core/guards/consumers/test_readiness_rto.c
  */
 #include "core/guards/readiness_impl.h"
 #include "core/model/model_impl.h"

@@ -1,7 +1,7 @@
 /*
  * guard_consumers.c - G25: whether each consumer can continue on the promoted stream.
  *
- * See: core/plan/consumers/consumer_fit.h; tests/unit/core/consumer/test_consumer_set.c
+ * See: core/plan/consumers/consumer_fit.h; tests/unit/core/plan/consumers/test_consumer_set.c
  */
 #include "core/guards/guard_impl.h"
 #include "core/guards/promotion/guard_carried.h"

@@ -4,7 +4,7 @@
  * Why:   servers report only how many messages above an ack floor are unacknowledged, not which. So a
  *        consumer resumes at its floor, and one postponed message brings back all that followed it.
  * See:   docs/guide/applications.md "Messages that come again"; docs/variants/special-streams.md "Message schedules";
- *        tests/unit/core/consumer/test_in_flight.c
+ *        tests/unit/core/guards/consumers/test_in_flight.c
  */
 #include "guard_in_flight.h"
 

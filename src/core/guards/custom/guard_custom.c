@@ -2,7 +2,7 @@
  * guard_custom.c - G46 and G47, the guards of user-configured (custom) steps.
  *
  * Rules: without configured steps, neither guard reports anything.
- * See:   include/farshore/core/plan/plan_custom.h; tests/unit/core/custom_plan/test_custom_plan.c
+ * See:   include/farshore/core/plan/plan_custom.h; tests/unit/core/plan/custom/test_custom_plan.c
  */
 #include "core/guards/guard_impl.h"
 #include "farshore/base/text.h"

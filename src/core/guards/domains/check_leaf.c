@@ -3,7 +3,7 @@
  *
  * Why:   a dead domain cannot be fenced, so the closed link is the fence. And one update of a stream by an
  *        application promotes a mirror for good, unless its origin's subjects are reserved there.
- * See:   include/farshore/core/guards/leaf_link.h; tests/unit/core/leaf/test_leaf_link.c
+ * See:   include/farshore/core/guards/leaf_link.h; tests/unit/core/guards/domains/test_leaf_link.c
  */
 #include <string.h>
 

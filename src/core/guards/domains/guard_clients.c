@@ -1,7 +1,7 @@
 /*
  * guard_clients.c - G63: after a live move across JetStream domains, the clients reach the new side.
  *
- * See:   core/plan/domains/plan_domain_move.c; tests/unit/core/domains/test_plan_domain_move.c
+ * See:   core/plan/domains/plan_domain_move.c; tests/unit/core/plan/domains/test_plan_domain_move.c
  */
 #include "core/guards/guard_impl.h"
 #include "farshore/core/formats/canary.h"

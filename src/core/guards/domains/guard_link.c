@@ -2,7 +2,7 @@
  * guard_link.c - was the link between the JetStream domains closed when `check` last tested it?
  *
  * Why:   the test needs both regions, so a failover can only go by the stored result.
- * See:   include/farshore/core/guards/leaf_link.h; tests/unit/core/leaf/test_leaf_link.c
+ * See:   include/farshore/core/guards/leaf_link.h; tests/unit/core/guards/domains/test_leaf_link.c
  */
 #include "core/guards/guard_impl.h"
 #include "farshore/core/guards/leaf_link.h"

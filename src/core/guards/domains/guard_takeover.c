@@ -2,7 +2,7 @@
  * guard_takeover.c - G61 and G62: the guards of a fence and of a promotion across JetStream domains.
  *
  * Why:   no server knows both streams of a pair, so none refuses two writers, or none at all.
- * See:   docs/variants/domains.md; tests/unit/core/domains/test_plan_takeover.c
+ * See:   docs/variants/domains.md; tests/unit/core/plan/domains/test_plan_takeover.c
  */
 #include "core/guards/guard_impl.h"
 #include "core/health/stream_life.h"

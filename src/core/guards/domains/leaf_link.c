@@ -10,7 +10,7 @@
  *        replication: until one arrives, the absence of the others proves nothing.
  * Rules: never subscribe to $KV, $OBJ or the other domain's API. The hub denies these by itself, and closes
  *        the link of a leaf that asks for one.
- * See:   tests/unit/core/leaf/test_leaf_link.c; tests/integration/domains/readiness.py
+ * See:   tests/unit/core/guards/domains/test_leaf_link.c; tests/integration/domains/readiness.py
  */
 #include "farshore/core/guards/leaf_link.h"
 

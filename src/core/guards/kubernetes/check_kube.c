@@ -4,7 +4,7 @@
  * Each check reports both regions' findings, then names the affected objects. The lists come from
  * the read-only context; a plan tests the operator's permissions.
  *
- * See:   docs/tasks/kubernetes.md; tests/unit/core/readiness/test_readiness_kube.c
+ * See:   docs/tasks/kubernetes.md; tests/unit/core/guards/kubernetes/test_readiness_kube.c
  */
 #include "core/guards/readiness_impl.h"
 #include "core/model/model_impl.h"

@@ -1,7 +1,7 @@
 /*
  * guard_controllers.c - would a controller in Kubernetes undo what the plan does to streams or DNS?
  *
- * See: include/farshore/core/views/view_kube.h; tests/unit/core/kube_plan/test_kube_guards.c
+ * See: include/farshore/core/views/view_kube.h; tests/unit/core/guards/kubernetes/test_kube_guards.c
  */
 #include <string.h>
 

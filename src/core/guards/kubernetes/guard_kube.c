@@ -3,7 +3,7 @@
  *
  * Rules: these guards are evaluated for the whole plan only; a step reads its own object before it sends.
  *        In a move they never STOP, because Kubernetes must not keep the streams from moving.
- * See:   include/farshore/core/plan/plan_kube_facts.h; tests/unit/core/kube_plan/test_kube_guards.c
+ * See:   include/farshore/core/plan/plan_kube_facts.h; tests/unit/core/guards/kubernetes/test_kube_guards.c
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Why:   a dead or hung watcher releases no link, so every block that exists now stays on the disk while
  *        the server writes new ones. That takes as much space again as the streams have.
- * See:   guard_disks.c, whose findings it takes; tests/unit/core/readiness/test_readiness_names.c
+ * See:   guard_disks.c, whose findings it takes; tests/unit/core/guards/names/test_readiness_names.c
  */
 #include "core/guards/readiness_impl.h"
 #include "farshore/base/text.h"

@@ -5,7 +5,7 @@
  *        that is as good, and each server of the standby must be as good as some server of the primary.
  * Rules: an account that nothing uses in the primary is not compared. Every mirror is checked for
  *        faults (core/formats/mirror_faults.h) and replicas, and for the rest only if it takes over with its own config.
- * See:   core/formats/setting_rules.h; docs/reference/settings.md; tests/unit/core/readiness/test_readiness_settings.c
+ * See:   core/formats/setting_rules.h; docs/reference/settings.md; tests/unit/core/guards/limits/test_readiness_settings.c
  */
 #include "core/guards/readiness_impl.h"
 #include "farshore/base/text.h"

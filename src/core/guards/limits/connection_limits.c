@@ -5,7 +5,7 @@
  *        that share the system account, and a crashed server's for another 150 to 240 s. Servers report an
  *        account's limits only as part of its JWT.
  * See:   core/plan/dead_connections.h; docs/reference/settings.md "Room for connections";
- *        tests/unit/core/readiness/test_readiness_settings.c
+ *        tests/unit/core/guards/limits/test_readiness_settings.c
  */
 #include "connection_limits.h"
 

@@ -5,7 +5,7 @@
  *        no limits of its own: a stream falls under the tier of its replicas. A server's max_ha_assets
  *        counts its replicated streams and consumers; JSZ reports it from 2.11 on.
  * See:   nats-server jetstream_cluster.go (jsClusteredConsumerRequest, jsClusteredStreamLimitsCheck);
- *        tests/unit/core/access/test_count_limits.c
+ *        tests/unit/core/guards/limits/test_count_limits.c
  */
 #include "core/guards/consumers/check_consumers.h"
 #include "core/guards/readiness_impl.h"

@@ -5,7 +5,7 @@
  *        disk, and on a full one the server turns JetStream off.
  * How:   moves wait for each other's space, so a region needs what it gains in all, and at least the
  *        largest stream that arrives.
- * See:   core/plan/recovery/plan_clear.h; tests/unit/core/plan/test_plan_relocate.c
+ * See:   core/plan/recovery/plan_clear.h; tests/unit/core/plan/moves/test_plan_relocate.c
  */
 #include "core/guards/guard_impl.h"
 #include "core/plan/recovery/plan_clear.h"

@@ -3,7 +3,7 @@
  *
  * Facts: SUBSZ lists only a server's own clients, so a responder behind a leaf node is not seen. A cache
  *        resolver fetches each account from a full one; a memory or URL resolver subscribes to nothing.
- * See:   docs/reference/settings.md "Services that logins depend on"; tests/unit/core/readiness/test_readiness_settings.c
+ * See:   docs/reference/settings.md "Services that logins depend on"; tests/unit/core/guards/limits/test_readiness_settings.c
  */
 #include "check_login_services.h"
 

@@ -5,7 +5,7 @@
  *        (core/formats/account_shares.h). These logins are on wall displays and on every server.
  * Rules: a `view` that is the operator's own login promises no separation, and the wallboard refuses it,
  *        so it is NOT CHECKED. The result never affects a plan.
- * See:   docs/reference/security.md "Reply subjects"; tests/unit/core/readiness/test_readiness_privileges.c
+ * See:   docs/reference/security.md "Reply subjects"; tests/unit/core/guards/logins/test_readiness_privileges.c
  */
 #include "core/guards/readiness_impl.h"
 #include "farshore/base/text.h"

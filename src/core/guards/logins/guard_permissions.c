@@ -1,7 +1,7 @@
 /*
  * guard_permissions.c - may the operator's logins send every request of the plan?
  *
- * See: include/farshore/core/formats/step_subjects.h; tests/unit/core/access/test_guard_permissions.c
+ * See: include/farshore/core/formats/step_subjects.h; tests/unit/core/guards/logins/test_guard_permissions.c
  */
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * How:   a subject that is allowed for every stream needs no further test. Otherwise it is tested with the
  *        names of the account's mirrors, their origins and their consumers, so a login that is limited to
  *        those passes. Each declared subject is reported once, with the first stream that is denied.
- * See:   tests/unit/core/access/test_login_permissions.c
+ * See:   tests/unit/core/guards/logins/test_login_permissions.c
  */
 #include "login_permissions.h"
 

@@ -3,7 +3,7 @@
  *
  * How:   the origin's first sample is compared with the mirror's second, which gives a lower bound
  *        that neither lag nor limits raise. `plan repair` finds the exact messages.
- * See:   core/formats/copy_compare.h; tests/unit/core/copies/test_check_copies.c
+ * See:   core/formats/copy_compare.h; tests/unit/core/guards/mirrors/test_check_copies.c
  */
 #include "core/guards/readiness_impl.h"
 #include "farshore/base/text.h"

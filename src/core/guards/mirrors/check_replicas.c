@@ -4,7 +4,7 @@
  * Rules: servers are never sampled at the same moment. So a difference counts only if no order of
  *        the reports explains it: what one server had in the first sample, another must have
  *        applied by the second. A replica that is behind is the Raft group's business.
- * See:   core/guards/readiness_replica.h; tests/unit/core/copies/test_check_copies.c
+ * See:   core/guards/readiness_replica.h; tests/unit/core/guards/mirrors/test_check_copies.c
  */
 #include "core/guards/sourcing/guard_sourcing.h"
 #include "farshore/base/text.h"

@@ -1,7 +1,7 @@
 /*
  * guard_repair.c - guards for erasing from the copies of living origins.
  *
- * See: core/plan/mirrors/plan_repair.c; docs/reference/guards.md; tests/unit/core/copies/test_plan_repair.c
+ * See: core/plan/mirrors/plan_repair.c; docs/reference/guards.md; tests/unit/core/plan/mirrors/test_plan_repair.c
  */
 #include "core/guards/guard_impl.h"
 

@@ -4,7 +4,7 @@
  * Facts: a leader keeps up to max_outstanding_catchup in flight, 64 MiB by default, and Raft waits behind
  *        it. The pause is up to twice the link's time for that. A backlog of a client's timeout fails
  *        each retry too, until the copy ends. No reply of a server has the setting.
- * See:   docs/reference/link.md "The servers' setting"; tests/unit/core/estimate/test_estimate_link.c
+ * See:   docs/reference/link.md "The servers' setting"; tests/unit/core/plan/test_estimate_link.c
  */
 #include "core/guards/guard_impl.h"
 #include "farshore/base/duration.h"

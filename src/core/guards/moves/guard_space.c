@@ -3,7 +3,7 @@
  *
  * Facts: old and new replicas both count against the account's limit. Streams wait for each other, so
  *        each has to fit alone, and may count on the servers' space that the others free.
- * See:   src/actions/steps/moves/step_relocate.c; tests/unit/core/plan/test_plan_relocate.c
+ * See:   src/actions/steps/moves/step_relocate.c; tests/unit/core/plan/moves/test_plan_relocate.c
  */
 #include "core/guards/guard_impl.h"
 #include "core/plan/limits/plan_space.h"

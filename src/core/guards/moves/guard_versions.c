@@ -5,7 +5,7 @@
  *        2.15 writes, and again at each restart. A server before 2.15 also ignores a move that a newer meta
  *        leader has ordered, and any server may be the meta leader.
  * Rules: no pair of minor versions is known to be safe, and a crashed region is no risk to accept.
- * See:   docs/guide/upgrade.md "Upgrading the servers"; tests/unit/core/guard/test_guard_versions.c
+ * See:   docs/guide/upgrade.md "Upgrading the servers"; tests/unit/core/guards/moves/test_guard_versions.c
  */
 #include "core/guards/guard_impl.h"
 #include "core/util/versions.h"

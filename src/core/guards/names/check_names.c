@@ -3,7 +3,7 @@
  *
  * Rules: without keep_names, only a KV bucket or an object store is a warning. Whether a consumer's
  *        client names its stream or finds it by subject cannot be seen from the servers.
- * See:   docs/reference/checks.md "Checks"; tests/unit/core/readiness/test_readiness_names.c
+ * See:   docs/reference/checks.md "Checks"; tests/unit/core/guards/names/test_readiness_names.c
  */
 #include "core/guards/consumers/check_consumers.h"
 #include "core/util/line.h"

@@ -5,7 +5,7 @@
  *        before. Where that is impossible, an application that declares it does not start.
  * Rules: no server knows which calls an application makes, so these findings are notes: they need no
  *        waiver. The consumers' notes are in G25.
- * See:   docs/guide/applications.md "Declaring streams and consumers"; tests/unit/core/guard/test_guard_declarations.c
+ * See:   docs/guide/applications.md "Declaring streams and consumers"; tests/unit/core/guards/names/test_guard_declarations.c
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Rules: without keep_names they report nothing, unless no stream at all would be promoted.
  * See:   guard_impl.h; include/farshore/core/plan/plan_naming.h;
- *        tests/unit/core/plan/test_plan_reclaim.c
+ *        tests/unit/core/plan/names/test_plan_reclaim.c
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Rules: no server reports which accounts use an imported consumer, and a dead region's ephemeral
  *        consumers are unknown, so both are named in general.
- * See:   docs/guide/applications.md "Listings during the copy"; tests/unit/core/readiness/test_readiness_rto.c
+ * See:   docs/guide/applications.md "Listings during the copy"; tests/unit/core/guards/consumers/test_readiness_rto.c
  */
 #include <string.h>
 

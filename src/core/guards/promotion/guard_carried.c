@@ -5,7 +5,7 @@
  *        does not read them from the messages; a restore does.
  *        A mirror expires messages itself, and may not write delete markers. A server removes the
  *        Nats-Expected headers of a message that it sources, so nothing stops its republish.
- * See:   docs/reference/consumers.md; tests/unit/core/plan/test_plan_reclaim.c
+ * See:   docs/reference/consumers.md; tests/unit/core/plan/names/test_plan_reclaim.c
  */
 #include "guard_carried.h"
 

@@ -1,7 +1,7 @@
 /*
  * guard_empty.c - G54: the streams that are created empty. G55: whether MQTT works afterwards.
  *
- * See:   core/plan/promotion/plan_empty.c; tests/unit/core/empty/test_plan_empty.c
+ * See:   core/plan/promotion/plan_empty.c; tests/unit/core/plan/promotion/test_plan_empty.c
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Why:   a server drops or refuses the config members that it does not know. That includes the meta
  *        leader, which may be any surviving server.
- * See:   src/core/plan/regions/plan_versions.c; tests/unit/core/consumer/test_consumer_set.c
+ * See:   src/core/plan/regions/plan_versions.c; tests/unit/core/plan/consumers/test_consumer_set.c
  */
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * check_fencing.c - could a watcher kill a healthy server, or overlook the record of a failover?
  *
- * See:   check_fencing.h; include/farshore/gate/gate_record.h; tests/unit/core/readiness/test_readiness_names.c
+ * See:   check_fencing.h; include/farshore/gate/gate_record.h; tests/unit/core/guards/names/test_readiness_names.c
  */
 #include "check_fencing.h"
 

@@ -4,7 +4,7 @@
  *
  * Facts: a source that cannot store a message reports no lag, no error and a fresh contact
  *        (nats-server 2.12.15), so its progress is compared with its origin's.
- * See:   include/farshore/core/formats/tail_mirror.h; tests/unit/core/readiness/test_readiness_names.c
+ * See:   include/farshore/core/formats/tail_mirror.h; tests/unit/core/guards/names/test_readiness_names.c
  */
 #include "check_watchers.h"
 #include "core/health/mirrors/orphans.h"

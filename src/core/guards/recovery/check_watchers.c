@@ -3,7 +3,7 @@
  * `watchers`.
  *
  * Why:   such a server returns without a restart, so it passes no gate. Its tag says nothing about that.
- * See:   include/farshore/core/formats/watcher_report.h; tests/unit/core/readiness/test_readiness_names.c
+ * See:   include/farshore/core/formats/watcher_report.h; tests/unit/core/guards/names/test_readiness_names.c
  */
 #include "check_watchers.h"
 

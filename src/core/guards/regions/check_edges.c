@@ -4,7 +4,7 @@
  * Rules: it warns only of what the operator can fix. farshore cannot read an edge's configuration,
  *        so the check is never more than NOT CHECKED. What every failover does to edges is a note.
  *        It takes the copies that would repeat messages from the guard G35 (guard_sourcing.c).
- * See:   docs/variants/other-topologies.md "Edges"; tests/unit/core/readiness/test_readiness_edges.c
+ * See:   docs/variants/other-topologies.md "Edges"; tests/unit/core/guards/regions/test_readiness_edges.c
  */
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * Rules: where a failover is refused, `regions` is STOP with the cause that the plan gives. A
  *        stretch cluster fails over by itself, so there `coverage` is about the streams' quorums
  *        instead.
- * See:   docs/variants/other-topologies.md; tests/unit/core/query/test_topology.c
+ * See:   docs/variants/other-topologies.md; tests/unit/core/views/test_topology.c
  */
 #include "check_topology.h"
 

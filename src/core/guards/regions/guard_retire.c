@@ -1,7 +1,7 @@
 /*
  * guard_retire.c - guards for giving up a region, and for the region that replaces it.
  *
- * See: core/plan/regions/plan_retire.c; docs/reference/guards.md; tests/unit/core/retire/test_plan_retire.c
+ * See: core/plan/regions/plan_retire.c; docs/reference/guards.md; tests/unit/core/plan/regions/test_plan_retire.c
  */
 #include <string.h>
 

@@ -2,7 +2,7 @@
  * guard_shrink.c - will the meta quorum outlast the plan's rescue?
  *
  * Rules: it never holds up a plan, because the streams must move in any case. Only `check` turns its notes into warnings.
- * See:   core/plan/regions/plan_shrink.c; tests/unit/core/plan/test_plan_shrink.c
+ * See:   core/plan/regions/plan_shrink.c; tests/unit/core/plan/regions/test_plan_shrink.c
  */
 #include "core/guards/guard_impl.h"
 #include "farshore/core/plan/plan_permissions.h"

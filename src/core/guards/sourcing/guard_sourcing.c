@@ -4,7 +4,7 @@
  * Facts: a source on a 2.15 edge starts again whenever its origin has another creation time: after a failover
  *        that keeps the name, after any move across domains, and in the move of a stream with a split
  *        identity (split_identity.h). A mirror compares only sequences. The hub cannot see an edge's version.
- * See:   guard_names.c; docs/variants/other-topologies.md "Edges"; tests/unit/core/plan/test_plan_sources.c
+ * See:   guard_names.c; docs/variants/other-topologies.md "Edges"; tests/unit/core/plan/sourcing/test_plan_sources.c
  */
 #include "guard_sourcing.h"
 

@@ -10,7 +10,7 @@
  *           So each kind is counted, in one row for each stream. A source behind an API prefix is a row
  *           of the sourcing stream, in whichever region that is.
  * Edges:    each is a site of its own, so it is missing until all its connections or copies are back.
- * See:      edges.c; include/farshore/core/views/view_applications.h; tests/unit/core/harm/test_applications.c
+ * See:      edges.c; include/farshore/core/views/view_applications.h; tests/unit/core/health/consumers/test_applications.c
  */
 #include "applications.h"
 

@@ -5,7 +5,7 @@
  *        Consume() of nats.go for good, although the consumer of that name lives on in the standby.
  * How:   a consumer is pulled if a request waits or its position moves. It has stopped if it was last
  *        pulled around the return, and has been quiet since for much longer than it used to be.
- * See:   tests/unit/core/harm/test_harm.c
+ * See:   tests/unit/core/health/recovery/test_harm.c
  */
 #include "core/health/judge.h"
 #include "core/health/recovery/harm.h"

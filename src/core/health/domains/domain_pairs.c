@@ -7,7 +7,7 @@
  *        or in a journal.
  * Rules: without evidence no winner is named. The regions are polled separately, so the alarm needs
  *        reports of both leaders that overlap in time; otherwise each switchover would raise it.
- * See:   docs/variants/domains.md "Split brain"; tests/unit/core/sources/test_model_domains.c
+ * See:   docs/variants/domains.md "Split brain"; tests/unit/core/health/domains/test_model_domains.c
  */
 #include "domain_pairs.h"
 

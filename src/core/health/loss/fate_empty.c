@@ -1,7 +1,7 @@
 /*
  * fate_empty.c - which streams a failover creates empty, and who chose that.
  *
- * See: docs/variants/special-streams.md "Streams without a mirror"; tests/unit/core/empty/test_plan_empty.c
+ * See: docs/variants/special-streams.md "Streams without a mirror"; tests/unit/core/plan/promotion/test_plan_empty.c
  */
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * How:   a mirror that the observer keeps leaves the list of shown mirrors, so no screen, check or plan
  *        takes it for a broken one. Its note also shows a process that never saw the origin that it
  *        was deleted, and has not died with its region.
- * See:   include/farshore/core/health/view_orphans.h; tests/unit/core/health/test_orphans.c
+ * See:   include/farshore/core/health/view_orphans.h; tests/unit/core/health/mirrors/test_orphans.c
  */
 #include "orphans.h"
 

@@ -6,7 +6,7 @@
  * be missing: the two samples were taken at different times, and the origin may since have dropped
  * the same messages as the mirror.
  *
- * See:   tests/unit/core/fate/test_fate.c, test_fate_property.c
+ * See:   tests/unit/core/health/loss/test_fate.c, test_fate_property.c
  */
 #include "shortfall.h"
 

@@ -7,7 +7,7 @@
  *        alarm begins. No consumer is added later, because its floor passes the jobs that were taken.
  * Rules: runs delete and create consumers too, so nothing is concluded near one. Nor is it while a queue
  *        is being created or deleted. A new queue may inherit an old mirror, but not its alarm.
- * See:   src/actions/upkeep/requeue.c; tests/unit/core/health/test_orphans.c
+ * See:   src/actions/upkeep/requeue.c; tests/unit/core/health/mirrors/test_orphans.c
  */
 #include "taken_jobs.h"
 

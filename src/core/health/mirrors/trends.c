@@ -3,7 +3,7 @@
  *
  * Rules: only a sample moves a series on, so that it keeps the time before an outage until the stream
  *        works again. No rate spans a silence, or the copying that precedes a promotion.
- * See:   tests/unit/core/query/test_stream_states.c
+ * See:   tests/unit/core/health/test_stream_states.c
  */
 #include "trends.h"
 

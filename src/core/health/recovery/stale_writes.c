@@ -8,7 +8,7 @@
  *        A bucket had two writers all the same. The count is a lower bound. The last sequence seen
  *        before the outage is not the origin's end, because the unreplicated tail follows it: only
  *        the stale copy's leader knows the end.
- * See:   include/farshore/core/health/view_harm.h; tests/unit/core/harm/test_harm.c
+ * See:   include/farshore/core/health/view_harm.h; tests/unit/core/health/recovery/test_harm.c
  */
 #include "core/health/judge.h"
 #include "core/health/stream_alarms.h"

@@ -1,7 +1,7 @@
 /*
  * death.c - when a region died: by this process's evidence, and by the shared record.
  *
- * See:   include/farshore/core/events/outage_record.h; tests/unit/core/fate/test_outage_record.c
+ * See:   include/farshore/core/events/outage_record.h; tests/unit/core/events/test_outage_record.c
  */
 #include "death.h"
 

@@ -6,7 +6,7 @@
  *         copies on edges are those that the deployment's own do not account for. A row's `count` may be
  *         too high, as it subtracts only own copies with contact. Its `usual` count is the baseline of a
  *         move and must not be: it subtracts all, and waits until a new one would have been listed.
- * See:    applications.c; tests/unit/core/harm/test_edges.c
+ * See:    applications.c; tests/unit/core/health/regions/test_edges.c
  */
 #include "edges.h"
 

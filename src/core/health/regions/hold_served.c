@@ -1,7 +1,7 @@
 /*
  * hold_served.c - count the meta leader's own record of a region's silence as the hold.
  *
- * See: hold_served.h; tests/unit/core/plan/test_plan_unseen.c
+ * See: hold_served.h; tests/unit/core/plan/promotion/test_plan_unseen.c
  */
 #include "hold_served.h"
 

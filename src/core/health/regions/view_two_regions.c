@@ -3,7 +3,7 @@
  *
  * Why:   only a plan knows whether a server can be removed, and a plan is too slow for each frame.
  *        So `check` passes its own plan's result, and all other callers use the preview's.
- * See:   core/advice/preview.c; tests/unit/core/plan/test_two_regions.c
+ * See:   core/advice/preview.c; tests/unit/core/health/regions/test_two_regions.c
  */
 #include "farshore/core/health/view_two_regions.h"
 

@@ -7,7 +7,7 @@
  * How:   source_sourcing.c keeps two samples of the origin: everything up to `reached` has arrived,
  *        and nothing after `cut`. The upper bound counts from the first, the lower bound from the
  *        second.
- * See:   docs/variants/other-topologies.md "Virtual streams"; tests/unit/core/fate/test_sourcing.c
+ * See:   docs/variants/other-topologies.md "Virtual streams"; tests/unit/core/health/sourcing/test_sourcing.c
  */
 #include "sourcing.h"
 

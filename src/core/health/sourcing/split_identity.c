@@ -1,7 +1,7 @@
 /*
  * split_identity.c - find the streams whose replicas have two creation times, and their sourcing streams.
  *
- * See: split_identity.h; tests/unit/core/plan/test_plan_sources.c
+ * See: split_identity.h; tests/unit/core/plan/sourcing/test_plan_sources.c
  */
 #include "split_identity.h"
 

@@ -1,7 +1,7 @@
 /*
  * consumer_fit.c - check a consumer's config and position against its new stream.
  *
- * See:   consumer_fit.h; tests/unit/core/consumer/test_consumer_fit.c
+ * See:   consumer_fit.h; tests/unit/core/plan/consumers/test_consumer_fit.c
  */
 #include "consumer_fit.h"
 

@@ -4,7 +4,7 @@
  * How:   a sample shows the finished messages above an ack floor. What was finished after the sample is
  *        estimated from the stream's peak rate, once for all consumers, because their filters may divide
  *        the messages among them. Only what the mirror has can come again.
- * See:   tests/unit/core/consumer/test_consumer_set.c
+ * See:   tests/unit/core/plan/consumers/test_consumer_set.c
  */
 #include "consumer_repeats.h"
 

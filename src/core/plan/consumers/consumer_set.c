@@ -1,7 +1,7 @@
 /*
  * consumer_set.c - gather from the model what consumer_fit() needs.
  *
- * See: consumer_set.h; tests/unit/core/consumer/test_consumer_set.c
+ * See: consumer_set.h; tests/unit/core/plan/consumers/test_consumer_set.c
  */
 #include "consumer_set.h"
 

@@ -4,7 +4,7 @@
  * consumer_fit() decides which consumers are created, and how their configs change. This file adds
  * their start positions, and the steps that make their clients pull again.
  *
- * See:   core/plan/consumers/consumer_fit.h; tests/unit/core/consumer/test_consumer_set.c
+ * See:   core/plan/consumers/consumer_fit.h; tests/unit/core/plan/consumers/test_consumer_set.c
  */
 #include <string.h>
 

@@ -7,7 +7,7 @@
  *          INBOX.NUID, NUID nats.go's legacy and new Fetch take a new NUID for each call
  * Rules: a client that is wrongly told that its request expired asks for a second batch, which may
  *        overflow its buffer. So every doubt leaves the client alone.
- * See:   include/farshore/core/plan/pull_log.h; tests/unit/core/consumer/test_pull_log.c
+ * See:   include/farshore/core/plan/pull_log.h; tests/unit/core/plan/consumers/test_pull_log.c
  */
 #include "farshore/core/plan/pull_log.h"
 

@@ -1,7 +1,7 @@
 /*
  * custom_placeholders.c - replace {to} and the other placeholders in the texts of a custom step.
  *
- * See: tests/unit/core/custom_plan/test_custom_plan.c
+ * See: tests/unit/core/plan/custom/test_custom_plan.c
  */
 #include "farshore/core/plan/custom_placeholders.h"
 

@@ -2,7 +2,7 @@
  * custom_plan.c - add the user-configured (custom) steps to a plan.
  *
  * Rules: like DNS changes, they are omitted when only some streams move. The plan records why.
- * See:   include/farshore/core/plan/plan_custom.h; tests/unit/core/custom_plan/test_custom_plan.c
+ * See:   include/farshore/core/plan/plan_custom.h; tests/unit/core/plan/custom/test_custom_plan.c
  */
 #include <string.h>
 

@@ -6,7 +6,7 @@
  *        snapshot and deleted. A stream that the owner has created again is then one without a mirror
  *        (plan_unpaired.c).
  * Rules: the messages of a deleted stream are not reconciled. Guard G7 states their number.
- * See:   src/actions/steps/domains/step_drop_origin.c; tests/unit/core/domains/test_plan_domain_move.c
+ * See:   src/actions/steps/domains/step_drop_origin.c; tests/unit/core/plan/domains/test_plan_domain_move.c
  */
 #include "core/plan/moves/plan_unpaired.h"
 

@@ -6,7 +6,7 @@
  *        ones stand. After the DNS flip, the clients of the old side are disconnected. Only then is the
  *        old stream deleted, which would end their subscriptions.
  * See:   core/plan/moves/plan_move.c; docs/variants/domains.md "Switchover and failback";
- *        tests/unit/core/domains/test_plan_domain_move.c
+ *        tests/unit/core/plan/domains/test_plan_domain_move.c
  */
 #include <string.h>
 

@@ -7,7 +7,7 @@
  *        has another one, that mirror is first copied inside the standby.
  * Rules: all steps are built from the stream's move record (core/formats/move.h), and each checks its own
  *        goal. So a plan that continues an earlier run has the same steps.
- * See:   docs/variants/domains.md "Failover"; tests/unit/core/domains/test_plan_takeover.c
+ * See:   docs/variants/domains.md "Failover"; tests/unit/core/plan/domains/test_plan_takeover.c
  */
 #include "core/plan/limits/plan_space.h"
 #include "core/plan/moves/plan_unfinished.h"

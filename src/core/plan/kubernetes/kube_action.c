@@ -1,7 +1,7 @@
 /*
  * kube_action.c - turn an action on a Kubernetes object into a step.
  *
- * See: kube_plan_impl.h; tests/unit/core/kube_plan/test_kube_plan.c
+ * See: kube_plan_impl.h; tests/unit/core/plan/kubernetes/test_kube_plan.c
  */
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * Rules: every Application that deploys to a side takes part. A Flux object does only if it would undo a step,
  *        because suspending the others would stop the cluster's whole GitOps. An owner shares the part of
  *        what it owns, because it would switch that on again.
- * See:   docs/tasks/kubernetes.md; tests/unit/core/kube_plan/test_kube_controllers.c
+ * See:   docs/tasks/kubernetes.md; tests/unit/core/views/test_kube_controllers.c
  */
 #include "farshore/base/text.h"
 #include "kube_plan_impl.h"

@@ -4,7 +4,7 @@
  * Rules: a move resumes what it paused itself. A failback also resumes NACK, and what farshore paused earlier
  *        if a sync would change nothing. What would undo a step stays
  *        paused, and so do the owners of everything that stays paused.
- * See:   docs/tasks/kubernetes.md; tests/unit/core/kube_plan/test_kube_controllers.c
+ * See:   docs/tasks/kubernetes.md; tests/unit/core/views/test_kube_controllers.c
  */
 #include <string.h>
 

@@ -5,7 +5,7 @@
  * annotation, so that any machine can resume the controller, also after a crash. KEDA's own pause is a
  * set of annotations, which a hold moves into another annotation in the same request.
  *
- * See: include/farshore/core/plan/plan_kube.h; tests/unit/actions/kube/test_kube_goal.c
+ * See: include/farshore/core/plan/plan_kube.h; tests/unit/actions/steps/kubernetes/test_kube_goal.c
  */
 #include "farshore/core/plan/plan_kube.h"
 

@@ -4,7 +4,7 @@
  * How:   the actions are chosen before any step is added, so that they can be probed even while the
  *        rest of the plan is incomplete. The verb then adds them in order.
  * Rules: the actions of an unusable cluster are listed as left out; they never prevent a move.
- * See:   include/farshore/core/plan/plan_kube_facts.h; tests/unit/core/kube_plan/test_kube_plan.c
+ * See:   include/farshore/core/plan/plan_kube_facts.h; tests/unit/core/plan/kubernetes/test_kube_plan.c
  */
 #include <string.h>
 

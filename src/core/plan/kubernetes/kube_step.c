@@ -1,7 +1,7 @@
 /*
  * kube_step.c - the Kubernetes step kinds, the decoder of their bodies, and their requests.
  *
- * See: include/farshore/core/plan/plan_kube.h; tests/unit/core/kube_plan/test_kube_step.c
+ * See: include/farshore/core/plan/plan_kube.h; tests/unit/core/plan/kubernetes/test_kube_step.c
  */
 #include "farshore/core/plan/plan_kube.h"
 

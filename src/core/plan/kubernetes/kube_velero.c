@@ -1,7 +1,7 @@
 /*
  * kube_velero.c - choose the backup that a plan restores, and name its Restore.
  *
- * See: docs/tasks/kubernetes.md; tests/unit/core/kube_plan/test_kube_plan.c
+ * See: docs/tasks/kubernetes.md; tests/unit/core/plan/kubernetes/test_kube_plan.c
  */
 #include <string.h>
 

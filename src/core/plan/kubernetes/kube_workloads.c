@@ -2,7 +2,7 @@
  * kube_workloads.c - choose the workloads that a plan scales, and the secrets that it refreshes.
  *
  * Rules: a count is never guessed, and nothing is scaled down.
- * See:   docs/tasks/kubernetes.md; tests/unit/core/kube_plan/test_kube_plan.c
+ * See:   docs/tasks/kubernetes.md; tests/unit/core/plan/kubernetes/test_kube_plan.c
  */
 #include "farshore/base/text.h"
 #include "kube_plan_impl.h"

@@ -8,7 +8,7 @@
  * Rules: the mirrors' headroom takes at most half of the space that is left. A stream's mirror keeps its
  *        reservation if everything fits, or if the account requires max_bytes.
  * See:   include/farshore/core/formats/reduced_mirror.h; src/actions/steps/limits/step_resize.c;
- *        tests/unit/core/plan/test_plan_space.c
+ *        tests/unit/core/plan/limits/test_plan_space.c
  */
 #include "plan_space.h"
 

@@ -6,7 +6,7 @@
  *        of the same name.
  * Rules: accounts are compared by key. A stream is left out only if every login's account is known
  *        and none matches. While any is unknown, the stream stays in the plan and blocks it.
- * See:   tests/unit/core/plan/test_plan_accounts.c
+ * See:   tests/unit/core/plan/logins/test_plan_accounts.c
  */
 #include "plan_accounts.h"
 

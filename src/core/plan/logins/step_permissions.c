@@ -3,7 +3,7 @@
  *
  * How:   most logins allow a request for every stream. That is tested once for each kind and login,
  *        so that a plan with thousands of steps does not read the allow lists thousands of times.
- * See:   tests/unit/core/access/test_guard_permissions.c
+ * See:   tests/unit/core/guards/logins/test_guard_permissions.c
  */
 #include "farshore/core/plan/plan_permissions.h"
 

@@ -4,7 +4,7 @@
  * Rules: what differs changes while the operator reads the plan. So the phrase confirms the most
  *        messages that the run may erase, and each step compares its streams again. A mirror that
  *        exceeds the limit is left whole: a part of an accidental purge is not repeated either.
- * See:   core/plan/plan_repair.h; src/actions/steps; tests/unit/core/copies/test_plan_repair.c
+ * See:   core/plan/plan_repair.h; src/actions/steps; tests/unit/core/plan/mirrors/test_plan_repair.c
  */
 #include "farshore/core/plan/plan_repair.h"
 

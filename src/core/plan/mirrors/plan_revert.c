@@ -2,7 +2,7 @@
  * plan_revert.c - the steps of `repair` and `failback` that revert a run's overrides in streams' configs.
  *
  * Rules: these streams do not become streams of the plan, so they do not change its confirmation phrase.
- * See:   core/formats/overrides.h; src/actions/steps/mirrors/step_revert.c; tests/unit/core/plan/test_plan_sources.c
+ * See:   core/formats/overrides.h; src/actions/steps/mirrors/step_revert.c; tests/unit/core/plan/sourcing/test_plan_sources.c
  */
 #include "core/plan/plan_select.h"
 #include "core/plan/sourcing/plan_sources.h"

@@ -9,7 +9,7 @@
  * Rules: a copy never takes the space that the moves need. A stream whose copies do not fit, or
  *        cannot work, moves without them, and guard G37 says so.
  * See:   include/farshore/core/formats/move_copy.h; src/actions/steps/moves/step_move_copy.c;
- *        tests/unit/core/plan/test_plan_relocate.c
+ *        tests/unit/core/plan/moves/test_plan_relocate.c
  */
 #include "plan_move_copy.h"
 

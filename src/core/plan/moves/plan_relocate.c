@@ -11,7 +11,7 @@
  *        at the same time, and a run limits how many streams do (run_schedule.c).
  *        An origin whose owner names no cluster ends with the owner's placement (relocate.h).
  * See:   step_relocate.c; docs/guide/switch-over.md "Switchover";
- *        tests/unit/core/plan/test_plan_relocate.c
+ *        tests/unit/core/plan/moves/test_plan_relocate.c
  */
 #include "plan_relocate.h"
 

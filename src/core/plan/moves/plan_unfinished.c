@@ -8,7 +8,7 @@
  *        transitions has left.
  * Rules: as long as nothing was deleted and the model knows the stream, the model is used, because
  *        it is newer.
- * See:   include/farshore/core/formats/move.h; tests/unit/core/plan/test_plan_reclaim.c
+ * See:   include/farshore/core/formats/move.h; tests/unit/core/plan/names/test_plan_reclaim.c
  */
 #include "plan_unfinished.h"
 

@@ -9,8 +9,8 @@
  *        stays reachable, it neither needs a waiver nor counts in the phrase, because scripts confirm
  *        with a phrase that was written before the stream existed. So the phrase cannot show that slow
  *        servers have left an origin out of their lists, and G7 warns of incomplete ones.
- * See:   core/model/lifecycle.h; tests/unit/core/domains/test_plan_domain_move.c;
- *        tests/unit/core/plan/test_plan_relocate.c
+ * See:   core/model/lifecycle.h; tests/unit/core/plan/domains/test_plan_domain_move.c;
+ *        tests/unit/core/plan/moves/test_plan_relocate.c
  */
 #include "plan_unpaired.h"
 

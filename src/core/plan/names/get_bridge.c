@@ -1,7 +1,7 @@
 /*
  * get_bridge.c - decide from the copy's STREAM.INFO whether direct gets may be repeated.
  *
- * See:   include/farshore/core/plan/get_bridge.h; tests/unit/core/consumer/test_get_bridge.c
+ * See:   include/farshore/core/plan/get_bridge.h; tests/unit/core/plan/names/test_get_bridge.c
  */
 #include "farshore/core/plan/get_bridge.h"
 

@@ -7,7 +7,7 @@
  *        interim consumers' positions.
  * Rules: whatever could be worse off on the bridge waits for the copy instead. The decision is in
  *        the move record, so that a plan on another machine ends the same bridge.
- * See:   docs/guide/applications.md "During the copy"; tests/unit/core/plan/test_plan_bridge.c
+ * See:   docs/guide/applications.md "During the copy"; tests/unit/core/plan/names/test_plan_bridge.c
  */
 #include "plan_bridge.h"
 

@@ -2,7 +2,7 @@
  * plan_naming.c - decide whether a stream can keep its name, and which clients fail if not.
  *
  * See:   include/farshore/core/plan/plan_naming.h; plan_reclaim.c;
- *        tests/unit/core/plan/test_plan_reclaim.c
+ *        tests/unit/core/plan/names/test_plan_reclaim.c
  */
 #include "farshore/core/plan/plan_naming.h"
 

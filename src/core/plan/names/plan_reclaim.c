@@ -16,7 +16,7 @@
  *        So X is created together with its consumers, and the interim stream reserves the subjects
  *        until X has all its messages: the servers refuse such an update while it would do harm.
  * See:   plan_naming.c; docs/guide/fail-over.md "Keeping stream names";
- *        tests/unit/core/plan/test_plan_reclaim.c
+ *        tests/unit/core/plan/names/test_plan_reclaim.c
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Rules: a request is repeated only while its client still listens. With gateways, servers deliver to
  *        the inbox of a young request without checking that anyone is subscribed.
- * See:   include/farshore/core/plan/pull_bridge.h; tests/unit/core/consumer/test_pull_bridge.c
+ * See:   include/farshore/core/plan/pull_bridge.h; tests/unit/core/plan/names/test_pull_bridge.c
  */
 #include "farshore/core/plan/pull_bridge.h"
 

@@ -2,7 +2,7 @@
  * empty_select.c - select the streams that a failover creates empty, and record what it destroys.
  *
  * Rules: a stream whose config or consumers are unknown is never deleted.
- * See:   plan_empty.c; tests/unit/core/empty/test_plan_empty.c
+ * See:   plan_empty.c; tests/unit/core/plan/promotion/test_plan_empty.c
  */
 #include "core/health/loss/fate_impl.h"
 #include "core/health/sourcing/sourcing_rows.h"

@@ -10,7 +10,7 @@
  *        the origin's. All steps are built from the move record, and each can be repeated.
  *        Across JetStream domains the origin stays, so there is no trial, deletion or marker.
  * See:   empty_select.c; docs/variants/special-streams.md "Streams without a mirror";
- *        tests/unit/core/empty/test_plan_empty.c
+ *        tests/unit/core/plan/promotion/test_plan_empty.c
  */
 #include "core/plan/moves/plan_relocate.h"
 #include "core/plan/moves/plan_unfinished.h"

@@ -2,7 +2,7 @@
  * plan_schedules.c - the steps that make a promoted mirror fire its origin's message schedules.
  *
  * Rules: a stream that the servers move keeps its schedules, and needs no step.
- * See:   src/actions/steps/promotion/step_schedules.c; tests/unit/core/consumer/test_in_flight.c
+ * See:   src/actions/steps/promotion/step_schedules.c; tests/unit/core/guards/consumers/test_in_flight.c
  */
 #include "plan_schedules.h"
 

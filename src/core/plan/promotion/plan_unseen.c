@@ -5,7 +5,7 @@
  *        event sets that flag at once, whoever publishes it, and the server's next STATSZ clears it.
  * Rules: the meta leader's list outranks a saved config that counts, and that outranks a file. An outdated
  *        config is used last, and only where no meta leader can be asked.
- * See:   plan_unseen.h; tests/unit/core/plan/test_plan_unseen.c
+ * See:   plan_unseen.h; tests/unit/core/plan/promotion/test_plan_unseen.c
  */
 #include "plan_unseen.h"
 

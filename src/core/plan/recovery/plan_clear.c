@@ -4,7 +4,7 @@
  * Why:   a folder has a whole old stream, and the stream or its mirror is about to return to that disk.
  * Rules: the plan only predicts that a folder will be recovered. Its step reads the record of the tail
  *        again, after the imports. A folder without a proof needs the waiver of G69.
- * See:   src/actions/steps/recovery/step_clear.c; tests/unit/core/plan/test_plan_relocate.c
+ * See:   src/actions/steps/recovery/step_clear.c; tests/unit/core/plan/moves/test_plan_relocate.c
  */
 #include "plan_clear.h"
 

@@ -1,7 +1,7 @@
 /*
  * plan_import.c - set-aside folders from files and from watchers, as one list.
  *
- * See:   include/farshore/core/plan/plan_recovery.h; tests/unit/core/plan/test_plan_relocate.c
+ * See:   include/farshore/core/plan/plan_recovery.h; tests/unit/core/plan/moves/test_plan_relocate.c
  */
 #include <string.h>
 

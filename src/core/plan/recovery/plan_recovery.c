@@ -5,7 +5,7 @@
  * Rules: the folders come first, because they have the original times and lack what was consumed.
  *        After a failback or demote, only `reconcile` looks for them, and for refused messages.
  *        A stream with neither source still gets a step, so that the run reports its loss.
- * See:   include/farshore/core/plan/plan_recovery.h; tests/unit/core/plan/test_plan_relocate.c
+ * See:   include/farshore/core/plan/plan_recovery.h; tests/unit/core/plan/moves/test_plan_relocate.c
  */
 #include "farshore/core/plan/plan_recovery.h"
 

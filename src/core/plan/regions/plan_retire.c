@@ -9,7 +9,7 @@
  *        find the same pairs after either kind of failover.
  * Rules: streams go before peers: the servers would reassign a removed peer's streams.
  * See:   guard_retire.c; step_retire.c; docs/guide/fail-back.md "Retiring a region";
- *        tests/unit/core/retire/test_plan_retire.c
+ *        tests/unit/core/plan/regions/test_plan_retire.c
  */
 #include "farshore/core/plan/plan_retire.h"
 #include "farshore/core/plan/step_kind.h"

@@ -8,7 +8,7 @@
  * Rules: only a dead primary loses a member. A cut link looks like a dead region from both sides, and two
  *        removals would leave two meta leaders for good. An unknown placement counts as at risk.
  * See:   guard_shrink.c; step_shrink.c; docs/guide/fail-over.md "A quorum that lasts";
- *        tests/unit/core/plan/test_plan_shrink.c
+ *        tests/unit/core/plan/regions/test_plan_shrink.c
  */
 #include <string.h>
 

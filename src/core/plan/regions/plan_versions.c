@@ -4,7 +4,7 @@
  * Facts:  before 2.12, a server drops the config members that it does not know. From 2.12 on it refuses the
  *         request, or takes the stream offline if a newer meta leader has accepted it.
  * Source: nats-server server/stream.go, server/consumer.go and server/jetstream_versioning.go
- * See:    tests/unit/core/guard/test_guard_versions.c; tests/integration/keep_names/versions.py
+ * See:    tests/unit/core/guards/moves/test_guard_versions.c; tests/integration/keep_names/versions.py
  */
 #include "plan_versions.h"
 

@@ -3,7 +3,7 @@
  *
  * Rules: a batch leaves the space that the whole failover needs, so that not even the streams of a killed
  *        rehearsal stop one. Unknown space is no space.
- * See:   include/farshore/core/plan/rehearsal_plan.h; tests/unit/core/rehearsal/test_rehearsal.c
+ * See:   include/farshore/core/plan/rehearsal_plan.h; tests/unit/core/formats/test_rehearsal.c
  */
 #include <string.h>
 

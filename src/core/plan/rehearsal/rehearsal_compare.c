@@ -3,7 +3,7 @@
  *
  * Why:   servers accept a config whose members they do not know, and drop those members.
  * Rules: a consumer that would skip a message fails. Redelivery is only remarked, since guards judge it.
- * See:   include/farshore/core/plan/rehearsal_plan.h; tests/unit/core/rehearsal/test_rehearsal.c
+ * See:   include/farshore/core/plan/rehearsal_plan.h; tests/unit/core/formats/test_rehearsal.c
  */
 #include <string.h>
 

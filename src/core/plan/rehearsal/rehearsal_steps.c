@@ -5,7 +5,7 @@
  * Rules: only the listed kinds are rewritten; any other step of a stream is named as not rehearsed.
  * Facts: servers give a mirror mirror_direct if its origin has allow_direct, whatever was requested. A
  *        follower then answers direct gets at once, but a leader only when it has caught up.
- * See:   include/farshore/core/plan/rehearsal_plan.h; tests/unit/core/rehearsal/test_rehearsal.c
+ * See:   include/farshore/core/plan/rehearsal_plan.h; tests/unit/core/formats/test_rehearsal.c
  */
 #include <string.h>
 

@@ -13,7 +13,7 @@
  * Rules: all steps are built from the move record, which also fixes the end of a gap once. Whether a
  *        stream has a FILL does not depend on its loss, because the plan's hash covers the steps.
  * See:   src/actions/steps; docs/variants/special-streams.md "Sources and other copies";
- *        tests/unit/core/plan/test_plan_reclaim.c
+ *        tests/unit/core/plan/names/test_plan_reclaim.c
  */
 #include <string.h>
 

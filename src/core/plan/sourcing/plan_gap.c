@@ -6,7 +6,7 @@
  * Rules: whether a stream has the step FILL does not depend on its loss, because the plan's hash covers
  *        the steps.
  * See:   plan_fan_in.c; docs/reference/consumers.md "A gap in the sequences";
- *        tests/unit/core/plan/test_plan_reclaim.c
+ *        tests/unit/core/plan/names/test_plan_reclaim.c
  */
 #include "plan_gap.h"
 

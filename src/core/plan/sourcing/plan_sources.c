@@ -9,7 +9,7 @@
  * Reconnect: a source's consumer ends with the replica that had it. The sourcing stream notices that after 10
  *            to 20 s, and waits another 40 s if it then asks while the source has no leader.
  * See:       plan_fan_in.c does the same for a failover; src/actions/steps/sourcing/step_sources.c;
- *            tests/unit/core/plan/test_plan_sources.c
+ *            tests/unit/core/plan/sourcing/test_plan_sources.c
  */
 #include "plan_sources.h"
 

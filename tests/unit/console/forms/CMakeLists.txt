@@ -1,3 +1,4 @@
+fs_test(marked_streams ONE_THREAD SUPPORT core/large_world)
 fs_test(plan_form SUPPORT core/plan_world core/world)
 fs_test(run_form GOLDEN ui SUPPORT ui/frame ui/golden ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(run_skips)

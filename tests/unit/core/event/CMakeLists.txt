@@ -1,2 +1,1 @@
 fs_test(incident)
-fs_test(step_stream)

@@ -1,5 +1,8 @@
 fs_test(alias)
 fs_test(index)
+fs_test(json_decode)
+fs_test(json_out)
+fs_test(small_json)
 fs_test(stream_ref)
 fs_test(history)
 fs_test(holes)

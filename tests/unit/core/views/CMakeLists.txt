@@ -1,1 +1,7 @@
+fs_test(agreement SUPPORT core/plan_world core/world)
 fs_test(consumer_pace SUPPORT core/large_world)
+fs_test(kube_controllers SUPPORT core/dns_world core/plan_world core/world)
+fs_test(kube_view SUPPORT core/clusters_world core/world)
+fs_test(topology SUPPORT core/wired_world core/world)
+fs_test(transfer SUPPORT core/world)
+fs_test(watchers SUPPORT core/ready_world core/world)

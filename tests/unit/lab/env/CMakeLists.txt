@@ -1,4 +1,3 @@
-fs_test(credentials LIBS PkgConfig::CJSON PkgConfig::CRYPTO)
 fs_test(disk LIBS EV::EV)
 fs_test(lab_files)
 fs_test(resolve LIBS Threads::Threads)

@@ -10,7 +10,6 @@ fs_test(replay_view SUPPORT ui/charted ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(saved TIMEOUT 300 SUPPORT dns_names ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(sizes SLOW_UNDER_ASAN TIMEOUT 300 SUPPORT dns_names ui/charted ui/frame ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(streams GOLDEN ui SUPPORT ui/frame ui/golden ui/world LIBS PkgConfig::UTF8PROC)
-fs_test(topology GOLDEN ui SUPPORT core/wired_world core/world ui/frame ui/golden LIBS PkgConfig::UTF8PROC)
 fs_test(bell SUPPORT ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(mouse SUPPORT ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(applications_page GOLDEN ui LIBS PkgConfig::UTF8PROC

@@ -5,3 +5,4 @@ fs_test(form GOLDEN ui SUPPORT ui/forms ui/frame ui/golden ui/world LIBS PkgConf
 fs_test(rows SUPPORT core/large_world ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(timeline)
 fs_test(place_names SUPPORT core/large_world LIBS PkgConfig::UTF8PROC)
+fs_test(topology GOLDEN ui SUPPORT core/wired_world core/world ui/frame ui/golden LIBS PkgConfig::UTF8PROC)

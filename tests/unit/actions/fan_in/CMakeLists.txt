@@ -1,1 +1,0 @@
-fs_test(source_header)

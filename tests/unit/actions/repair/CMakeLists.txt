@@ -1,1 +1,0 @@
-fs_test(seq_set)

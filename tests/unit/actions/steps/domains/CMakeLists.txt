@@ -1,0 +1,1 @@
+fs_test(step_drop_origin WRAP api_read)

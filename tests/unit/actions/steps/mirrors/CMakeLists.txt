@@ -1,0 +1,2 @@
+fs_test(seq_set)
+fs_test(step_renew_tail WRAP api_read api_change)

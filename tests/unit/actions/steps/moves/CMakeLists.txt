@@ -1,0 +1,1 @@
+fs_test(step_relocate WRAP api_read api_change nanosleep clock_mono_ns)

@@ -1,0 +1,5 @@
+fs_test(consumer_start WRAP stored_message_query stream_reader_open stream_reader_next stream_reader_close)
+fs_test(empty_snapshot WRAP api_change bulk_open_writer bulk_most bulk_send bulk_take bulk_close)
+fs_test(mirror_link WRAP api_read api_change nanosleep clock_mono_ns)
+fs_test(schedule_table WRAP stream_reader_open stream_reader_next stream_reader_close)
+fs_test(source_header)

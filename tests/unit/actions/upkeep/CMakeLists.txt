@@ -1,0 +1,1 @@
+fs_test(orphan_snapshots)

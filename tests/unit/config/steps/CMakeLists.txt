@@ -1,1 +1,0 @@
-fs_test(config_steps ONE_THREAD)

@@ -1,6 +1,0 @@
-fs_test(canary)
-fs_test(count_limits SUPPORT core/ready_world core/world)
-fs_test(guard_permissions SUPPORT core/plan_world core/world)
-fs_test(login_permissions SUPPORT core/ready_world core/world)
-fs_test(permission)
-fs_test(step_subjects SUPPORT core/plan_world core/world)

@@ -1,8 +1,0 @@
-fs_test(closed_mirror)
-fs_test(consumer_fit)
-fs_test(consumer_set SUPPORT core/plan_world core/world)
-fs_test(consumer_text SUPPORT core/ready_world core/world)
-fs_test(get_bridge)
-fs_test(in_flight SUPPORT core/plan_world core/world)
-fs_test(pull_bridge)
-fs_test(pull_log)

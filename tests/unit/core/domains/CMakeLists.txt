@@ -1,2 +1,0 @@
-fs_test(plan_takeover SUPPORT core/wired_world core/world)
-fs_test(plan_domain_move SUPPORT core/wired_world core/world)

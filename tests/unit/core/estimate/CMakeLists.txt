@@ -1,2 +1,0 @@
-fs_test(estimate SUPPORT core/plan_world core/world USES report)
-fs_test(estimate_link SUPPORT core/plan_world core/world USES report)

@@ -1,0 +1,8 @@
+fs_test(kube_source SUPPORT core/clusters_world core/world)
+fs_test(model_accounts SUPPORT core/world)
+fs_test(model_copy SUPPORT core/sized_world core/world kube_pair)
+fs_test(model_identity SUPPORT core/names_world core/world)
+fs_test(model_wiring SUPPORT core/wired_world core/world)
+fs_test(outage_record SUPPORT core/mirror_world core/world)
+fs_test(stored_format)
+target_compile_definitions(core_stored_format PRIVATE FS_STORED_FORMAT="${CMAKE_CURRENT_SOURCE_DIR}/stored_format.txt")

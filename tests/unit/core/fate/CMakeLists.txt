@@ -1,5 +1,0 @@
-fs_test(fate SUPPORT core/store_world core/world)
-fs_test(fate_property SUPPORT core/random_deployment core/store_world core/world)
-fs_test(sourcing SUPPORT core/world)
-fs_test(loss_writes SUPPORT core/world)
-fs_test(outage_record SUPPORT core/mirror_world core/world)

@@ -1,1 +1,0 @@
-fs_test(forecast SUPPORT core/ready_world core/world)

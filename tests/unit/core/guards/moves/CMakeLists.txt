@@ -1,0 +1,1 @@
+fs_test(guard_versions SUPPORT core/plan_world core/world)

@@ -1,0 +1,2 @@
+fs_test(guard_declarations SUPPORT core/ready_world core/world)
+fs_test(readiness_names SUPPORT core/ready_world core/world)

@@ -1,0 +1,1 @@
+fs_test(readiness_edges SUPPORT core/ready_world core/world)

@@ -1,0 +1,1 @@
+fs_test(orphans SUPPORT core/names_world core/world)

@@ -1,0 +1,1 @@
+fs_test(harm SUPPORT core/names_world core/world)

@@ -1,0 +1,5 @@
+fs_test(edges SUPPORT core/applications_world core/names_world core/world)
+fs_test(kube_verdict SUPPORT core/clusters_world core/moved_world core/mirror_world core/world)
+fs_test(two_regions SUPPORT core/plan_world core/world)
+fs_test(verdict_domains SUPPORT core/wired_world core/world)
+fs_test(witness_relayed SUPPORT core/world)

@@ -1,0 +1,1 @@
+fs_test(sourcing SUPPORT core/world)

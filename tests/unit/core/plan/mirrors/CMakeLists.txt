@@ -1,0 +1,1 @@
+fs_test(plan_repair SUPPORT core/plan_world core/wired_world core/world)

@@ -1,1 +1,0 @@
-fs_test(rehearsal SUPPORT core/plan_world core/world)

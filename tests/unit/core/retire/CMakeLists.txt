@@ -1,1 +1,0 @@
-fs_test(plan_retire SUPPORT core/plan_world core/world)

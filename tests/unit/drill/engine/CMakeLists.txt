@@ -1,0 +1,1 @@
+fs_test(drill_clients)

@@ -1,0 +1,1 @@
+fs_test(split_brain)

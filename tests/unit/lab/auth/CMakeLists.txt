@@ -1,0 +1,1 @@
+fs_test(credentials LIBS PkgConfig::CJSON PkgConfig::CRYPTO)
