@@ -1,9 +1,9 @@
 """Build everything and run the tests of one tier.
 
   --quick     the release build, its unit and golden tests, and the main journey with real servers: set-up, the loss of a
-              region, the failover, the return and the failback. Under 10 minutes on 2 cores, from an empty cache.
-  default     also the unit tests under ASan and UBSan, the linters, a whole incident on nats-server 2.15 and on 2.12, and a
-              selection of the other tests with servers. CI runs this tier: at most 45 minutes.
+              region, the failover, the return and the failback. At most 15 minutes on 2 cores, from an empty cache.
+  default     also the linters, a whole incident on nats-server 2.15 and on 2.12, and a selection of the other tests with servers.
+              `--part sanitizers` runs the unit tests and another selection under ASan and UBSan. CI runs both: at most 45 minutes.
   --extended  also every other test with nats-servers, DNS servers or an API server, incidents on each supported version of
               nats-server, ThreadSanitizer, and 2 s of fuzzing for each target. Takes hours; each --part takes at most one.
   --full      the checklist before a release. Also clang-tidy's analyzer on all files, the static programs, the image, real
@@ -23,10 +23,11 @@ import sys
 import time
 
 import costs
+import selection
 from jobs import FAIL, SKIP, Result
 from results import Results
 from scheduler import Scheduler
-from tiers import CORES, DEFAULT, EXTENDED, EXTENDED_PARTS, FULL, LABELS, QUICK, ROOT, Tier, labels_of
+from tiers import CORES, DEFAULT, EXTENDED, EXTENDED_PARTS, FULL, LABELS, QUICK, ROOT, SANITIZERS, Tier, labels_of
 
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
@@ -36,20 +37,25 @@ def parse_options():
     tier = parser.add_mutually_exclusive_group()
     for name in (QUICK, EXTENDED, FULL):
         tier.add_argument(f"--{name}", dest="tier", action="store_const", const=name, default=DEFAULT, help="see above")
-    parser.add_argument("--part", choices=EXTENDED_PARTS, help="only this part of --extended")
+    parser.add_argument("--part", choices=(SANITIZERS, *EXTENDED_PARTS), help="the default tier's sanitizers, or a part of --extended")
     parser.add_argument("--resume", action="store_true", help="skip what passed in the last run of this tier")
     parser.add_argument("--jobs", type=float, default=CORES, metavar="CORES",
                         help="the cores that tests may fill, such as 0.5 on a busy machine (default: all)")
     parser.add_argument("--save-costs", action="store_true", help="write the times of the jobs that passed to tests/runner/costs.tsv")
     parser.add_argument("--label", action="append", choices=LABELS, help="only this kind of test; may be repeated")
-    parser.add_argument("--only", action="append", metavar="PATTERN",
-                        help="only tests whose name contains this shell pattern; may be repeated. "
-                             "One that starts with a build, as in 'asan*return', builds only that one")
+    chosen = parser.add_mutually_exclusive_group()
+    chosen.add_argument("--only", action="append", metavar="PATTERN",
+                        help="only tests whose name contains this shell pattern, and what they need; may be repeated. "
+                             "One that starts with a build, as in 'asan*return', selects that build")
+    chosen.add_argument("--changed", action="store_true",
+                        help="only the linters, and the tests of the files that differ from main: a source's unit tests, or a test itself")
     options = parser.parse_args()
     if options.jobs <= 0:
         parser.error("--jobs must be above 0")
-    if options.part and options.tier != EXTENDED:
-        parser.error("--part selects a part of --extended; add that option")
+    if options.part == SANITIZERS and options.tier != DEFAULT:
+        parser.error(f"{SANITIZERS} is a part of the default tier; remove --{options.tier}")
+    if options.part in EXTENDED_PARTS and options.tier != EXTENDED:
+        parser.error(f"{options.part} is a part of --extended; add that option")
     if absent := sorted(set(options.label or ()) - set(labels_of(options.tier))):
         parser.error(f"the {options.tier} tier has no tests with the label {absent[0]}; remove --{options.tier}")
     return options
@@ -77,16 +83,17 @@ def main():
         os.environ.update(CMAKE_C_COMPILER_LAUNCHER="ccache", CCACHE_BASEDIR=str(ROOT), CCACHE_NOHASHDIR="true", CCACHE_DEPEND="true")
 
     logs = ROOT / "build/test-logs" / "-".join(filter(None, (options.tier, options.part)))
-    if not (options.resume or options.label or options.only):  # trying one test must not discard hours of results
+    if not (options.resume or options.label or options.only or options.changed):  # trying one test must not discard hours of results
         shutil.rmtree(logs, ignore_errors=True)
     logs.mkdir(parents=True, exist_ok=True)
     slowness = costs.slowness()  # while no job runs
     started = time.monotonic()
     results = Results(logs, source_state(), options.resume)
     scheduler = Scheduler(results, logs, options.jobs)
-    tier = Tier(options.tier, options.label or LABELS, options.only, logs, options.part)
+    tier = Tier(options.tier, options.label or LABELS, options.only, logs, options.part,
+                selection.changed_files(ROOT) if options.changed else None)
     try:
-        scheduler.run(tier.set_up() + tier.first_jobs())
+        scheduler.run(tier.start())
     except KeyboardInterrupt:
         print("\ninterrupted; add --resume to continue")
         return 130
@@ -94,7 +101,7 @@ def main():
         results.add("--only", Result(FAIL, f"no test of the {options.tier} tier matches"))
     results.repeat_failures()
     if options.save_costs:
-        is_partial = any((options.resume, options.part, options.label, options.only, results.count(FAIL, SKIP)))
+        is_partial = any((options.resume, options.part, options.label, options.only, options.changed, results.count(FAIL, SKIP)))
         costs.save({name: costs.Cost(result.seconds, result.cpu_s, result.peak_cores)
                     for name, result in results.passed.items() if name in tier.tests}, options.tier in (EXTENDED, FULL) and not is_partial)
     print(f"\n{options.tier} tier: {time.monotonic() - started:.0f} s, CPU {sum(os.times()[:4]):.0f} s, "

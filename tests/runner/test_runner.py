@@ -12,11 +12,27 @@ from unittest import mock
 
 import costs
 import jobs
+import selection
 from costs import Cost
 from jobs import Job
 from results import Results
 from scheduler import Scheduler
-from tiers import DEFAULT, EXTENDED, EXTENDED_PARTS, FULL, LABELS, NATS_SERVERS, NEWEST, QUICK, ROOT, TIERS, Tier, runs_without_servers
+from tiers import (
+    DEFAULT,
+    EXTENDED,
+    EXTENDED_PARTS,
+    FULL,
+    LABELS,
+    NATS_SERVERS,
+    NEWEST,
+    QUICK,
+    ROOT,
+    SANITIZERS,
+    TIERS,
+    UNIT_TESTS_ENDED,
+    Tier,
+    runs_without_servers,
+)
 from usage import PEAK_LOOKS, Usage
 
 FAILS_ONCE = "test -e tried || { touch tried; exit 1; }"
@@ -309,41 +325,101 @@ class Tiers(Case):
         self.assertEqual(sorted(names), sorted(set(names)))
 
 
-class Quick(Case):
+class Plans(Case):
     CTESTS = {"unit": ["unit"], "golden": ["golden"], "lint": ["lint"],
               "journey": ["e2e", "list=e2e/CMakeLists", "quick=release", "rest=extended"],
               "other": ["integration", "list=dns/tests", "default=release", "default=asan"]}
 
-    def planned(self, labels=LABELS, only=None):
-        """The commands of the set-up, and the names of the jobs after it."""
-        tier = Tier(QUICK, labels, only, self.folder)
-        tests = [(name, ["true"], {"LABELS": labels, "WORKING_DIRECTORY": "."}) for name, labels in self.CTESTS.items()]
+    def jobs(self, labels=LABELS, only=None, tier=QUICK, **more):
+        """Every job by its name, as if each passed."""
+        tier = Tier(tier, labels, only, self.folder, **more)
+        tier.costs = {"release journey": Cost(400, 100), "release other kill": Cost(50, 10)}
+        tests = [(name, [f"/{name}.py"], {"LABELS": labels, "WORKING_DIRECTORY": "."}) for name, labels in self.CTESTS.items()]
 
         def walk(found):
-            return [name for job in found for name in (job.name, *walk((job.then or list)()))]
+            return [one for job in found for one in (job, *walk(job.then() if job.then and job.name not in tier.searches else []))]
         with mock.patch("tiers.ctest_tests", return_value=tests):
-            names = [name for name in walk(tier.first_jobs()) if not name.startswith("list ")]
-        return [" ".join(job.command[4:] or job.command) for job in tier.set_up()], names
+            with mock.patch("selection.targets_for", lambda _, chosen: [test[0] for test in chosen]):
+                return {job.name: job for job in walk(tier.start()) if not job.name.startswith("list ")}
 
-    def test_it_has_one_build_one_nats_server_and_no_linter(self):
-        self.assertEqual(self.planned(), (["scripts/deps quick", "scripts/servers 2.15", "scripts/dns-servers"],
-                                          ["build release lab_programs", "release journey", "build release all", "release unit",
-                                           "release golden", "test runner"]))
+    def planned(self, *arguments, **options):
+        return [name for name in self.jobs(*arguments, **options) if name not in ("packages", "configure", UNIT_TESTS_ENDED)]
+
+    def test_the_quick_tier_has_one_build_one_nats_server_and_no_linter(self):
+        self.assertEqual(self.jobs()["packages"].command, ["scripts/deps", "quick"])
+        self.assertEqual(self.planned(), ["nats-server 2.15", "dns-servers", "build release lab_programs", "release journey",
+                                          "build release all", "release unit", "release golden", "test runner"])
 
     def test_a_label_without_servers_fetches_none(self):
-        self.assertEqual(self.planned(["golden"]), (["scripts/deps quick"], ["build release all", "release golden"]))
+        self.assertEqual(self.planned(["golden"]), ["build release all", "release golden"])
 
     def test_a_pattern_selects_only_within_the_tier(self):
-        self.assertEqual(self.planned(only=["journey", "other"])[1], ["build release lab_programs", "release journey", "build release all"])
-        self.assertEqual(self.planned(only=["asan*other"])[1], [])
+        self.assertEqual(self.planned(only=["journey", "other"])[2:], ["build release lab_programs", "release journey"])
+        self.assertNotIn("asan other", self.planned(only=["asan*other"]))
 
-    def test_options_that_contradict_it_are_refused(self):
+    def test_a_pattern_for_a_unit_test_fetches_nothing_and_builds_only_that_test_once(self):
+        self.assertEqual(self.planned(only=["unit"], tier=DEFAULT), ["build release selection", "release unit"])
+        self.assertEqual(self.planned(only=["asan unit"], tier=DEFAULT), ["build asan selection", "asan unit"])
+        self.assertEqual(self.jobs(only=["unit"])["build release selection"].command[4:], ["unit"])
+
+    def test_a_pattern_that_may_be_a_part_of_a_lab_gets_the_servers(self):
+        for patterns in (["kill"], ["unknown"], ["unit", "unknown"]):
+            self.assertIn("nats-server 2.15", self.planned(only=patterns, tier=DEFAULT))
+
+    def test_the_default_tier_and_its_sanitizers_share_out_the_tests(self):
+        found = [[name for name in self.planned(tier=DEFAULT, part=part) if name.startswith(("release ", "asan ", "lint tidy", "test "))]
+                 for part in (None, SANITIZERS)]
+        self.assertEqual(found, [["release journey", "release other", "release unit", "release golden", "release lint", "lint tidy",
+                                  "test runner"], ["asan other", "asan unit", "asan golden"]])
+
+    def test_only_a_long_lab_starts_before_the_unit_tests_have_ended(self):
+        found = self.jobs(tier=DEFAULT)
+        self.assertEqual(found["release journey"].after, ())
+        self.assertEqual(found["release other"].after, ("build release all", UNIT_TESTS_ENDED))
+        self.assertIn("release unit", found[UNIT_TESTS_ENDED].after)
+
+    def test_a_change_selects_the_linters_and_needs_servers_only_for_a_changed_lab(self):
+        linters = [f"lint {tool}" for tool in ("tidy", "format", "shell", "ruff", "vet")]
+        self.assertEqual(self.planned(tier=DEFAULT, changed=[ROOT / "README.md"]), ["build release selection", "release lint", *linters])
+        self.assertIn("--changed", self.jobs(tier=DEFAULT, changed=[])["lint tidy"].command)
+        with mock.patch("selection.test_files_of", return_value={pathlib.Path("/other.py")}):
+            found = self.planned(tier=DEFAULT, changed=[ROOT / "README.md"])
+        self.assertEqual([name for name in found if name.startswith(("release ", "asan "))], ["release other", "release lint"])
+
+    def test_options_that_contradict_the_quick_tier_are_refused(self):
         for options, message in ((["--label", "static"], "no tests with the label static"), (["--full"], "not allowed with"),
-                                 (["--part", "code"], "a part of --extended")):
+                                 (["--part", "code"], "a part of --extended"), (["--part", SANITIZERS], "a part of the default tier")):
             command = [sys.executable, "-B", ROOT / "tests/runner/main.py", "--quick", *options]
             done = subprocess.run(command, capture_output=True, text=True)
             self.assertEqual(done.returncode, 2)
             self.assertIn(message, done.stderr)
+
+
+class Selection(Case):
+    FILES = {"src/ui/table/cell.c": "/* See: tests/unit/report/test_rows.c */", "src/ui/form.c": "", "include/farshore/ui/cell.h": "",
+             "tests/unit/ui/table/test_sort.c": "", "tests/unit/ui/old/test_cell.c": "", "tests/unit/report/test_rows.c": "",
+             "tests/unit/ui/test_ui_form.c": '#include "support/ui/world.h"', "tests/support/ui/world.c": ""}
+
+    def names_for(self, changed):
+        for name, text in self.FILES.items():
+            (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.folder / name).write_text(text)
+        tests = [(name, [], {}) for name in ("ui_sort", "ui_cell", "report_rows", "ui_form")]
+        return selection.names_for(self.folder, [self.folder / changed], tests)
+
+    def test_a_source_or_its_header_selects_the_tests_of_its_name_its_folder_and_its_comment(self):
+        for changed in ("src/ui/table/cell.c", "include/farshore/ui/cell.h"):
+            self.assertEqual(self.names_for(changed), {"ui_sort", "ui_cell", "report_rows"})
+
+    def test_a_test_selects_itself_and_a_support_file_those_that_include_it(self):
+        self.assertEqual(self.names_for("tests/unit/ui/old/test_cell.c"), {"ui_cell"})
+        self.assertEqual(self.names_for("tests/support/ui/world.c"), {"ui_form"})
+
+    def test_a_test_needs_the_files_that_it_names_and_an_unknown_one_needs_all(self):
+        (self.folder / "build.ninja").write_text("build bin/farshore: phony\nbuild ui_cell: phony\nbuild other: phony\n")
+        script = ("script", ["python3", "/source/test.py"], {"ENVIRONMENT": [f"FARSHORE={self.folder}/bin/farshore"]})
+        self.assertEqual(selection.targets_for(self.folder, [("ui_cell", [], {}), script]), ["bin/farshore", "ui_cell"])
+        self.assertEqual(selection.targets_for(self.folder, [("renamed", [], {})]), ["all"])
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@ import subprocess
 import sys
 
 import costs
+import selection
 from jobs import Job
 
 TIERS = QUICK, DEFAULT, EXTENDED, FULL = "quick", "default", "extended", "full"  # each includes those before it
@@ -46,7 +47,11 @@ EXTENDED_PARTS = {
     "setup": ("custom_steps/*", "deployments/*", "dns/*", "dns_failover/*", "install/*", "kubernetes/*", "setup/*", "support/*"),
     "console": ("e2e/*", "drills/*", "lab/*", "monitoring/*", "situations/*"),
 }
+SANITIZERS = "sanitizers"  # the part of the default tier that runs only on request, as in .ci/run
+LONG_LAB_S = 300  # such a lab decides when the tier ends, so it starts before the others
 STATIC_PROGRAMS = {"FARSHORE_STATIC": "amd64", "FARSHORE_STATIC_ARM64": "arm64"}
+UNIT_TESTS_ENDED = "the tests without servers have ended"  # the job that says so
+CMAKE_OPTIONS = "-DFS_WERROR=ON -DFS_TESTS=ON"
 IDLE_TIMEOUT_S = 1800  # of a test that gets only the time which the labs leave
 CORES = len(os.sched_getaffinity(0))
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -84,6 +89,14 @@ def list_parts(job):
     done = subprocess.run(job.command, cwd=job.cwd, env={**os.environ, **job.env, "FARSHORE_TEST_PART": "?"},
                           stdin=subprocess.DEVNULL, capture_output=True, text=True)
     return {0: done.stdout.split(), job.skip_code: [""]}.get(done.returncode, []), done.stdout + done.stderr
+
+
+def matches(name, pattern):
+    return fnmatch.fnmatchcase(name, f"*{pattern}*")
+
+
+def is_lab(properties):
+    return bool(SERVER_LABELS & set(properties.get("LABELS", [])))
 
 
 def labels_of(tier):
@@ -124,12 +137,15 @@ def runs_without_servers(tier, preset, labels):
 class Tier:
     """Creates the jobs. Those that depend on a build are created when it has passed."""
 
-    def __init__(self, name, labels, only, logs, part=None):
+    def __init__(self, name, labels, only, logs, part=None, changed=None):
+        """`only` has the patterns of --only, and `changed` the files of --changed."""
         self.name, self.labels, self.only, self.logs = name, set(labels) & set(labels_of(name)), only, logs
-        self.part = part
-        if part:
+        self.part, self.changed = part if part in EXTENDED_PARTS else None, changed
+        self.changed_tests = set()  # the names of CMake's tests for those files
+        self.is_sanitizers, self.is_selection = part == SANITIZERS, bool(only) or changed is not None
+        if self.part:
             self.labels = self.labels & SERVER_LABELS if EXTENDED_PARTS[part] else self.labels - SERVER_LABELS
-        self.presets = {QUICK: PRESETS[:1], DEFAULT: PRESETS[:2]}.get(name, PRESETS)
+        self.presets = [preset for preset in {QUICK: PRESETS[:1], DEFAULT: PRESETS[:2]}.get(name, PRESETS) if self.needs_build(preset)]
         self.has_labs = bool(self.labels & SERVER_LABELS)
         self.paths = {}  # of what was found, by the version of a nats-server, or by a program's variable
         self.searches = []  # the names of the jobs that find them
@@ -138,17 +154,47 @@ class Tier:
         self.without_aslr = without_aslr()
 
     def is_wanted(self, name):
-        return not self.only or any(fnmatch.fnmatchcase(name, f"*{pattern}*") for pattern in self.only)
+        if self.changed is not None:
+            return name.split()[1] in self.changed_tests
+        return not self.only or any(matches(name, pattern) for pattern in self.only)
 
     def needs_build(self, preset):
-        """A pattern that starts with the name of a build needs no other build."""
-        others = tuple(set(PRESETS) - {preset})
-        return not self.only or not all(pattern.startswith(others) for pattern in self.only)
+        """A pattern that starts with the name of a build needs that build. Any other is for the builds that would run without it."""
+        if self.name == DEFAULT or self.changed is not None:
+            is_usual = preset == ("asan" if self.is_sanitizers else "release")
+        else:
+            is_usual = True
+        return any(pattern.startswith(preset) if pattern.startswith(PRESETS) else is_usual for pattern in self.only or [""])
 
     def background(self, name, command, weight=CORES, timeout_s=4 * 3600, **more):
         """Labs must not wait for a compiler, a linter, or a long test that only computes."""
         idle = [str(ROOT / "scripts/idle")] if self.has_labs else []
         return Job(name, [*idle, *command], timeout_s=timeout_s, weight=weight, is_idle=self.has_labs, after=("packages",), **more)
+
+    def start(self):
+        """A selection is known only once CMake has listed the tests, so nothing is fetched or built before that."""
+        packages = Job("packages", ["scripts/deps", self.name if self.name in (QUICK, FULL) else "test"], then=list, is_required=True)
+        if not self.is_selection or not self.presets:
+            return [packages, *self.set_up(), *self.first_jobs()]
+        script = 'for preset; do cmake --preset "$preset" $0 || exit; done'
+        return [packages, Job("configure", ["sh", "-c", script, CMAKE_OPTIONS, *self.presets], after=("packages",), is_quiet=True,
+                              then=self.selected_jobs)]
+
+    def selected_jobs(self):
+        tests = [(preset, *test) for preset in self.presets for test in ctest_tests(preset)]
+        if self.changed is not None:
+            self.changed_tests = selection.names_for(ROOT, self.changed, [test[1:] for test in tests])
+        self.has_labs = self.has_labs and self.may_select_labs(tests)
+        return self.set_up() + self.first_jobs()
+
+    def may_select_labs(self, tests):
+        """Listing a lab's parts takes its servers. So a pattern that selects another job is compared only with the known parts."""
+        labs = {f"{preset} {name}" for preset, name, _, properties in tests if is_lab(properties)}
+        others = [f"{preset} {name}" for preset, name, _, properties in tests if not is_lab(properties)]
+        others += [job.name for job in self.static_checks()]
+        known_parts = [name for name in self.costs if " ".join(name.split()[:2]) in labs]
+        return (any(map(self.is_wanted, [*labs, *known_parts])) or
+                not all(any(matches(name, pattern) for name in others) for pattern in self.only or ()))
 
     # --- beside the first build ---
 
@@ -163,8 +209,7 @@ class Tier:
         if self.has_labs and self.name != QUICK:
             found.append(self.search("Go applications", "applications", [sys.executable, "-B", "tests/integration/support/go_programs.py"]))
         self.searches = [job.name for job in found]
-        packages = self.name if self.name in (QUICK, FULL) else "test"
-        return [Job("packages", ["scripts/deps", packages], then=list, is_required=True), *found]
+        return found
 
     def search(self, name, key, command):
         """The command prints a path, or says in one line why it cannot. That ends the run, which could not have been complete."""
@@ -178,28 +223,40 @@ class Tier:
 
     # --- builds ---
 
-    def build(self, preset, target, rank, then):
-        """Warnings are errors, so a build is a test too."""
-        script = 'cmake --preset "$0" -DFS_WERROR=ON -DFS_TESTS=ON && cmake --build --preset "$0" --target "$1" -j "$2"'
-        return self.background(f"build {preset} {target}", ["sh", "-c", script, preset, target, str(CORES)], rank=(rank,), then=then)
+    def build(self, preset, name, rank, then, targets=None):
+        """Warnings are errors, so a build is a test too. `targets` are those of a selection, whose build is configured already."""
+        script = f'cmake --preset "$0" {CMAKE_OPTIONS} && ' * (not targets) + f'cmake --build --preset "$0" -j {CORES} --target "$@"'
+        return self.background(f"build {preset} {name}", ["sh", "-c", script, preset, *(targets or [name])], rank=(rank,), then=then)
+
+    def build_other_tests(self, preset):
+        def all_tests():
+            found = self.other_tests(preset)
+            ended = Job(UNIT_TESTS_ENDED, ["true"], weight=0, after=tuple(job.name for job in found if not job.is_idle), rank=(-1,))
+            return found + [ended] * (preset == "release" and self.has_labs)
+
+        if not self.is_selection:
+            return [self.build(preset, "all", -3, all_tests)]
+        targets = selection.targets_for(ROOT / "build" / preset, self.tests_without_servers(preset))
+        return [self.build(preset, "selection", -3, lambda: self.other_tests(preset), targets)] if targets else self.other_tests(preset)
 
     def first_jobs(self):
         """The programs that labs need are built first, so that everything else runs while labs wait."""
         found = []
-        for preset in filter(self.needs_build, self.presets):
+        for preset in self.presets:
             if self.has_labs:
                 found.append(self.build(preset, "lab_programs", -4, lambda preset=preset: self.await_searches(preset)))
             if any(runs_without_servers(self.name, preset, [label]) for label in self.labels & {"unit", "golden", "lint"}):
-                found.append(self.build(preset, "all", -3, lambda preset=preset: self.other_tests(preset)))
-        if self.name in (EXTENDED, FULL) and "fuzz" in self.labels and self.needs_build("fuzz"):
+                found += self.build_other_tests(preset)
+        if self.name in (EXTENDED, FULL) and "fuzz" in self.labels and self.changed is None and self.needs_build("fuzz"):
             found.append(self.build("fuzz", "fuzz", -2, self.fuzz_targets))
-        return found + [job for job in self.static_checks() if self.is_wanted(job.name)]
+        return found + [job for job in self.static_checks() if self.changed is not None or self.is_wanted(job.name)]
 
     # --- tests that CMake lists ---
 
     def test(self, preset, name, command, properties, part="", version=None):
-        """A test with a version is a lab. Labs start first, the widest before the others, so that narrow ones fill the
-        gaps and cannot keep a wide one waiting. The other jobs start with the longest."""
+        """A test with a version is a lab. Long labs start first, and then the widest, so that narrow ones fill the gaps and
+        cannot keep a wide one waiting. The other jobs start with the longest. Short labs leave them the cores until those of
+        the release build have ended, so that a broken unit test shows early."""
         name = " ".join(filter(None, (preset, name, part, version not in (None, NEWEST) and f"on {version}")))
         if unknown := set(properties) - CTEST_PROPERTIES:
             return failure(name, f"tests/runner/tiers.py does not support the test properties {sorted(unknown)}")
@@ -219,19 +276,25 @@ class Tier:
         if "pure" in properties.get("LABELS", []) and name in self.costs:
             return self.background(name, [*self.without_aslr, *command], weight, cwd=properties["WORKING_DIRECTORY"], env=env,
                                    timeout_s=IDLE_TIMEOUT_S, is_quiet=True, rank=(1, -cost.seconds))
+        is_long = cost.seconds >= LONG_LAB_S
         return Job(name, [*self.without_aslr, *command], properties["WORKING_DIRECTORY"], env, timeout_s=properties.get("TIMEOUT", 1500),
                    skip_code=properties.get("SKIP_RETURN_CODE"), skip_pattern="|".join(properties.get("SKIP_REGULAR_EXPRESSION", [])),
-                   weight=weight, is_lab=bool(version), is_quiet=not version, rank=(0, -weight) if version else (1, -cost.seconds))
+                   weight=weight, is_lab=bool(version), is_quiet=not version,
+                   after=("build release all", UNIT_TESTS_ENDED) if version and not is_long else (),
+                   rank=(0, not is_long, -weight) if version else (1, -cost.seconds))
 
-    def other_tests(self, preset):
+    def tests_without_servers(self, preset):
         """A test without one of the known labels counts as a unit test, so that it cannot be left out."""
         found = []
         for name, command, properties in ctest_tests(preset):
             labels = properties.get("LABELS", [])
             kinds = set(labels) & set(LABELS) or {"unit"}
             if kinds & self.labels and not kinds & SERVER_LABELS and runs_without_servers(self.name, preset, labels):
-                found.append(self.test(preset, name, command, properties))
-        return [job for job in found if self.is_wanted(job.name)]
+                found.append((name, command, properties))
+        return [test for test in found if self.is_wanted(f"{preset} {test[0]}")]
+
+    def other_tests(self, preset):
+        return [self.test(preset, *test) for test in self.tests_without_servers(preset)]
 
     def await_searches(self, preset):
         return [Job(f"list the labs of {preset}", ["true"], weight=0, after=tuple(self.searches), rank=(-1,), is_quiet=True,
@@ -289,11 +352,14 @@ class Tier:
 
     def static_checks(self):
         found = []
-        if "static" in self.labels:
+        if "static" in self.labels and not self.is_sanitizers:
             options = {"tidy": ["--quick", "--unreleased"]} if self.name != FULL else {"vet": ["--all"]}
-            found += [self.background(f"lint {tool}", ["scripts/lint", *options.get(tool, []), tool], CORES if tool == "tidy" else 1,
-                                      skip_pattern="^skip ", rank=(-1,)) for tool in ("tidy", "format", "shell", "ruff", "vet")]
-        if "unit" in self.labels:
+            changed = ["--changed"] * (self.changed is not None)
+            found += [self.background(f"lint {tool}", ["scripts/lint", *options.get(tool, []), *changed, tool],
+                                      CORES if tool == "tidy" else 1, skip_pattern="^skip ", rank=(-1,))
+                      for tool in ("tidy", "format", "shell", "ruff", "vet")]
+        is_runner_concerned = self.changed is None or any(path.parent == ROOT / "tests/runner" for path in self.changed)
+        if "unit" in self.labels and not self.is_sanitizers and is_runner_concerned:
             found.append(Job("test runner", [sys.executable, "-B", "tests/runner/test_runner.py"], after=("packages",), rank=(1,)))
         return found
 
