@@ -35,6 +35,7 @@ from tiers import (
 )
 from usage import PEAK_LOOKS, Usage
 
+SRC, INCLUDE, UNIT, SUPPORT = "src", "include/farshore", "tests/unit", "tests/support"
 FAILS_ONCE = "test -e tried || { touch tried; exit 1; }"
 LEAVES_A_PROCESS = "setsid -f sh -c 'touch left; sleep 600; exit'; until test -e left; do sleep 0.05; done"
 SPINS = "import time\nwhile time.process_time() < {}: pass"
@@ -396,9 +397,9 @@ class Plans(Case):
 
 
 class Selection(Case):
-    FILES = {"src/ui/table/cell.c": "/* See: tests/unit/report/test_rows.c */", "src/ui/form.c": "", "include/farshore/ui/cell.h": "",
-             "tests/unit/ui/table/test_sort.c": "", "tests/unit/ui/old/test_cell.c": "", "tests/unit/report/test_rows.c": "",
-             "tests/unit/ui/test_ui_form.c": '#include "support/ui/world.h"', "tests/support/ui/world.c": ""}
+    FILES = {f"{SRC}/ui/table/cell.c": f"/* See: {UNIT}/report/test_rows.c */", f"{INCLUDE}/ui/cell.h": "", f"{SUPPORT}/ui/world.c": "",
+             f"{UNIT}/ui/table/test_sort.c": "", f"{UNIT}/ui/old/test_cell.c": "", f"{UNIT}/report/test_rows.c": "",
+             f"{UNIT}/ui/test_ui_form.c": '#include "support/ui/world.h"'}
 
     def names_for(self, changed):
         for name, text in self.FILES.items():
@@ -408,12 +409,12 @@ class Selection(Case):
         return selection.names_for(self.folder, [self.folder / changed], tests)
 
     def test_a_source_or_its_header_selects_the_tests_of_its_name_its_folder_and_its_comment(self):
-        for changed in ("src/ui/table/cell.c", "include/farshore/ui/cell.h"):
+        for changed in (f"{SRC}/ui/table/cell.c", f"{INCLUDE}/ui/cell.h"):
             self.assertEqual(self.names_for(changed), {"ui_sort", "ui_cell", "report_rows"})
 
     def test_a_test_selects_itself_and_a_support_file_those_that_include_it(self):
-        self.assertEqual(self.names_for("tests/unit/ui/old/test_cell.c"), {"ui_cell"})
-        self.assertEqual(self.names_for("tests/support/ui/world.c"), {"ui_form"})
+        self.assertEqual(self.names_for(f"{UNIT}/ui/old/test_cell.c"), {"ui_cell"})
+        self.assertEqual(self.names_for(f"{SUPPORT}/ui/world.c"), {"ui_form"})
 
     def test_a_test_needs_the_files_that_it_names_and_an_unknown_one_needs_all(self):
         (self.folder / "build.ninja").write_text("build bin/farshore: phony\nbuild ui_cell: phony\nbuild other: phony\n")
