@@ -1,0 +1,63 @@
+# Runs each part of scripts/test --extended on a machine of its own, once a week or on request.
+name: Extended tests
+
+on:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  # The test runner names the parts, so that a new one cannot be left out.
+  parts:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - id: list
+        working-directory: tests/runner
+        run: python3 -B -c 'import json, tiers; print("names=" + json.dumps(list(tiers.EXTENDED_PARTS)))' >>"$GITHUB_OUTPUT"
+
+  test:
+    needs: parts
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.names) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      image: debian:12
+      # --init reaps the labs' orphans. Docker's seccomp profile forbids the `setarch -R` that the sanitizers need.
+      options: --init --security-opt seccomp=unconfined
+    steps:
+      # Without git, the checkout would be an archive. The workspace belongs to another user than the container's root.
+      - name: Install git
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          fetch-depth: 0 # scripts/lint compares with the last release's commit
+          persist-credentials: false
+      # Debian 12 has only Node.js 18.
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 20
+          package-manager-cache: false
+      - run: scripts/test --extended --part "$PART"
+        env:
+          PART: ${{ matrix.part }}
+      - if: failure()
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: test-logs-${{ matrix.part }}
+          path: build/test-logs
+          retention-days: 14
