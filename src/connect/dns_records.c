@@ -3,7 +3,7 @@
  *
  * Rules: targets are compared as sets, so they are sorted and deduplicated as drivers do, with
  *        addresses in canonical form. Names are in lower case, as in the model.
- * See:   dns_read.c reads them; core/plan_flip.c; tests/unit/connect/test_dns_records.c
+ * See:   dns_read.c reads them; core/plan/dns/plan_flip.c; tests/unit/connect/test_dns_records.c
  */
 #include "farshore/connect/dns_records.h"
 

@@ -4,7 +4,7 @@
  * Rules: an option outranks its variable, and --context ignores all of the variables. URLs that are
  *        given replace those of the contexts, as in the nats CLI. A login only says where its secret
  *        is; no secret is taken from the command line, and no message repeats a URL's login.
- * See:   docs/reference/users.md "Options and variables"; natscli cli/util.go, loadContext()
+ * See:   docs/reference/users.md "Options and variables"; natscli/cli/util.go, loadContext()
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
  *        `consumers` and `failback` need it.
  * Rules: of the runs that promoted an origin's mirror, only the newest counts. A stream that got
  *        its name back has no successor, and neither has the interim stream that it was copied from.
- * See:   run_history.h; core/plan_promote.c gives such a promotion its value PLAN_SUCCESSOR_SEQ or PLAN_MIRROR_SEQ
+ * See:   run_history.h; core/plan/promotion/plan_promote.c gives such a promotion its value PLAN_SUCCESSOR_SEQ or PLAN_MIRROR_SEQ
  */
 #include <string.h>
 

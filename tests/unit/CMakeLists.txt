@@ -6,8 +6,8 @@
 #   USES modules…     further modules
 #   LIBS libraries…
 #   WRAP functions…   functions that the test replaces with __wrap_FUNCTION
-#   GOLDEN folder     FS_GOLDEN_DIR is tests/golden/folder, and the label is golden instead of unit
-#   CORPUS folder     FS_CORPUS is tests/fuzz/corpus/folder
+#   GOLDEN FOLDER     FS_GOLDEN_DIR is tests/golden/FOLDER, and the label is golden instead of unit
+#   CORPUS FOLDER     FS_CORPUS is tests/fuzz/corpus/FOLDER
 #   FIXTURES, DOCS    define FS_FIXTURES and FS_DOCS
 #   ONE_THREAD        the test has nothing for ThreadSanitizer
 #   SLOW_UNDER_ASAN   the default tier runs it in the release build only

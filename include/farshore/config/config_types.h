@@ -151,7 +151,7 @@ struct config_step {
 
 struct custom_step;
 
-/* The steps of one verb. steps/config_steps.h has look-ups. */
+/* The steps of one verb. config_steps.h has look-ups. */
 struct config_steps {
     struct config_list list;           /* struct config_step */
     const struct custom_step *planned; /* one for each; NULL unless the file is valid */

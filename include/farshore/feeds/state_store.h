@@ -1,7 +1,7 @@
 /*
  * state_store.h - the bucket FARSHORE_STATE in the standby, where an observer shares its state.
  *
- * Every process reads it once at start (as the events of core/hand_over.h, with their ages), and
+ * Every process reads it once at start (as the events of core/events/handover.h, with their ages), and
  * then reads the observer's heartbeat every 10 s. An observer also writes its model: every 10 s, at
  * once on a change, and the heartbeat and verdicts every second while a region is unhealthy.
  *

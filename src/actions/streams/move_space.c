@@ -2,7 +2,7 @@
  * move_space.c - see move_space.h.
  *
  * Rules: the servers choose where the replicas go, so a claim counts on every server of its region.
- * See:   steps/step_relocate.c; tests/unit/actions/steps/moves/test_step_relocate.c
+ * See:   actions/steps/moves/step_relocate.c; tests/unit/actions/steps/moves/test_step_relocate.c
  */
 #include "move_space.h"
 

@@ -1,7 +1,7 @@
 /*
  * source_moved.c - regions whose streams were failed over, and where those streams ended.
  *
- * See: core/health/recovery/moved.c; core/harm
+ * See: core/health/recovery/moved.c; core/health/recovery/harm.h
  */
 #include "core/health/recovery/harm.h"
 #include "core/health/recovery/moved.h"

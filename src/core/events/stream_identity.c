@@ -8,7 +8,7 @@
  *   replaced    It was deleted and created in another region, as in a failover that keeps names. The
  *               newer stream takes the row, and nothing of the old one is kept.
  *   stale copy  A server that missed the delete still lists the old stream. It is counted for that
- *               server, and only the writes that it accepts reach the row (core/harm).
+ *               server, and only the writes that it accepts reach the row (stale_writes.c).
  *
  * None of this applies in a stretch cluster, where the replicas of one stream are in several regions.
  *

@@ -2,7 +2,7 @@
  * stream_alarms.c - unfinished moves, unprotected streams, moves without a run, and clients of fenced streams.
  *
  * Why:   neither a region's verdict nor a mirror's state shows these.
- * How:   a sweep sets a flag in each row, and the views only read the flags. core/harm sets those
+ * How:   a sweep sets a flag in each row, and the views only read the flags. stale_writes.c sets those
  *        of a return.
  * See:   include/farshore/core/health/view_alarms.h; tests/unit/core/health/test_stream_alarms.c
  */

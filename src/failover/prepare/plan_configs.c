@@ -1,7 +1,7 @@
 /*
  * plan_configs.c - fetch the mirror configs that a plan needs and the model does not cache.
  *
- * Why:   with thousands of mirrors the model drops their configs (core/config_kept.c), but each
+ * Why:   with thousands of mirrors the model drops their configs (core/model/config_kept.c), but each
  *        promotion is built from one. Sequential requests over a WAN would take minutes.
  * Rules: configs that the plan already has are not fetched again. A mirror without a leader does
  *        not reply, so fetching stops after several timeouts.

@@ -5,7 +5,7 @@
  *        regions are up, so the streams are queried directly and cached samples are not used.
  * Rules: a stream's consumer list is stored completely or not at all. Without the list, the plan
  *        has no steps for that stream.
- * See:   plan_query.h; core/plan_readers.c
+ * See:   plan_query.h; core/plan/consumers/plan_readers.c
  */
 #include <stdlib.h>
 #include <string.h>

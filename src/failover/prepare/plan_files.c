@@ -2,7 +2,7 @@
  * plan_files.c - read --stream-config [ACCOUNT=]FILE, --import FILE and --unknown-floors.
  *
  * Rules: an argument that names an existing file is a file, whatever it contains. Whether a file fits
- *        the mirrors is decided when the plan is made (core/plan_unseen.c).
+ *        the mirrors is decided when the plan is made (core/plan/promotion/plan_unseen.c).
  * See:   plan_files.h; docs/tasks/unprepared.md "Without an observer"
  */
 #include "farshore/failover/plan_files.h"

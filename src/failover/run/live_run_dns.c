@@ -7,7 +7,7 @@
  *        address.
  * Rules: a name server that does not respond is ignored, as it may have died with the old region.
  *        The probe's result is only reported, because the local resolver may cache the old address.
- * See:   live_run.h; core/guard_dns.c checks the pinned address before the flip
+ * See:   live_run.h; core/guards/dns/guard_dns.c checks the pinned address before the flip
  */
 #include "live_run_dns.h"
 

@@ -3,7 +3,7 @@
  *
  * These are pure functions over bytes, so that fixtures and fuzzers can drive them. They run on
  * nats.c's delivery threads. The sink gets each event during the call, in the order of
- * core/events.h: parts before the event that closes them.
+ * core/events/event.h: parts before the event that closes them.
  * They read nats-server 2.9.10 to 2.15.2 (tests/fixtures/nats). Unknown members are ignored, and
  * known members of the wrong type keep their zero value.
  */

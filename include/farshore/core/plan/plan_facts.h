@@ -1,7 +1,7 @@
 /*
  * plan_facts.h - the inputs of plans and guards that are not in the model.
  *
- * src/app and src/actions fill them in. Any part may be unknown: a zeroed struct means "not
+ * The callers of core fill them in. Any part may be unknown: a zeroed struct means "not
  * queried". Strings are sanitised, and live as long as the facts. Times are ages in ns, or -1 if
  * unknown.
  */

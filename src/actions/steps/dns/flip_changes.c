@@ -4,7 +4,7 @@
  * Why:   a resumed run has only the journal.
  * Rules: an empty record set is rejected as corrupt, so that a flip never leaves a name without a
  *        target.
- * See:   flip_changes.h; core/plan_flip.c writes it; tests/unit/actions/steps/test_flip_changes.c
+ * See:   flip_changes.h; core/plan/dns/plan_flip.c writes it; tests/unit/actions/steps/test_flip_changes.c
  */
 #include "flip_changes.h"
 

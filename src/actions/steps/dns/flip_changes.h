@@ -19,7 +19,7 @@ struct flip_changes {
 };
 
 /*
- * Parse the rendered body of a DO_FLIP step (core/plan_flip.c).
+ * Parse the rendered body of a DO_FLIP step (core/plan/dns/plan_flip.c).
  *
  * Returns  ST_OK: free it with flip_changes_free(); ST_INVALID if it is malformed, has no record,
  *          or has an empty set; ST_NO_MEMORY.

@@ -11,7 +11,7 @@
  * Rules: a request without a reply is settled by reading, never by resending. The driver or its
  *        provider compares the records again as it writes. A failure to write the history never
  *        stops a flip.
- * See:   core/plan_flip.c; providers/provider.h; docs/guide/dns.md "The DNS flip";
+ * See:   core/plan/dns/plan_flip.c; providers/provider.h; docs/guide/dns.md "The DNS flip";
  *        tests/unit/actions/steps/test_step_flip.c
  */
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /*
- * custom_check.c - the readiness check of the team's own steps.
+ * check_custom.c - the readiness check of the team's own steps.
  *
  * See: tests/integration/custom_steps/steps.py
  */

@@ -1,7 +1,7 @@
 /*
  * fate.c - what a failover would do with a stream, and what it would lose.
  *
- * See: docs/reference/concepts.md "What a failover does with each stream"; tests/unit/core/fate
+ * See: docs/reference/concepts.md "What a failover does with each stream"; tests/unit/core/health/loss/test_fate.c
  */
 #include "farshore/core/health/fate.h"
 

@@ -9,7 +9,7 @@
  *        The hash covers names, values, TTLs and the run whose state is restored.
  * Rules: a record that already points there is left alone. One that is unread, empty or without a
  *        target gets a `lack`, which the guards evaluate.
- * See:   actions/step_flip.c; guard_dns.c; docs/guide/dns.md "The DNS flip";
+ * See:   actions/steps/dns/step_flip.c; guard_dns.c; docs/guide/dns.md "The DNS flip";
  *        tests/unit/core/plan/test_plan_flip.c
  */
 #include <string.h>

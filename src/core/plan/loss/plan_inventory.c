@@ -1,7 +1,7 @@
 /*
  * plan_inventory.c - the fate of every stream of the region that a plan leaves, and the plan's loss.
  *
- * See: include/farshore/core/health/fate.h; tests/unit/core/fate
+ * See: include/farshore/core/health/fate.h; tests/unit/core/health/loss/test_fate.c
  */
 #include <string.h>
 

@@ -87,7 +87,7 @@ static void planned_steps_agree_with_their_kind(void **state)
     is_seen[DO_CLEAR] = true;       /* test_plan_relocate.c */
     is_seen[DO_REPAIR] = true;      /* test_plan_repair.c */
     is_seen[DO_CANCEL_MOVE] = true; /* test_stream_quorum.c */
-    /* tests/unit/core/domains and tests/integration/domains */
+    /* tests/unit/core/plan/domains and tests/integration/domains */
     is_seen[DO_UNMIRROR] = is_seen[DO_PURGE] = is_seen[DO_MOVE_CONSUMERS] = is_seen[DO_KICK] = true;
     facts.lock.state = LOCK_MISSING;
     plan_world_begin("2.15.2", 6);
