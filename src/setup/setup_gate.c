@@ -135,10 +135,8 @@ static void put_gate_section(const struct config *config, struct strbuf *out, st
     }
     strbuf_put(out, account[0] != '\0' || lease_ns > 0 ? "gate:\n" : "");
     if (account[0] != '\0') {
-        strbuf_put(
-            out,
-            "  # Only this account's record of a failover counts. farshore 0.4.0 rejects the key.\n"
-            "  lock_account: ");
+        strbuf_put(out, "  # Only this account's record of a failover counts.\n"
+                        "  lock_account: ");
         strbuf_put_json(out, account);
         strbuf_put(out, "\n");
     }

@@ -687,9 +687,10 @@ const struct guard guard_verify = {
     .accepts = "that writes to some streams are not verified",
     .remedy = "Accept it with --waive G16, and publish a test message after the run.",
     .console_remedy = "Publish a test message after the run.",
-    .go = "Each promoted stream gets a write probe, which stores nothing. With `no_ack` or "
-          "MQTT, or for a bucket that keeps its name, the config is read instead. So it is if the "
-          "operator may not publish to the stream's subjects.",
+    .go =
+        "Each promoted stream gets a write probe, which stores nothing. The run reads the config "
+        "instead for a stream with `no_ack` or MQTT, for a bucket that keeps its name, and if the "
+        "operator may not publish to the stream's subjects.",
     .warn = "A stream has no subject that can be probed.",
 };
 
