@@ -1,3 +1,3 @@
 fs_module(config
-    USES net core base
+    USES providers net core base
     LIBS PkgConfig::YAML)

@@ -19,6 +19,7 @@
 #include "farshore/config/config_schema.h"
 #include "farshore/core/util/alias.h"
 #include "farshore/net/url.h"
+#include "farshore/providers/provider.h"
 
 #define NAME_BYTES 260 /* a domain name, its trailing dot, and slack */
 
@@ -311,16 +312,15 @@ static const struct config_provider *provider_of(const struct config *config, co
     return NULL;
 }
 
-/* What is wrong with a Route 53 alias value, or NULL. */
+/* What is wrong with an alias value, or NULL. */
 static const char *alias_problem(const struct config *config, const struct config_record *record,
                                  const struct config_target *target, const char *value)
 {
     const struct config_provider *provider = provider_of(config, record->provider);
     const char *name = alias_name(value, strlen(value));
     char full[NAME_BYTES];
-    if (provider != NULL && strcmp(config_provider_types.words[provider->type], "route53") != 0 &&
-        strcmp(config_provider_types.words[provider->type], "arc") != 0) {
-        return "only Route 53 has aliases";
+    if (provider != NULL && !provider_traits_at(provider->type)->has_aliases) {
+        return "the provider's type does not support aliases";
     }
     if (target->values.count > 1) {
         return "an alias must be the only value";
@@ -331,7 +331,7 @@ static const char *alias_problem(const struct config *config, const struct confi
     }
     const char *zone = value + strlen(ALIAS_WORD);
     size_t zone_length = (size_t)(name - zone) - 1;
-    if (record->type == 2 && provider != NULL && provider->zone != NULL &&
+    if (record->type == CONFIG_RECORD_CNAME && provider != NULL && provider->zone != NULL &&
         (strlen(provider->zone) != zone_length || memcmp(provider->zone, zone, zone_length) != 0)) {
         return "an alias of type CNAME must name a CNAME in the provider's own zone; an alias to "
                "a load balancer has type A or AAAA";
@@ -347,9 +347,10 @@ static const char *value_problem(const struct config_record *record, const char 
     static const enum config_kind by_type[] = {KIND_ADDRESS, KIND_ADDRESS, KIND_DOMAIN};
     const char *problem = config_value_problem(by_type[record->type], value, strlen(value));
     bool is_v6 = strchr(value, ':') != NULL;
-    if (problem == NULL && record->type < 2 && is_v6 != (record->type == 1)) {
-        problem = record->type == 1 ? "an AAAA record needs an IPv6 address"
-                                    : "an A record needs an IPv4 address";
+    if (problem == NULL && record->type != CONFIG_RECORD_CNAME &&
+        is_v6 != (record->type == CONFIG_RECORD_AAAA)) {
+        problem = record->type == CONFIG_RECORD_AAAA ? "an AAAA record needs an IPv6 address"
+                                                     : "an A record needs an IPv4 address";
     }
     return problem;
 }
@@ -369,7 +370,7 @@ static void check_values(const struct config *config, const struct config_record
                                config_record_types.words[record->type], problem);
         }
     }
-    if (record->type == 2 && target->values.count > 1) {
+    if (record->type == CONFIG_RECORD_CNAME && target->values.count > 1) {
         config_problem_add(problems, CONFIG_ERROR, target->place,
                            "targets: a CNAME has exactly one value");
     }
@@ -435,7 +436,7 @@ static void check_duplicate_record(const struct config *config, size_t index,
 static bool get_zone_name(const struct config_provider *provider, char out[NAME_BYTES])
 {
     const char *zone = provider->zone;
-    bool is_always_name = provider->type < 2; /* powerdns, rfc2136 */
+    bool is_always_name = provider_traits_at(provider->type)->is_zone_name;
     if (zone == NULL || (!is_always_name && strchr(zone, '.') == NULL)) {
         return false;
     }
@@ -463,21 +464,36 @@ static void check_zone(const struct config *config, const struct config_record *
     }
 }
 
-static void check_exec(const struct config_provider *row, struct config_problems *problems)
+/* What is wrong with a provider's `command`, or with its other keys beside one; or NULL. */
+static const char *command_problem(const struct config_provider *row, bool runs_command)
 {
-    const char *problem = NULL;
-    if (strcmp(config_provider_types.words[row->type], "exec") != 0) {
-        if (row->command.count > 0 || row->timeout_ns > 0) {
-            problem = "only type exec has a command and a timeout";
-        }
-    } else if (row->command.count == 0) {
-        problem = "type exec needs a command, such as [./dns.py, --project, shop]";
-    } else if (row->url != NULL || row->key_name != NULL || row->peers.count > 0 ||
-               row->key.source != SECRET_NONE || row->secret.source != SECRET_NONE) {
-        problem = "type exec has no url, peers, key or secret; its program finds its own";
+    if (!runs_command) {
+        bool has_keys = row->command.count > 0 || row->timeout_ns > 0;
+        return has_keys ? "does not support `command` or `timeout`" : NULL;
     }
-    if (problem != NULL) {
-        config_problem_add(problems, CONFIG_ERROR, row->place, "providers: %s", problem);
+    if (row->command.count == 0) {
+        return "needs a command, such as [./dns.py, --project, shop]";
+    }
+    if (row->url != NULL || row->key_name != NULL || row->peers.count > 0 ||
+        row->key.source != SECRET_NONE || row->secret.source != SECRET_NONE) {
+        return "has no url, peers, key or secret; its program finds its own";
+    }
+    return NULL;
+}
+
+static void check_provider_keys(const struct config_provider *row, struct config_problems *problems)
+{
+    const struct provider_traits *traits = provider_traits_at(row->type);
+    const char *const texts[] = {
+        command_problem(row, traits->runs_command),
+        traits->needs_url && row->url == NULL ? "needs a url" : NULL,
+        traits->needs_zone && row->zone == NULL ? "needs a zone" : NULL,
+    };
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
+        if (texts[i] != NULL) {
+            config_problem_add(problems, CONFIG_ERROR, row->place, "providers: type %s %s",
+                               traits->type, texts[i]);
+        }
     }
 }
 
@@ -509,22 +525,11 @@ static void check_providers(const struct config *config, struct config_problems 
                 break;
             }
         }
-        check_exec(&rows[i], problems);
+        check_provider_keys(&rows[i], problems);
         if (rows[i].txt_prefix != NULL && rows[i].txt_suffix != NULL) {
             config_problem_add(problems, CONFIG_ERROR, rows[i].place,
                                "providers: set txt_prefix or txt_suffix, not both, as in "
                                "external-dns");
-        }
-        bool needs_url = rows[i].type < 2; /* powerdns and rfc2136 have no default URL */
-        if (needs_url && rows[i].url == NULL) {
-            config_problem_add(problems, CONFIG_ERROR, rows[i].place,
-                               "providers: type %s needs a url",
-                               config_provider_types.words[rows[i].type]);
-        }
-        if (needs_url && rows[i].zone == NULL) {
-            config_problem_add(problems, CONFIG_ERROR, rows[i].place,
-                               "providers: type %s needs a zone",
-                               config_provider_types.words[rows[i].type]);
         }
     }
 }

@@ -10,12 +10,14 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/providers/provider_list.h"
 
 #define AT(type, member) offsetof(struct type, member)
 
-static const char *const provider_words[] = {"powerdns",   "rfc2136", "route53",
-                                             "cloudflare", "exec",    "arc"};
-const struct name_table config_provider_types = {provider_words, ARRAY_COUNT(provider_words)};
+#define PROVIDER_WORD(number, name, separator) [number] = #name,
+#define PROVIDER_HELP(number, name, separator) #name separator
+static const char *const provider_words[] = {PROVIDER_LIST(PROVIDER_WORD)};
+static const struct name_table provider_types = {provider_words, ARRAY_COUNT(provider_words)};
 
 static const char *const record_words[] = {"A", "AAAA", "CNAME"};
 const struct name_table config_record_types = {record_words, ARRAY_COUNT(record_words)};
@@ -547,8 +549,8 @@ static const struct config_key provider_keys[] = {
      .kind = KIND_WORD,
      .is_required = true,
      .offset = AT(config_provider, type),
-     .words = &config_provider_types,
-     .help = "powerdns, rfc2136, route53, arc, cloudflare or exec"},
+     .words = &provider_types,
+     .help = PROVIDER_LIST(PROVIDER_HELP)},
     {.name = "command",
      .kind = KIND_LIST,
      .item = KIND_TEXT,

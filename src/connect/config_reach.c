@@ -24,6 +24,7 @@
 #include "farshore/connect/kube_connect.h"
 #include "farshore/connect/login.h"
 #include "farshore/net/nats_secret.h"
+#include "farshore/providers/provider.h"
 
 #define PATH_BYTES 4096
 
@@ -308,7 +309,7 @@ void config_reach(const struct config *config, struct config_problems *problems)
         }
     }
     for (size_t i = 0; i < config->dns.providers.count; i++) {
-        bool is_tsig = strcmp(config_provider_types.words[providers[i].type], "rfc2136") == 0;
+        bool is_tsig = provider_traits_at(providers[i].type)->has_tsig_key;
         check_secret(&reach, &providers[i].key, is_tsig ? TSIG_TEXT : PLAIN_TEXT);
         check_secret(&reach, &providers[i].secret, PLAIN_TEXT);
         check_ca_file(&reach, providers[i].ca_file, providers[i].place);

@@ -128,11 +128,11 @@ static bool refresh_cache(struct dns_records *records, const struct dns_readings
             provider_warning(provider->provider, queries.changes, queries.count, queries.answers);
         }
         for (size_t k = 0; k < queries.count; k++) {
-            struct plan_warning *doubt = &queries.places[k]->doubt;
+            struct plan_warning *warning = &queries.places[k]->warning;
             queries.places[k]->mono_ns = clock_mono_ns();
-            doubt->is_unwell = queries.answers[k].is_unwell;
-            doubt->answering = queries.answers[k].answering;
-            text_copy(doubt->text, sizeof(doubt->text), queries.answers[k].text);
+            warning->is_unwell = queries.answers[k].is_unwell;
+            warning->answering = queries.answers[k].answering;
+            text_copy(warning->text, sizeof(warning->text), queries.answers[k].text);
         }
     }
     free(queries.changes);
@@ -154,13 +154,13 @@ static void query_health(struct dns_records *records, struct dns_readings *repor
         return;
     }
     for (size_t i = 0; i < targets + reported->count; i++) {
-        out[i] = records->received[i].doubt;
+        out[i] = records->received[i].warning;
     }
-    free(reported->doubts);
-    reported->doubts = out;
+    free(reported->warnings);
+    reported->warnings = out;
     for (size_t i = 0; i < reported->count; i++) {
         struct plan_record *row = &reported->rows[i];
-        row->current = is_routed(row, is_pairs_only) ? &reported->doubts[targets + i] : NULL;
+        row->current = is_routed(row, is_pairs_only) ? &reported->warnings[targets + i] : NULL;
         row->doubts = out;
         out += row->target_count;
     }
@@ -213,24 +213,24 @@ static struct provider *provider_of(const struct dns_records *records,
 void dns_take_offline_warnings(struct dns_records *records, struct dns_readings *reported)
 {
     size_t at = 0;
-    reported->doubts = calloc(records->received_count + 1, sizeof(*reported->doubts));
-    for (size_t i = 0; reported->doubts != NULL && i < reported->count; i++) {
+    reported->warnings = calloc(records->received_count + 1, sizeof(*reported->warnings));
+    for (size_t i = 0; reported->warnings != NULL && i < reported->count; i++) {
         struct plan_record *row = &reported->rows[i];
         struct provider *provider = provider_of(records, row);
         for (size_t k = 0; provider != NULL && k < row->target_count; k++) {
             const struct record_change change = change_to(row, &row->targets[k]);
-            struct plan_warning *out = &reported->doubts[at + k];
-            struct record_warning doubt;
-            if (!provider_offline_warning(provider, &change, 1, &doubt)) {
+            struct plan_warning *out = &reported->warnings[at + k];
+            struct record_warning warning;
+            if (!provider_offline_warning(provider, &change, 1, &warning)) {
                 break;
             }
-            out->is_unwell = doubt.is_unwell;
-            text_copy(out->text, sizeof(out->text), doubt.text);
+            out->is_unwell = warning.is_unwell;
+            text_copy(out->text, sizeof(out->text), warning.text);
             /* Seed dns_records_warning()'s cache, unless it has a health check's result. */
             if (records->received[at + k].mono_ns == 0) {
-                records->received[at + k].doubt = *out;
+                records->received[at + k].warning = *out;
             }
-            row->doubts = &reported->doubts[at];
+            row->doubts = &reported->warnings[at];
         }
         at += row->target_count;
     }

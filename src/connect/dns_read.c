@@ -106,7 +106,7 @@ static struct dns_read_result read_sets(struct dns_asking *job, const struct rec
     return result;
 }
 
-static void take_set(const struct record_set *set, const struct provider_honesty *honesty,
+static void take_set(const struct record_set *set, const struct provider_traits *traits,
                      struct plan_record *out)
 {
     out->values = set->values;
@@ -119,8 +119,8 @@ static void take_set(const struct record_set *set, const struct provider_honesty
     out->status = set->status;
     out->switch_id = set->switch_id;
     out->detail = set->detail;
-    out->is_atomic = honesty->is_atomic && set->switch_id == NULL;
-    out->is_compared = honesty->cas == CAS_ATOMIC && set->switch_id == NULL;
+    out->is_atomic = traits->is_atomic && set->switch_id == NULL;
+    out->is_compared = traits->cas == CAS_ATOMIC && set->switch_id == NULL;
     out->why = NULL;
 }
 
@@ -170,7 +170,7 @@ static void read_alone(struct dns_asking *job)
         job->results[i] = read_sets(job, &wanted, 1, sets, &err);
         if (job->results[i].status == ST_OK) {
             job->results[i].set = &sets->sets[0];
-            take_set(&sets->sets[0], provider_honesty(provider), row);
+            take_set(&sets->sets[0], provider_traits(provider), row);
             find_lacks(provider, &sets->sets[0], row);
         } else {
             text_copy(job->why[1 + i], ERR_TEXT_BYTES, err.text);
@@ -213,7 +213,7 @@ static void read_together(struct dns_asking *job, struct record_set *wanted)
         if (result.status == ST_OK) {
             const struct record_set *set = &job->sets[0].sets[at++];
             job->results[i].set = set;
-            take_set(set, provider_honesty(provider), &job->rows[i]);
+            take_set(set, provider_traits(provider), &job->rows[i]);
             find_lacks(provider, set, &job->rows[i]);
         }
     }
@@ -383,7 +383,7 @@ void dns_readings_end(struct dns_readings *reported)
     free(reported->askings);
     free(reported->rows);
     free(reported->results);
-    free(reported->doubts);
+    free(reported->warnings);
     dns_restores_free(reported->restores);
     *reported = (struct dns_readings){0};
 }

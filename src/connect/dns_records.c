@@ -162,7 +162,7 @@ static void open_provider(struct dns_records *records, size_t index, const atomi
         dns_arc_collect(from, records->rows, config->dns.records.count, &entry->arc, &err);
     const struct provider_options options = {
         .name = from->name,
-        .type = config_provider_types.words[from->type],
+        .type = provider_traits_at(from->type)->type,
         .url = from->url,
         .zone = from->zone,
         .key_name = from->key_name,

@@ -22,7 +22,7 @@ struct entry {
 
 /* The cached health check result for a target. */
 struct received {
-    struct plan_warning doubt;
+    struct plan_warning warning;
     int64_t mono_ns; /* 0 never */
     uint64_t digest; /* of the records that it is about */
 };

@@ -30,24 +30,12 @@
 #define ATTEMPT_LEAST_NS (250 * NS_PER_MS) /* with less time, a timeout would only hide the error */
 #define TTL_MOST_S INT32_MAX               /* RFC 2181, 8 */
 
-static const struct provider_driver *const drivers[] = {
-    &provider_arc,     &provider_cloudflare, &provider_exec, &provider_powerdns,
-    &provider_rfc2136, &provider_route53,    NULL, /* ends the table */
-};
+#define DRIVER(number, name, separator) [number] = &provider_##name,
+static const struct provider_driver *const drivers[] = {PROVIDER_LIST(DRIVER)};
 
-const struct provider_driver *provider_at(size_t index)
+const struct provider_traits *provider_traits_at(size_t number)
 {
-    return index < ARRAY_COUNT(drivers) ? drivers[index] : NULL;
-}
-
-const struct provider_driver *provider_find(const char *type)
-{
-    for (size_t i = 0; drivers[i] != NULL; i++) {
-        if (strcmp(drivers[i]->honesty.type, type) == 0) {
-            return drivers[i];
-        }
-    }
-    return NULL;
+    return number < ARRAY_COUNT(drivers) ? &drivers[number]->traits : NULL;
 }
 
 /* ---- open and close ---- */
@@ -105,24 +93,28 @@ static void free_list(const char *const *list, size_t count)
 enum fs_status provider_open(struct provider **out, const struct provider_options *options,
                              struct err *err)
 {
-    const struct provider_driver *driver = provider_find(options->type);
-    return driver != NULL ? provider_open_driver(out, driver, options, err)
-                          : err_set(err, ST_INVALID, "provider %s: unknown type \"%s\"",
-                                    options->name, options->type);
+    for (size_t i = 0; i < ARRAY_COUNT(drivers); i++) {
+        if (strcmp(drivers[i]->traits.type, options->type) == 0) {
+            return provider_open_driver(out, drivers[i], options, err);
+        }
+    }
+    return err_set(err, ST_INVALID, "provider %s: unknown type \"%s\"", options->name,
+                   options->type);
 }
 
 enum fs_status provider_open_driver(struct provider **out, const struct provider_driver *driver,
                                     const struct provider_options *options, struct err *err)
 {
-    enum fs_status status = driver->check != NULL ? driver->check(options, err) : ST_OK;
-    if (options->arc != NULL && driver != &provider_arc) {
+    enum fs_status status =
+        driver->check_options != NULL ? driver->check_options(options, err) : ST_OK;
+    if (options->arc != NULL && !driver->traits.has_routing_controls) {
         status = err_set(err, ST_INVALID,
-                         "provider %s: only type arc has `endpoints` and `routing_controls`",
-                         options->name);
+                         "provider %s: type %s does not support `endpoints` or `routing_controls`",
+                         options->name, driver->traits.type);
     }
-    if (status == ST_OK && options->switch_count > 0 && !driver->has_switches) {
+    if (status == ST_OK && options->switch_count > 0 && !driver->traits.has_switches) {
         status = err_set(err, ST_INVALID, "provider %s: type %s does not support `switches`",
-                         options->name, driver->honesty.type);
+                         options->name, driver->traits.type);
     }
     struct provider_options filled = *options;
     if (status == ST_OK && driver->set_defaults != NULL) {
@@ -168,9 +160,9 @@ void provider_close(struct provider *provider)
     }
 }
 
-const struct provider_honesty *provider_honesty(const struct provider *provider)
+const struct provider_traits *provider_traits(const struct provider *provider)
 {
-    return &provider->driver->honesty;
+    return &provider->driver->traits;
 }
 
 /* ---- what drivers need ---- */
@@ -212,7 +204,7 @@ enum fs_status provider_pause(struct provider *provider, struct err *err)
         return err_set(err, ST_TIMEOUT, "provider %s: the request timed out",
                        provider->options.name);
     }
-    provider->mono_next_ns = now_ns + provider->driver->honesty.pause_ns;
+    provider->mono_next_ns = now_ns + provider->driver->traits.pause_ns;
     return ST_OK;
 }
 
@@ -431,10 +423,9 @@ static enum fs_status check_values(const struct record_set *set, bool has_aliase
 }
 
 /* An unchanged TTL is always valid, because the provider has accepted it before. */
-static enum fs_status check_change(const struct provider_driver *driver,
+static enum fs_status check_change(const struct provider_traits *traits,
                                    const struct record_change *change, struct err *err)
 {
-    const struct provider_honesty *honesty = &driver->honesty;
     const struct record_set *after = &change->after;
     enum fs_status status = check_type(after, err);
     if (status != ST_OK) {
@@ -453,13 +444,13 @@ static enum fs_status check_change(const struct provider_driver *driver,
     }
     bool is_kept = change->before.value_count > 0 && change->before.ttl_s == after->ttl_s;
     bool is_restored = after->detail != NULL && !text_equal(after->detail, change->before.detail);
-    bool has_no_ttl = driver->has_aliases && is_restored && after->ttl_s == 0; /* it was an alias */
-    int64_t least_s = honesty->least_ttl_s > 0 ? honesty->least_ttl_s : 1;
+    bool has_no_ttl = traits->has_aliases && is_restored && after->ttl_s == 0; /* it was an alias */
+    int64_t least_s = traits->least_ttl_s > 0 ? traits->least_ttl_s : 1;
     if (!is_kept && !has_no_ttl && (after->ttl_s < least_s || after->ttl_s > TTL_MOST_S)) {
         return err_set(err, ST_INVALID, "%s: a TTL of %lld s is too low; the minimum is %lld s",
                        after->name, (long long)after->ttl_s, (long long)least_s);
     }
-    return check_values(after, driver->has_aliases, err);
+    return check_values(after, traits->has_aliases, err);
 }
 
 static void copy_set(struct set_draft *draft, size_t index, const struct record_set *set,
@@ -529,7 +520,7 @@ static enum fs_status clean_changes(const struct provider *provider,
         return err_set(err, ST_INVALID, "no record needs a change");
     }
     for (size_t i = 0; i < count; i++) {
-        enum fs_status status = check_change(provider->driver, &changes[i], err);
+        enum fs_status status = check_change(provider_traits(provider), &changes[i], err);
         if (status != ST_OK) {
             return status;
         }
@@ -577,9 +568,9 @@ static void clean_text(char *text, size_t bytes)
     }
 }
 
-enum fs_status provider_swap(struct provider *provider, const struct record_change *changes,
-                             size_t count, const char *note, struct provider_reply *reply,
-                             struct err *err)
+enum fs_status provider_write(struct provider *provider, const struct record_change *changes,
+                              size_t count, const char *note, struct provider_reply *reply,
+                              struct err *err)
 {
     struct clean_changes clean;
     *reply = (struct provider_reply){.outcome = PROVIDER_REFUSED, .is_unsent = true};
@@ -589,9 +580,9 @@ enum fs_status provider_swap(struct provider *provider, const struct record_chan
     }
     struct err why = {0};
     begin_call(provider, INT64_MAX);
-    provider->keeps_key = provider->driver->honesty.cas == CAS_READ;
+    provider->keeps_key = provider->driver->traits.cas == CAS_READ;
     strbuf_init(&provider->key, alloc_wiped());
-    status = provider->driver->swap(provider, clean.changes, count, note, reply, &why);
+    status = provider->driver->write(provider, clean.changes, count, note, reply, &why);
     strbuf_destroy(&provider->key);
     provider->keeps_key = false;
     end_call(provider);
@@ -615,13 +606,13 @@ void provider_warning(struct provider *provider, const struct record_change *cha
     for (size_t i = 0; i < count; i++) {
         out[i] = (struct record_warning){.text = ""};
     }
-    if (provider->driver->doubt != NULL) {
+    if (provider->driver->warning != NULL) {
         begin_call(provider, INT64_MAX);
-        provider->driver->doubt(provider, changes, count, out);
+        provider->driver->warning(provider, changes, count, out);
         end_call(provider);
     }
-    if (provider->driver->offline_doubt != NULL) {
-        provider->driver->offline_doubt(provider, changes, count, out);
+    if (provider->driver->offline_warning != NULL) {
+        provider->driver->offline_warning(provider, changes, count, out);
     }
 }
 
@@ -631,10 +622,10 @@ bool provider_offline_warning(struct provider *provider, const struct record_cha
     for (size_t i = 0; i < count; i++) {
         out[i] = (struct record_warning){.text = ""};
     }
-    if (provider->driver->offline_doubt != NULL) {
-        provider->driver->offline_doubt(provider, changes, count, out);
+    if (provider->driver->offline_warning != NULL) {
+        provider->driver->offline_warning(provider, changes, count, out);
     }
-    return provider->driver->offline_doubt != NULL;
+    return provider->driver->offline_warning != NULL;
 }
 
 enum provider_access provider_check_access(struct provider *provider,

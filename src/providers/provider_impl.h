@@ -11,44 +11,40 @@
 #include <pthread.h>
 
 #include "farshore/providers/provider.h"
+#include "farshore/providers/provider_list.h"
 
-/* Each function implements its namesake in provider.h, after the common checks. If swap does not
- * return ST_OK, nothing was sent, and provider_swap() reports a refusal. */
+/* Each function implements its namesake in provider.h, after the common checks. If write does not
+ * return ST_OK, nothing was sent, and provider_write() reports a refusal. */
 struct provider_driver {
-    struct provider_honesty honesty;
-    bool has_aliases;  /* a value may be an alias (core/util/alias.h) */
-    bool has_switches; /* it supports options.switches */
-    enum fs_status (*check)(const struct provider_options *options, struct err *err);
-    /* May be NULL. After check: fills unset options from the environment. Their texts are copied. */
+    struct provider_traits traits;
+    enum fs_status (*check_options)(const struct provider_options *options, struct err *err);
+    /* May be NULL. After check_options: fills unset options from the environment. Their texts are copied. */
     enum fs_status (*set_defaults)(struct provider_options *options, struct err *err);
     enum fs_status (*read)(struct provider *provider, const struct record_set *wanted, size_t count,
                            struct provider_sets *out, struct err *err);
     enum fs_status (*snapshot)(struct provider *provider, struct strbuf *out, struct err *err);
     enum fs_status (*print)(const struct provider *provider, const struct record_change *changes,
                             size_t count, const char *note, struct strbuf *out, struct err *err);
-    enum fs_status (*swap)(struct provider *provider, const struct record_change *changes,
-                           size_t count, const char *note, struct provider_reply *reply,
-                           struct err *err);
+    enum fs_status (*write)(struct provider *provider, const struct record_change *changes,
+                            size_t count, const char *note, struct provider_reply *reply,
+                            struct err *err);
     enum fs_status (*settle)(struct provider *provider, const char *change,
                              struct err *err); /* NULL: only DNS answers show it */
     /* NULL if it queries no health checks. `out` starts empty. */
-    void (*doubt)(struct provider *provider, const struct record_change *changes, size_t count,
-                  struct record_warning *out);
+    void (*warning)(struct provider *provider, const struct record_change *changes, size_t count,
+                    struct record_warning *out);
     /* May be NULL. It sends no request, and leaves a warning that `out` already has. */
-    void (*offline_doubt)(struct provider *provider, const struct record_change *changes,
-                          size_t count, struct record_warning *out);
+    void (*offline_warning)(struct provider *provider, const struct record_change *changes,
+                            size_t count, struct record_warning *out);
     /* NULL if there is no harmless test. */
     enum provider_access (*check_access)(struct provider *provider,
                                          const struct record_change *changes, size_t count,
                                          char text[ERR_TEXT_BYTES]);
 };
 
-/* One driver in each file; provider.c has the table. */
-extern const struct provider_driver provider_exec;
-extern const struct provider_driver provider_arc;
-extern const struct provider_driver provider_powerdns;
-extern const struct provider_driver provider_route53;
-extern const struct provider_driver provider_rfc2136;
+#define PROVIDER_DECLARE(number, name, separator)                                                  \
+    extern const struct provider_driver provider_##name;
+PROVIDER_LIST(PROVIDER_DECLARE)
 
 /* Credentials that are fetched together. */
 struct provider_credentials {
@@ -100,11 +96,7 @@ struct provider {
     size_t endpoint; /* the ARC cluster endpoint to try first */
 };
 
-extern const struct provider_driver provider_cloudflare;
-
-const struct provider_driver *provider_find(const char *type);
-
-/* provider_open() for a driver that is in no table. */
+/* provider_open() for a driver that is not in the list. */
 enum fs_status provider_open_driver(struct provider **out, const struct provider_driver *driver,
                                     const struct provider_options *options, struct err *err);
 
@@ -140,8 +132,5 @@ void provider_put_name(struct strbuf *out, const char *name);
  * false if it is invalid for the type (it is then only cleaned), and for an alias (core/util/alias.h).
  */
 bool provider_put_value(struct strbuf *out, const char *type, const char *value, size_t length);
-
-/* The driver at an index of the table; NULL past its end. */
-const struct provider_driver *provider_at(size_t index);
 
 #endif

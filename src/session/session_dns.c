@@ -17,6 +17,7 @@
 #include "farshore/config/config.h"
 #include "farshore/core/util/alias.h"
 #include "farshore/core/views/view_run.h"
+#include "farshore/providers/provider.h"
 #include "feed.h"
 
 #define VALUE_BYTES 1025
@@ -165,10 +166,9 @@ static void put_provider(struct draft *draft, const struct config_provider *prov
 {
     out->servers = provider->servers.rows;
     out->server_count = provider->servers.count;
-    const char *type = config_provider_types.words[provider->type];
-    /* Route 53 has no servers of its own for a private zone: a VPC's resolver answers for it. */
-    out->are_resolvers = provider->is_private || strcmp(type, "route53") == 0;
-    out->may_be_weighted = strcmp(type, "powerdns") != 0 && strcmp(type, "rfc2136") != 0;
+    const struct provider_traits *traits = provider_traits_at(provider->type);
+    out->are_resolvers = provider->is_private || traits->has_resolvers;
+    out->may_be_weighted = traits->may_be_weighted;
     out->txt =
         (struct dns_txt_naming){provider->txt_prefix, provider->txt_suffix, provider->txt_wildcard};
     if (provider->zone != NULL && strchr(provider->zone, '.') != NULL) {

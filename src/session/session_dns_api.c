@@ -11,12 +11,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "farshore/base/text.h"
 #include "farshore/config/config.h"
 #include "farshore/connect/dns_records.h"
 #include "farshore/core/views/view_dns.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/feeds/dns_api.h"
+#include "farshore/providers/provider.h"
 #include "feed.h"
 #include "session_dns.h"
 
@@ -89,11 +89,11 @@ static void read_all(void *context, struct event_sink out)
     publish_all(api, out);
 }
 
-static bool has_route53(const struct config *config)
+static bool has_own_failover(const struct config *config)
 {
     const struct config_provider *providers = config->dns.providers.rows;
     for (size_t i = 0; i < config->dns.providers.count; i++) {
-        if (text_equal(config_provider_types.words[providers[i].type], "route53")) {
+        if (provider_traits_at(providers[i].type)->has_own_failover) {
             return true;
         }
     }
@@ -102,13 +102,13 @@ static bool has_route53(const struct config *config)
 
 /*
  * Long-running modes poll the providers, except the wallboard, which has no keys. `status` does so
- * with Route 53, where only the API shows whether a flip would help.
+ * if a provider fails over by itself, because only its API shows whether a flip would help.
  */
 static bool polls_providers(const struct feed_env *env)
 {
     const char *mode = env->options->mode;
     return strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0 || env->options->is_observer ||
-           (strcmp(mode, "status") == 0 && has_route53(env->config));
+           (strcmp(mode, "status") == 0 && has_own_failover(env->config));
 }
 
 static enum fs_status open_dns_api(const struct feed_env *env, void **out, struct err *err)

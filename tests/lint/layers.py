@@ -33,7 +33,7 @@ DIRECT = {
     "record": ["core"],
     "store": ["core"],
     "ui": ["core"],
-    "config": ["net"],
+    "config": ["providers"],
     "connect": ["config", "actions"],
     "discovery": ["connect", "feeds"],
     "session": ["connect", "feeds", "record"],

@@ -40,7 +40,6 @@ struct config_problems {
     size_t dropped;
 };
 
-extern const struct name_table config_provider_types;
 extern const struct name_table config_webhook_types, config_webhook_severities,
     config_webhook_events;
 extern const struct name_table config_record_types;

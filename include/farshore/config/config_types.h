@@ -220,7 +220,7 @@ struct config_routing_control {
 struct config_provider {
     struct config_place place;
     const char *name, *url, *zone, *key_name;
-    unsigned type; /* index into config_provider_types */
+    unsigned type; /* for provider_traits_at() */
     const char *key_algorithm;
     struct config_list command;  /* const char *: the program of type exec, and its arguments */
     int64_t timeout_ns;          /* of one run of it; 0 not given */
@@ -245,11 +245,17 @@ struct config_target {
     struct config_list values; /* const char * */
 };
 
+enum config_record_type {
+    CONFIG_RECORD_A,
+    CONFIG_RECORD_AAAA,
+    CONFIG_RECORD_CNAME
+};
+
 struct config_record {
     struct config_place place;
     const char *name, *provider;
     struct config_place provider_place;
-    unsigned type;              /* index into config_record_types */
+    unsigned type;              /* enum config_record_type; config_record_types has the names */
     struct config_list targets; /* struct config_target */
 };
 

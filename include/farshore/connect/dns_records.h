@@ -44,7 +44,7 @@ struct dns_readings {
     struct dns_asking *
         *askings; /* one per provider, owning the rows' texts; NULL if it did not reply */
     size_t asking_count;
-    struct plan_warning *doubts; /* for each target of each row, then for each row's own values */
+    struct plan_warning *warnings; /* for each target of each row, then for each row's own values */
     struct dns_restores *restores;
     int64_t read_mono_ns; /* when the reads began; 0 if never */
     int64_t took_ns;      /* duration of the whole read */

@@ -1,7 +1,7 @@
 /*
  * provider.h - DNS providers: read records, and change them by compare-and-swap.
  *
- * Each provider has a driver in the table in src/providers/provider.c. A driver knows no regions,
+ * Each type in provider_list.h has a driver. A driver knows no regions,
  * plans or locks: it gets record sets as they were read and as they should be, and reports the
  * outcome.
  *
@@ -36,15 +36,36 @@ enum provider_settling {
     SETTLE_OBSERVE, /* only the answers show it */
 };
 
-/* A provider's capabilities and guarantees. */
-struct provider_honesty {
-    const char *type; /* as the configuration has it: "powerdns" */
+/* All that differs between the types of provider. Code outside a driver reads these, and never tests the type. */
+struct provider_traits {
+    const char *type; /* as in provider_list.h and the configuration: "powerdns" */
+
+    /* What the configuration must or may have. */
+    bool needs_url, needs_zone;
+    bool is_zone_name; /* `zone` is never an id, even without a dot */
+    bool runs_command; /* it needs `command`, allows `timeout`, and has no url, peers or key */
+    bool has_tsig_key; /* the key may be a file of tsig-keygen */
+    bool has_aliases;  /* a value may be an alias (core/util/alias.h) */
+    bool has_switches; /* it allows `switches` */
+    bool has_routing_controls; /* it allows `endpoints` and `routing_controls` */
+
+    /* How its records are watched. */
+    bool may_be_weighted;  /* an answer may have only a part of a region's values */
+    bool has_resolvers;    /* `servers` are resolvers, even without `private` */
+    bool has_own_failover; /* only its API shows whether a flip would help */
+
+    /* How they are changed. */
     enum provider_cas cas;
     enum provider_settling settling;
     bool is_atomic;      /* several records of a zone change together, or not at all */
     int64_t pause_ns;    /* minimum between two requests */
     int64_t least_ttl_s; /* lowest TTL that it accepts; 0 any */
+    /* NULL unless its API runs in one AWS region. Either argument may be NULL; the result is static. */
+    const char *(*control_plane_region)(const char *url, const char *aws_region);
 };
+
+/* The traits of the type with this number in provider_list.h; NULL past the last. */
+const struct provider_traits *provider_traits_at(size_t number);
 
 enum provider_outcome {
     PROVIDER_OK,      /* applied */
@@ -103,7 +124,7 @@ struct provider;
 enum fs_status provider_open(struct provider **out, const struct provider_options *options,
                              struct err *err);
 void provider_close(struct provider *provider);
-const struct provider_honesty *provider_honesty(const struct provider *provider);
+const struct provider_traits *provider_traits(const struct provider *provider);
 
 /* What provider_read() found. provider_sets_free() frees. */
 struct provider_sets {
@@ -151,7 +172,7 @@ int64_t provider_throttled_until(const struct provider *provider);
  * is unusable. No change depends on it. */
 enum fs_status provider_snapshot(struct provider *provider, struct strbuf *out, struct err *err);
 
-/* Append the requests that provider_swap() would send, without secrets: a line such as "PATCH
+/* Append the requests that provider_write() would send, without secrets: a line such as "PATCH
  * https://…/zones/example.org.", then the body. Pure; values known only later appear as {name}. */
 enum fs_status provider_print(const struct provider *provider, const struct record_change *changes,
                               size_t count, const char *note, struct strbuf *out, struct err *err);
@@ -164,9 +185,9 @@ enum fs_status provider_print(const struct provider *provider, const struct reco
  *          Nothing was sent after ST_NO_MEMORY, or ST_INVALID (an empty set, or an unsupported
  *          TTL).
  */
-enum fs_status provider_swap(struct provider *provider, const struct record_change *changes,
-                             size_t count, const char *note, struct provider_reply *reply,
-                             struct err *err);
+enum fs_status provider_write(struct provider *provider, const struct record_change *changes,
+                              size_t count, const char *note, struct provider_reply *reply,
+                              struct err *err);
 
 /*
  * Query the provider's own health checks before a change; `out` gets one warning for each change.
@@ -189,7 +210,7 @@ enum provider_access {
 /*
  * May the login make these changes? It sends only what cannot change a record, a serial or a health check.
  *
- * changes  a flip as provider_swap() would get it.
+ * changes  a flip as provider_write() would get it.
  * text     receives how that was verified, why it is denied, or why it was not checked.
  */
 enum provider_access provider_check_access(struct provider *provider,

@@ -50,7 +50,7 @@ struct record_warning {
 
 struct record_change {
     struct record_set before; /* as provider_read() returned it */
-    /* Values and ttl_s. A NULL note uses that of provider_swap(), and "" sets none. A NULL detail
+    /* Values and ttl_s. A NULL note uses that of provider_write(), and "" sets none. A NULL detail
      * keeps before's; otherwise it is from an earlier read, and is restored in full. */
     struct record_set after;
 };

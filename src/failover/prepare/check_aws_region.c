@@ -14,7 +14,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/model/model.h"
-#include "farshore/providers/route53_region.h"
+#include "farshore/providers/provider.h"
 
 /* If text starts with one of the words and a hyphen, returns their combined length; else 0. */
 static size_t match_word(const char *text, const char *const *words, size_t count)
@@ -107,10 +107,12 @@ void check_find_control_plane(const struct config *config, struct ready_control_
     }
     for (size_t i = 0; i < config->dns.providers.count; i++) {
         const struct config_provider *provider = &providers[i];
-        bool is_route53 = strcmp(config_provider_types.words[provider->type], "route53") == 0;
-        const char *aws_region = route53_control_plane_region(provider->url, provider->aws_region);
-        if (is_route53 && has_records(config, provider) &&
-            (out->provider == NULL || strcmp(aws_region, out->primary) == 0)) {
+        const struct provider_traits *traits = provider_traits_at(provider->type);
+        if (traits->control_plane_region == NULL || !has_records(config, provider)) {
+            continue;
+        }
+        const char *aws_region = traits->control_plane_region(provider->url, provider->aws_region);
+        if (out->provider == NULL || strcmp(aws_region, out->primary) == 0) {
             out->provider = provider->name;
             out->aws_region = aws_region;
         }

@@ -133,9 +133,9 @@ static void update_anywhere(struct provider *provider, struct update *update,
                      reply->outcome == PROVIDER_OK ? "changed, after errors at " : "", reply->text);
 }
 
-static enum fs_status swap(struct provider *provider, const struct record_change *changes,
-                           size_t count, const char *note, struct provider_reply *reply,
-                           struct err *err)
+static enum fs_status write_sets(struct provider *provider, const struct record_change *changes,
+                                 size_t count, const char *note, struct provider_reply *reply,
+                                 struct err *err)
 {
     const struct arc_setup *setup = provider->options.arc;
     struct strbuf body;
@@ -199,18 +199,20 @@ static enum provider_access check_access(struct provider *provider,
 }
 
 const struct provider_driver provider_arc = {
-    .honesty = {.type = "arc",
-                .cas = CAS_READ,
-                .settling = SETTLE_OBSERVE,
-                .is_atomic = true,
-                .pause_ns = PAUSE_NS},
-    .has_aliases = true,
-    .check = check_options,
+    .traits = {.type = "arc",
+               .has_aliases = true,
+               .has_routing_controls = true,
+               .may_be_weighted = true,
+               .cas = CAS_READ,
+               .settling = SETTLE_OBSERVE,
+               .is_atomic = true,
+               .pause_ns = PAUSE_NS},
+    .check_options = check_options,
     .set_defaults = aws_set_defaults,
     .read = read_sets,
     .snapshot = snapshot,
     .print = print,
-    .swap = swap,
-    .offline_doubt = warn_offline,
+    .write = write_sets,
+    .offline_warning = warn_offline,
     .check_access = check_access,
 };

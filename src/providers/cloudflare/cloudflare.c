@@ -3,7 +3,7 @@
  *
  * Why:   the API has no compare-and-swap. A change rereads, compares ids and `modified_on` with the
  *        plan's, and writes at once. An edit in those tens of milliseconds is overwritten.
- * How:   all DNS records of a swap are one transactional batch; then each load balancer takes its
+ * How:   all DNS records of a write are one transactional batch; then each load balancer takes its
  *        own request. A failure after an earlier success makes the outcome UNKNOWN, until a read.
  * Rules: the records of a name with a load balancer are never changed, because that has no effect.
  *        Its change has settled only once the new first pool gets the traffic.
@@ -227,7 +227,7 @@ static enum fs_status snapshot(struct provider *provider, struct strbuf *out, st
 
 /* ---- changing ---- */
 
-/* The requests of a swap: number 0 is the batch of records, the others are the load balancers. */
+/* The requests of a write: number 0 is the batch of records, the others are the load balancers. */
 struct write_ctx {
     const struct record_change *changes;
     size_t count;
@@ -370,9 +370,9 @@ static enum fs_status compare_and_write(struct provider *provider, struct read_c
     return status;
 }
 
-static enum fs_status swap(struct provider *provider, const struct record_change *changes,
-                           size_t count, const char *note, struct provider_reply *reply,
-                           struct err *err)
+static enum fs_status write_sets(struct provider *provider, const struct record_change *changes,
+                                 size_t count, const char *note, struct provider_reply *reply,
+                                 struct err *err)
 {
     struct read_ctx read_ctx;
     struct write_ctx write_ctx;
@@ -447,18 +447,19 @@ static void warn_offline(struct provider *provider, const struct record_change *
 }
 
 const struct provider_driver provider_cloudflare = {
-    .honesty = {.type = "cloudflare",
-                .cas = CAS_READ,
-                .settling = SETTLE_OBSERVE,
-                .is_atomic = true,
-                .pause_ns = PAUSE_NS,
-                .least_ttl_s = LEAST_TTL_S},
-    .check = check_options,
+    .traits = {.type = "cloudflare",
+               .may_be_weighted = true,
+               .cas = CAS_READ,
+               .settling = SETTLE_OBSERVE,
+               .is_atomic = true,
+               .pause_ns = PAUSE_NS,
+               .least_ttl_s = LEAST_TTL_S},
+    .check_options = check_options,
     .read = read_sets,
     .snapshot = snapshot,
     .print = print,
-    .swap = swap,
+    .write = write_sets,
     .settle = settle,
-    .offline_doubt = warn_offline,
+    .offline_warning = warn_offline,
     .check_access = cloudflare_check_access,
 };

@@ -163,9 +163,9 @@ static enum fs_status snapshot_zone(struct provider *provider, struct strbuf *ou
 }
 
 /* The arguments are left out: the text goes into plans and journals, which are passed around. */
-static enum fs_status print_swap(const struct provider *provider,
-                                 const struct record_change *changes, size_t count,
-                                 const char *note, struct strbuf *out, struct err *err)
+static enum fs_status print_write(const struct provider *provider,
+                                  const struct record_change *changes, size_t count,
+                                  const char *note, struct strbuf *out, struct err *err)
 {
     strbuf_put(out, "EXEC ");
     strbuf_put_shell(out, provider->options.command[0]);
@@ -197,9 +197,9 @@ static enum provider_outcome outcome_of(enum exec_result result)
     return PROVIDER_UNKNOWN;
 }
 
-static enum fs_status swap_records(struct provider *provider, const struct record_change *changes,
-                                   size_t count, const char *note, struct provider_reply *reply,
-                                   struct err *err)
+static enum fs_status write_records(struct provider *provider, const struct record_change *changes,
+                                    size_t count, const char *note, struct provider_reply *reply,
+                                    struct err *err)
 {
     struct call call;
     struct err why = {0};
@@ -240,14 +240,16 @@ static enum provider_access check_access(struct provider *provider,
 }
 
 const struct provider_driver provider_exec = {
-    .honesty = {.type = "exec",
-                .cas = CAS_READ,
-                .settling = SETTLE_OBSERVE,
-                .pause_ns = 100 * NS_PER_MS},
-    .check = check_options,
+    .traits = {.type = "exec",
+               .runs_command = true,
+               .may_be_weighted = true,
+               .cas = CAS_READ,
+               .settling = SETTLE_OBSERVE,
+               .pause_ns = 100 * NS_PER_MS},
+    .check_options = check_options,
     .read = read_records,
     .snapshot = snapshot_zone,
-    .print = print_swap,
-    .swap = swap_records,
+    .print = print_write,
+    .write = write_records,
     .check_access = check_access,
 };

@@ -333,9 +333,9 @@ static bool is_current(const struct record_change *changes, const struct provide
     return true;
 }
 
-static enum fs_status powerdns_swap(struct provider *provider, const struct record_change *changes,
-                                    size_t count, const char *note, struct provider_reply *reply,
-                                    struct err *err)
+static enum fs_status powerdns_write(struct provider *provider, const struct record_change *changes,
+                                     size_t count, const char *note, struct provider_reply *reply,
+                                     struct err *err)
 {
     struct provider_sets now = {0};
     struct powerdns_zone zone;
@@ -431,12 +431,18 @@ static enum provider_access powerdns_check_access(struct provider *provider,
 }
 
 const struct provider_driver provider_powerdns = {
-    .honesty = {.type = "powerdns", .cas = CAS_READ, .settling = SETTLE_SERIAL, .is_atomic = true},
-    .check = check,
+    .traits = {.type = "powerdns",
+               .needs_url = true,
+               .needs_zone = true,
+               .is_zone_name = true,
+               .cas = CAS_READ,
+               .settling = SETTLE_SERIAL,
+               .is_atomic = true},
+    .check_options = check,
     .read = powerdns_read,
     .snapshot = powerdns_snapshot,
     .print = powerdns_print,
-    .swap = powerdns_swap,
+    .write = powerdns_write,
     .settle = powerdns_settle,
     .check_access = powerdns_check_access,
 };

@@ -438,9 +438,9 @@ static enum fs_status send_update(struct provider *provider, struct exchange *ex
     return status == ST_OK ? ST_OK : err_set(err, status, "%s", why.text);
 }
 
-static enum fs_status rfc2136_swap(struct provider *provider, const struct record_change *changes,
-                                   size_t count, const char *note, struct provider_reply *reply,
-                                   struct err *err)
+static enum fs_status rfc2136_write(struct provider *provider, const struct record_change *changes,
+                                    size_t count, const char *note, struct provider_reply *reply,
+                                    struct err *err)
 {
     struct exchange exchange;
     struct err why = {0};
@@ -583,14 +583,18 @@ static enum fs_status rfc2136_print(const struct provider *provider,
 }
 
 const struct provider_driver provider_rfc2136 = {
-    .honesty = {.type = "rfc2136",
-                .cas = CAS_ATOMIC,
-                .settling = SETTLE_OBSERVE,
-                .is_atomic = true},
-    .check = check,
+    .traits = {.type = "rfc2136",
+               .needs_url = true,
+               .needs_zone = true,
+               .is_zone_name = true,
+               .has_tsig_key = true,
+               .cas = CAS_ATOMIC,
+               .settling = SETTLE_OBSERVE,
+               .is_atomic = true},
+    .check_options = check,
     .read = rfc2136_read,
     .snapshot = rfc2136_snapshot,
     .print = rfc2136_print,
-    .swap = rfc2136_swap,
+    .write = rfc2136_write,
     .check_access = rfc2136_check_access,
 };

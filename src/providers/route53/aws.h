@@ -22,7 +22,7 @@ struct aws_partition {
 const struct aws_partition *aws_partition_of(const struct provider_options *options);
 const struct aws_partition *aws_partition_of_region(const char *region);
 
-/* For a driver's check(): are the credential settings usable? Fetches nothing. */
+/* For a driver's check_options(): are the credential settings usable? Fetches nothing. */
 enum fs_status aws_check_options(const struct provider_options *options, struct err *err);
 
 /* For a driver's set_defaults(): AWS_CA_BUNDLE is the default of `ca_file`. */

@@ -384,9 +384,9 @@ static enum fs_status post(struct provider *provider, const struct request *requ
 /*
  * Route 53 compares a batch with the records, but a switch update only with the switch's version.
  */
-static enum fs_status swap(struct provider *provider, const struct record_change *changes,
-                           size_t count, const char *note, struct provider_reply *reply,
-                           struct err *err)
+static enum fs_status write_sets(struct provider *provider, const struct record_change *changes,
+                                 size_t count, const char *note, struct provider_reply *reply,
+                                 struct err *err)
 {
     struct request request;
     struct err cause = {0};
@@ -427,22 +427,33 @@ static enum fs_status settle(struct provider *provider, const char *change, stru
     return status == ST_OK || status == ST_AGAIN ? status : ST_TIMEOUT;
 }
 
+/* Requests are signed for the region of the control plane. */
+static const char *control_plane_region(const char *url, const char *aws_region)
+{
+    const struct provider_options options = {.url = url, .aws_region = aws_region};
+    return aws_partition_of(&options)->route53_region;
+}
+
 const struct provider_driver provider_route53 = {
-    .honesty = {.type = "route53",
-                .cas = CAS_ATOMIC,
-                .settling = SETTLE_CHANGE,
-                .is_atomic = true,
-                .pause_ns = PAUSE_NS},
-    .has_aliases = true,
-    .has_switches = true,
-    .check = check,
+    .traits = {.type = "route53",
+               .has_aliases = true,
+               .has_switches = true,
+               .may_be_weighted = true,
+               .has_resolvers = true, /* only a VPC's resolver answers for a private zone */
+               .has_own_failover = true,
+               .cas = CAS_ATOMIC,
+               .settling = SETTLE_CHANGE,
+               .is_atomic = true,
+               .pause_ns = PAUSE_NS,
+               .control_plane_region = control_plane_region},
+    .check_options = check,
     .set_defaults = route53_set_defaults,
     .read = read_with_zone,
     .snapshot = snapshot,
     .print = print,
-    .swap = swap,
+    .write = write_sets,
     .settle = settle,
-    .doubt = route53_warn,
-    .offline_doubt = route53_warn_offline,
+    .warning = route53_warn,
+    .offline_warning = route53_warn_offline,
     .check_access = route53_check_access,
 };

@@ -4,7 +4,7 @@
 usage: provider.py TEST_PROVIDER [TYPE]     without TYPE: has each provider of the table a row?
 
 The row of a provider (provider_TYPE.py, see provider_row.py) starts its server and knows it from behind. What a
-provider cannot do is declared by its honesty and printed as `told`; everything else must hold for all of them.
+provider cannot do is declared by its traits and printed as `told`; everything else must hold for all of them.
 """
 import importlib
 import json
@@ -84,9 +84,9 @@ def is_unchanged(answer):
 
 
 class Suite:
-    def __init__(self, program, row, honesty):
-        self.program, self.row, self.honesty = program, row, honesty
-        self.ttl_s = max(row.least_ttl_s, int(honesty["least_ttl_s"]))
+    def __init__(self, program, row, traits):
+        self.program, self.row, self.traits = program, row, traits
+        self.ttl_s = max(row.least_ttl_s, int(traits["least_ttl_s"]))
 
     def open(self, **more):
         return Provider(self.program, {"type": self.row.type, **self.row.options, **more})
@@ -133,7 +133,7 @@ class Suite:
 
     def settle(self, main, change):
         answer = main.ask("settle", change=change)
-        if not self.honesty["is_told"]:
+        if not self.traits["is_told"]:
             expect("only answers show that it is everywhere", answer["status"] == UNSUPPORTED, answer)
             return
         last = []
@@ -175,9 +175,9 @@ class Suite:
         answer = main.swap((api, to(api, OLD)), (web, to(web, OLD)))
         expect("one of them was changed: none is written", is_unchanged(answer) and
                (self.values(), self.values(WEB)) == (NEW, OTHER), answer, self.values(), self.values(WEB))
-        if not self.honesty["is_atomic"]:
+        if not self.traits["is_atomic"]:
             told("several names do not change in one moment")
-        if not self.honesty["is_compared"]:
+        if not self.traits["is_compared"]:
             told("it does not compare by itself: a change between reading and writing would be lost")
 
     def lost(self, main):
@@ -236,8 +236,8 @@ class Suite:
         counts = self.row.counts()
         answer = main.swap((before, to(before, [])))
         expect("an empty set is never sent", answer["status"] == INVALID and answer["err"], answer)
-        for ttl_s in {0, -1, 2 ** 31, int(self.honesty["least_ttl_s"]) - 1}:
-            if 0 < ttl_s < self.honesty["least_ttl_s"] or ttl_s < 0 or ttl_s >= 2 ** 31:
+        for ttl_s in {0, -1, 2 ** 31, int(self.traits["least_ttl_s"]) - 1}:
+            if 0 < ttl_s < self.traits["least_ttl_s"] or ttl_s < 0 or ttl_s >= 2 ** 31:
                 answer = main.swap((before, to(before, NEW, ttl_s=ttl_s)))
                 expect(f"nor a TTL of {ttl_s}", answer["status"] == INVALID and answer["err"], answer)
         expect("nobody was asked", self.row.counts() == counts, counts, self.row.counts())

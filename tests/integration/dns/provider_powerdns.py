@@ -80,7 +80,7 @@ class ROW(Row):
         try:
             other.start(None)
             print("     LMDB", flush=True)
-            again = type(suite)(suite.program, other, suite.honesty)
+            again = type(suite)(suite.program, other, suite.traits)
             for part in (again.read, again.swap, again.sizes, again.stale, again.several,
                          lambda main: other.disabled_target(again, main), lambda main: other.access(again, main)):
                 again.fill()

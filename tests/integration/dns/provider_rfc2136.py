@@ -76,7 +76,7 @@ class ROW(Row):
         try:
             other.start(None)
             print("     PowerDNS", flush=True)
-            again = type(suite)(suite.program, other, suite.honesty)
+            again = type(suite)(suite.program, other, suite.traits)
             self.refused(again, other.server)
             for part in (again.read, again.swap, again.sizes, again.stale, again.several, again.lost,
                          lambda main: other.access(again, main), lambda main: other.wildcards(again, main)):

@@ -52,15 +52,15 @@ static cJSON *do_types(void)
 {
     cJSON *out = cJSON_CreateObject();
     cJSON *types = cJSON_AddArrayToObject(out, "types");
-    for (size_t i = 0; provider_at(i) != NULL; i++) {
-        const struct provider_honesty *honesty = &provider_at(i)->honesty;
+    for (size_t i = 0; provider_traits_at(i) != NULL; i++) {
+        const struct provider_traits *traits = provider_traits_at(i);
         cJSON *type = cJSON_CreateObject();
-        (void)cJSON_AddStringToObject(type, "type", honesty->type);
-        (void)cJSON_AddBoolToObject(type, "is_compared", honesty->cas == CAS_ATOMIC);
-        (void)cJSON_AddBoolToObject(type, "is_told", honesty->settling != SETTLE_OBSERVE);
-        (void)cJSON_AddBoolToObject(type, "is_atomic", honesty->is_atomic);
-        (void)cJSON_AddNumberToObject(type, "pause_s", (double)honesty->pause_ns / 1e9);
-        (void)cJSON_AddNumberToObject(type, "least_ttl_s", (double)honesty->least_ttl_s);
+        (void)cJSON_AddStringToObject(type, "type", traits->type);
+        (void)cJSON_AddBoolToObject(type, "is_compared", traits->cas == CAS_ATOMIC);
+        (void)cJSON_AddBoolToObject(type, "is_told", traits->settling != SETTLE_OBSERVE);
+        (void)cJSON_AddBoolToObject(type, "is_atomic", traits->is_atomic);
+        (void)cJSON_AddNumberToObject(type, "pause_s", (double)traits->pause_ns / 1e9);
+        (void)cJSON_AddNumberToObject(type, "least_ttl_s", (double)traits->least_ttl_s);
         (void)cJSON_AddItemToArray(types, type);
     }
     return out;
@@ -262,7 +262,7 @@ static enum fs_status do_swap(struct test *test, const cJSON *words, cJSON *out,
         strbuf_destroy(&text);
         return status;
     }
-    enum fs_status status = provider_swap(test->provider, changes, count, note, &reply, err);
+    enum fs_status status = provider_write(test->provider, changes, count, note, &reply, err);
     if (status == ST_OK) {
         add_text(out, "outcome", outcomes[reply.outcome]);
         add_text(out, "change", reply.change);

@@ -1,14 +1,17 @@
 /*
- * test_config_check.c - regions without URLs, and the NATS settings that all regions share.
+ * test_config_check.c - regions without URLs, the NATS settings that all regions share, and the keys of DNS providers.
  */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
 
+#include "farshore/base/array.h"
 #include "farshore/config/config.h"
+#include "farshore/providers/provider.h"
 
 #define REGIONS                                                                                    \
     "regions:\n"                                                                                   \
@@ -143,6 +146,64 @@ static void only_without_the_system_account_does_observe_stand_in_for_view(void 
     }
 }
 
+/* The caller destroys `config`. */
+static void parse_provider(const char *type, const char *keys, const char *value,
+                           struct config *config)
+{
+    char text[512];
+    (void)snprintf(
+        text, sizeof(text),
+        "version: 1\n" REGIONS "dns:\n  providers: [{name: main, type: %s, %s}]\n"
+        "  records: [{name: a.example., type: A, provider: main, targets: {rg1: [%s]}}]\n",
+        type, keys, value);
+    (void)config_parse(text, strlen(text), config, &problems);
+}
+
+static void each_provider_in_the_list_is_configured_by_its_own_name(void **state)
+{
+    (void)state;
+    const struct provider_traits *traits = NULL;
+    size_t number = 0;
+    for (; (traits = provider_traits_at(number)) != NULL; number++) {
+        struct config config;
+        const char *keys =
+            traits->runs_command ? "command: [x]" : "url: \"http://h\", zone: example.";
+        parse_provider(traits->type, keys, "192.0.2.1", &config);
+        assert_int_equal(problems.errors, 0);
+        const struct config_provider *provider = config.dns.providers.rows;
+        assert_int_equal(provider->type, number);
+        config_destroy(&config);
+    }
+    assert_true(number > 0);
+}
+
+static void released_providers_keep_their_rules(void **state)
+{
+    (void)state;
+    static const char *const types[] = {"powerdns",   "rfc2136", "route53",
+                                        "cloudflare", "arc",     "exec"};
+    static const struct {
+        const char *keys, *value;
+        size_t errors[6]; /* for each of the types */
+    } cases[] = {
+        {"private: false", "192.0.2.1", {2, 2, 0, 0, 0, 1}},
+        {"command: [x]", "192.0.2.1", {3, 3, 1, 1, 1, 0}},
+        {"command: [x], url: \"http://h\", zone: example.", "192.0.2.1", {1, 1, 1, 1, 1, 1}},
+        {"url: \"http://h\", zone: other", "192.0.2.1", {1, 1, 0, 0, 0, 1}}, /* a name, or an id */
+        {"url: \"http://h\", zone: example.", "\"alias:Z1/b.example.\"", {1, 1, 0, 1, 0, 2}},
+    };
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        for (size_t k = 0; k < ARRAY_COUNT(types); k++) {
+            struct config config;
+            parse_provider(types[k], cases[i].keys, cases[i].value, &config);
+            config_destroy(&config);
+            if (problems.errors != cases[i].errors[k]) {
+                fail_msg("%s with %s: %zu errors", types[k], cases[i].keys, problems.errors);
+            }
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -156,6 +217,8 @@ int main(void)
         cmocka_unit_test(only_without_the_system_account_does_observe_stand_in_for_view),
         cmocka_unit_test(a_fault_of_the_shared_section_is_reported_once),
         cmocka_unit_test(the_shared_section_is_checked_when_no_region_uses_it),
+        cmocka_unit_test(each_provider_in_the_list_is_configured_by_its_own_name),
+        cmocka_unit_test(released_providers_keep_their_rules),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

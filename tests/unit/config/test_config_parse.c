@@ -253,7 +253,7 @@ static void references_between_keys_must_hold(void **state)
     assert_problem(ALIAS("A", "main", "alias:Z1/a..b"), 8, 55, "each label must have 1 to 63");
     assert_problem(ALIAS("A", "main", "alias:Z1/a.b, 192.0.2.1"), 8, 55,
                    "an alias must be the only value");
-    assert_problem(ALIAS("A", "own", "alias:Z1/a.b"), 8, 54, "only Route 53 has aliases");
+    assert_problem(ALIAS("A", "own", "alias:Z1/a.b"), 8, 54, "does not support aliases");
     assert_problem(ALIAS("CNAME", "main", "alias:Z1/a.b"), 8, 59, "the provider's own zone");
     assert_problem(ALIAS("CNAME", "main", "alias:Z13/a.b"), 8, 59, "the provider's own zone");
     struct config config;
@@ -275,7 +275,8 @@ static void an_exec_provider_has_a_command_and_no_key(void **state)
     (void)state;
     assert_problem(PROVIDER("type: exec"), 5, 19, "type exec needs a command");
     assert_problem(PROVIDER("type: exec, command: [x], key_env: K"), 5, 19, "type exec has no");
-    assert_problem(PROVIDER("type: route53, command: [x]"), 5, 19, "only type exec has");
+    assert_problem(PROVIDER("type: route53, command: [x]"), 5, 19,
+                   "route53 does not support `command`");
     assert_int_equal(parse(PROVIDER("type: exec, command: [x, -v, -v, 7], timeout: 9s"), &config),
                      ST_OK);
     const struct config_provider *provider = config.dns.providers.rows;

@@ -76,7 +76,7 @@ static void wrong_endpoints_are_named(void **state)
     expect("type: arc, endpoints: [{url: \"http://127.0.0.1:1\", aws_region: Oregon}], " CONTROLS(
                "rg2", ARN("b")),
            TARGETS, "the `aws_region` of endpoint 1");
-    expect("type: route53, zone: Z1, " ENDPOINTS, TARGETS, "only type arc has");
+    expect("type: route53, zone: Z1, " ENDPOINTS, TARGETS, "route53 does not support `endpoints`");
 }
 
 static void each_region_needs_one_control_and_its_own_targets(void **state)

@@ -110,10 +110,10 @@ static void doubt(struct provider *provider, const struct record_change *changes
     doubted++;
 }
 
-static const struct provider_driver driver = {.honesty = {.type = "powerdns", .is_atomic = true},
+static const struct provider_driver driver = {.traits = {.type = "powerdns", .is_atomic = true},
                                               .read = read_sets,
                                               .print = print,
-                                              .doubt = doubt};
+                                              .warning = doubt};
 
 static void offline_doubt(struct provider *provider, const struct record_change *changes,
                           size_t count, struct record_warning *out)
@@ -127,11 +127,11 @@ static void offline_doubt(struct provider *provider, const struct record_change 
 }
 
 static const struct provider_driver offline_driver = {
-    .honesty = {.type = "powerdns", .is_atomic = true},
+    .traits = {.type = "powerdns", .is_atomic = true},
     .read = read_sets,
     .print = print,
-    .doubt = doubt,
-    .offline_doubt = offline_doubt};
+    .warning = doubt,
+    .offline_warning = offline_doubt};
 static bool is_offline;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */

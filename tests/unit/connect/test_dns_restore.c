@@ -61,7 +61,7 @@ static enum fs_status print(const struct provider *provider, const struct record
     return ST_OK;
 }
 
-static const struct provider_driver driver = {.honesty = {.type = "fake"}, .print = print};
+static const struct provider_driver driver = {.traits = {.type = "fake"}, .print = print};
 
 static void edit(int setting)
 {

@@ -66,9 +66,9 @@ static enum fs_status fake_swap(struct provider *provider, const struct record_c
 }
 
 static const struct provider_driver fake = {
-    .honesty = {.type = "fake", .pause_ns = 30 * NS_PER_MS, .least_ttl_s = 20},
+    .traits = {.type = "fake", .pause_ns = 30 * NS_PER_MS, .least_ttl_s = 20},
     .read = fake_read,
-    .swap = fake_swap,
+    .write = fake_swap,
 };
 
 static struct provider *open_fake(const atomic_bool *is_stopping)
@@ -101,7 +101,7 @@ static void a_driver_gets_changes_in_one_spelling(void **state)
     struct provider *provider = open_fake(NULL);
     struct record_change changes[] = {change_of("API.example.org"), change_of("www.example.org.")};
     struct provider_reply reply;
-    assert_int_equal(provider_swap(provider, changes, 2, "epoch 7\n", &reply, NULL), ST_OK);
+    assert_int_equal(provider_write(provider, changes, 2, "epoch 7\n", &reply, NULL), ST_OK);
     assert_string_equal(seen.text, "api.example.org. A 5 {}: 192.0.2.10\n"
                                    "api.example.org. A 60 {}: 198.51.100.10 198.51.100.20\n"
                                    "www.example.org. A 5 {}: 192.0.2.10\n"
@@ -117,7 +117,7 @@ static void assert_refused(const struct record_change *changes, size_t count, co
     struct provider_reply reply;
     struct err err = {0};
     unsigned calls = seen.calls;
-    assert_int_equal(provider_swap(provider, changes, count, "", &reply, &err), ST_INVALID);
+    assert_int_equal(provider_write(provider, changes, count, "", &reply, &err), ST_INVALID);
     assert_non_null(strstr(err.text, words));
     assert_int_equal(reply.outcome, PROVIDER_REFUSED);
     assert_true(reply.is_unsent);
@@ -166,7 +166,7 @@ static void a_ttl_that_it_has_already_is_taken(void **state)
     struct record_change change = change_of("api.example.org.");
     struct provider_reply reply;
     change.after.ttl_s = change.before.ttl_s;
-    assert_int_equal(provider_swap(provider, &change, 1, "", &reply, NULL), ST_OK);
+    assert_int_equal(provider_write(provider, &change, 1, "", &reply, NULL), ST_OK);
     provider_close(provider);
 }
 
@@ -216,7 +216,7 @@ static void what_only_answers_show_cannot_be_settled(void **state)
     (void)state;
     struct provider *provider = open_fake(NULL);
     assert_int_equal(provider_settle(provider, "1", NULL), ST_UNSUPPORTED);
-    assert_string_equal(provider_honesty(provider)->type, "fake");
+    assert_string_equal(provider_traits(provider)->type, "fake");
     provider_close(provider);
 }
 

@@ -17,7 +17,7 @@
 
 #include "support/cmocka_all.h"
 
-static const struct provider_driver none = {.honesty = {.type = "none"}};
+static const struct provider_driver none = {.traits = {.type = "none"}};
 
 static enum fs_status fetch(void *context, struct strbuf *out, struct err *err)
 {
@@ -145,7 +145,7 @@ static enum fs_status read_pages(struct provider *provider, struct strbuf *out, 
     return status;
 }
 
-static const struct provider_driver paged = {.honesty = {.type = "paged"}, .snapshot = read_pages};
+static const struct provider_driver paged = {.traits = {.type = "paged"}, .snapshot = read_pages};
 
 static void all_answers_together_have_one_limit(void **state)
 {

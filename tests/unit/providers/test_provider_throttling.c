@@ -57,7 +57,7 @@ static int begin(void **state)
 {
     (void)state;
     static const struct provider_driver fake = {
-        .honesty = {.type = "fake"}, .read = fake_read, .check_access = fake_access};
+        .traits = {.type = "fake"}, .read = fake_read, .check_access = fake_access};
     const struct provider_options options = {
         .name = "main", .type = "fake", .is_stopping = &is_stopping};
     memset(&api, 0, sizeof(api));

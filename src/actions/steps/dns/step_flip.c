@@ -542,7 +542,7 @@ static enum fs_status swap(void *context, struct api_reply *reply, struct err *e
     struct provider_reply answer = {0};
     int64_t begin_ns = clock_mono_ns();
     enum fs_status status =
-        provider_swap(flip->provider, flip->changes.rows, flip->open, flip->note, &answer, err);
+        provider_write(flip->provider, flip->changes.rows, flip->open, flip->note, &answer, err);
     if (status != ST_OK) {
         reply->outcome = OUTCOME_REFUSED;
         reply->is_unsent = true;

@@ -181,11 +181,11 @@ static enum fs_status settle(struct provider *provider, const char *change, stru
     return ST_OK;
 }
 
-static const struct provider_driver driver = {.honesty = {.type = "fake"},
+static const struct provider_driver driver = {.traits = {.type = "fake"},
                                               .read = read_sets,
                                               .snapshot = print_zone,
                                               .print = print,
-                                              .swap = swap,
+                                              .write = swap,
                                               .settle = settle};
 
 /* ---- runs ---- */
