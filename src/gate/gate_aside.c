@@ -37,6 +37,7 @@ struct mover {
     bool (*place)(const char *from, const char *to);
     bool wants_replaced, wants_unsure; /* unsure: fenced streams that may be deleted */
     bool is_unidentified;              /* they go into GATE_UNIDENTIFIED */
+    int64_t at_ns;                     /* names the folder of a stream without a known successor */
     char **folders;                    /* of each wanted stream: where it goes; else NULL */
     enum fs_status status;
     struct err *err;
@@ -60,15 +61,23 @@ static bool exists(const char *path)
     return lstat(path, &info) == 0;
 }
 
+/* A symbolic link that leads nowhere is from a move that ended halfway. */
+static bool is_taken(const char *path)
+{
+    return exists(path) && (access(path, F_OK) == 0 || errno != ENOENT);
+}
+
 /* A folder that a symbolic link puts on another file system stays there: beside the folder that the
  * server lists, under a hidden name. */
-static bool hide_and_point(const char *from, const char *to)
+static bool hide_and_point(const char *from, const char *to, const char *entered)
 {
     char parent[FILE_PATH_BYTES], real[PATH_MAX], name[64], hidden[FILE_PATH_BYTES];
     path_parent(parent, from);
     (void)snprintf(name, sizeof(name), ".set-aside-%lld", (long long)clock_wall_ns());
+    /* The link is on disk first, because nothing would find a hidden folder without it. After a
+     * kill in between, the folder is still in the store, and the next gate replaces the link. */
     return realpath(parent, real) != NULL && path_sibling(hidden, sizeof(hidden), real, name) &&
-           rename(from, hidden) == 0 && symlink(hidden, to) == 0;
+           symlink(hidden, to) == 0 && dir_sync(entered) && rename(from, hidden) == 0;
 }
 
 /* Each rename is on disk before the next, so that a power loss keeps their order. */
@@ -77,7 +86,7 @@ static bool rename_synced(const char *from, const char *to)
     char left[FILE_PATH_BYTES], entered[FILE_PATH_BYTES];
     path_parent(left, from);
     path_parent(entered, to);
-    return (rename(from, to) == 0 || (errno == EXDEV && hide_and_point(from, to))) &&
+    return (rename(from, to) == 0 || (errno == EXDEV && hide_and_point(from, to, entered))) &&
            dir_sync(entered) && dir_sync(left);
 }
 
@@ -104,8 +113,8 @@ static void place(struct mover *mover, const char *from, const char *to)
 {
     char parent[FILE_PATH_BYTES];
     path_parent(parent, to);
-    if (mover->status == ST_OK && exists(from) && !exists(to) &&
-        (!dir_make_all(parent) || !mover->place(from, to))) {
+    if (mover->status == ST_OK && exists(from) && !is_taken(to) &&
+        (!dir_make_all(parent) || (exists(to) && unlink(to) != 0) || !mover->place(from, to))) {
         mover->status =
             err_set_errno(mover->err, ST_IO, errno, "cannot move %.200s to %.200s", from, to);
     }
@@ -127,18 +136,18 @@ static void print_stamp(char out[DURATION_TEXT_BYTES], int64_t at_ns)
  * killed continues in it. If it is complete, the same stream has come back, as from a backup.
  */
 static void choose_folder(const struct gate_store *store, const struct gate_stream *stream,
-                          bool is_unidentified, char out[FILE_PATH_BYTES])
+                          bool is_unidentified, int64_t at_ns, char out[FILE_PATH_BYTES])
 {
     char stamp[DURATION_TEXT_BYTES], name[2 * DURATION_TEXT_BYTES], last[FILE_PATH_BYTES];
     print_stamp(stamp, stream->fate == GATE_REPLACED && stream->successor != NULL
                            ? stream->successor->created_ns
-                           : clock_wall_ns());
+                           : at_ns);
     unsigned number = 0;
     do {
         (void)snprintf(name, sizeof(name), "%s-%u", stamp, ++number);
         (void)PATH(out, store->aside, is_unidentified ? GATE_UNIDENTIFIED : "streams",
                    stream->account, stream->name, name);
-    } while (exists(PATH(last, out, "stream")));
+    } while (is_taken(PATH(last, out, "stream")));
 }
 
 static enum fs_status write_record(const struct gate_stream *stream, const char *folder,
@@ -174,7 +183,7 @@ static void prepare_folders(struct mover *mover)
     for (size_t i = 0; i < store->stream_count && mover->status == ST_OK; i++) {
         if ((mover->wants_replaced && store->streams[i].fate == GATE_REPLACED) ||
             (mover->wants_unsure && store->streams[i].may_be_deleted)) {
-            choose_folder(store, &store->streams[i], mover->is_unidentified, folder);
+            choose_folder(store, &store->streams[i], mover->is_unidentified, mover->at_ns, folder);
             mover->folders[i] = strdup(folder);
             mover->status = mover->folders[i] != NULL
                                 ? write_record(&store->streams[i], folder, mover->err)
@@ -280,10 +289,15 @@ enum fs_status gate_set_aside(const struct gate_store *store, const char *key,
                               bool *are_groups_known, struct err *err)
 {
     char stamp[DURATION_TEXT_BYTES];
-    struct mover linker = {.store = store, .place = link_tree, .wants_unsure = true, .err = err};
-    struct mover mover = {
-        .store = store, .place = rename_synced, .wants_replaced = true, .err = err};
-    print_stamp(stamp, clock_wall_ns());
+    int64_t now_ns = clock_wall_ns();
+    struct mover linker = {
+        .store = store, .place = link_tree, .wants_unsure = true, .at_ns = now_ns, .err = err};
+    struct mover mover = {.store = store,
+                          .place = rename_synced,
+                          .wants_replaced = true,
+                          .at_ns = now_ns,
+                          .err = err};
+    print_stamp(stamp, now_ns);
     enum fs_status status = place_all(&linker, key, NULL, are_groups_known);
     return status == ST_OK ? place_all(&mover, key, stamp, are_groups_known) : status;
 }
@@ -292,10 +306,17 @@ enum fs_status gate_move_aside(const struct gate_store *store, const char *key,
                                bool is_unidentified, struct err *err)
 {
     bool are_groups_known = false;
+    struct stat tree;
+    if (stat(store->root, &tree) != 0) {
+        return err_set_errno(err, ST_IO, errno, "cannot read %.400s", store->root);
+    }
+    /* The tree's time is that of the stream's removal, and does not change. So after a kill, the
+     * stream follows its Raft groups into the same folder. */
     struct mover mover = {.store = store,
                           .place = rename_synced,
                           .wants_replaced = true,
                           .is_unidentified = is_unidentified,
+                          .at_ns = tree.st_mtim.tv_sec * NS_PER_S + tree.st_mtim.tv_nsec,
                           .err = err};
     return place_all(&mover, key, NULL, &are_groups_known);
 }
@@ -305,7 +326,7 @@ enum fs_status gate_move_identified(const struct gate_store *store,
                                     struct err *err)
 {
     char to[FILE_PATH_BYTES], parent[FILE_PATH_BYTES];
-    choose_folder(store, stream, false, to);
+    choose_folder(store, stream, false, clock_wall_ns(), to);
     path_parent(parent, to);
     enum fs_status status = write_record(stream, folder, err);
     return status != ST_OK || (dir_make_all(parent) && rename_synced(folder, to))

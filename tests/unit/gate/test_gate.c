@@ -63,6 +63,7 @@ struct scene {
 };
 
 static int renames_left = -1; /* until one fails; negative: none does */
+static bool is_aside_on_other_disk;
 
 static const char *meta_state; /* a JSON array of SHOP's assignments; NULL if it is encrypted */
 
@@ -92,11 +93,28 @@ int __real_rename(const char *from, const char *to);
 int __wrap_rename(const char *from, const char *to);
 int __wrap_rename(const char *from, const char *to)
 {
+    if (is_aside_on_other_disk && strstr(from, "/set-aside/") == NULL &&
+        strstr(to, "/set-aside/") != NULL) {
+        errno = EXDEV;
+        return -1;
+    }
     if (renames_left-- == 0) {
         errno = EIO;
         return -1;
     }
     return __real_rename(from, to);
+}
+
+/* It counts as a rename, because it is a part of a move to another disk. */
+int __real_symlink(const char *target, const char *path);
+int __wrap_symlink(const char *target, const char *path);
+int __wrap_symlink(const char *target, const char *path)
+{
+    if (renames_left-- == 0) {
+        errno = EIO;
+        return -1;
+    }
+    return __real_symlink(target, path);
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
@@ -177,6 +195,7 @@ static int begin(void **state)
     assert_non_null(mkdtemp(scene->dir));
     gate_replies_begin(&scene->replies, "east", "east-1");
     scene->meta_size = 5;
+    is_aside_on_other_disk = false;
     fill_store(scene);
     meta_state = "[" OWN_STREAMS "]";
     *state = scene;
@@ -491,6 +510,12 @@ static void a_gate_that_ends_at_any_rename_is_finished_by_the_next(void **state)
     assert_true(interruptions > 4);
 }
 
+static void a_move_to_another_disk_that_ends_halfway_is_finished_too(void **state)
+{
+    is_aside_on_other_disk = true;
+    a_gate_that_ends_at_any_rename_is_finished_by_the_next(state);
+}
+
 /* A watcher acted during the failover, and the server starts only after its end. */
 static void a_fenced_origin_that_is_replaced_later_has_its_config(void **state)
 {
@@ -754,6 +779,7 @@ int main(void)
         TEST(an_origin_that_may_be_deleted_is_linked_and_left_whole),
         TEST(a_replaced_stream_without_a_folder_outdates_the_meta_state),
         TEST(a_gate_that_ends_at_any_rename_is_finished_by_the_next),
+        TEST(a_move_to_another_disk_that_ends_halfway_is_finished_too),
         TEST(a_fenced_origin_that_is_replaced_later_has_its_config),
         TEST(a_store_from_a_backup_overwrites_nothing),
         TEST(the_placements_tell_the_region_only_if_they_agree),

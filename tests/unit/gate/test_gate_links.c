@@ -4,6 +4,7 @@
  */
 #include "support/cmocka_all.h"
 
+#include <errno.h>
 #include <fnmatch.h>
 #include <glob.h>
 #include <stdio.h>
@@ -14,6 +15,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/gate/gate_print.h"
 #include "farshore/gate/gate_removed.h"
 #include "gate/gate_server_name.h"
@@ -60,6 +62,9 @@ static const char *meta_state; /* a JSON array of SHOP's assignments; NULL if it
 
 static int64_t free_bytes = INT64_C(1) << 30;
 
+static bool stream_cannot_move;
+static int64_t clock_ahead_ns;
+
 typedef void take_stream(void *context, const char *account, const char *stream,
                          struct json_span assignment);
 
@@ -87,6 +92,37 @@ int64_t __wrap_dir_free_bytes(const char *dir)
 {
     (void)dir;
     return free_bytes;
+}
+
+typedef void take_group(void *context, const char *account, const char *stream, const char *group);
+enum fs_status __wrap_store_read_groups(const char *folder, const char *key, take_group *take,
+                                        void *context, struct err *err);
+enum fs_status __wrap_store_read_groups(const char *folder, const char *key, take_group *take,
+                                        void *context, struct err *err)
+{
+    (void)folder;
+    (void)key;
+    (void)err;
+    take(context, "SHOP", "ORDERS", "S-R3F-old");
+    return ST_OK;
+}
+
+int __real_rename(const char *from, const char *to);
+int __wrap_rename(const char *from, const char *to);
+int __wrap_rename(const char *from, const char *to)
+{
+    if (stream_cannot_move && strcmp(path_name(to), "stream") == 0) {
+        errno = EIO;
+        return -1;
+    }
+    return __real_rename(from, to);
+}
+
+int64_t __real_clock_wall_ns(void);
+int64_t __wrap_clock_wall_ns(void);
+int64_t __wrap_clock_wall_ns(void)
+{
+    return __real_clock_wall_ns() + clock_ahead_ns;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
@@ -429,6 +465,21 @@ static void the_origin_that_a_failover_deleted_is_set_aside(void **state)
     check_removals(*state, rows, ARRAY_COUNT(rows));
 }
 
+static void an_interrupted_judgement_keeps_the_raft_log_with_its_stream(void **state)
+{
+    struct scene *scene = *state;
+    struct gate_judging judging = {.store = scene->dir, .region = "east", .out = scene->log};
+    remove_stream(scene, &(struct removal){OLD, "[" ORIGIN "," RECORD "," GONE "]", true, OFFERED});
+    stream_cannot_move = true;
+    enum fs_status status = gate_judge_removed(&judging, NULL);
+    stream_cannot_move = false;
+    assert_int_equal(status, ST_IO);
+    clock_ahead_ns += NS_PER_S;
+    assert_int_equal(judge(scene, true), 0);
+    assert_string_equal(text_of(scene, KEPT "stream/../raft/S-R3F-old/msgs/1.blk"), "log");
+    assert_true(has_block(scene, KEPT "stream/msgs/2.blk"));
+}
+
 static void a_namesake_of_the_origin_is_released(void **state)
 {
     static const struct removal rows[] = {
@@ -721,6 +772,7 @@ int main(void)
         TEST(links_that_may_lack_the_newest_blocks_are_marked),
         TEST(consumers_are_linked_only_without_a_proof),
         TEST(the_origin_that_a_failover_deleted_is_set_aside),
+        TEST(an_interrupted_judgement_keeps_the_raft_log_with_its_stream),
         TEST(a_namesake_of_the_origin_is_released),
         TEST(the_copy_that_a_failover_restores_is_released),
         TEST(a_replica_of_a_restored_successor_is_released),
