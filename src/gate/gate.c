@@ -275,6 +275,7 @@ static enum fs_status act(struct gate *gate, const char *obstacle, struct err *e
     if (!gate->is_stale && obstacle != NULL && reason == NULL) {
         return start_unchecked(gate, obstacle);
     }
+    /* This judges erased streams by the meta state, so it must come before that is moved. */
     tend_links(gate, gate->is_stale ? !is_unsure : obstacle == NULL);
     if (!gate->is_stale && obstacle != NULL) {
         gate_print(gate->options->out, "%s, but the server may start, because %s", obstacle,
@@ -286,6 +287,8 @@ static enum fs_status act(struct gate *gate, const char *obstacle, struct err *e
                    "no stream of this server was superseded; the server may start");
         return ST_OK;
     }
+    /* The wait may have been long. A server that has started since would go on writing to the moved
+     * files. */
     if (refuse_users(gate, true, err) != ST_OK) {
         return ST_REFUSED;
     }
@@ -387,6 +390,7 @@ enum fs_status gate_run(const struct gate_options *options, struct err *err)
         status = err_set(err, ST_REFUSED, "another gate is working on %.400s", gate.store.root);
     }
     status = status == ST_OK ? check_store(&gate, err) : status;
+    /* A gate that fails or is killed leaves the marks, so a fenced server stays fenced. */
     if (status == ST_OK) {
         gate_set_mark(&gate.store, GATE_MARK_FENCED, false);
         gate_set_mark(&gate.store, GATE_MARK_STOPPING, false);

@@ -1,8 +1,7 @@
 /*
  * gate_aside.c - rename what a returning server must not start.
  *
- * How:   the Raft groups go first, because only the meta state tells whose they are. The meta state
- *        follows, and the streams go last, because they are what makes the gate act again.
+ * How:   the Raft groups go first, then the meta state, and the streams last. place_all() says why.
  * Rules: the meta group's peer list and term stay. Without them, servers that return together would
  *        take themselves for a new, smaller meta group, and could elect a leader with no streams.
  *        Of a fenced origin only meta.inf goes. The server then opens its messages when the meta
@@ -271,12 +270,18 @@ static enum fs_status place_all(struct mover *mover, const char *key, const char
     if (mover->folders == NULL) {
         return err_set(mover->err, ST_NO_MEMORY, "out of memory");
     }
+    /* replaced.json is on disk before the messages arrive, so that every export of them knows
+     * which ones the successor lacks. */
     prepare_folders(mover);
+    /* Only the meta state tells whose a Raft group is, so the groups move while it is there. After
+     * a kill, the next gate reads it again and moves the rest into the same folder. */
     *are_groups_known = store->meta_ns == 0 || mover->status != ST_OK ||
                         store_read_groups(store->meta, key, place_group, mover, NULL) == ST_OK;
     if (stamp != NULL) {
         place_meta_state(mover, stamp);
     }
+    /* The streams go last. After a kill, any that is left makes the next gate act again, even
+     * without the meta state. */
     place_streams(mover, stamp);
     for (size_t i = 0; i < store->stream_count; i++) {
         free(mover->folders[i]);
@@ -298,6 +303,8 @@ enum fs_status gate_set_aside(const struct gate_store *store, const char *key,
                           .at_ns = now_ns,
                           .err = err};
     print_stamp(stamp, now_ns);
+    /* The server may erase an unsure origin, so nothing moves until its files are linked. A kill
+     * during that leaves the store as it was, and the next gate links them again. */
     enum fs_status status = place_all(&linker, key, NULL, are_groups_known);
     return status == ST_OK ? place_all(&mover, key, stamp, are_groups_known) : status;
 }
@@ -328,6 +335,8 @@ enum fs_status gate_move_identified(const struct gate_store *store,
     char to[FILE_PATH_BYTES], parent[FILE_PATH_BYTES];
     choose_folder(store, stream, false, clock_wall_ns(), to);
     path_parent(parent, to);
+    /* The rename offers the folder to reconcile, so its position is written first. After a kill in
+     * between, it is still unidentified, and is judged again. */
     enum fs_status status = write_record(stream, folder, err);
     return status != ST_OK || (dir_make_all(parent) && rename_synced(folder, to))
                ? status

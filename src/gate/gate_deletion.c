@@ -85,6 +85,8 @@ static enum fs_status remove_renamed(const char *aside, struct err *err)
     char folder[FILE_PATH_BYTES], groups[FILE_PATH_BYTES];
     struct store_list list = {0};
     enum fs_status status = path_join(folder, sizeof(folder), aside, DELETING, err);
+    /* Only the links in DELETING lead to the hidden folders. They go last, so that the next
+     * watcher can continue after a kill. */
     status = status == ST_OK ? remove_hidden(folder, "stream", err) : status;
     status = status == ST_OK ? path_join(groups, sizeof(groups), folder, "raft", err) : status;
     status = status == ST_OK ? store_list_open(&list, groups, err) : status;
@@ -105,6 +107,8 @@ static enum fs_status delete_folder(const struct gate_folders_options *options, 
         path_join(renamed, sizeof(renamed), aside, DELETING, NULL) != ST_OK) {
         return err_set(err, ST_INVALID, "a folder's path is too long");
     }
+    /* This rename is the deletion. A kill before it leaves the folder whole and listed. After it,
+     * gate_deletion_resume() removes the rest, and a repeated request finds nothing to do. */
     if (rename(path, renamed) != 0) {
         return errno == ENOENT ? ST_OK
                                : err_set_errno(err, ST_IO, errno, "cannot delete %.300s", path);

@@ -255,6 +255,7 @@ static void tend_links(struct gate_linker *linker, int64_t now_ns, bool was_prov
         (linker->judging.unidentified > 0 && now_ns >= linker->judge_ns + IDENTIFY_NS)) {
         judge(linker, before_ns);
     }
+    /* A removed stream that is not judged yet may need the links of its Raft group. */
     if (links->change_count == 0 || links->has_removed) {
         return;
     }

@@ -195,6 +195,8 @@ static bool retire_stream(const struct unit *unit)
                    clock_mono_ns(), links->is_proven ? 0 : 1, (const char[]){GATE_UNPROVEN},
                    unit->path);
     path_parent(parent, to);
+    /* One rename takes all the links out of reach of the pending releases and of a new stream with
+     * this name. After a kill before it, the next full update finds the stream gone. */
     if (!dir_make_all(parent) || rename(own, to) != 0) {
         note_failure(links, "keep the links of", unit->path);
         return false;
@@ -232,6 +234,8 @@ static bool open_unit(struct unit *unit, struct gate_links *links, const char *p
     if (matches("*/streams", path)) {
         return retire_stream(unit);
     }
+    /* The links of a removed Raft group await their release, because its stream's export may need
+     * them. Only a new group at the same path removes them sooner. */
     (void)link_path(links, "", own);
     return unit->fd < 0 || dir_remove_tree(own, unit->path, NULL) == ST_OK;
 }
@@ -240,6 +244,7 @@ static void link_file(const struct unit *unit, const char *own)
 {
     char fresh[2 * FILE_PATH_BYTES + 16];
     (void)snprintf(fresh, sizeof(fresh), "%.*s" NEW_LINK, (int)(path_name(own) - own - 1), own);
+    /* The new link is renamed over the old one, so a kill never leaves the path without a link. */
     (void)unlink(fresh);
     if (linkat(unit->fd, inside(unit), AT_FDCWD, fresh, AT_SYMLINK_FOLLOW) != 0 ||
         rename(fresh, own) != 0) {
@@ -427,6 +432,9 @@ static bool carry_out(struct gate_links *links, const char *path, ino_t inode, b
     struct unit unit;
     struct stat linked;
     char own[FILE_PATH_BYTES];
+    /* If the stream has been erased since the change was noted, open_unit() moves its links away,
+     * and nothing is due. Changes are noted only in memory. After a kill, the next watcher notes
+     * them again, so they wait for a later proof. */
     bool is_due = open_unit(&unit, links, path) &&
                   lstat(link_path(links, path, own), &linked) == 0 && linked.st_ino == inode;
     text_copy(unit.path, sizeof(unit.path), path);
@@ -538,6 +546,7 @@ uint64_t gate_links_bound(const struct gate_links *links, uint64_t held_bytes)
 void gate_links_leave(struct gate_links *links)
 {
     if (links->is_proven) {
+        /* Without a failover, the store has all that counts. The removed streams' trees stay. */
         (void)dir_remove_tree(links->folder, GATE_CURRENT_TREE, &links->problem);
         return;
     }

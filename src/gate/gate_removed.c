@@ -141,7 +141,10 @@ static enum fs_status judge_tree(struct gate_judging *judging, const struct gate
                   (removed_ns < judging->before_ns || removed_ns > clock_mono_ns()) &&
                   (live->assigned_count > 0 || live->is_meta_unreadable || !live->has_raft_folder);
     }
-    /* Another process may be about to rename a stream into a tree that is still empty. */
+    /* These may be the last links to the messages. They go only if those are set aside or there are
+     * none, or if the stream was no replaced origin and was removed before before_ns. What a
+     * kill leaves is judged again. An empty tree waits, because another process may be about to
+     * rename a stream into it. */
     if (is_over && (tree.stream_count > 0 || removed_ns < judging->before_ns)) {
         status = dir_remove_tree(folder, name, err);
     } else {

@@ -125,6 +125,7 @@ static void kill_server(struct watcher *watcher)
         gate_print(watcher->options->out, "WARNING: process %ld may not be signalled",
                    (long)watcher->pid);
     }
+    /* The mark outlasts the signal, or a watcher that died here would leave a stopped server. */
     gate_set_mark(&watcher->store, GATE_MARK_STOPPING, false);
     watcher->finish_ns = 0;
 }
@@ -197,6 +198,9 @@ static void set_aside_and_kill(struct watcher *watcher)
     bool is_due = !watcher->replies.has_old_server;
     enum fs_status status =
         is_due ? gate_set_aside(&watcher->store, options->key, &are_groups_known, &err) : ST_OK;
+    /* The kill comes second, because a supervisor may restart the server at once. It also follows a
+     * failed move: the server must not continue on a part of its store, and its gate moves the
+     * rest. */
     kill_server(watcher);
     watcher->has_acted = true;
     gate_report_streams(&watcher->store, &watcher->replies, options->out);
@@ -211,6 +215,9 @@ static void set_aside_and_kill(struct watcher *watcher)
 
 static void restart_server(struct watcher *watcher)
 {
+    /* The mark precedes SIGSTOP, so if this watcher dies, the next one finishes the stop. A stopped
+     * server neither accepts writes nor erases streams, so the store is judged again as it will be
+     * moved. */
     gate_set_mark(&watcher->store, GATE_MARK_STOPPING, true);
     bool is_paused = gate_pause_server(watcher->pid);
     if (is_paused && read_store(watcher) && serves_old_streams(watcher) &&
@@ -354,6 +361,8 @@ static void check_lease(struct watcher *watcher, int64_t now_ns)
     }
     watcher->lease_ns = now_ns;
     if (is_marked || may_be_failed_over(watcher)) {
+        /* The mark comes first. If this watcher dies here, or the server restarts without its gate,
+         * the mark gets the server killed without a new lease. The store is not changed. */
         gate_set_mark(&watcher->store, GATE_MARK_FENCED, true);
         kill_server(watcher);
         (void)duration_print_exact(lease, watcher->report.self_fence_ns);

@@ -235,6 +235,7 @@ static enum fs_status prove_link(struct mirror_ctx *ctx, struct err *err)
     if (ctx->facts->far == NULL || ctx->is_link_proven || !is_cut_off(ctx, why, sizeof(why))) {
         return ST_OK;
     }
+    /* Without a claim, api_change() refuses this if a message has arrived meanwhile. */
     enum fs_status status = change(ctx, JS_STREAM_DELETE, NULL, err);
     ctx->is_cut_off = true;
     ctx->is_link_at_fault = why[0] == '\0';
@@ -285,6 +286,8 @@ static enum fs_status await_copy(struct mirror_ctx *ctx, struct err *err)
         mirror_direct_await(ctx->api, mirror->region, mirror->name, is_uninterrupted, ctx->pace)) {
         return ST_OK;
     }
+    /* api_change() verifies that the mirror is not ahead of its origin. A kill before the delete
+     * leaves a working mirror with one replica. */
     ctx->right.drop = (struct drop){DROP_COPY, mirror->origin->name, mirror->region};
     (void)change(ctx, JS_STREAM_DELETE, NULL, NULL);
     return err_set(err, ST_REFUSED, "interrupted while %.255s caught up with one replica",
@@ -351,6 +354,7 @@ static enum fs_status drop_if_orphaned(struct mirror_ctx *ctx, struct err *err)
     if (found.leader == NULL || found.msgs != 0) {
         return ST_OK;
     }
+    /* A message would now be the only copy, so api_change() checks again that there is none. */
     enum fs_status status = change(ctx, JS_STREAM_DELETE, NULL, err);
     if (status == ST_OK && ctx->reply.outcome == OUTCOME_OK) {
         set_state(ctx->mirror, SETUP_MIRROR_SKIPPED, "deleted");

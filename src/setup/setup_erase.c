@@ -201,6 +201,8 @@ static enum fs_status erase_unused(struct eraser *eraser, const struct pair *pai
             break;
         }
         uint64_t before = chunks;
+        /* The purge ends at last_seq, up to which the metadata was read, so it spares any later
+         * upload. The proof is not stored: after a kill, the next turn proves the rest again. */
         status = object_purge_chunks(&pair->mirror, &right, pair->unused[i], pair->last_seq,
                                      &chunks, err);
         *objects += chunks > before ? 1 : 0;
