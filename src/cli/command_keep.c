@@ -7,7 +7,7 @@
  *        second watchdog. The run may add fences, so its journal is reread when it grows.
  * Rules: a detached watchdog depends on no terminal or parent, and logs to a file beside its
  *        journal. In a lab it exits with the lab.
- * See:   include/farshore/actions/keeper.h; keep.c starts it; docs/guide/fail-over.md "The fence
+ * See:   include/farshore/actions/keeper.h; fence_watchdog.c starts it; docs/guide/fail-over.md "The fence
  *        watchdog"
  */
 #include <errno.h>
@@ -39,7 +39,7 @@
 #include "farshore/config/state_folder.h"
 #include "farshore/connect/operator.h"
 #include "farshore/core/plan/step_kind.h"
-#include "farshore/failover/keep.h"
+#include "farshore/failover/fence_watchdog.h"
 #include "farshore/failover/kube_watchdog.h"
 #include "farshore/failover/live_run.h"
 #include "farshore/failover/watchdogs.h"
@@ -249,8 +249,9 @@ static enum fs_status read_run(struct keep *keep, struct err *err)
         return err_set(err, ST_NOT_FOUND, "there is no run %s", keep->options->operands[0]);
     }
     keep->fences = calloc(keep->logged->step_count + 1, sizeof(*keep->fences));
-    keep->fence_count =
-        keep->fences != NULL ? keep_copy_fences(keep->logged, STEP_UNSURE, keep->fences) : 0;
+    keep->fence_count = keep->fences != NULL
+                            ? fence_watchdog_copy_fences(keep->logged, STEP_UNSURE, keep->fences)
+                            : 0;
     return keep->fence_count > 0 && keep->logged->head.from != NULL
                ? run_check_steps(keep->fences, keep->fence_count, err)
                : err_set(err, ST_NOT_FOUND, "run %s has no fence to watch",
@@ -262,15 +263,15 @@ static void check_for_new_fences(struct keep *keep)
 {
     const struct journal_state *known = keep->later != NULL ? keep->later : keep->logged;
     struct journal_state *logged = NULL;
-    size_t count = keep_count_fences(known, STEP_DONE);
+    size_t count = fence_watchdog_count_fences(known, STEP_DONE);
     int64_t begun_ns = clock_mono_ns(), cpu_ns = clock_cpu_ns();
-    if (count == keep_count_fences(known, STEP_NOT_STARTED)) {
+    if (count == fence_watchdog_count_fences(known, STEP_NOT_STARTED)) {
         return;
     }
     bool is_read = read_run_journal(keep, &logged, NULL) == ST_OK && logged != NULL;
     keep->reread_ns = begun_ns + REREAD_FACTOR * (clock_cpu_ns() - cpu_ns);
-    if (is_read && keep_count_fences(logged, STEP_DONE) > count &&
-        keep_copy_fences(logged, STEP_DONE, NULL) > 0) {
+    if (is_read && fence_watchdog_count_fences(logged, STEP_DONE) > count &&
+        fence_watchdog_copy_fences(logged, STEP_DONE, NULL) > 0) {
         keep->next = logged;
     } else {
         journal_state_free(logged);
@@ -286,7 +287,7 @@ static bool take_new_fences(struct keep *keep)
     }
     free(keep->fences);
     keep->fences = fences;
-    keep->fence_count = keep_copy_fences(keep->next, STEP_DONE, fences);
+    keep->fence_count = fence_watchdog_copy_fences(keep->next, STEP_DONE, fences);
     journal_state_free(keep->later);
     keep->later = keep->next;
     keep->next = NULL;
@@ -344,8 +345,8 @@ static enum fs_status open_servers(struct keep *keep, struct err *err)
     }
     /* A run that deletes origins also removes their fences. Its watchdog therefore treats that run
      * as a foreign lock holder, and waits for it. */
-    bool is_retiring =
-        keep->logged == NULL || keep_is_deleted(keep->logged, NULL, STEP_NOT_STARTED);
+    bool is_retiring = keep->logged == NULL ||
+                       fence_watchdog_is_origin_deleted(keep->logged, NULL, STEP_NOT_STARTED);
     const char *one_region = region != NULL ? region->name : NULL;
     const struct lock_options lock = {.api = operator_api(keep->link),
                                       .region = watches_return(keep) ? head->to : one_region,

@@ -117,7 +117,7 @@ struct wait_time {
  * takes the libraries 5 s by default. */
 #define WAIT_FLAGGED_OFFLINE WAIT_ATTEMPTS(3, 5500)
 /* For the time at which a long run removes a dead server out of turn. The run's end gives the limit. */
-#define WAIT_SHRINK_DUE WAIT_EVERY(100)
+#define WAIT_PEER_REMOVAL_DUE WAIT_EVERY(100)
 /* For a removed server to be a member again. The plan gives the limit. */
 #define WAIT_READMITTED WAIT_EVERY(1000)
 /* A deleted origin's name and reservation, and those of trials, last a moment. */

@@ -54,7 +54,7 @@ struct run_lane {
 };
 
 /* The step that makes the quorum last, which a thread may run out of turn. */
-struct run_shrink {
+struct run_peer_removal {
     size_t index; /* RUN_NONE if it is not to run */
     pthread_t thread;
     bool has_thread, has_run;
@@ -87,9 +87,9 @@ struct executor {
     size_t halted;       /* the step whose failure keeps further batches from starting; RUN_NONE */
     bool has_left_dns;   /* a flip was left out because a stream or a Kubernetes step failed */
     atomic_bool has_left_own_steps; /* the cutover or a server's removal was left out */
-    bool has_left_clients;          /* a KICK was left out; written only between stages */
+    bool has_left_clients;          /* a DISCONNECT was left out; written only between stages */
     struct run_kube kube;
-    struct run_shrink shrink;
+    struct run_peer_removal peer_removal;
     struct stream_bridges bridges;
     bool had_bridges; /* some were still open when the run stopped */
 
@@ -224,17 +224,17 @@ void run_close_replaced(const struct executor *exec);
 /* Add to the report's text if the record was refused. */
 void run_report_replaced(const struct executor *exec);
 
-/* ---- run_shrink.c ---- */
+/* ---- run_remove_peer.c ---- */
 
-void run_shrink_begin(struct executor *exec);
+void run_peer_removal_begin(struct executor *exec);
 /* End the thread. Returns true if it has done the step. */
-bool run_shrink_join(struct executor *exec);
+bool run_peer_removal_join(struct executor *exec);
 /* Under exec->mutex: must the step be left out, because an origin on its server may stay? */
-bool run_shrink_is_unsafe(const struct executor *exec, size_t index);
+bool run_peer_removal_is_unsafe(const struct executor *exec, size_t index);
 /* Under exec->mutex: any step has ended. */
-void run_shrink_note(struct executor *exec, const struct step_ctx *ctx, bool is_done);
+void run_peer_removal_note(struct executor *exec, const struct step_ctx *ctx, bool is_done);
 /* Add to the report's text if the step failed. */
-void run_report_shrink(const struct executor *exec);
+void run_report_peer_removal(const struct executor *exec);
 
 /* ---- run_identity.c ---- */
 

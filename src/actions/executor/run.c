@@ -60,7 +60,7 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
                               .report = report,
                               .rescue = RUN_NONE,
                               .halted = RUN_NONE,
-                              .shrink.index = RUN_NONE};
+                              .peer_removal.index = RUN_NONE};
     exec->spare_threads = STEP_SPARE_THREADS;
     exec->link = link_pace_open(options->api, options->from, options->to);
     pthread_mutex_init(&exec->mutex, NULL);
@@ -153,7 +153,7 @@ static void end(struct executor *exec)
         run_report_done(exec);
     }
     run_report_replaced(exec);
-    run_report_shrink(exec);
+    run_report_peer_removal(exec);
     if (!is_unfinished) {
         report->result = RESULT_DONE;
         (void)journal_end(journal, true, report->text, report->counts, NULL);
@@ -179,9 +179,9 @@ void run_steps(const struct run_options *options, struct run_report *report)
         run_withdraw(&exec); /* announcements of an interrupted process */
         approval_journal_operators(options);
         api_together(options->api, 2, prepare, &exec);
-        run_shrink_begin(&exec);
+        run_peer_removal_begin(&exec);
         run_stages(&exec);
-        (void)run_shrink_join(&exec);
+        (void)run_peer_removal_join(&exec);
         exec.had_bridges = exec.bridges.first != NULL;
         stream_bridges_close(&exec.bridges);
         end(&exec);

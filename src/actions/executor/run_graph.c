@@ -122,7 +122,7 @@ bool run_is_precondition(const struct plan_step *step)
 
 bool run_is_cutover(const struct plan_step *step)
 {
-    return step_kind_has(step->kind, STEP_CHANGES_DNS) || step->kind == DO_KICK ||
+    return step_kind_has(step->kind, STEP_CHANGES_DNS) || step->kind == DO_DISCONNECT ||
            (step_kind_has(step->kind, STEP_CUSTOM) &&
             !custom_step_is_in(step, CUSTOM_BEFORE_FENCE));
 }

@@ -13,7 +13,7 @@
 static size_t find_crossing(const struct executor *exec, size_t index)
 {
     const struct plan_step *steps = exec->options->steps;
-    bool is_detach = steps[index].kind == DO_DETACH;
+    bool is_detach = steps[index].kind == DO_DELETE_MIRROR;
     while (is_detach && index != RUN_NONE && steps[index].link_to == NULL) {
         index = exec->graph.nodes[index].next;
     }

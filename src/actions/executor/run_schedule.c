@@ -135,7 +135,7 @@ static bool is_passed_over(struct executor *exec, size_t index)
 {
     pthread_mutex_lock(&exec->mutex);
     bool is_it = lacks_streams(exec, index) || lacks_kubernetes(exec, index) ||
-                 run_is_postponed(exec, index) || run_shrink_is_unsafe(exec, index);
+                 run_is_postponed(exec, index) || run_peer_removal_is_unsafe(exec, index);
     pthread_mutex_unlock(&exec->mutex);
     return is_it;
 }
@@ -150,14 +150,14 @@ static void skip(struct executor *exec, size_t index)
     }
 }
 
-/* Note what a new plan could still do. The steps after a KICK delete streams, which would end the subscriptions of their clients. */
+/* Note what a new plan could still do. The steps after a DISCONNECT delete streams, which would end the subscriptions of their clients. */
 static void note_left_out(struct executor *exec, size_t index)
 {
     const struct plan_step *step = &exec->options->steps[index];
-    if (run_is_cutover(step) || step->kind == DO_SHRINK) {
+    if (run_is_cutover(step) || step->kind == DO_REMOVE_PEER_FOR_QUORUM) {
         exec->has_left_own_steps = true;
     }
-    if (step->kind == DO_KICK) {
+    if (step->kind == DO_DISCONNECT) {
         exec->has_left_clients = true;
     }
 }
@@ -166,7 +166,8 @@ static void note_left_out(struct executor *exec, size_t index)
 static bool admit_step(struct executor *exec, size_t index, bool is_halted)
 {
     const struct run_options *options = exec->options;
-    if (run_is_done(options, index) || (index == exec->shrink.index && run_shrink_join(exec))) {
+    if (run_is_done(options, index) ||
+        (index == exec->peer_removal.index && run_peer_removal_join(exec))) {
         return false;
     }
     if (run_is_skipped(options, index)) {
@@ -213,7 +214,7 @@ static bool run_batch(struct executor *exec, const struct run_batch *batch, bool
             is_done = result.end == STEP_END_OK;
             was_sent = result.was_sent;
         }
-        has_begun = has_begun || ((is_move || kind == DO_DETACH) && (is_done || was_sent));
+        has_begun = has_begun || ((is_move || kind == DO_DELETE_MIRROR) && (is_done || was_sent));
         is_move_left = is_move_left || (is_move && !is_done);
     }
     link_pace_leave(exec->link, &lane_of(exec, batch->first)->turn.ticket);

@@ -227,7 +227,7 @@ static bool describe_lane(const struct settle_ctx *ctx, struct lane *lane, struc
     const char *detached = NULL;
     for (size_t i = lane->first; i != RUN_NONE; i = next_of(ctx, i)) {
         const struct plan_step *step = &ctx->steps[i];
-        detached = step->kind == DO_DETACH ? step->stream : detached;
+        detached = step->kind == DO_DELETE_MIRROR ? step->stream : detached;
         bool is_reclaim = step->kind == DO_CLONE &&
                           json_get_text(json_span_text(plan_step_value(step, PLAN_INTERIM)), "",
                                         lane->interim, sizeof(lane->interim));

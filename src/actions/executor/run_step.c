@@ -370,12 +370,13 @@ void run_hold_quorum(struct executor *exec, size_t index, bool is_unsure)
     pthread_mutex_unlock(&exec->rescue_mutex);
 }
 
-/* After a SHRINK the rescue no longer expires, so no step must wait for that. */
+/* After a REMOVE_PEER_FOR_QUORUM the rescue no longer expires, so no step must wait for that. */
 static void note_quorum(struct executor *exec, struct step_ctx *ctx,
                         const struct journal_answer *outcome)
 {
     bool is_rescued = ctx->step->kind == DO_RESCUE && ctx->was_sent;
-    if (is_rescued || (ctx->step->kind == DO_SHRINK && outcome->outcome == OUTCOME_OK)) {
+    if (is_rescued ||
+        (ctx->step->kind == DO_REMOVE_PEER_FOR_QUORUM && outcome->outcome == OUTCOME_OK)) {
         pthread_mutex_lock(&exec->rescue_mutex);
         exec->rescued_ns = is_rescued ? step_note_rescue(ctx) : 0;
         pthread_mutex_unlock(&exec->rescue_mutex);
@@ -573,7 +574,7 @@ static enum run_step_end classify(struct attempt *attempt)
     struct executor *exec = attempt->exec;
     enum run_step_end end = STEP_END_STREAM_REFUSED;
     pthread_mutex_lock(&exec->mutex);
-    run_shrink_note(exec, &attempt->ctx, attempt->outcome.outcome == OUTCOME_OK);
+    run_peer_removal_note(exec, &attempt->ctx, attempt->outcome.outcome == OUTCOME_OK);
     if (attempt->outcome.outcome == OUTCOME_OK) {
         exec->timeouts = 0;
         end = STEP_END_OK;

@@ -226,10 +226,6 @@ enum step_check step_query_in(struct step_ctx *ctx, const char *region, const ch
  * steps share the request. */
 enum step_check step_query_listed(struct step_ctx *ctx, const char *subject);
 
-/* Prove that the meta group can commit, with the no-op write of ctx->proof. An irreversible request
- * may be sent only directly after this, and only if the outcome is OK. */
-enum fs_status step_prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
-
 /* The `state` of a stream's STREAM.INFO. */
 enum step_check step_query_state(struct step_ctx *ctx, const char *stream,
                                  struct stream_state *out);
@@ -471,12 +467,18 @@ enum fs_status step_map_floor(struct step_ctx *ctx, uint64_t done, uint64_t *out
 /* A copied message's original sequence, from its base64 headers; 0 if they lack it. */
 uint64_t step_source_of(const char *headers, size_t length);
 
-/* ---- step_retire.c ---- */
+/* ---- step_quorum.c ---- */
 
 /* The meta leader's view of its group, which points into reply. Empty without a response. */
 struct json_span step_query_meta(struct step_ctx *ctx, struct api_reply *reply);
 /* Is the leader in contact with this element of its `replicas`? */
 bool step_is_peer_alive(struct json_span peer);
+
+/* Prove that the meta group can commit, with the no-op write of ctx->proof. An irreversible request
+ * may be sent only directly after this, and only if the outcome is OK. */
+enum fs_status step_prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
+
+/* ---- step_retire.c ---- */
 
 /* Does a server's JSZ list the step's stream? servers, unless NULL, receives how many of the meta
  * group replied. */

@@ -217,7 +217,7 @@ bool preview_removes_server(const struct model *model, struct accept_list accept
                                          .is_without_kubernetes = true};
     struct plan *plan = make_plan(model, request, VERB_FAILOVER, alloc);
     bool is_planned =
-        plan != NULL && !plan->has_failed && plan->lack == NULL && plan->shrink.is_planned;
+        plan != NULL && !plan->has_failed && plan->lack == NULL && plan->peer_removal.is_planned;
     plan_destroy(plan);
     return is_planned;
 }

@@ -1,7 +1,7 @@
 /*
  * meta_members.c - peer ids, the record of a removed server, and the lists of sole durables.
  *
- * See: include/farshore/core/formats/meta_members.h; tests/unit/core/plan/regions/test_plan_shrink.c
+ * See: include/farshore/core/formats/meta_members.h; tests/unit/core/plan/regions/test_plan_remove_peer.c
  */
 #include "farshore/core/formats/meta_members.h"
 

@@ -61,7 +61,7 @@
 static const struct step_subject none[] = {{0}};
 
 DECLARE(rescue, LIST(SYS(REQUIRED, JS_META_RESCUE), JSZ(REQUIRED)));
-DECLARE(lead, LIST(SYS(REQUIRED, JS_META_STEPDOWN), JSZ(REQUIRED)));
+DECLARE(leader, LIST(SYS(REQUIRED, JS_META_STEPDOWN), JSZ(REQUIRED)));
 DECLARE(announce, LIST(SYS(SOMETIMES, SYS_SERVER_EVENT "*.STATSZ")), .failover = ORIGIN);
 DECLARE(withdraw, LIST(SYS(SOMETIMES, SYS_SERVER_EVENT "*.SHUTDOWN")), .failover = ORIGIN);
 DECLARE(offline, LIST(SYS(REQUIRED, SYS_SERVER_EVENT "*.SHUTDOWN"), JSZ(REQUIRED)));
@@ -92,7 +92,7 @@ DECLARE(restore,
              APP(REQUIRED, JS_RESTORE_CHUNK "{stream}.*"), STREAM(SOMETIMES, "DELETE.{stream}"),
              PROVES(SOMETIMES), LISTS(SOMETIMES, "{stream}"), JSZ(SOMETIMES)),
         .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
-DECLARE(give, LIST(UPDATES), .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
+DECLARE(open_restored, LIST(UPDATES), .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
 DECLARE(source, LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}")));
 DECLARE(open, LIST(UPDATES));
 DECLARE(consumer,
@@ -124,18 +124,19 @@ DECLARE(remove,
         .deletes_stream = true, .reclaim = MIRROR);
 DECLARE(mirror, LIST(CREATES_MIRROR, STREAM(SOMETIMES, "DELETE.{stream}"), PROVES(SOMETIMES),
                      JSZ(SOMETIMES), STREAM(SOMETIMES, "MSG.GET.{expect}")));
-DECLARE(wake, LIST(READS_BOTH, STREAM(REQUIRED, "LEADER.STEPDOWN.{stream}")));
+DECLARE(nudge, LIST(READS_BOTH, STREAM(REQUIRED, "LEADER.STEPDOWN.{stream}")));
 DECLARE(follow, LIST(UPDATES));
 DECLARE(discard,
         LIST(STREAM(REQUIRED, "DELETE.{stream}"), STREAM(REQUIRED, "NAMES"), JSZ(REQUIRED)),
         .deletes_stream = true, .any = ORIGIN | MIRROR | TAIL);
-DECLARE(drop_origin, LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"), PROVES(REQUIRED)),
+DECLARE(discard_origin, LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"), PROVES(REQUIRED)),
         .deletes_stream = true);
-DECLARE(remove_peer, LIST(SYS(REQUIRED, JS_SERVER_REMOVE), JSZ(REQUIRED)), .is_never_urgent = true);
+DECLARE(remove_peer_to_retire, LIST(SYS(REQUIRED, JS_SERVER_REMOVE), JSZ(REQUIRED)),
+        .is_never_urgent = true);
 #define UPDATES_JOURNAL                                                                            \
     OWN(REQUIRED, JS_STREAM_INFO "FARSHORE_JOURNAL"),                                              \
         OWN(REQUIRED, JS_STREAM_UPDATE "FARSHORE_JOURNAL")
-DECLARE(shrink,
+DECLARE(remove_peer_for_quorum,
         LIST(SYS(REQUIRED, JS_SERVER_REMOVE), SYS(REQUIRED, SYS_SERVER_EVENT "*.SHUTDOWN"),
              JSZ(REQUIRED), UPDATES_JOURNAL),
         .is_optional = true, .is_never_urgent = true);
@@ -215,7 +216,7 @@ DECLARE(move_consumers,
              STREAM(SOMETIMES, "MSG.GET.{expect}"), STREAM(SOMETIMES, "MSG.GET.{stream}"),
              STREAM(SOMETIMES, "PURGE.{stream}")),
         .only = &strategy_domains);
-DECLARE(kick,
+DECLARE(disconnect,
         LIST(SYS(REQUIRED, SYS_PING_CONNZ), SYS(REQUIRED, SYS_SERVER_REQUEST "*.KICK"),
              JSZ(SOMETIMES)),
         .only = &strategy_domains);
@@ -242,15 +243,15 @@ DECLARE(bridge_gets,
              APP(SOMETIMES, JS_DIRECT_GET "{expect}.>")));
 DECLARE(unbridge_gets, .list = none);
 DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);
-DECLARE(create, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "CREATE.{stream}")));
-DECLARE(activate, LIST(UPDATES));
+DECLARE(create_empty, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "CREATE.{stream}")));
+DECLARE(open_empty, LIST(UPDATES));
 DECLARE(sessions,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), FETCHES("{stream}"),
              CONSUMER(SOMETIMES, "INFO.$MQTT_msgs.*"), CONSUMER(SOMETIMES, "INFO.$MQTT_out.*"),
              CONSUMER(SOMETIMES, "DURABLE.CREATE.$MQTT_msgs.*"),
              CONSUMER(SOMETIMES, "DURABLE.CREATE.$MQTT_out.*")));
 DECLARE(home, LIST(UPDATES));
-DECLARE(retain, LIST(UPDATES));
+DECLARE(interest, LIST(UPDATES));
 DECLARE(resize, LIST(UPDATES, SYS(SOMETIMES, JS_META_STEPDOWN)));
 DECLARE(move, LIST(STREAM(SOMETIMES, "LEADER.STEPDOWN.{stream}"), UPDATES,
                    LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "DELETE.{stream}.*"),
@@ -264,7 +265,7 @@ DECLARE(end_copy, LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"),
 DECLARE(await_mirrors,
         .list = none); /* it sends what the moves and nudges of its mirrors declare */
 DECLARE(supersede, LIST(STREAM(REQUIRED, "DELETE.{stream}")), .deletes_stream = true);
-DECLARE(detach, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
+DECLARE(delete_mirror, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
         .deletes_stream = true, .any = ORIGIN | MIRROR | TAIL);
 
 DECLARE(clear,

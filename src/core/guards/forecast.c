@@ -350,7 +350,7 @@ static void take_plan(const struct model *model, const struct plan_facts *facts,
     take_findings(model, *facts, plan, &report, &out->plan, out);
     take_streams(model, plan, out);
     take_estimate(model, plan, out);
-    out->plan.removes_server = plan->shrink.is_planned;
+    out->plan.removes_server = plan->peer_removal.is_planned;
     out->plan.confirm = make_phrase(plan, &report, out);
     guard_report_end(&report);
 }

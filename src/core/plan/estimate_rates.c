@@ -55,9 +55,9 @@ static const struct kind_rate {
     [DO_FOLLOW] = {1500, 20, 1},
     [DO_RENEW_TAIL] = {100, 8, 4},
     [DO_CLEAR] = {300, 10, 2},
-    [DO_LEAD] = {2000, 6, 0},
-    [DO_REMOVE_PEER] = {1000, 6, 1},
-    [DO_SHRINK] = {5800, 9, 2},
+    [DO_LEADER] = {2000, 6, 0},
+    [DO_REMOVE_PEER_TO_RETIRE] = {1000, 6, 1},
+    [DO_REMOVE_PEER_FOR_QUORUM] = {5800, 9, 2},
     [DO_REJOIN] = {10, 6, 1},
     [DO_FLIP] = {3000, 0, 0}, /* until all authoritative servers have the change */
     [DO_KUBE_VERIFY] = {2000, 2, 0},
@@ -114,7 +114,7 @@ bool rates_is_large(const struct copy_size *copy)
 /* Pods, backups, people and the team's own programs; and a repair, which reads whole streams. */
 static bool is_unpredictable(enum plan_kind kind)
 {
-    return step_kind_has(kind, STEP_CUSTOM | STEP_ERASES_COPY) || kind == DO_KICK ||
+    return step_kind_has(kind, STEP_CUSTOM | STEP_ERASES_COPY) || kind == DO_DISCONNECT ||
            kind == DO_KUBE_RESTORE || kind == DO_KUBE_SYNC || kind == DO_KUBE_REFRESH ||
            kind == DO_KUBE_READY;
 }
@@ -209,8 +209,8 @@ struct step_cost rates_price(const struct plan *plan, const struct plan_step *st
                 : rate->changes * (CHANGE_NS + CHANGE_PER_STREAM_NS * (int64_t)plan->stream_count),
         .uses_measured = measured_ns > 0,
         .uses_built_in = measured_ns == 0 && !copies_nothing};
-    if (step->kind == DO_DETACH && measured_ns == 0 && is_one_jetstream && step->stream != NULL &&
-        !coverage_is_own(step->stream)) {
+    if (step->kind == DO_DELETE_MIRROR && measured_ns == 0 && is_one_jetstream &&
+        step->stream != NULL && !coverage_is_own(step->stream)) {
         cost.own_ns += PLAN_LINGER_S * NS_PER_S;
     }
     price_gap(rates, gap_of(step), &cost);

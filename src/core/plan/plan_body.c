@@ -103,3 +103,17 @@ const char *plan_with_placeholder(struct plan *plan, const char *object, const c
     json_close(&out, '}');
     return plan_keep_end(plan, &text);
 }
+
+const char *plan_read_name(struct plan *plan, struct json_span record, const char *member)
+{
+    char name[STREAM_NAME_BYTES];
+    return json_get_text(record, member, name, sizeof(name)) ? plan_keep(plan, name) : "";
+}
+
+const char *plan_read_object(struct plan *plan, struct json_span record, const char *member)
+{
+    const char *object = json_type(record, member) == JSON_OBJECT
+                             ? plan_keep_json(plan, json_get(record, member))
+                             : NULL;
+    return object != NULL ? object : "{}";
+}

@@ -42,6 +42,10 @@ void plan_array_add(struct plan_array *array, struct json_item element);
 const char *plan_array_end(struct plan_array *array);
 const char *plan_array_end_if_any(struct plan_array *array);
 
+/* Read a string or an object from a record. A missing one gives "" or "{}". */
+const char *plan_read_name(struct plan *plan, struct json_span record, const char *member);
+const char *plan_read_object(struct plan *plan, struct json_span record, const char *member);
+
 /* ---- edits ---- */
 
 /* As edit_object(), except that an edit without a name is skipped. Returns "" on failure. */

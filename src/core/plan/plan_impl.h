@@ -115,7 +115,7 @@ const char *plan_next_standby(const struct plan *plan);
 bool plan_servers_have(const struct plan_ctx *ctx, int minor);
 bool plan_survivors_have(const struct plan_ctx *ctx, int minor);
 
-/* ---- the two streams of a pair, which across domains may have one name: plan_regions.c ---- */
+/* ---- the two streams of a pair, which across domains may have one name: plan_pair.c ---- */
 
 /* The row of the stream in that region, or ROW_NONE. Only across domains does the region matter. */
 uint32_t plan_find_row(const struct model *model, const char *region, const char *account,
@@ -292,8 +292,8 @@ void plan_add_home(struct plan_ctx *ctx, const struct plan_stream *stream, const
 
 /* Groups of steps that several verbs share. Each adds what the plan needs, or nothing. */
 void plan_add_rescue(struct plan_ctx *ctx);
-void plan_add_shrink(struct plan_ctx *ctx); /* after a rescue, make the quorum last */
-void plan_add_rejoin(struct plan_ctx *ctx); /* wait for the server that this has removed */
+void plan_add_peer_removal(struct plan_ctx *ctx); /* after a rescue, make the quorum last */
+void plan_add_rejoin(struct plan_ctx *ctx);       /* wait for the server that this has removed */
 void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wave);
 /* End the announcements of a first wave that was not the last. */
 void plan_add_withdrawals(struct plan_ctx *ctx);

@@ -246,8 +246,8 @@ struct outcome_counts plan_outcome_print(const struct plan *plan, char out[RUN_O
         add_count(out, counts.left_out, "stream", "left out");
         ADD(" (", plan->left_out, ")");
     }
-    if (counts.streams > 0 && !plan->shrink.is_planned &&
-        (plan->shrink.server != NULL || plan->shrink.obstacle != NULL)) {
+    if (counts.streams > 0 && !plan->peer_removal.is_planned &&
+        (plan->peer_removal.server != NULL || plan->peer_removal.obstacle != NULL)) {
         ADD("; " OUTCOME_QUORUM_ENDS);
     }
     return counts;

@@ -122,7 +122,7 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
         if (has_account && step_kind_has(step->kind, STEP_SETS_SUCCESSOR)) {
             take_up_successor(plan, step);
         }
-        if (step_kind_has(step->kind, STEP_MOVES_STREAM) || step->kind == DO_CREATE) {
+        if (step_kind_has(step->kind, STEP_MOVES_STREAM) || step->kind == DO_CREATE_EMPTY) {
             moves_or_creates = true;
         }
     }

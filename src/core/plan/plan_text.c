@@ -41,7 +41,8 @@ void plan_canonical(const struct plan *plan, struct strbuf *out)
     uint32_t steps = plan->verb != VERB_NUDGE ? plan->step_count : 0;
     for (uint32_t i = 0; i < steps; i++) {
         const struct plan_step *step = &plan->steps[i];
-        if (step->kind == DO_SHRINK) { /* it comes and goes with the observer's state */
+        if (step->kind ==
+            DO_REMOVE_PEER_FOR_QUORUM) { /* it comes and goes with the observer's state */
             continue;
         }
         strbuf_put(out, "\nstep");
@@ -104,7 +105,7 @@ void plan_phrase_start(const struct plan *plan, struct plan_phrase_omits omits, 
     strbuf_put_u64(out, count_of(plan));
     strbuf_put(out, !omits.unknown && plan_may_lose_unknown(plan) ? " accept-unknown" : "");
     strbuf_put(out, !omits.deletion && deletes_origins(plan) ? " delete-origins" : "");
-    bool may_erase = plan->shrink.is_planned && plan->shrink.at_risk != NULL;
+    bool may_erase = plan->peer_removal.is_planned && plan->peer_removal.at_risk != NULL;
     strbuf_put(out, verb_has(plan->verb, VERB_RETIRES) || may_erase ? " accept-data-loss" : "");
     if (plan->repair.limit > 0) {
         strbuf_put(out, " erase-up-to ");

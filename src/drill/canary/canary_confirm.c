@@ -78,9 +78,9 @@ static enum fs_status open_journal(struct canary *canary, const struct options *
                                    const char *phrase, struct err *err)
 {
     static const struct plan_step steps[] = {
-        {.kind = DO_DETACH, .id = CANARY_STEP_LEFTOVERS, .title = "delete leftover streams"},
+        {.kind = DO_DELETE_MIRROR, .id = CANARY_STEP_LEFTOVERS, .title = "delete leftover streams"},
         {.kind = DO_MIRROR, .id = CANARY_STEP_CREATE, .title = "create the streams and consumer"},
-        {.kind = DO_DETACH, .id = CANARY_STEP_REMOVE, .title = "delete the streams"},
+        {.kind = DO_DELETE_MIRROR, .id = CANARY_STEP_REMOVE, .title = "delete the streams"},
         {.kind = DO_CONFIGURE, .id = CANARY_STEP_STORE, .title = "store the result"}};
     const struct journal_head head = {.run = canary->run,
                                       .verb = "canary",

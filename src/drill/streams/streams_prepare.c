@@ -264,7 +264,9 @@ static enum fs_status make_permit(struct streams_drill *own, const struct drill_
 static enum fs_status open_journal(struct streams_drill *own, struct err *err)
 {
     static const struct plan_step steps[] = {
-        {.kind = DO_DETACH, .id = STREAMS_STEP_REMOVE, .title = "delete the temporary streams"},
+        {.kind = DO_DELETE_MIRROR,
+         .id = STREAMS_STEP_REMOVE,
+         .title = "delete the temporary streams"},
         {.kind = DO_CONFIGURE, .id = STREAMS_STEP_STORE, .title = "store the result"}};
     char parent[DRILL_PATH_BYTES];
     if (!state_folder("rehearsal", parent, sizeof(parent))) {

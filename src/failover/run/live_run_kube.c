@@ -13,7 +13,7 @@
 #include "farshore/base/text.h"
 #include "farshore/config/config_kube.h"
 #include "farshore/connect/kube_connect.h"
-#include "farshore/failover/keep.h"
+#include "farshore/failover/fence_watchdog.h"
 #include "farshore/failover/kube_watchdog.h"
 #include "live_run_impl.h"
 
@@ -83,7 +83,7 @@ void live_run_start_kube_watchdog(struct live_run *live, const char *journal_pat
         char id[JOURNAL_RUN_BYTES + sizeof(KUBE_WATCHDOG_SUFFIX)], unused[ERR_TEXT_BYTES];
         size_t length = strlen(live->report.text);
         (void)snprintf(id, sizeof(id), "%s" KUBE_WATCHDOG_SUFFIX, live->run);
-        bool has_started = keep_leave(live->order.config, id, unused, sizeof(unused)) > 0;
+        bool has_started = fence_watchdog_start(live->order.config, id, unused, sizeof(unused)) > 0;
         (void)snprintf(live->report.text + length, sizeof(live->report.text) - length, "; %s%s%s",
                        has_started ? "the Kubernetes watchdog runs on this machine"
                                    : "NO KUBERNETES WATCHDOG: run `farshore keep ",

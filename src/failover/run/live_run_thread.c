@@ -20,7 +20,7 @@
 #include "farshore/core/views/view.h"
 #include "farshore/core/views/view_kept.h"
 #include "farshore/core/views/view_topology.h"
-#include "farshore/failover/keep.h"
+#include "farshore/failover/fence_watchdog.h"
 #include "farshore/session/user_name.h"
 #include "live_run_impl.h"
 
@@ -161,12 +161,12 @@ static enum fs_status open_journal(const struct live_run *live, const char *sent
 static void start_watchdog(void *context, char *text, size_t text_bytes)
 {
     struct live_run *live = context;
-    if (live->logged != NULL && keep_count_fences(live->logged, STEP_NOT_STARTED) > 0 &&
-        keep_copy_fences(live->logged, STEP_NOT_STARTED, NULL) == 0) {
+    if (live->logged != NULL && fence_watchdog_count_fences(live->logged, STEP_NOT_STARTED) > 0 &&
+        fence_watchdog_copy_fences(live->logged, STEP_NOT_STARTED, NULL) == 0) {
         text_copy(text, text_bytes, "no fence watchdog is needed, because the origins are deleted");
         return;
     }
-    live->keeper = keep_leave(live->order.config, live->run, text, text_bytes);
+    live->keeper = fence_watchdog_start(live->order.config, live->run, text, text_bytes);
     live->lacks_keeper = live->keeper == 0;
 }
 

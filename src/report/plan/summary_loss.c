@@ -432,9 +432,9 @@ void summary_add_undo(struct summary *summary)
         summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "No undo");
         return;
     }
-    if (plan->shrink.is_planned && verb_has(plan->verb, VERB_ONLY_RESCUES)) {
+    if (plan->peer_removal.is_planned && verb_has(plan->verb, VERB_ONLY_RESCUES)) {
         strbuf_printf(&summary->text, "%s stays out of the meta group until it runs again",
-                      plan->shrink.server);
+                      plan->peer_removal.server);
         summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "No undo");
         return;
     }

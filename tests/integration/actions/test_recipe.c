@@ -100,7 +100,7 @@ static size_t make_restore(struct api *api, const char *mirror, const char *own,
     out[2] = step(DO_DELETE, "delete", mirror, "DELETE.", NULL);
     out[3] = step(DO_RESTORE, "restore", mirror, "RESTORE.",
                   join("{\"config\":", apart, ",\"state\":{state}}"));
-    out[4] = step(DO_GIVE, "open", mirror, "UPDATE.", config);
+    out[4] = step(DO_OPEN_RESTORED, "open", mirror, "UPDATE.", config);
     return 5;
 }
 

@@ -39,6 +39,7 @@
 /*
  * STEP_KIND(constant, id, name): the descriptor is DEFINE_STEP_KIND(id, ...) in core (step_kind.h),
  * and the operations are step_ops_ID in actions (step.h). The program does not link without both.
+ * Journals store `name`, so it stays when the constant is renamed.
  */
 #define STEP_KIND_LIST                                                                             \
     STEP_KIND(DO_RESCUE, rescue, "RESCUE")                                                         \
@@ -51,7 +52,7 @@
     STEP_KIND(DO_PROMOTE, promote, "PROMOTE")                                                      \
     STEP_KIND(DO_DELETE, delete, "DELETE")                                                         \
     STEP_KIND(DO_RESTORE, restore, "RESTORE")                                                      \
-    STEP_KIND(DO_GIVE, give, "GIVE")                                                               \
+    STEP_KIND(DO_OPEN_RESTORED, open_restored, "GIVE")                                             \
     STEP_KIND(DO_SOURCE, source, "SOURCE")                                                         \
     STEP_KIND(DO_OPEN, open, "OPEN")                                                               \
     STEP_KIND(DO_CONSUMER, consumer, "CONSUMER")                                                   \
@@ -61,8 +62,8 @@
     STEP_KIND(DO_COPY, copy, "COPY")                                                               \
     STEP_KIND(DO_REMOVE, remove, "REMOVE")                                                         \
     STEP_KIND(DO_MIRROR, mirror, "MIRROR")                                                         \
-    STEP_KIND(DO_WAKE, wake, "WAKE")                                                               \
-    STEP_KIND(DO_LEAD, lead, "LEAD")                                                               \
+    STEP_KIND(DO_NUDGE, nudge, "WAKE")                                                             \
+    STEP_KIND(DO_LEADER, leader, "LEAD")                                                           \
     STEP_KIND(DO_FOLLOW, follow, "FOLLOW")                                                         \
     STEP_KIND(DO_FLIP, flip, "FLIP")                                                               \
     STEP_KIND(DO_SETUP, setup, "SETUP")                                                            \
@@ -74,7 +75,7 @@
     STEP_KIND(DO_CLONE, clone, "CLONE")                                                            \
     STEP_KIND(DO_ADOPT, adopt, "ADOPT")                                                            \
     STEP_KIND(DO_CONFIGURE, configure, "CONFIGURE")                                                \
-    STEP_KIND(DO_DETACH, detach, "DETACH")                                                         \
+    STEP_KIND(DO_DELETE_MIRROR, delete_mirror, "DETACH")                                           \
     STEP_KIND(DO_KUBE_FREEZE, kube_freeze, "KUBE_FREEZE")                                          \
     STEP_KIND(DO_KUBE_UNFREEZE, kube_unfreeze, "KUBE_UNFREEZE")                                    \
     STEP_KIND(DO_KUBE_READ_ONLY, kube_read_only, "KUBE_READ_ONLY")                                 \
@@ -91,11 +92,11 @@
     STEP_KIND(DO_TRIAL, trial, "TRIAL")                                                            \
     STEP_KIND(DO_PRUNE, prune, "PRUNE")                                                            \
     STEP_KIND(DO_ALIGN, align, "ALIGN")                                                            \
-    STEP_KIND(DO_RETAIN, retain, "RETAIN")                                                         \
+    STEP_KIND(DO_INTEREST, interest, "RETAIN")                                                     \
     STEP_KIND(DO_DISCARD, discard, "DISCARD")                                                      \
-    STEP_KIND(DO_REMOVE_PEER, remove_peer, "REMOVE_PEER")                                          \
-    STEP_KIND(DO_CREATE, create, "CREATE")                                                         \
-    STEP_KIND(DO_ACTIVATE, activate, "ACTIVATE")                                                   \
+    STEP_KIND(DO_REMOVE_PEER_TO_RETIRE, remove_peer_to_retire, "REMOVE_PEER")                      \
+    STEP_KIND(DO_CREATE_EMPTY, create_empty, "CREATE")                                             \
+    STEP_KIND(DO_OPEN_EMPTY, open_empty, "ACTIVATE")                                               \
     STEP_KIND(DO_SESSIONS, sessions, "SESSIONS")                                                   \
     STEP_KIND(DO_FILL, fill, "FILL")                                                               \
     STEP_KIND(DO_RELINK, relink, "RELINK")                                                         \
@@ -104,7 +105,7 @@
     STEP_KIND(DO_UNMIRROR, unmirror, "UNMIRROR")                                                   \
     STEP_KIND(DO_PURGE, purge, "PURGE")                                                            \
     STEP_KIND(DO_MOVE_CONSUMERS, move_consumers, "HANDOVER")                                       \
-    STEP_KIND(DO_KICK, kick, "KICK")                                                               \
+    STEP_KIND(DO_DISCONNECT, disconnect, "KICK")                                                   \
     STEP_KIND(DO_OFFLINE, offline, "OFFLINE")                                                      \
     STEP_KIND(DO_LISTEN, listen, "LISTEN")                                                         \
     STEP_KIND(DO_WAKE_CLIENTS, wake_clients, "WAKE_CLIENTS")                                       \
@@ -116,13 +117,13 @@
     STEP_KIND(DO_UNBRIDGE, unbridge, "UNBRIDGE")                                                   \
     STEP_KIND(DO_BRIDGE_GETS, bridge_gets, "BRIDGE_GETS")                                          \
     STEP_KIND(DO_UNBRIDGE_GETS, unbridge_gets, "UNBRIDGE_GETS")                                    \
-    STEP_KIND(DO_DROP_ORIGIN, drop_origin, "DROP_ORIGIN")                                          \
+    STEP_KIND(DO_DISCARD_ORIGIN, discard_origin, "DROP_ORIGIN")                                    \
     STEP_KIND(DO_CLEAR, clear, "CLEAR")                                                            \
     STEP_KIND(DO_RESIZE, resize, "RESIZE")                                                         \
     STEP_KIND(DO_SCHEDULES, schedules, "SCHEDULES")                                                \
     STEP_KIND(DO_ADVANCE, advance, "ADVANCE")                                                      \
     STEP_KIND(DO_RECONNECT, reconnect, "RECONNECT")                                                \
-    STEP_KIND(DO_SHRINK, shrink, "SHRINK")                                                         \
+    STEP_KIND(DO_REMOVE_PEER_FOR_QUORUM, remove_peer_for_quorum, "SHRINK")                         \
     STEP_KIND(DO_REJOIN, rejoin, "REJOIN")                                                         \
     STEP_KIND(DO_ADMIT, admit, "ADMIT")                                                            \
     STEP_KIND(DO_REVERT, revert, "REVERT")                                                         \

@@ -24,7 +24,7 @@
 #define PROMOTED_AT_LEAST "at_least_seq" /* the mirror had got this far at planning time */
 #define PROMOTED_FALLBACK "fallback"     /* the body, if servers refuse the owner's whole config */
 #define PROMOTED_READERS "readers_until" /* the note NOTE_READERS */
-#define PROMOTED_AT "promoted_ns"        /* DROP_ORIGIN: when its successor was promoted, UTC */
+#define PROMOTED_AT "promoted_ns"        /* DISCARD_ORIGIN: when its successor was promoted, UTC */
 
 struct promoted {
     char from[STREAM_NAME_BYTES];   /* the origin's region */

@@ -173,7 +173,7 @@ struct plan_drop {
 };
 
 /* Whether a dead server is removed from the meta group. All zero in a plan without a rescue. */
-struct plan_shrink {
+struct plan_peer_removal {
     const char *obstacle; /* why no removal is possible, or NULL */
     const char *server;   /* the requested one, or else the one with the least at risk */
     const char *at_risk;  /* what its removal can erase; NULL if nothing */
@@ -219,7 +219,7 @@ struct plan {
     struct custom_plan custom;
     struct accept_list accept; /* the only borrowed part: the configuration outlives each plan */
     struct plan_retirement retirement;
-    struct plan_shrink shrink;
+    struct plan_peer_removal peer_removal;
     struct plan_repair repair;
     struct plan_rates rates;
     /* From the oldest sample of a consumer's position to the outage; 0 if no position is known. */

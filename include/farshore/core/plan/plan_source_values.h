@@ -6,7 +6,7 @@
 #ifndef FARSHORE_CORE_PLAN_SOURCE_VALUES_H
 #define FARSHORE_CORE_PLAN_SOURCE_VALUES_H
 
-/* WAKE: the stream's leader steps down only if it reports this creation time. */
+/* NUDGE: the stream's leader steps down only if it reports this creation time. */
 #define PLAN_RESTORED_NS "restored_ns"
 /* RELINK: "true" if the source may have delivered until its pause. */
 #define PLAN_IS_LIVE "is_live"

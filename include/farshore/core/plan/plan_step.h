@@ -10,7 +10,7 @@
  *   FENCE      STREAM.NAMES: `expect` owns the parking subject in `body`, and not its old subjects
  *   UNFENCE    STREAM.NAMES: `expect` owns the subjects in `body`
  *   PROMOTE    STREAM.INFO: `stream` is not a mirror, has the subjects in `body`, and has a leader.
- *              GIVE and OPEN have the same goal
+ *              OPEN_RESTORED and OPEN have the same goal
  *   RESTORE    like PROMOTE, and `stream` has the snapshot's state
  *   SOURCE     STREAM.INFO: `stream` has as many messages as the mirror
  *   CONSUMER   CONSUMER.INFO: the consumer has the config in `body` and the planned ack floor
@@ -26,7 +26,7 @@
  *   FOLLOW     STREAM.INFO: `stream` is in region `expect`, with a leader and all replicas. Also
  *              met if it does not exist, is placed by tags, or is in neither region of the run
  *   HOME       STREAM.INFO: the PLAN_HOME metadata of `stream` is as in `body` (null: absent)
- *   DETACH     STREAM.INFO: `stream`, a mirror or tail mirror, is gone
+ *   DELETE_MIRROR  STREAM.INFO: `stream`, a mirror or tail mirror, is gone
  *   MOVE       STREAM.INFO: `stream` is in region `expect`, with a leader and no replica elsewhere
  *   RENEW_TAIL STREAM.INFO: the tail mirror `stream` follows its origin, in the region in `body`
  *   SETUP      the lock bucket exists, and the run holds the lock
@@ -44,18 +44,18 @@
  *   ADOPT      the consumer exists, is open to its clients, and has reached its ack floor. If
  *              `consumer` is NULL, this applies to every consumer of the interim stream
  *   CONFIGURE  STREAM.INFO: `stream` has the config in `body`, or a newer one from its owner
- *   CREATE     STREAM.INFO: `stream` exists, and is not fenced. ACTIVATE has the goal of PROMOTE
+ *   CREATE_EMPTY  STREAM.INFO: `stream` exists, and is not fenced. OPEN_EMPTY has the goal of PROMOTE
  *   SESSIONS   each consumer exists that a recently stored MQTT session names
  *   DISCARD    STREAM.NAMES: `stream` is gone. Sent only while no running server has the stream
- *   REMOVE_PEER  the meta leader does not list the peer id `expect`. Sent only while it is silent
- *   SHRINK     most members of the meta group are up. Removes `expect` only while exactly half are
+ *   REMOVE_PEER_TO_RETIRE  the meta leader does not list the peer id `expect`. Sent only while it is silent
+ *   REMOVE_PEER_FOR_QUORUM  most members of the meta group are up. Removes `expect` only while exactly half are
  *   REJOIN     the record of a removed server is gone. With `expect`, only once it is a member again
  *   REPAIR     `stream` and its tail mirror lack what `expect` has removed, and `stream` has the
  *              settings in `body`
  *   UNMIRROR   STREAM.INFO: `stream` is not a mirror, and has a leader
  *   PURGE      `stream` has no message before the `seq` of `body` that matches its `filter`
  *   HANDOVER   `stream` has the consumers in `body`, each at the floor of the paused one of `expect`
- *   KICK       no client of the accounts in `body` has come back to its domain, or PLAN_WAIT_S is over
+ *   DISCONNECT no client of the accounts in `body` has come back to its domain, or PLAN_WAIT_S is over
  *   LISTEN     the observer knows the clients of PLAN_PULLED, or waiting is useless. It never fails
  *   WAKE_CLIENTS  the known clients of `stream` that lost a pull request got a timeout. It never fails
  *   BRIDGE     `expect` serves the consumers of `stream` that it can serve. It never fails
@@ -104,15 +104,15 @@ struct plan_value {
 #define PLAN_CONFIGURED_NS "configured_ns"
 /* A move waits until that change is this old: a stream compacts its Raft log at least every 180 s. */
 #define PLAN_COMPACTED_NS (185 * INT64_C(1000000000))
-/* DETACH waits this long after deleting a mirror, whose consumer the origin keeps for 10 s. */
+/* DELETE_MIRROR waits this long after deleting a mirror, whose consumer the origin keeps for 10 s. */
 #define PLAN_LINGER_S 12
 #define PLAN_NEEDS_ROOM "needs_room" /* the copy may exceed the max_bytes of its origin */
-#define PLAN_ALWAYS "always"         /* WAKE: run even if the mirror appears connected */
+#define PLAN_ALWAYS "always"         /* NUDGE: run even if the mirror appears connected */
 #define PLAN_SOURCE "source"         /* MOVE: the region that the stream leaves */
 #define PLAN_PULLED "pulled"         /* LISTEN: the streams that have pull consumers */
 
-#define PLAN_REMOVED "removed" /* SHRINK: its record (meta_members.h) */
-/* SHRINK: an origin that the run deletes has something with its only replica on that server. */
+#define PLAN_REMOVED "removed" /* REMOVE_PEER_FOR_QUORUM: its record (meta_members.h) */
+/* REMOVE_PEER_FOR_QUORUM: an origin that the run deletes has something with its only replica on that server. */
 #define PLAN_NEEDS_DELETES "needs_deletes"
 /* REJOIN waits so long. The meta leader admits a removed server again after 5 minutes. */
 #define PLAN_REJOIN_S 420
@@ -167,7 +167,7 @@ static inline bool plan_has_home(const char *config)
 /* Across domains: the JetStream domain that a STREAM.INFO of `stream`, or of `expect`, must name. */
 #define PLAN_DOMAIN "domain"
 #define PLAN_EXPECT_DOMAIN "expect_domain"
-#define PLAN_WAIT_S "wait_s" /* KICK: for how long clients may still use the old address */
+#define PLAN_WAIT_S "wait_s" /* DISCONNECT: for how long clients may still use the old address */
 /* HANDOVER pauses the old consumers until this time, by which a later plan tells that pause from an owner's. */
 #define PLAN_HANDED_OVER "2200-01-01T00:00:00Z"
 /* Metadata keys on a fenced queue: how far its messages were copied to the stream that replaced it. */

@@ -1,6 +1,6 @@
 /*
  * step_limits.c - account and stream limits; CONFIGURE, which sets a stream's final limits; and
- * RETAIN.
+ * INTEREST.
  *
  * Facts: a stream with discard new may hold more than a lowered max_msgs or max_bytes, but a new
  *        replica or mirror of it refuses the excess. Servers check an account's usage only at each
@@ -322,7 +322,7 @@ const struct step_ops step_ops_configure = {
     .drops = DROP_ACCEPTED,
 };
 
-/* ---- RETAIN ---- */
+/* ---- INTEREST ---- */
 
 static enum step_check check_retention(struct step_ctx *ctx)
 {
@@ -345,7 +345,7 @@ static enum fs_status execute_retain(struct step_ctx *ctx, struct api_reply *rep
     return step_update(ctx, plan_renew_retention, reply, err);
 }
 
-const struct step_ops step_ops_retain = {.check = check_retention,
-                                         .execute = execute_retain,
-                                         .timeout_ns = 20 * NS_PER_S,
-                                         .drops = DROP_ACCEPTED};
+const struct step_ops step_ops_interest = {.check = check_retention,
+                                           .execute = execute_retain,
+                                           .timeout_ns = 20 * NS_PER_S,
+                                           .drops = DROP_ACCEPTED};

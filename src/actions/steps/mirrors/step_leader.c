@@ -23,7 +23,7 @@
 #define CONTACT_NS (1500 * NS_PER_MS) /* heartbeats come each second */
 #define ELECTED_NS (3 * NS_PER_S)     /* after this, a leader elsewhere is the election's result */
 
-struct step_wake {
+struct step_nudge {
     bool has_stepped_down;
 };
 
@@ -69,14 +69,14 @@ static enum step_check check_restored_follows(struct step_ctx *ctx)
 
 static enum step_check check_connected(struct step_ctx *ctx)
 {
-    const struct step_wake *wake = ctx->state;
+    const struct step_nudge *nudge = ctx->state;
     const struct plan_step *step = ctx->step;
     struct stream_state origin = {0};
     struct api_reply reply = {0};
     if (step_has_planned(ctx, PLAN_RESTORED_NS)) {
         return check_restored_follows(ctx);
     }
-    if (wake->has_stepped_down) {
+    if (nudge->has_stepped_down) {
         return STEP_CHECK_YES; /* a later step checks the result */
     }
     if (step_has_planned(ctx, PLAN_ALWAYS)) {
@@ -95,22 +95,22 @@ static enum step_check check_connected(struct step_ctx *ctx)
     return checked;
 }
 
-static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status execute_nudge(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct step_wake *wake = ctx->state;
+    struct step_nudge *nudge = ctx->state;
     if (ctx->step->is_read) {
         reply->outcome = OUTCOME_UNKNOWN; /* send nothing, and keep polling */
         return ST_OK;
     }
     enum fs_status status = step_send(ctx, reply, err);
-    wake->has_stepped_down = status == ST_OK && reply->outcome == OUTCOME_OK;
-    if (wake->has_stepped_down) {
+    nudge->has_stepped_down = status == ST_OK && reply->outcome == OUTCOME_OK;
+    if (nudge->has_stepped_down) {
         step_note(ctx, "the mirror's leader stepped down");
     } else if (status == ST_OK && step_has_planned(ctx, PLAN_ALWAYS)) {
         /* Such a step-down only saves time, and no read could show whether it has happened. */
         step_note(ctx, "the step-down is not confirmed, so the mirror may reconnect later: %s",
                   reply->text);
-        wake->has_stepped_down = true;
+        nudge->has_stepped_down = true;
         reply->code = 0;
         reply->outcome = OUTCOME_OK;
     }
@@ -140,7 +140,7 @@ static bool await_leader(struct step_ctx *ctx)
     return false;
 }
 
-static enum fs_status execute_lead(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status execute_leader(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct wait wait = wait_begin(WAIT_META_LEADER);
     for (;;) {
@@ -163,15 +163,15 @@ static enum fs_status execute_lead(struct step_ctx *ctx, struct api_reply *reply
     }
 }
 
-const struct step_ops step_ops_wake = {
+const struct step_ops step_ops_nudge = {
     .check = check_connected,
-    .execute = execute_wake,
+    .execute = execute_nudge,
     .timeout_ns = 20 * NS_PER_S,
-    .state_bytes = sizeof(struct step_wake),
+    .state_bytes = sizeof(struct step_nudge),
 };
 
-const struct step_ops step_ops_lead = {
+const struct step_ops step_ops_leader = {
     .check = check_meta_leader,
-    .execute = execute_lead,
+    .execute = execute_leader,
     .timeout_ns = NS_PER_S,
 };

@@ -153,7 +153,7 @@ const struct step_ops step_ops_renew_tail = {
     .drops = DROP_COPY,
 };
 
-static enum step_check check_detached(struct step_ctx *ctx)
+static enum step_check check_mirror_deleted(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
@@ -167,7 +167,8 @@ static enum step_check check_detached(struct step_ctx *ctx)
 }
 
 /* The mirror is deleted after the tail mirror, so one wait covers the consumers of both. */
-static enum fs_status execute_detach(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status execute_delete_mirror(struct step_ctx *ctx, struct api_reply *reply,
+                                            struct err *err)
 {
     enum fs_status status = delete_old(ctx, NULL, reply, err);
     bool is_sent = status == ST_OK && reply->outcome != OUTCOME_REFUSED;
@@ -180,9 +181,9 @@ static enum fs_status execute_detach(struct step_ctx *ctx, struct api_reply *rep
     return status;
 }
 
-const struct step_ops step_ops_detach = {
-    .check = check_detached,
-    .execute = execute_detach,
+const struct step_ops step_ops_delete_mirror = {
+    .check = check_mirror_deleted,
+    .execute = execute_delete_mirror,
     .timeout_ns = 20 * NS_PER_S,
     .drops = DROP_COPY,
 };

@@ -35,7 +35,7 @@ bool step_wake_mirror(const struct step_ctx *ctx, const char *mirror,
         struct api_reply reply = {0};
         const struct api_request request = {.region = ctx->step->region,
                                             .subject = JS_SUBJECT(JS_STREAM_STEPDOWN, mirror)};
-        (void)api_change(api_for_step(ctx->api, DO_WAKE), &ctx->right, &request, &reply, NULL);
+        (void)api_change(api_for_step(ctx->api, DO_NUDGE), &ctx->right, &request, &reply, NULL);
         api_reply_end(&reply);
         *woken_ns = clock_mono_ns();
     }

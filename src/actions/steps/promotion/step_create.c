@@ -1,5 +1,5 @@
 /*
- * step_create.c - CREATE and ACTIVATE: a stream without messages, and then its subjects.
+ * step_create.c - CREATE_EMPTY and OPEN_EMPTY: a stream without messages, and then its subjects.
  *
  * Rules: an application may create the stream itself once the origin is deleted. That stream is accepted,
  *        because it may have acknowledged messages already.
@@ -47,8 +47,8 @@ static enum fs_status execute_create(struct step_ctx *ctx, struct api_reply *rep
     return status;
 }
 
-const struct step_ops step_ops_create = {
+const struct step_ops step_ops_create_empty = {
     .check = check_created, .execute = execute_create, .timeout_ns = 20 * NS_PER_S};
 
-const struct step_ops step_ops_activate = {.check = step_check_promoted,
-                                           .timeout_ns = 20 * NS_PER_S};
+const struct step_ops step_ops_open_empty = {.check = step_check_promoted,
+                                             .timeout_ns = 20 * NS_PER_S};

@@ -596,7 +596,7 @@ static void declare_again(struct step_ctx *ctx, const struct stream_config *conf
  * stream" for a while. Retry then. */
 static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    int64_t limit_ns = ctx->step->kind == DO_GIVE ? WAIT_RESTORE_KNOWN.limit_ns : 0;
+    int64_t limit_ns = ctx->step->kind == DO_OPEN_RESTORED ? WAIT_RESTORE_KNOWN.limit_ns : 0;
     struct wait wait = wait_begin_for(WAIT_RESTORE_KNOWN, limit_ns);
     enum fs_status status = ST_OK;
     do {
@@ -626,7 +626,7 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
     }
 
 const struct step_ops step_ops_promote = PROMOTION_OPS;
-const struct step_ops step_ops_give = PROMOTION_OPS;
+const struct step_ops step_ops_open_restored = PROMOTION_OPS;
 const struct step_ops step_ops_open = PROMOTION_OPS;
 const struct step_ops step_ops_unmirror = PROMOTION_OPS;
 

@@ -22,7 +22,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/edit.h"
 #include "step_snapshot.h"
@@ -39,63 +38,6 @@
 #define LEFTOVER "leftover_config"
 /* Up to this API level (2.12), a server creates the stream only at the end of its restore. */
 #define STAGING_LEVEL 3
-
-/* ---- the quorum proof ---- */
-
-static enum fs_status prove(void *context, struct api_share share, struct api_reply *reply,
-                            struct err *err)
-{
-    struct step_ctx *ctx = context;
-    const struct plan_step *proof = ctx->proof;
-    struct api_right right = ctx->right;
-    struct strbuf config, body;
-    (void)share;
-    enum step_check checked = step_query_stream(ctx, proof->stream, reply);
-    struct json_span found = step_info_of(reply).config.raw;
-    if (checked != STEP_CHECK_YES || found.length == 0) {
-        return err_set(err, checked == STEP_CHECK_NO_RESPONSE ? ST_TIMEOUT : ST_REFUSED,
-                       "cannot read the config of %s: %.300s", proof->stream, ctx->text);
-    }
-    strbuf_init(&config, alloc_heap());
-    strbuf_init(&body, alloc_heap());
-    strbuf_put_bytes(&config, found.text, found.length);
-    const struct plan_value value = {"config", config.text};
-    enum fs_status status = plan_fill(proof->body, &value, 1, NULL, 0, &body, err);
-    const struct api_request request = {
-        .region = proof->region, .subject = proof->subject, .body = body.text};
-    right.step = proof->id;
-    status = status == ST_OK ? api_change(ctx->api, &right, &request, reply, err) : status;
-    if (status == ST_OK && reply->outcome != OUTCOME_OK) {
-        reply->is_unsent = true; /* the request after the proof is not sent */
-        reply->outcome = OUTCOME_REFUSED;
-        (void)err_set(err, ST_REFUSED, "%s", reply->text);
-        (void)snprintf(
-            reply->text, sizeof(reply->text),
-            "the meta group did not acknowledge the quorum check, so nothing was sent: %.300s",
-            err != NULL ? err->text : "");
-    }
-    strbuf_destroy(&config);
-    strbuf_destroy(&body);
-    return status;
-}
-
-/* The lock's bucket is in the account of the first login, whichever account the step is in. A
- * rehearsal updates its own stream instead, which needs the subjects that CONFIGURE declares.
- * Steps that need the proof at the same time share one. */
-enum fs_status step_prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
-{
-    const struct plan_step *proof = ctx->proof;
-    struct api *own = ctx->api;
-    if (proof == NULL) {
-        return err_set(err, ST_INVALID, "the plan has no quorum check before %s", ctx->step->id);
-    }
-    const struct api_request key = {.region = proof->region, .subject = proof->subject};
-    ctx->api = rehearsal_hides(proof->stream) ? api_for_step(own, DO_CONFIGURE) : api_home(own);
-    enum fs_status status = api_share(
-        ctx->api, &(struct api_work){.key = &key, .run = prove, .context = ctx}, reply, err);
-    ctx->api = own;
-    return status;
-}
 
 /* ---- DELETE ---- */
 
@@ -367,8 +309,6 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
     }
     return status;
 }
-
-const struct step_ops step_ops_prove = {.execute = step_prove, .render = step_fill_later};
 
 const struct step_ops step_ops_delete = {
     .check = check_deleted,

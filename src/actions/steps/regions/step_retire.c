@@ -1,5 +1,5 @@
 /*
- * step_retire.c - DISCARD and REMOVE_PEER: delete a dead region's streams, and remove its servers
+ * step_retire.c - DISCARD and REMOVE_PEER_TO_RETIRE: delete a dead region's streams, and remove its servers
  * from the meta group.
  *
  * Facts: the deletion of a dead stream commits without a response. The meta leader refuses a second
@@ -13,32 +13,10 @@
 #include "farshore/core/formats/listed.h"
 #include "farshore/core/util/json_lines.h"
 
-#define ALIVE_NS (3 * NS_PER_S) /* peers contact the leader every second */
-#define LEADER_WAIT_NS (2 * NS_PER_S)
 #define GATHER_NS (400 * NS_PER_MS) /* doubled until every running peer has answered */
 #define GATHER_MOST_NS (15 * NS_PER_S)
 #define CHANGE_IN_PROGRESS 10202 /* err_code */
 #define NO_LEADER_TEXT "no meta leader reports its peers"
-
-struct json_span step_query_meta(struct step_ctx *ctx, struct api_reply *reply)
-{
-    const struct api_request request = {.region = ctx->step->region,
-                                        .is_system = true,
-                                        .subject = SYS_PING_JSZ,
-                                        .body = "{\"leader_only\":true}",
-                                        .wait_ns = LEADER_WAIT_NS};
-    bool is_read = api_read(ctx->api, &request, reply, NULL) == ST_OK;
-    struct json_span meta =
-        is_read ? json_get(json_span_buf(&reply->body), "data.meta_cluster") : json_span(NULL, 0);
-    return json_has(meta, "replicas") || json_u64(meta, "cluster_size") == 1 ? meta
-                                                                             : json_span(NULL, 0);
-}
-
-bool step_is_peer_alive(struct json_span peer)
-{
-    uint64_t active_ns = json_u64(peer, "active");
-    return active_ns > 0 && active_ns < (uint64_t)ALIVE_NS;
-}
 
 /* ---- DISCARD ---- */
 
@@ -132,7 +110,7 @@ const struct step_ops step_ops_discard = {
     .drops = DROP_ACCEPTED,
 };
 
-/* ---- REMOVE_PEER ---- */
+/* ---- REMOVE_PEER_TO_RETIRE ---- */
 
 enum peer_state {
     PEER_UNKNOWN,
@@ -188,7 +166,7 @@ static enum fs_status remove_peer(struct step_ctx *ctx, struct api_reply *reply,
     }
 }
 
-const struct step_ops step_ops_remove_peer = {
+const struct step_ops step_ops_remove_peer_to_retire = {
     .check = check_peer_removed,
     .execute = remove_peer,
     .timeout_ns = 20 * NS_PER_S,

@@ -35,7 +35,7 @@ static void check_clients(struct guard_ctx *ctx)
     }
     const char *target = plan_dns_points_to(plan);
     const char *old = target == plan->to ? plan->from : plan->to;
-    if (!has_step(plan, DO_KICK)) {
+    if (!has_step(plan, DO_DISCONNECT)) {
         FIND_REASON(ctx, "not-disconnected", NULL, NULL, GUARD_WARN, 0,
                     model_has_system_account(ctx->model) ? "only some streams move"
                                                          : "there is no system account",

@@ -6,7 +6,7 @@
  *        snapshot and deleted. A stream that the owner has created again is then one without a mirror
  *        (plan_unpaired.c).
  * Rules: the messages of a deleted stream are not reconciled. Guard G7 states their number.
- * See:   src/actions/steps/domains/step_drop_origin.c; tests/unit/core/plan/domains/test_plan_domain_move.c
+ * See:   src/actions/steps/domains/step_discard_origin.c; tests/unit/core/plan/domains/test_plan_domain_move.c
  */
 #include "core/plan/moves/plan_unpaired.h"
 
@@ -85,7 +85,7 @@ void plan_take_deleted(struct plan_ctx *ctx)
 }
 
 /* STREAM.DELETE of a fenced origin whose successor another client has deleted. */
-DEFINE_STEP_KIND(drop_origin, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+DEFINE_STEP_KIND(discard_origin, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_NEEDS_OLD_REGION);
 
 static void add_deletion(struct plan_ctx *ctx, const struct plan_drop *drop,
@@ -99,8 +99,9 @@ static void add_deletion(struct plan_ctx *ctx, const struct plan_drop *drop,
         plan_add_snapshot(ctx, &old);
     }
     plan_add_proof(ctx, pair);
-    struct plan_step *step = STEP_OF(ctx, &old, DO_DROP_ORIGIN, "discard", "delete ", drop->stream,
-                                     " in ", plan->from, ", as its owner has done in ", plan->to);
+    struct plan_step *step =
+        STEP_OF(ctx, &old, DO_DISCARD_ORIGIN, "discard", "delete ", drop->stream, " in ",
+                plan->from, ", as its owner has done in ", plan->to);
     step_sends(plan, step, JS_STREAM_DELETE, drop->stream, NULL);
     step->expect = drop->successor;
     step->expect_region = pair->mirror_region;

@@ -153,7 +153,8 @@ static void add_promotion(struct plan_ctx *ctx, const struct plan_stream *pair, 
 /* ---- the clients ---- */
 
 /* Close the client connections of one domain, until the clients stay away. */
-DEFINE_STEP_KIND(kick, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = STEP_AFTER_STREAMS);
+DEFINE_STEP_KIND(disconnect, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE,
+                 .traits = STEP_AFTER_STREAMS);
 
 static bool is_moved(const struct plan_stream *stream)
 {
@@ -191,7 +192,7 @@ uint64_t plan_address_ttl_s(const struct plan *plan)
 }
 
 /* If only some streams move, the clients stay with the others, as DNS does. */
-static void add_kick(struct plan_ctx *ctx)
+static void add_disconnect(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     const char *region = plan_next_standby(plan), *other = plan_next_primary(plan), *names = NULL;
@@ -201,8 +202,8 @@ static void add_kick(struct plan_ctx *ctx)
         return;
     }
     struct plan_step *step =
-        STEP_IN(ctx, region, DO_KICK, "disconnect", "disconnect every client and edge of ", names,
-                " from ", region, ", so that it reconnects to ", other);
+        STEP_IN(ctx, region, DO_DISCONNECT, "disconnect", "disconnect every client and edge of ",
+                names, " from ", region, ", so that it reconnects to ", other);
     step->body = PLAN_JSON(
         plan, JSON_TEXT("domain", plan_domain_of(ctx, region)), JSON_TEXT("other_region", other),
         JSON_TEXT("other_domain", plan_domain_of(ctx, other)), JSON_RAW("accounts", accounts));
@@ -217,7 +218,7 @@ static void add_client_move(struct plan_ctx *ctx)
 {
     plan_add_cutover(ctx);
     plan_add_schedule_starts(ctx);
-    add_kick(ctx);
+    add_disconnect(ctx);
     plan_add_unfinished_swaps(ctx, SWAP_MIRRORS);
 }
 

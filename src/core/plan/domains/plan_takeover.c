@@ -196,8 +196,8 @@ static void add_purges(struct plan_ctx *ctx, const struct plan_stream *stream, s
 
 void takeover_add_interest(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    struct plan_step *step = STEP_OF(ctx, stream, DO_RETAIN, "interest", "give ", stream->successor,
-                                     " its retention by interest");
+    struct plan_step *step = STEP_OF(ctx, stream, DO_INTEREST, "interest", "give ",
+                                     stream->successor, " its retention by interest");
     send_to_successor(ctx->plan, step, stream, JS_STREAM_UPDATE, "{\"retention\":\"interest\"}");
     step->undo = "set the retention to limits; acknowledged messages stay deleted";
 }
@@ -401,8 +401,8 @@ static void add_cleanup(struct plan_ctx *ctx, const struct plan_stream *stream)
     }
     if (stream->naming.is_copied && !json_is_true(json_span_text(stream->record), "has_readers")) {
         struct plan_step *step =
-            STEP_OF(ctx, stream, DO_DETACH, "drop-mirror", "delete the mirror ", stream->mirror,
-                    ", which ", stream->origin, " has replaced");
+            STEP_OF(ctx, stream, DO_DELETE_MIRROR, "drop-mirror", "delete the mirror ",
+                    stream->mirror, ", which ", stream->origin, " has replaced");
         step_sends(plan, step, JS_STREAM_DELETE, stream->mirror, NULL);
         step->expect = stream->origin;
         step->undo = "not needed: the promoted stream has its messages";

@@ -14,21 +14,6 @@
 #include "farshore/core/plan/plan_permissions.h"
 #include "farshore/core/views/view_account.h"
 
-const char *plan_step_key(const struct plan_step *step)
-{
-    return step->account_key != NULL ? step->account_key : step->account;
-}
-
-const char *plan_step_value(const struct plan_step *step, const char *name)
-{
-    for (size_t i = 0; i < step->value_count; i++) {
-        if (text_equal(step->values[i].name, name)) {
-            return step->values[i].json;
-        }
-    }
-    return NULL;
-}
-
 bool plan_lacks_login(const struct model *model, const struct plan_logins *logins,
                       const char *account)
 {

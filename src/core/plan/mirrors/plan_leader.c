@@ -140,12 +140,12 @@ static void take_mirrors(struct plan_ctx *ctx)
 }
 
 /* STREAM.LEADER.STEPDOWN of a mirror that is in back-off. */
-DEFINE_STEP_KIND(wake, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+DEFINE_STEP_KIND(nudge, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
 
 struct plan_step *plan_add_nudge(struct plan_ctx *ctx, const struct plan_stream *stream,
                                  const char *id, const char *mirror)
 {
-    struct plan_step *step = STEP_OF(ctx, stream, DO_WAKE, id, "step down the leader of ", mirror,
+    struct plan_step *step = STEP_OF(ctx, stream, DO_NUDGE, id, "step down the leader of ", mirror,
                                      ", so that the mirror reconnects at once");
     step_sends(ctx->plan, step, JS_STREAM_STEPDOWN, mirror, NULL);
     step->expect = stream->origin;
@@ -158,7 +158,7 @@ static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream
                                   const char *id, const char *title)
 {
     struct plan *plan = ctx->plan;
-    struct plan_step *step = STEP_IN(ctx, plan->to, DO_WAKE, JOIN(plan, id, stream->name), title);
+    struct plan_step *step = STEP_IN(ctx, plan->to, DO_NUDGE, JOIN(plan, id, stream->name), title);
     step->account = stream->account;
     step->stream = stream->mirror;
     step->expect = stream->origin;
@@ -212,7 +212,7 @@ static bool can_lead(const struct model *model, uint32_t region)
 }
 
 /* Repeat META.LEADER.STEPDOWN until the leader is in the target region. */
-DEFINE_STEP_KIND(lead, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+DEFINE_STEP_KIND(leader, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
 
 static void add_leader(struct plan_ctx *ctx)
 {
@@ -234,7 +234,7 @@ static void add_leader(struct plan_ctx *ctx)
         return;
     }
     struct plan_step *step =
-        STEP_IN(ctx, plan->to, DO_LEAD, "leader", "move the meta leader to ", plan->to);
+        STEP_IN(ctx, plan->to, DO_LEADER, "leader", "move the meta leader to ", plan->to);
     step->subject = JS_META_STEPDOWN;
     step->body = PLAN_JSON(plan, JSON_RAW("placement", plan_placement(plan, plan->to)));
     step->expect = plan->to;

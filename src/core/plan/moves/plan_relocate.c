@@ -744,15 +744,15 @@ static void add_tail(struct plan_ctx *ctx, const struct plan_stream *stream, con
 }
 
 /* STREAM.DELETE of a mirror or tail mirror that is created again after its origin has moved. */
-DEFINE_STEP_KIND(detach, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+DEFINE_STEP_KIND(delete_mirror, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION | STEP_NEEDS_RECORD);
 
-static void add_detach(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id,
-                       const char *name)
+static void add_delete_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const char *id, const char *name)
 {
     struct plan *plan = ctx->plan;
     struct plan_step *step = STEP_OF(
-        ctx, stream, DO_DETACH, id,
+        ctx, stream, DO_DELETE_MIRROR, id,
         has_marker(stream) ? JOIN(plan, "delete ", name, ", which is no longer needed")
                            : JOIN(plan, "delete ", name, " until ", stream->origin, " has moved"));
     step_sends(plan, step, JS_STREAM_DELETE, name, NULL);
@@ -760,7 +760,7 @@ static void add_detach(struct plan_ctx *ctx, const struct plan_stream *stream, c
 }
 
 /* STREAM.UPDATE that gives an interest stream its retention back after a move. */
-DEFINE_STEP_KIND(retain, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+DEFINE_STEP_KIND(interest, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_NEEDS_RECORD);
 
 static void add_retention(struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -769,7 +769,7 @@ static void add_retention(struct plan_ctx *ctx, const struct plan_stream *stream
     if (!has_interest(stream)) {
         return;
     }
-    struct plan_step *step = STEP_OF(ctx, stream, DO_RETAIN, "release", "give ", stream->origin,
+    struct plan_step *step = STEP_OF(ctx, stream, DO_INTEREST, "release", "give ", stream->origin,
                                      " its retention by interest back");
     step_sends(plan, step, JS_STREAM_UPDATE, stream->origin, "{\"retention\":\"interest\"}");
     step->undo = "set the other retention again";
@@ -800,10 +800,10 @@ static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *st
 {
     const char *tail = tail_in_record(ctx->plan, stream);
     if (stream->is_detached && tail != NULL) {
-        add_detach(ctx, stream, "delete-tail", tail);
+        add_delete_mirror(ctx, stream, "delete-tail", tail);
     }
     if (stream->is_detached) {
-        add_detach(ctx, stream, "delete-mirror", stream->mirror);
+        add_delete_mirror(ctx, stream, "delete-mirror", stream->mirror);
     }
     add_origin_move(ctx, stream, pair, primary);
     add_retention(ctx, stream);
@@ -818,9 +818,9 @@ static void add_marked_move(struct plan_ctx *ctx, const struct plan_stream *stre
     add_origin_move(ctx, stream, pair, primary);
     add_retention(ctx, stream);
     if (tail != NULL) {
-        add_detach(ctx, stream, "delete-tail", tail);
+        add_delete_mirror(ctx, stream, "delete-tail", tail);
     }
-    add_detach(ctx, stream, "unmark", stream->mirror);
+    add_delete_mirror(ctx, stream, "unmark", stream->mirror);
 }
 
 /* False for streams that cannot be probed for writes: sealed ones, and those without subjects. */

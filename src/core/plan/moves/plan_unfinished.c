@@ -56,20 +56,6 @@ struct stream_config plan_recorded_origin(const struct plan_stream *stream)
     return stream_config_of(json_get(json_span_text(stream->record), "config"));
 }
 
-const char *plan_read_name(struct plan *plan, struct json_span record, const char *member)
-{
-    char name[STREAM_NAME_BYTES];
-    return json_get_text(record, member, name, sizeof(name)) ? plan_keep(plan, name) : "";
-}
-
-const char *plan_read_object(struct plan *plan, struct json_span record, const char *member)
-{
-    const char *object = json_type(record, member) == JSON_OBJECT
-                             ? plan_keep_json(plan, json_get(record, member))
-                             : NULL;
-    return object != NULL ? object : "{}";
-}
-
 const char *plan_recorded_config(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct plan_moves *moves = &ctx->facts->moves;

@@ -20,10 +20,6 @@ struct json_out plan_begin_record(struct plan_ctx *ctx, const struct plan_stream
                                   enum move_kind kind, struct strbuf *text);
 void plan_end_record(struct plan *plan, struct plan_stream *stream, struct json_out *out);
 
-/* Read a string or an object from a record. A missing one gives "" or "{}". */
-const char *plan_read_name(struct plan *plan, struct json_span record, const char *member);
-const char *plan_read_object(struct plan *plan, struct json_span record, const char *member);
-
 /* Build the move record of a stream that swaps roles with its mirror (plan_move.c). */
 void plan_record_swap(struct plan_ctx *ctx, struct plan_stream *stream);
 /* Finish the plan entry of a stream that a switchover, demote or failback plans from its record. */

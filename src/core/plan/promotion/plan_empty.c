@@ -80,7 +80,7 @@ static void add_deletion(struct plan_ctx *ctx, const struct plan_stream *stream,
 /* ---- the new stream ---- */
 
 /* STREAM.CREATE of a stream without messages. */
-DEFINE_STEP_KIND(create, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+DEFINE_STEP_KIND(create_empty, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_KEEPS_NAMES);
 
 static void add_creation(struct plan_ctx *ctx, const struct plan_stream *stream, const char *final)
@@ -89,7 +89,7 @@ static void add_creation(struct plan_ctx *ctx, const struct plan_stream *stream,
     uint64_t unused = plan_recorded(stream, "first_seq"),
              own = plan_recorded(stream, "config.first_seq");
     struct plan_step *step =
-        STEP_OF(ctx, stream, DO_CREATE, "empty", "create ", stream->origin, " in ", plan->to,
+        STEP_OF(ctx, stream, DO_CREATE_EMPTY, "empty", "create ", stream->origin, " in ", plan->to,
                 " without messages; it accepts no writes yet");
     step_sends(
         plan, step, JS_STREAM_CREATE, stream->origin,
@@ -113,7 +113,7 @@ static void add_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
 }
 
 /* STREAM.UPDATE that gives an empty stream its origin's config, and with it the subjects. */
-DEFINE_STEP_KIND(activate, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+DEFINE_STEP_KIND(open_empty, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_KEEPS_NAMES);
 
 static void add_replacement(struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -132,7 +132,7 @@ static void add_replacement(struct plan_ctx *ctx, const struct plan_stream *stre
         add_consumer(ctx, stream, rows.item);
     }
     if (is_closed) {
-        struct plan_step *step = STEP_OF(ctx, stream, DO_ACTIVATE, "empty-open", "give ",
+        struct plan_step *step = STEP_OF(ctx, stream, DO_OPEN_EMPTY, "empty-open", "give ",
                                          stream->origin, " its subjects");
         step_sends(plan, step, JS_STREAM_UPDATE, stream->origin, final);
         plan_mark_promotion(plan, step, stream);
@@ -171,7 +171,7 @@ static void add_marker(struct plan_ctx *ctx, const struct plan_stream *stream)
                   JSON_NESTED("metadata", JSON_TEXT(PLAN_HOME, plan_home_placement(ctx, &raws)),
                               JSON_RAW(TAIL_RECORD_KEY, "{record}")));
     struct plan_step *step =
-        STEP_OF(ctx, stream, DO_CREATE, "empty-mark", "create ", stream->mirror,
+        STEP_OF(ctx, stream, DO_CREATE_EMPTY, "empty-mark", "create ", stream->mirror,
                 ", which tells a failback where ", stream->origin, " belongs");
     step_sends(plan, step, JS_STREAM_CREATE, stream->mirror, config);
     step->undo = "delete that stream; a failback then leaves the emptied stream where it is";

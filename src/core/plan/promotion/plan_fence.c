@@ -476,12 +476,12 @@ static void add_rescue_steps(struct plan_ctx *ctx)
     plan_add_rescue(ctx);
     /* A server is removed only after the fences, and only while its whole region is away. */
     if (view_has_failed_over(ctx->model, ctx->from) && !judge_answers(ctx->model, ctx->from)) {
-        plan_add_shrink(ctx);
+        plan_add_peer_removal(ctx);
     } else if (ctx->request->removed_server != NULL) {
         plan->lack =
             JOIN(plan, "--remove-server needs ", plan->from, " to be down and failed over");
     }
-    if (rescue.is_active == TRI_YES && !plan->shrink.is_planned &&
+    if (rescue.is_active == TRI_YES && !plan->peer_removal.is_planned &&
         ctx->request->removed_server == NULL) {
         plan->lack = "a rescue is active, and the servers refuse another until it has ended";
     }

@@ -204,7 +204,7 @@ DEFINE_STEP_KIND(restore, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_SETS_SUCCESSOR | STEP_COPIES_DATA, .recipe = RECIPE_RESTORE);
 
 /* STREAM.UPDATE that gives the restored stream the origin's subjects. */
-DEFINE_STEP_KIND(give, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+DEFINE_STEP_KIND(open_restored, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_SETS_SUCCESSOR | STEP_OPENS_WRITES, .recipe = RECIPE_RESTORE);
 
 static void add_replacement(struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -233,7 +233,7 @@ static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
         add_replacement(ctx, stream, closed);
     }
     plan_add_fill(ctx, stream, closed);
-    struct plan_step *step = STEP_OF(ctx, stream, DO_GIVE, "open", "give ", stream->mirror,
+    struct plan_step *step = STEP_OF(ctx, stream, DO_OPEN_RESTORED, "open", "give ", stream->mirror,
                                      " the subjects of ", stream->origin);
     step_sends(plan, step, JS_STREAM_UPDATE, stream->mirror,
                plan_promoted_config(ctx, stream, stream->subjects, raws));
@@ -494,7 +494,7 @@ void plan_add_failover(struct plan_ctx *ctx)
     plan_add_schedule_starts(ctx);
     plan_add_reclaims(ctx);
     plan_add_after_emptied(ctx);
-    plan_add_shrink(ctx);
+    plan_add_peer_removal(ctx);
 }
 
 const struct verb verb_failover = {

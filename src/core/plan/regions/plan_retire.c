@@ -261,7 +261,7 @@ static void find_foreign_streams(struct plan_ctx *ctx)
 /* ---- peers ---- */
 
 /* SERVER.REMOVE of one silent peer. The servers allow one change of the group at a time. */
-DEFINE_STEP_KIND(remove_peer, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+DEFINE_STEP_KIND(remove_peer_to_retire, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_ASSUMES_DEATH | STEP_AFTER_STREAMS,
                  .non_stream_prefix = "remove-peer.");
 
@@ -288,7 +288,7 @@ static void take_peer(struct plan_ctx *ctx, struct json_span peer, const char *i
     }
     if (region == ctx->from || region == ROW_NONE) {
         struct plan_step *step =
-            STEP_IN(ctx, plan->to, DO_REMOVE_PEER, JOIN(plan, "remove-peer.", id),
+            STEP_IN(ctx, plan->to, DO_REMOVE_PEER_TO_RETIRE, JOIN(plan, "remove-peer.", id),
                     "remove the server ", name, " from the meta group");
         step->subject = JS_SERVER_REMOVE;
         step->body = PLAN_JSON(plan, JSON_TEXT("peer", ""), JSON_TEXT("peer_id", id));

@@ -118,7 +118,7 @@ static void add_step_down(struct plan_ctx *ctx, const struct plan_stream *stream
 {
     struct plan *plan = ctx->plan;
     struct plan_step *step =
-        STEP_OF(ctx, stream, DO_WAKE, "step-down", "step down the leader of ", stream->origin,
+        STEP_OF(ctx, stream, DO_NUDGE, "step-down", "step down the leader of ", stream->origin,
                 ", if it is the replica that has another creation time than the others");
     step_sends(plan, step, JS_STREAM_STEPDOWN, stream->origin, NULL);
     step->expect = stream->origin;

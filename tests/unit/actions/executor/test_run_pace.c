@@ -184,7 +184,7 @@ static void a_queue_waits_for_the_link_before_it_loses_its_mirror_and_can_be_sto
 {
     const struct plan_step steps[] = {
         {.kind = DO_KEEP, .id = "move.A", .account = "APP", .link_to = "west", .link_bytes = -1},
-        {.kind = DO_DETACH, .id = "delete-mirror.B", .account = "APP"},
+        {.kind = DO_DELETE_MIRROR, .id = "delete-mirror.B", .account = "APP"},
         {.kind = DO_KEEP, .id = "source.B", .account = "APP"},
         {.kind = DO_MOVE, .id = "move.B", .account = "APP", .link_to = "west", .link_bytes = 1},
     };

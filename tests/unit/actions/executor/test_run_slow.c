@@ -150,7 +150,7 @@ enum fs_status __wrap_journal_value(struct journal *journal, const char *step, c
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
 static const struct plan_step steps[] = {
-    {.kind = DO_WAKE,
+    {.kind = DO_NUDGE,
      .id = "nudge.ORDERS",
      .account = "APP",
      .stream = "ORDERS_MIRROR",

@@ -159,7 +159,7 @@ static void deleting_a_mirror_includes_the_wait_for_its_consumer(void **state)
 {
     (void)state;
     (void)begin(VERB_SWITCHOVER);
-    add(DO_DETACH, "delete-mirror", 1, 0)->stream = "A_DR";
+    add(DO_DELETE_MIRROR, "delete-mirror", 1, 0)->stream = "A_DR";
     assert_true(total_s(wide) >= PLAN_LINGER_S);
     made.plan.strategy = &strategy_domains;
     assert_true(total_s(wide) < PLAN_LINGER_S);

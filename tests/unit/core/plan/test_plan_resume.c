@@ -17,8 +17,9 @@
     }
 #define STEP_GIVE                                                                                  \
     {                                                                                              \
-        .kind = DO_GIVE, .id = "open.ORDERS", .account = "APP", .stream = "ORDERS_MIRROR",         \
-        .region = "rg2", .body = "{\"name\":\"ORDERS_MIRROR\",\"subjects\":[\"orders.*\"]}"        \
+        .kind = DO_OPEN_RESTORED, .id = "open.ORDERS", .account = "APP",                           \
+        .stream = "ORDERS_MIRROR", .region = "rg2",                                                \
+        .body = "{\"name\":\"ORDERS_MIRROR\",\"subjects\":[\"orders.*\"]}"                         \
     }
 
 static void a_stream_without_its_mirror_is_told_by_its_steps(void **state)

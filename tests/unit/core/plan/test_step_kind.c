@@ -62,22 +62,22 @@ static void planned_steps_agree_with_their_kind(void **state)
     static const char heir[] = "{\"name\":\"AGENTESE_MIRROR\",\"subjects\":[\"agentese.>\"]}";
     const struct plan_original config = {"APP", "AGENTESE_MIRROR", heir, NULL};
     struct plan_facts facts = plan_world_told;
-    bool is_seen[PLAN_KINDS] = {[DO_WAKE] = true}; /* test_plan_leader.c has mirrors in back-off */
-    is_seen[DO_ADMIT] = true;                      /* keep_names/subscribers.py */
-    is_seen[DO_RESIZE] = true;                     /* test_plan_space.c */
-    is_seen[DO_RETAIN] = is_seen[DO_DETACH] = is_seen[DO_HOME] = is_seen[DO_MOVE] =
+    bool is_seen[PLAN_KINDS] = {[DO_NUDGE] = true}; /* test_plan_leader.c has mirrors in back-off */
+    is_seen[DO_ADMIT] = true;                       /* keep_names/subscribers.py */
+    is_seen[DO_RESIZE] = true;                      /* test_plan_space.c */
+    is_seen[DO_INTEREST] = is_seen[DO_DELETE_MIRROR] = is_seen[DO_HOME] = is_seen[DO_MOVE] =
         is_seen[DO_RENEW_TAIL] = is_seen[DO_AWAIT_MIRRORS] = true; /* test_plan_relocate.c */
     is_seen[DO_HOLD] = is_seen[DO_CONFIGURE] = true;               /* test_plan_reclaim.c */
     is_seen[DO_PRUNE] = is_seen[DO_ALIGN] = true;                  /* test_plan_reclaim.c */
     /* test_plan_reclaim.c */
     is_seen[DO_SCHEDULES] = is_seen[DO_FILL] = is_seen[DO_RELINK] = is_seen[DO_ATTACH] = true;
-    is_seen[DO_REVERT] = true;                            /* test_plan_sources.c */
-    is_seen[DO_ADVANCE] = is_seen[DO_RECONNECT] = true;   /* test_plan_sources.c */
-    is_seen[DO_DISCARD] = is_seen[DO_REMOVE_PEER] = true; /* test_plan_retire.c */
-    is_seen[DO_SHRINK] = is_seen[DO_REJOIN] = true;       /* test_plan_shrink.c */
+    is_seen[DO_REVERT] = true;                                      /* test_plan_sources.c */
+    is_seen[DO_ADVANCE] = is_seen[DO_RECONNECT] = true;             /* test_plan_sources.c */
+    is_seen[DO_DISCARD] = is_seen[DO_REMOVE_PEER_TO_RETIRE] = true; /* test_plan_retire.c */
+    is_seen[DO_REMOVE_PEER_FOR_QUORUM] = is_seen[DO_REJOIN] = true; /* test_plan_remove_peer.c */
     /* test_plan_empty.c */
-    is_seen[DO_CREATE] = is_seen[DO_ACTIVATE] = is_seen[DO_SESSIONS] = true;
-    is_seen[DO_DROP_ORIGIN] = true;                       /* test_plan_domain_move.c */
+    is_seen[DO_CREATE_EMPTY] = is_seen[DO_OPEN_EMPTY] = is_seen[DO_SESSIONS] = true;
+    is_seen[DO_DISCARD_ORIGIN] = true;                    /* test_plan_domain_move.c */
     is_seen[DO_OFFLINE] = true;                           /* test_plan_unseen.c */
     is_seen[DO_LISTEN] = is_seen[DO_WAKE_CLIENTS] = true; /* test_plan_relocate.c */
     is_seen[DO_END_COPY] = is_seen[DO_SUPERSEDE] = true;  /* test_plan_relocate.c */
@@ -88,7 +88,8 @@ static void planned_steps_agree_with_their_kind(void **state)
     is_seen[DO_REPAIR] = true;      /* test_plan_repair.c */
     is_seen[DO_CANCEL_MOVE] = true; /* test_stream_quorum.c */
     /* tests/unit/core/plan/domains and tests/integration/domains */
-    is_seen[DO_UNMIRROR] = is_seen[DO_PURGE] = is_seen[DO_MOVE_CONSUMERS] = is_seen[DO_KICK] = true;
+    is_seen[DO_UNMIRROR] = is_seen[DO_PURGE] = is_seen[DO_MOVE_CONSUMERS] = is_seen[DO_DISCONNECT] =
+        true;
     facts.lock.state = LOCK_MISSING;
     plan_world_begin("2.15.2", 6);
     check_plans(&facts, is_seen);

@@ -1,1 +1,1 @@
-fs_test(step_drop_origin WRAP api_read)
+fs_test(step_discard_origin WRAP api_read)

@@ -145,12 +145,12 @@ static void only_a_mirror_is_deleted_for_a_move(void **state)
 {
     (void)state;
     const struct plan_step detach = {
-        .kind = DO_DETACH, .account = "APP", .stream = "M", .expect = "A"};
+        .kind = DO_DELETE_MIRROR, .account = "APP", .stream = "M", .expect = "A"};
     struct step_ctx ctx = {.step = &detach};
     struct api_reply reply = {0};
     sent[0] = '\0';
-    assert_int_equal(step_ops_detach.check(&ctx), STEP_CHECK_NO);
-    assert_int_equal(step_ops_detach.execute(&ctx, &reply, NULL), ST_REFUSED);
+    assert_int_equal(step_ops_delete_mirror.check(&ctx), STEP_CHECK_NO);
+    assert_int_equal(step_ops_delete_mirror.execute(&ctx, &reply, NULL), ST_REFUSED);
     assert_string_equal(sent, "");
     api_reply_end(&reply);
 }

@@ -1,5 +1,5 @@
 /*
- * test_step_drop_origin.c - a reply from the wrong JetStream domain proves nothing about an old origin.
+ * test_step_discard_origin.c - a reply from the wrong JetStream domain proves nothing about an old origin.
  *
  * The linker gives us a server (CMakeLists.txt), which always replies from the domain "west".
  */
@@ -31,12 +31,12 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
 
 static enum step_check check_in(const char *domain)
 {
-    const struct plan_step step = {.kind = DO_DROP_ORIGIN,
+    const struct plan_step step = {.kind = DO_DISCARD_ORIGIN,
                                    .stream = "A",
                                    .region = "rg1",
                                    .values = {{PLAN_DOMAIN, domain}},
                                    .value_count = 1};
-    return step_ops_drop_origin.check(&(struct step_ctx){.step = &step});
+    return step_ops_discard_origin.check(&(struct step_ctx){.step = &step});
 }
 
 static void a_mirror_in_another_domain_does_not_show_that_the_origin_is_gone(void **state)
@@ -49,7 +49,7 @@ static void a_mirror_in_another_domain_does_not_show_that_the_origin_is_gone(voi
 static void a_younger_stream_in_another_domain_allows_no_delete(void **state)
 {
     (void)state;
-    const struct plan_step step = {.kind = DO_DROP_ORIGIN,
+    const struct plan_step step = {.kind = DO_DISCARD_ORIGIN,
                                    .stream = "A",
                                    .expect = "A",
                                    .expect_region = "rg2",
@@ -57,8 +57,9 @@ static void a_younger_stream_in_another_domain_allows_no_delete(void **state)
                                    .value_count = 2};
     struct api_reply reply = {0};
     struct err err = {0};
-    assert_int_equal(step_ops_drop_origin.execute(&(struct step_ctx){.step = &step}, &reply, &err),
-                     ST_TIMEOUT);
+    assert_int_equal(
+        step_ops_discard_origin.execute(&(struct step_ctx){.step = &step}, &reply, &err),
+        ST_TIMEOUT);
     assert_non_null(strstr(err.text, "does not lead to the JetStream domain east"));
 }
 

@@ -1,5 +1,5 @@
 /*
- * step_kick.c - KICK: disconnect the clients and edges of the domain that has lost the writes.
+ * step_disconnect.c - DISCONNECT: disconnect the clients and edges of the domain that has lost the writes.
  *
  * Why:   the link carries no client traffic, so a client works again only after it has reconnected
  *        through the changed address.
@@ -251,7 +251,8 @@ static enum fs_status kick_until_gone(struct step_ctx *ctx, struct link_servers 
     return status == ST_OK ? describe(&first, &last, reply) : status;
 }
 
-static enum fs_status execute_kick(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status execute_disconnect(struct step_ctx *ctx, struct api_reply *reply,
+                                         struct err *err)
 {
     struct link_servers link = {0};
     strbuf_init(&link.replies, alloc_heap());
@@ -260,4 +261,5 @@ static enum fs_status execute_kick(struct step_ctx *ctx, struct api_reply *reply
     return status;
 }
 
-const struct step_ops step_ops_kick = {.execute = execute_kick, .render = step_fill_later};
+const struct step_ops step_ops_disconnect = {.execute = execute_disconnect,
+                                             .render = step_fill_later};

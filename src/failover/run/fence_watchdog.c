@@ -1,11 +1,11 @@
 /*
- * keep.c - start the fence watchdog, a process that outlives the run and its terminal.
+ * fence_watchdog.c - start the fence watchdog, a process that outlives the run and its terminal.
  *
  * How:   `farshore keep --detach RUN` forks, prints the background process's id, and exits.
  * Rules: the run's thread blocks all signals, so the child's signal mask and handlers are reset.
  * See:   command_keep.c
  */
-#include "farshore/failover/keep.h"
+#include "farshore/failover/fence_watchdog.h"
 
 #include <errno.h>
 #include <stdint.h>
@@ -35,7 +35,8 @@ static int64_t read_watchdog_pid(pid_t child, int in_fd)
     return is_reported ? number : 0;
 }
 
-long keep_leave(const struct config *config, const char *run, char *text, size_t text_bytes)
+long fence_watchdog_start(const struct config *config, const char *run, char *text,
+                          size_t text_bytes)
 {
     char path[PLACE_BYTES];
     int ends[2] = {-1, -1};
@@ -68,8 +69,8 @@ long keep_leave(const struct config *config, const char *run, char *text, size_t
 
 /* ---- the fences in a journal ---- */
 
-bool keep_is_deleted(const struct journal_state *logged, const struct plan_step *fence,
-                     enum step_state least)
+bool fence_watchdog_is_origin_deleted(const struct journal_state *logged,
+                                      const struct plan_step *fence, enum step_state least)
 {
     for (size_t i = 0; i < logged->step_count; i++) {
         const struct journal_step *step = &logged->steps[i];
@@ -88,7 +89,7 @@ static bool is_origin_fence(const struct journal_step *step, enum step_state lea
            plan_step_value(&step->plan, PLAN_INTERIM) == NULL;
 }
 
-size_t keep_count_fences(const struct journal_state *logged, enum step_state least)
+size_t fence_watchdog_count_fences(const struct journal_state *logged, enum step_state least)
 {
     size_t count = 0;
     for (size_t i = 0; i < logged->step_count; i++) {
@@ -97,13 +98,14 @@ size_t keep_count_fences(const struct journal_state *logged, enum step_state lea
     return count;
 }
 
-size_t keep_copy_fences(const struct journal_state *logged, enum step_state least,
-                        struct plan_step *out)
+size_t fence_watchdog_copy_fences(const struct journal_state *logged, enum step_state least,
+                                  struct plan_step *out)
 {
     size_t count = 0;
     for (size_t i = 0; i < logged->step_count; i++) {
         const struct journal_step *step = &logged->steps[i];
-        if (is_origin_fence(step, least) && !keep_is_deleted(logged, &step->plan, STEP_DONE)) {
+        if (is_origin_fence(step, least) &&
+            !fence_watchdog_is_origin_deleted(logged, &step->plan, STEP_DONE)) {
             if (out != NULL) {
                 out[count] = step->plan;
             }

@@ -1,5 +1,5 @@
 /*
- * test_plan_shrink.c - which dead server a failover removes from the meta group, and the wait for its return.
+ * test_plan_remove_peer.c - which dead server a failover removes from the meta group, and the wait for its return.
  */
 #include "support/cmocka_all.h"
 
@@ -170,7 +170,7 @@ static void an_unknown_placement_is_at_risk(void **state)
     plan_world_kill(false);
     fail_over(NULL);
     assert_string_equal(removed(), "none");
-    assert_true(plan->shrink.is_unknown);
+    assert_true(plan->peer_removal.is_unknown);
     assert_note("no observer has saved where they are");
 }
 

@@ -1,5 +1,5 @@
 /*
- * plan_shrink.c - remove one dead server from the meta group, so that the quorum outlasts a rescue, and
+ * plan_remove_peer.c - remove one dead server from the meta group, so that the quorum outlasts a rescue, and
  * wait for that server before streams return to its region.
  *
  * Why:   half of the members is no quorum, and a rescue lasts five minutes. 3 of 5 is a quorum for good.
@@ -7,8 +7,8 @@
  *        where it starts empty. The server is admitted again once it runs and five minutes have passed.
  * Rules: only a dead primary loses a member. A cut link looks like a dead region from both sides, and two
  *        removals would leave two meta leaders for good. An unknown placement counts as at risk.
- * See:   guard_shrink.c; step_shrink.c; docs/guide/fail-over.md "A quorum that lasts";
- *        tests/unit/core/plan/regions/test_plan_shrink.c
+ * See:   guard_remove_peer.c; step_remove_peer.c; docs/guide/fail-over.md "A quorum that lasts";
+ *        tests/unit/core/plan/regions/test_plan_remove_peer.c
  */
 #include <string.h>
 
@@ -139,11 +139,11 @@ static bool is_safer(const struct risk *risk, const char *name, const struct ris
                                                       : strcmp(name, best_name) < 0;
 }
 
-/* Fill in plan->shrink with the requested member of the dead region, or else the one with the least at risk. */
+/* Fill in plan->peer_removal with the requested member of the dead region, or else the one with the least at risk. */
 static struct risk choose_server(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
-    struct plan_shrink *shrink = &ctx->plan->shrink;
+    struct plan_peer_removal *removal = &ctx->plan->peer_removal;
     const char *wanted = ctx->request->removed_server;
     struct risk best = {0};
     for (uint32_t i = 0; i < model->server_count; i++) {
@@ -153,13 +153,13 @@ static struct risk choose_server(struct plan_ctx *ctx)
             continue;
         }
         struct risk risk = risk_of(ctx, row);
-        if (is_safer(&risk, row->name, &best, shrink->server)) {
+        if (is_safer(&risk, row->name, &best, removal->server)) {
             best = risk;
-            shrink->server = plan_keep(ctx->plan, row->name);
+            removal->server = plan_keep(ctx->plan, row->name);
         }
     }
-    shrink->at_risk = best.names;
-    shrink->is_unknown = best.count == UINT32_MAX;
+    removal->at_risk = best.names;
+    removal->is_unknown = best.count == UINT32_MAX;
     return best;
 }
 
@@ -170,7 +170,7 @@ static bool was_primary(const struct plan_ctx *ctx)
            view_has_failed_over(ctx->model, ctx->from);
 }
 
-static const char *obstacle_of_shrink(struct plan_ctx *ctx, const struct plan_step *rescue)
+static const char *obstacle_of_removal(struct plan_ctx *ctx, const struct plan_step *rescue)
 {
     struct plan *plan = ctx->plan;
     uint64_t survivors = json_u64(json_span_text(plan_step_value(rescue, "quorum")), "");
@@ -184,19 +184,20 @@ static const char *obstacle_of_shrink(struct plan_ctx *ctx, const struct plan_st
 }
 
 /* Store the record, flag the dead servers offline, and send SERVER.REMOVE for one of them. */
-DEFINE_STEP_KIND(shrink, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+DEFINE_STEP_KIND(remove_peer_for_quorum, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_ASSUMES_DEATH);
 
 static void add_removal(struct plan_ctx *ctx, bool needs_deletes)
 {
     struct plan *plan = ctx->plan;
-    const char *server = plan->shrink.server;
+    const char *server = plan->peer_removal.server;
     int64_t members = 0;
     for (uint32_t i = 0; i < ctx->model->server_count; i++) {
         members += is_member_in(ctx->model, i, ctx->from) ? 1 : 0;
     }
-    struct plan_step *step = STEP_IN(ctx, plan->to, DO_SHRINK, "remove-peer", "remove ", server,
-                                     " from the meta group, so that the quorum lasts");
+    struct plan_step *step =
+        STEP_IN(ctx, plan->to, DO_REMOVE_PEER_FOR_QUORUM, "remove-peer", "remove ", server,
+                " from the meta group, so that the quorum lasts");
     step->subject = JS_SERVER_REMOVE;
     step->body = "{\"peer\":{server}}";
     step->expect = server;
@@ -205,29 +206,29 @@ static void add_removal(struct plan_ctx *ctx, bool needs_deletes)
                   PLAN_JSON(plan, JSON_TEXT("server", server), JSON_TEXT("region", plan->from),
                             JSON_INT("members", members)));
     step_add_flag(plan, step, PLAN_NEEDS_DELETES, needs_deletes);
-    plan->shrink.is_planned = true;
+    plan->peer_removal.is_planned = true;
 }
 
-void plan_add_shrink(struct plan_ctx *ctx)
+void plan_add_peer_removal(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
-    struct plan_shrink *shrink = &plan->shrink;
+    struct plan_peer_removal *removal = &plan->peer_removal;
     const char *wanted = ctx->request->removed_server;
     size_t rescue = plan_find_step(plan, "rescue");
     bool has_rescue = rescue != SIZE_MAX;
-    shrink->obstacle = has_rescue ? obstacle_of_shrink(ctx, &plan->steps[rescue]) : NULL;
-    if (has_rescue && shrink->obstacle == NULL) {
+    removal->obstacle = has_rescue ? obstacle_of_removal(ctx, &plan->steps[rescue]) : NULL;
+    if (has_rescue && removal->obstacle == NULL) {
         struct risk risk = choose_server(ctx);
-        if (shrink->server == NULL) {
-            shrink->obstacle = JOIN(plan, "the meta group has no known member ",
-                                    wanted != NULL ? "of that name " : "", "in ", plan->from);
+        if (removal->server == NULL) {
+            removal->obstacle = JOIN(plan, "the meta group has no known member ",
+                                     wanted != NULL ? "of that name " : "", "in ", plan->from);
         } else if (wanted != NULL || risk.count == 0) {
             add_removal(ctx, risk.needs_deletes && wanted == NULL);
         }
     }
-    if (wanted != NULL && !shrink->is_planned && plan->lack == NULL) {
+    if (wanted != NULL && !removal->is_planned && plan->lack == NULL) {
         plan->lack = JOIN(plan, "--remove-server ", plan_keep_clean(plan, wanted), ": ",
-                          has_rescue ? shrink->obstacle : "this plan needs no rescue");
+                          has_rescue ? removal->obstacle : "this plan needs no rescue");
     }
 }
 

@@ -1,5 +1,5 @@
 /*
- * run_shrink.c - run the step that makes the quorum last before the rescue ends, however long the run is.
+ * run_remove_peer.c - run the step that makes the quorum last before the rescue ends, however long the run is.
  *
  * Why:   the step is planned last, where it delays no application and the dead origins are already deleted.
  *        A large copy, or a workload that does not start, can take longer than a rescue lasts.
@@ -7,7 +7,7 @@
  *        If the server has the only replica of an origin, the step also follows the deletes, because a run
  *        that dies must leave that origin whole. The thread renews the rescue until then.
  * Rules: its failure does not stop the run. The result says that the quorum will end.
- * See:   step_shrink.c; tests/integration/keep_names/lasting_quorum.py
+ * See:   step_remove_peer.c; tests/integration/keep_names/lasting_quorum.py
  */
 #include <stdio.h>
 #include <string.h>
@@ -33,8 +33,8 @@ static bool is_due(struct executor *exec)
     bool is_old = exec->rescued_ns == 0 || clock_mono_ns() - exec->rescued_ns >= DUE_NS;
     pthread_mutex_unlock(&exec->rescue_mutex);
     pthread_mutex_lock(&exec->mutex);
-    bool is_it = is_old && exec->shrink.steps_left == 0 && exec->halted == RUN_NONE &&
-                 !run_shrink_is_unsafe(exec, exec->shrink.index);
+    bool is_it = is_old && exec->peer_removal.steps_left == 0 && exec->halted == RUN_NONE &&
+                 !run_peer_removal_is_unsafe(exec, exec->peer_removal.index);
     pthread_mutex_unlock(&exec->mutex);
     return is_it;
 }
@@ -42,7 +42,7 @@ static bool is_due(struct executor *exec)
 static bool awaits_deletes(struct executor *exec)
 {
     pthread_mutex_lock(&exec->mutex);
-    bool is_it = exec->shrink.deletes_left > 0;
+    bool is_it = exec->peer_removal.deletes_left > 0;
     pthread_mutex_unlock(&exec->mutex);
     return is_it;
 }
@@ -51,81 +51,81 @@ static void *watch(void *context)
 {
     struct executor *exec = context;
     struct run_step_result result;
-    struct wait wait = wait_begin(WAIT_SHRINK_DUE);
-    while (!atomic_load(&exec->shrink.is_claimed) && !run_is_stopping(exec)) {
+    struct wait wait = wait_begin(WAIT_PEER_REMOVAL_DUE);
+    while (!atomic_load(&exec->peer_removal.is_claimed) && !run_is_stopping(exec)) {
         if (!is_due(exec)) {
             (void)wait_pause(&wait);
         } else if (awaits_deletes(exec)) {
             (void)wait_pause(&wait);
             if (wait.pauses % RENEW_PAUSES == 0) {
-                run_hold_quorum(exec, exec->shrink.index, false);
+                run_hold_quorum(exec, exec->peer_removal.index, false);
             }
-        } else if (!atomic_exchange(&exec->shrink.is_claimed, true)) {
-            run_step(exec, exec->shrink.index, &result);
-            exec->shrink.has_run = true;
+        } else if (!atomic_exchange(&exec->peer_removal.is_claimed, true)) {
+            run_step(exec, exec->peer_removal.index, &result);
+            exec->peer_removal.has_run = true;
         }
     }
     return NULL;
 }
 
-void run_shrink_begin(struct executor *exec)
+void run_peer_removal_begin(struct executor *exec)
 {
     const struct run_options *options = exec->options;
-    struct run_shrink *shrink = &exec->shrink;
+    struct run_peer_removal *removal = &exec->peer_removal;
     size_t deletes = 0;
     for (size_t i = 0; i < options->step_count; i++) {
         const struct plan_step *step = &options->steps[i];
         if (!run_is_done(options, i) && !run_is_skipped(options, i)) {
-            shrink->index = step->kind == DO_SHRINK ? i : shrink->index;
-            shrink->steps_left += step->kind == DO_RESCUE || is_dead_fence(step) ? 1 : 0;
+            removal->index = step->kind == DO_REMOVE_PEER_FOR_QUORUM ? i : removal->index;
+            removal->steps_left += step->kind == DO_RESCUE || is_dead_fence(step) ? 1 : 0;
             deletes += step->kind == DO_ERASE ? 1 : 0;
         }
     }
-    if (shrink->index != RUN_NONE &&
-        plan_step_value(&options->steps[shrink->index], PLAN_NEEDS_DELETES) != NULL) {
-        shrink->deletes_left = deletes;
+    if (removal->index != RUN_NONE &&
+        plan_step_value(&options->steps[removal->index], PLAN_NEEDS_DELETES) != NULL) {
+        removal->deletes_left = deletes;
     }
-    shrink->has_thread = shrink->index != RUN_NONE && !options->is_aborting &&
-                         thread_start(&shrink->thread, watch, exec, NULL) == ST_OK;
+    removal->has_thread = removal->index != RUN_NONE && !options->is_aborting &&
+                          thread_start(&removal->thread, watch, exec, NULL) == ST_OK;
 }
 
-bool run_shrink_join(struct executor *exec)
+bool run_peer_removal_join(struct executor *exec)
 {
-    atomic_store(&exec->shrink.is_claimed, true);
-    if (exec->shrink.has_thread) {
-        pthread_join(exec->shrink.thread, NULL);
-        exec->shrink.has_thread = false;
+    atomic_store(&exec->peer_removal.is_claimed, true);
+    if (exec->peer_removal.has_thread) {
+        pthread_join(exec->peer_removal.thread, NULL);
+        exec->peer_removal.has_thread = false;
     }
-    return exec->shrink.has_run && exec->shrink.failure[0] == '\0';
+    return exec->peer_removal.has_run && exec->peer_removal.failure[0] == '\0';
 }
 
-bool run_shrink_is_unsafe(const struct executor *exec, size_t index)
+bool run_peer_removal_is_unsafe(const struct executor *exec, size_t index)
 {
     const struct run_options *options = exec->options;
     return plan_step_value(&options->steps[index], PLAN_NEEDS_DELETES) != NULL &&
            (exec->failed_lanes > 0 || options->skip_count > 0);
 }
 
-void run_shrink_note(struct executor *exec, const struct step_ctx *ctx, bool is_done)
+void run_peer_removal_note(struct executor *exec, const struct step_ctx *ctx, bool is_done)
 {
-    struct run_shrink *shrink = &exec->shrink;
-    if (ctx->step->kind == DO_SHRINK) {
-        text_copy(shrink->failure, sizeof(shrink->failure), is_done ? "" : ctx->text);
+    struct run_peer_removal *removal = &exec->peer_removal;
+    if (ctx->step->kind == DO_REMOVE_PEER_FOR_QUORUM) {
+        text_copy(removal->failure, sizeof(removal->failure), is_done ? "" : ctx->text);
     } else if ((ctx->step->kind == DO_RESCUE || is_dead_fence(ctx->step)) &&
-               shrink->steps_left > 0) {
-        shrink->steps_left--;
-    } else if (ctx->step->kind == DO_ERASE && is_done && shrink->deletes_left > 0) {
-        shrink->deletes_left--;
+               removal->steps_left > 0) {
+        removal->steps_left--;
+    } else if (ctx->step->kind == DO_ERASE && is_done && removal->deletes_left > 0) {
+        removal->deletes_left--;
     }
 }
 
-void run_report_shrink(const struct executor *exec)
+void run_report_peer_removal(const struct executor *exec)
 {
     char *text = exec->report->text;
     size_t length = strlen(text);
-    if (exec->shrink.failure[0] != '\0') {
+    if (exec->peer_removal.failure[0] != '\0') {
         (void)snprintf(text + length, sizeof(exec->report->text) - length,
                        "; " OUTCOME_QUORUM_ENDS ": the removal is not confirmed (%.200s)",
-                       exec->shrink.failure);
+                       exec->peer_removal.failure);
     }
 }

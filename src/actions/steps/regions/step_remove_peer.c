@@ -1,5 +1,5 @@
 /*
- * step_shrink.c - SHRINK: remove one dead server from the meta group, so that the survivors are a majority.
+ * step_remove_peer.c - REMOVE_PEER_FOR_QUORUM: remove one dead server from the meta group, so that the survivors are a majority.
  *                 REJOIN: wait until that server is a member again.
  *
  * How:   the record of the removal is stored first, so that every process keeps expecting the server.
@@ -8,7 +8,7 @@
  *        The leader also deletes the server's ephemeral consumers, and sends the response to each delete
  *        to the client that asked for the consumer. A KV watcher that still waits for one then ends.
  *        Once the servers are flagged, new requests get an error after which a watcher tries again.
- * See:   core/plan/regions/plan_shrink.c; run_shrink.c; tests/integration/keep_names/lasting_quorum.py
+ * See:   core/plan/regions/plan_remove_peer.c; run_remove_peer.c; tests/integration/keep_names/lasting_quorum.py
  */
 #include <openssl/evp.h>
 #include <string.h>
@@ -123,7 +123,7 @@ static bool query_members(struct step_ctx *ctx, struct api_reply *reply, struct 
     return meta.length > 0;
 }
 
-/* ---- SHRINK ---- */
+/* ---- REMOVE_PEER_FOR_QUORUM ---- */
 
 static enum step_check check_majority(struct step_ctx *ctx)
 {
@@ -219,7 +219,7 @@ static enum fs_status prepare_removal(struct step_ctx *ctx, struct err *err)
     return status;
 }
 
-static enum fs_status shrink(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status remove_peer(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     char id[PEER_ID_LENGTH + 1];
     print_peer_id(ctx->step->expect, id);
@@ -228,9 +228,9 @@ static enum fs_status shrink(struct step_ctx *ctx, struct api_reply *reply, stru
     return status == ST_OK ? step_send_body(ctx, body, reply, err) : status;
 }
 
-const struct step_ops step_ops_shrink = {
+const struct step_ops step_ops_remove_peer_for_quorum = {
     .check = check_majority,
-    .execute = shrink,
+    .execute = remove_peer,
     .timeout_ns = 20 * NS_PER_S,
 };
 

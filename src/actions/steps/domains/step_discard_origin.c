@@ -1,5 +1,5 @@
 /*
- * step_drop_origin.c - DROP_ORIGIN: delete an old origin whose promoted stream its owner has deleted.
+ * step_discard_origin.c - DISCARD_ORIGIN: delete an old origin whose promoted stream its owner has deleted.
  *
  * Rules: the other domain must reply that the promoted stream is gone, or have a younger one of its
  *        name. A snapshot that the run took must be intact.
@@ -63,7 +63,7 @@ static enum fs_status execute_drop(struct step_ctx *ctx, struct api_reply *reply
     return status == ST_OK && reply->outcome == OUTCOME_OK ? step_send(ctx, reply, err) : status;
 }
 
-const struct step_ops step_ops_drop_origin = {
+const struct step_ops step_ops_discard_origin = {
     .check = check_dropped,
     .execute = execute_drop,
     .timeout_ns = 20 * NS_PER_S,

@@ -1,8 +1,8 @@
 /*
- * guard_shrink.c - will the meta quorum outlast the plan's rescue?
+ * guard_remove_peer.c - will the meta quorum outlast the plan's rescue?
  *
  * Rules: it never holds up a plan, because the streams must move in any case. Only `check` turns its notes into warnings.
- * See:   core/plan/regions/plan_shrink.c; tests/unit/core/plan/regions/test_plan_shrink.c
+ * See:   core/plan/regions/plan_remove_peer.c; tests/unit/core/plan/regions/test_plan_remove_peer.c
  */
 #include "core/guards/guard_impl.h"
 #include "farshore/core/plan/plan_permissions.h"
@@ -48,22 +48,22 @@ static bool report_denied(struct guard_ctx *ctx)
 
 static void report_unplanned(struct guard_ctx *ctx)
 {
-    const struct plan_shrink *shrink = &ctx->plan->shrink;
-    if (shrink->obstacle != NULL) {
+    const struct plan_peer_removal *removal = &ctx->plan->peer_removal;
+    if (removal->obstacle != NULL) {
         FIND_REASON(ctx, "ends", NULL, NULL, GUARD_GO, 0,
-                    "the meta quorum ends after 5 minutes: ", shrink->obstacle);
+                    "the meta quorum ends after 5 minutes: ", removal->obstacle);
         guard_set_note(ctx);
         SET_REMEDY(ctx, ctx->guard->remedy);
         return;
     }
     FIND_REASON(ctx, "ends", NULL, NULL, GUARD_GO, 0,
                 "the meta quorum ends after 5 minutes, because no server can be removed safely. ",
-                "Removing ", shrink->server, " could erase ", shrink->at_risk);
+                "Removing ", removal->server, " could erase ", removal->at_risk);
     guard_set_note(ctx);
     SET_REMEDY(ctx, ctx->guard->remedy, " Or accept that risk with --remove-server ",
-               shrink->server, ".");
+               removal->server, ".");
     /* `check` may not have listed the consumers, whereas an observer has. */
-    guard_day(ctx)->outlook = shrink->is_unknown ? OUTLOOK_HOLDS : OUTLOOK_WARNS;
+    guard_day(ctx)->outlook = removal->is_unknown ? OUTLOOK_HOLDS : OUTLOOK_WARNS;
     guard_day(ctx)->remedy =
         "give those streams three replicas or a mirror, run an observer and "
         "the gates, run `farshore plan repair` for tail mirrors, or " EXTRA_SERVER;
@@ -71,23 +71,23 @@ static void report_unplanned(struct guard_ctx *ctx)
 
 static void check_lasting(struct guard_ctx *ctx)
 {
-    const struct plan_shrink *shrink = &ctx->plan->shrink;
-    if (shrink->server == NULL && shrink->obstacle == NULL) {
+    const struct plan_peer_removal *removal = &ctx->plan->peer_removal;
+    if (removal->server == NULL && removal->obstacle == NULL) {
         NOT_APPLICABLE(ctx, "the plan removes no server");
         return;
     }
-    if (!shrink->is_planned) {
+    if (!removal->is_planned) {
         report_unplanned(ctx);
         return;
     }
-    if (shrink->at_risk != NULL) {
-        FIND_REASON(ctx, "erases", NULL, NULL, GUARD_GO, 0, "removing ", shrink->server,
-                    " can erase ", shrink->at_risk);
+    if (removal->at_risk != NULL) {
+        FIND_REASON(ctx, "erases", NULL, NULL, GUARD_GO, 0, "removing ", removal->server,
+                    " can erase ", removal->at_risk);
         guard_set_note(ctx);
         SET_REMEDY(ctx, "To keep that, leave out --remove-server, and " EXTRA_SERVER ".");
     }
-    if (!report_denied(ctx) && shrink->at_risk == NULL) {
-        FIND(ctx, GUARD_GO, 0, "the quorum lasts once ", shrink->server,
+    if (!report_denied(ctx) && removal->at_risk == NULL) {
+        FIND(ctx, GUARD_GO, 0, "the quorum lasts once ", removal->server,
              " is removed from the meta group, and nothing that is needed has its only replica "
              "there");
     }
