@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Rewrite the files that are generated from the program: reference pages, man pages, the JSON Schema and the completion scripts.
+"""Rewrite the files that are generated from the program: pages of the manual, man pages, the JSON Schema and the completion scripts.
 
 Usage: scripts/man.py FARSHORE            update them
        scripts/man.py FARSHORE --check    exit with 1 if that would change one
@@ -9,7 +9,7 @@ farshore-lab must be beside FARSHORE, because it has the help of the lab's subco
 import json
 import sys
 
-from manual import commands_page, config_page, help_text, keys_page, man_pages, metrics_page
+from manual import commands_page, config_page, help_text, keys_page, man_pages, metrics_page, steps_page
 from manual.help_text import output_of
 from manual.sources import ROOT
 
@@ -26,6 +26,7 @@ def generated_files(program: str) -> dict[str, str]:
             "docs/reference/configuration-keys.md": config_page.page(schema),
             "docs/reference/keys.md": keys_page.page(),
             "docs/reference/metrics.md": metrics_page.page(),
+            "docs/develop/step-index.md": steps_page.page(),
             **{name: man_pages.updated((ROOT / name).read_text(encoding="utf-8"), lines) for name, lines in man.items()},
             **{f"packaging/completions/{name}": output_of(program, "completion", shell) for shell, name in COMPLETIONS.items()}}
 

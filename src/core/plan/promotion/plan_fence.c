@@ -175,12 +175,11 @@ static void add_announcement(struct plan_ctx *ctx, const struct announcement *an
 {
     struct plan *plan = ctx->plan;
     const char *name = announcement->name;
-    const char *id =
-        JOIN(plan, is_undo ? "withdraw" : "announce", is_only ? "" : JOIN(plan, ".", name));
+    const char *suffix = is_only ? "" : JOIN(plan, ".", name);
     const char *shutdown = JOIN(plan, SYS_SERVER_EVENT, announcement->id, ".SHUTDOWN");
     if (is_undo) {
-        struct plan_step *step =
-            STEP_IN(ctx, plan->to, DO_WITHDRAW, id, "mark ", name, " as offline again");
+        struct plan_step *step = STEP_IN(ctx, plan->to, DO_WITHDRAW, JOIN(plan, "withdraw", suffix),
+                                         "mark ", name, " as offline again");
         step->subject = shutdown;
         step->body = "{server}";
         step->undo = "not needed: the server is offline";
@@ -188,8 +187,8 @@ static void add_announcement(struct plan_ctx *ctx, const struct announcement *an
         return;
     }
     struct plan_step *step =
-        STEP_IN(ctx, plan->to, DO_ANNOUNCE, id, "if the servers refuse the fence, announce ", name,
-                " as online");
+        STEP_IN(ctx, plan->to, DO_ANNOUNCE, JOIN(plan, "announce", suffix),
+                "if the servers refuse the fence, announce ", name, " as online");
     step->subject = JOIN(plan, SYS_SERVER_EVENT, announcement->id, ".STATSZ");
     step->body = "{\"server\":{server},\"statsz\":{statsz}}";
     step->undo = "the withdraw step reverts this";
