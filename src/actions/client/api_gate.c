@@ -71,6 +71,8 @@ static enum fs_status prepare_change(struct change *change, struct err *err)
                                            .subject = passing->subject,
                                            .body = passing->body,
                                            .epoch = lock_epoch(right->lock)};
+    /* The intent is on the disk before the request leaves. After a crash with the request in
+     * flight, the resume finds the step UNSURE, and waits for its effect before it sends again. */
     status = journal_intent(right->journal, &intent, &number, err);
     if (status != ST_OK) {
         return status;
@@ -82,6 +84,7 @@ static enum fs_status prepare_change(struct change *change, struct err *err)
     if (right->await_copy != NULL) {
         status = right->await_copy(right->context, right->needs_copy, err);
     }
+    /* The proof follows the waits for the disk and the copy, so that it is fresh at the send. */
     if (status == ST_OK && passing->prove != NULL) {
         change->obstacle = change->reply->text;
         status = passing->prove(passing->context, change->reply, err);

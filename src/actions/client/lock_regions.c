@@ -308,6 +308,9 @@ static enum fs_status settle_silence(struct lock *whole, struct err *err)
     if (strcmp(stream, whole->regions->dead_stream) != 0) {
         whole->regions->dropped_region = lock_region_of(whole->api, stream);
     }
+    /* The delete needs the meta quorum, so a holder that is cut off from it drops no other stream.
+     * The stream has only the lock's value. If this process dies, the next holder finds it missing
+     * from the list. */
     return delete_stream(whole, stream, err);
 }
 

@@ -3,7 +3,6 @@
  *
  * How:   the copy stops sourcing, the lost stream is deleted, and a new one sources the copy. That one gets
  *        its subjects once it is complete, and then all copies are deleted, because its sequences may differ.
- *        A copy without a source therefore marks a restore that was interrupted.
  * Rules: a state bucket or journal stream is deleted only if this region has its copy.
  * See:   include/farshore/actions/own_spread.h; tests/integration/keep_names/either_region.py
  */
@@ -124,6 +123,8 @@ static enum fs_status recreate(struct restore *restore, enum own_stream_state st
         status = own_update(restore->region, restore->permit, copy.raw,
                             &(struct own_variant){.edits = {{"sources", NULL}}}, err);
     }
+    /* The copy in this region is all that the new stream needs. It has no source by now, so if the
+     * process dies, the next one sees that a restore has begun, and continues it. */
     if (status == ST_OK && state != OWN_MISSING) {
         status = delete_stream(restore, restore->stream, err);
     }

@@ -202,6 +202,8 @@ static enum mirror_slot create_mirror(struct step_ctx *ctx, const char *config, 
             return slot;
         }
         if (wait_elapsed_ns(&wait) >= dropped_ns && slot != SLOT_UNKNOWN) {
+            /* Only the remains of the restore have the name, and the origin still has all its
+             * messages. */
             char no[ERR_TEXT_BYTES];
             (void)change_mirror(ctx, JS_STREAM_DELETE, NULL, no, sizeof(no));
         }
@@ -371,6 +373,8 @@ static enum run_rollback finish_rollback(struct executor *exec, size_t fence, si
                                          bool can_arrive, char note[ERR_TEXT_BYTES])
 {
     char mirror[288] = "";
+    /* The origin has its subjects by now. If the run dies before the steps are marked, its resume
+     * may skip the fence, but the drain cannot pass without one, so nothing is promoted. */
     recreate_mirror(exec, fence, stopped, mirror, sizeof(mirror));
     mark_undone(exec, fence, stopped, can_arrive);
     (void)snprintf(

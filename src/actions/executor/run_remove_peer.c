@@ -3,9 +3,7 @@
  *
  * Why:   the step is planned last, where it delays no application and the dead origins are already deleted.
  *        A large copy, or a workload that does not start, can take longer than a rescue lasts.
- * How:   a thread runs the step out of turn, once the rescue is old and every dead origin is fenced.
- *        If the server has the only replica of an origin, the step also follows the deletes, because a run
- *        that dies must leave that origin whole. The thread renews the rescue until then.
+ * How:   a thread runs the step out of turn, once the rescue is old and the fences have been tried.
  * Rules: its failure does not stop the run. The result says that the quorum will end.
  * See:   step_remove_peer.c; tests/integration/keep_names/lasting_quorum.py
  */
@@ -56,6 +54,9 @@ static void *watch(void *context)
         if (!is_due(exec)) {
             (void)wait_pause(&wait);
         } else if (awaits_deletes(exec)) {
+            /* The server has the only replica of an origin, which the removal can erase. A run that
+             * dies must leave that origin whole, so the rescue is renewed until the origins are
+             * deleted. */
             (void)wait_pause(&wait);
             if (wait.pauses % RENEW_PAUSES == 0) {
                 run_hold_quorum(exec, exec->peer_removal.index, false);

@@ -157,6 +157,8 @@ static void execute_step(struct step_ctx *ctx, const struct step_ops *ops,
 {
     struct api_reply reply = {0};
     struct err err = {0};
+    /* Some steps destroy the last copy of a config or of consumers. With the move's record on the
+     * servers first, a new plan on any machine can finish the move, even without this journal. */
     enum fs_status status =
         step_kind_has(ctx->step->kind, STEP_NEEDS_RECORD) ? step_await_record(ctx, &err) : ST_OK;
     status = status == ST_OK ? (ops->execute != NULL ? ops->execute : step_send)(ctx, &reply, &err)

@@ -235,6 +235,7 @@ static enum fs_status change(struct api *api, struct api_right right, const stru
     if (is_kept) {
         status = orphan_put_kept(info_of(copy).raw, &text, err);
     } else if (copy->snapshot != NULL) {
+        /* Journaled before the delete, so that the only copy can be found after a crash. */
         strbuf_put_json(&text, copy->snapshot);
         status = journal_value(right.journal, right.step, "snapshot_folder", text.text, err);
     }
@@ -288,6 +289,8 @@ static void act_on_all(struct orphans *self, const struct api_right *right,
                            "that finishes it",
                            orphan->account, orphan->origin);
         } else if (prove(self, orphan)) {
+            /* Neither copy is changed before both have the snapshots that they need. After a crash
+             * between the two changes, the next turn finds the remaining copy on the servers. */
             if (is_saved(&orphan->copies[PART_MIRROR]) && is_saved(&orphan->copies[PART_TAIL])) {
                 act(self, right, orphan);
             } else {

@@ -313,6 +313,9 @@ static void fence_if_replaced(const struct watch *watch, struct pair *pair,
                                                                                   : 0};
     enum life_state state = life_state_of(&evidence);
     if (life_next(&strategy_domains, VERB_FENCE, state) != NULL) {
+        /* The successor was read a moment ago, and the request is not sent if a run has taken the
+         * lock since, so the writes cannot have moved back. A restarted watchdog reads both streams
+         * again. */
         fence(watch, pair, config);
     } else if (state == LIFE_UNKNOWN) {
         report_obstacle(watch, pair, "the stream that replaced it does not respond");

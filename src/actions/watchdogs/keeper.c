@@ -4,9 +4,7 @@
  * How:   poll the region's servers with JSZ every second, including stream configs while they
  *        return. A fence that a server lacks is resent without waiting for a reply; the next poll
  *        shows the result. The watchdog keeps waiting for servers that are down.
- * Rules: nothing is sent without a meta quorum. A fence is resent only while the meta group still has
- *        it, so an undone fence is never reapplied, and api_change() refuses a later stream of the
- *        name. It carries the config of servers that have caught up with the meta group, or waits.
+ * Rules: a fence carries the config of servers that have caught up with the meta group, or waits.
  * See:   include/farshore/actions/keeper.h; docs/reference/fences.md "The fence watchdog"
  */
 #include "farshore/actions/keeper.h"
@@ -379,6 +377,10 @@ static bool fence_again(struct keeper *keeper)
             (!is_config_known(keeper, i) && clock_mono_ns() - keeper->changed_ns < ALONE_NS)) {
             continue;
         }
+        /* A fence is resent only with a quorum, and while the meta group still has it, so an undone
+         * one is never reapplied. api_change() refuses a later stream of the name. If the watchdog
+         * dies, a server that lacks the fence can accept writes until another watchdog is
+         * started. */
         may_send = !is_first || has_quorum(keeper);
         is_first = false;
         enum step_check checked = may_send ? query_fence(keeper, i) : STEP_CHECK_NO_RESPONSE;

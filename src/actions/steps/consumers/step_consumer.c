@@ -243,6 +243,8 @@ static enum fs_status execute_consumer(struct step_ctx *ctx, struct api_reply *r
         struct json_span info = json_span_buf(&reply->body);
         is_proved = json_has(info, "delivered") && check_info(ctx, info) == STEP_CHECK_YES;
     }
+    /* The old consumer goes only once the new one exists, so one of them always has the position. A
+     * crash in between leaves both, which can repeat deliveries but skips none. */
     if (step_planned_text(ctx, ORIGIN, origin, sizeof(origin))) {
         status = delete_from(ctx, origin, reply, err);
         step_note(ctx, MOVED);

@@ -43,7 +43,6 @@ static enum fs_status check_successor_gone(struct step_ctx *ctx, struct err *err
                : err_set(err, ST_TIMEOUT, "%.200s: %.300s", step->expect, ctx->text);
 }
 
-/* The reservation goes first, so that the owner can create the stream again after any interruption. */
 static enum fs_status execute_drop(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const char *subjects = plan_step_value(ctx->step, PROMOTED_SUBJECTS);
@@ -56,6 +55,8 @@ static enum fs_status execute_drop(struct step_ctx *ctx, struct api_reply *reply
         status = snapshot_find(ctx, &note, err);
         status = status == ST_OK ? snapshot_verify(&note, err) : status;
     }
+    /* The reservation goes first: a resume after the delete finds the step done, and a reservation
+     * that stayed would keep the owner from creating the stream again. */
     if (status == ST_OK && subjects != NULL) {
         pair_store_change(ctx->api, &ctx->right, ctx->step->region, &change, 1);
     }

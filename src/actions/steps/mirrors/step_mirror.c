@@ -3,8 +3,7 @@
  *
  * Facts: a server before 2.12.14 or 2.14.4 that was down may mistake a deleted and recreated stream
  *        for the old one with a new config.
- * Rules: the mirror is created once no server lists the old stream. A mirror that starts too late
- *        is deleted and recreated, which is safe because it is only a copy. The step is done when
+ * Rules: the mirror is created once no server lists the old stream. The step is done when
  *        the mirror has caught up.
  * See:   step_remove.c; core/plan/plan_step.h; tests/unit/actions/steps/test_mirror.c
  */
@@ -307,6 +306,8 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
     bool is_there = has_mirror(ctx);
     for (int creates = 0; creates < CREATES_MOST; creates++) {
         if (is_there && has_gap(ctx)) {
+            /* This mirror is only a copy of the promoted stream. A run that dies after the delete
+             * finds the name free, as it was after REMOVE. */
             if (!delete_mirror(ctx, err)) {
                 return err_set(err, ST_REFUSED,
                                "%.100s lacks its first messages, and could not be deleted",

@@ -131,6 +131,9 @@ static enum fs_status execute_renew(struct step_ctx *ctx, struct api_reply *repl
         step_query_state(ctx, name, &copy) == STEP_CHECK_YES && copy.last_seq < mirror.last_seq) {
         mirror = copy;
     }
+    /* Unless it is held, which delete_old() checks, a tail mirror is only a copy of a live origin.
+     * The start was read before the delete, and can only be too early. A run that dies between the
+     * two requests leaves the origin without a tail mirror until the resume creates one. */
     bool was_auto = false;
     enum fs_status status = delete_old(ctx, &was_auto, reply, err);
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
@@ -172,6 +175,9 @@ static enum fs_status execute_delete_mirror(struct step_ctx *ctx, struct api_rep
 {
     enum fs_status status = delete_old(ctx, NULL, reply, err);
     bool is_sent = status == ST_OK && reply->outcome != OUTCOME_REFUSED;
+    /* A replica of a moving work queue or interest stream that has only the mirror's consumer drops
+     * messages, so the move waits for that consumer to expire. A resume finds the mirror gone, and
+     * does not repeat this wait. */
     if (is_sent && !coverage_is_own(ctx->step->stream) &&
         !strategy_is_across_domains(api_strategy(ctx->api))) {
         step_show_status(ctx, "waiting %d s for %.100s to drop the deleted mirror's consumer",

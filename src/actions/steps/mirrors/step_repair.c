@@ -3,9 +3,7 @@
  * give the mirror its origin's limits.
  *
  * Rules: the step scans again, and refuses if it finds more than was confirmed. Right before each
- *        request, the origin's leader must show that it is intact and lacks those messages. The
- *        tail mirror goes first, because the mirror's excess says what to erase there. The limits go
- *        last, when they delete only what the origin's own have deleted.
+ *        request, the origin's leader must show that it is intact and lacks those messages.
  * Facts: a delete overwrites the message on disk, and a purge does not. A purge with a `seq` below 2
  *        empties the stream.
  * See:   core/plan/mirrors/plan_repair.c; tests/integration/keep_names/repair.py
@@ -279,6 +277,9 @@ static enum fs_status execute_repair(struct step_ctx *ctx, struct api_reply *rep
     tail.may_purge = scan.tail_excess.total > DELETES_MOST;
     tail.is_exact = !copy_drops_messages(copy_config_of(&scan.origin_info));
     enum fs_status status = check_scan(&scan, most, err);
+    /* The tail mirror goes first, because the mirror's excess says what to erase there: after a
+     * crash the next scan still finds it. The limits go last, when they delete only what the
+     * origin's own have. */
     status = status == ST_OK && most != NULL ? erase_all(&tail) : status;
     status = status == ST_OK && most != NULL ? erase_all(&mirror) : status;
     bool updates = step->body != NULL && scan.settings.length > 0;

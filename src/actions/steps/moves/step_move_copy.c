@@ -2,9 +2,7 @@
  * step_move_copy.c - END_COPY and SUPERSEDE: delete the mirrors that a planned move no longer needs.
  *
  * Facts: the deletion of a stream without a leader commits without a response.
- * Rules: a planned move deletes its copy only after the permanent mirror has all replicas in the
- *        standby, and every message of the origin. A failover deletes the others after it has
- *        promoted one. Neither deletes a stream that has stopped being a mirror.
+ * Rules: neither step deletes a stream that has stopped being a mirror.
  * See:   src/core/plan/moves/plan_move_copy.c; tests/integration/keep_names/move_copies.py
  */
 #include "farshore/base/text.h"
@@ -107,6 +105,8 @@ static enum fs_status await_mirror(struct step_ctx *ctx, struct err *err)
 
 static enum fs_status end_copy(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
+    /* Until the permanent mirror is in the standby and has caught up, a failover needs this copy. A
+     * run that dies before the delete leaves only a spare mirror, which the next move deletes. */
     enum fs_status status = await_mirror(ctx, err);
     if (status == ST_END) {
         step_note(
@@ -142,6 +142,9 @@ static enum fs_status supersede(struct step_ctx *ctx, struct api_reply *reply, s
                                         .expects_silence = true,
                                         .is_seen = step_is_seen,
                                         .context = ctx};
+    /* The failover has promoted another mirror of this origin. This one may have died with its
+     * region, so silence does not hold up the delete. The move's record names it for a later
+     * plan. */
     ctx->query_wait_ns = QUERY_LEAST_NS;
     enum fs_status status = refuse_other_stream(ctx, err);
     ctx->query_wait_ns = 0;

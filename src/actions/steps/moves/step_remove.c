@@ -451,18 +451,24 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
     const struct stream_info info = step_info_of(&origin);
     bool trusts_reply = step_has_planned(ctx, PLAN_INTERIM) &&
                         stream_config_api_level(&info.config) >= IN_ORDER_LEVEL;
+    /* A replica without the fence could still accept a write after the comparison. */
     fenced = fenced == STEP_CHECK_YES ? step_query_replicas(ctx, info.raw) : fenced;
     enum fs_status status =
         fenced == STEP_CHECK_YES
             ? check_removable(ctx, &info, &found, &successor_seq, err)
             : err_set(err, step_check_status(fenced), "%s: %.300s", ctx->step->stream, ctx->text);
     api_reply_end(&origin);
+    /* Without a quorum the delete could wait in the meta log, and apply when these checks no longer
+     * hold. The readers' positions, which go with the stream, are in the journal by now. */
     status = status == ST_OK ? step_prove(ctx, reply, err) : status;
     reply->is_confirmed = false; /* the proof is not this step's goal */
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
         return status;
     }
-    status = check_content(ctx, &found, err); /* as close to the delete as possible */
+    /* Both ends are read once more, as close to the delete as possible. A run that dies before the
+     * delete repeats every check. One that dies after it leaves the successor with all messages,
+     * but without a mirror until the resume. */
+    status = check_content(ctx, &found, err);
     status = status == ST_OK ? check_end(ctx, successor_seq, err) : status;
     status = status == ST_OK ? step_send(ctx, reply, err) : status;
     reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK && trusts_reply;

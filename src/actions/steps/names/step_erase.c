@@ -4,9 +4,6 @@
  *
  * Facts: a request about a dead stream commits without a response, so the meta leader is queried
  *        for the result. The servers erase the stream's data when they return.
- * Rules: the region can return at any moment, so it is pinged at most SILENT_NS before each delete. If it
- *        responds, the origin is reconciled first. If not, the guards must confirm that it is dead,
- *        because a partitioned region is silent too. Only a fenced stream is deleted.
  * See:   core/plan/plan_step.h; docs/guide/fail-over.md "Keeping stream names"
  */
 #include "actions/reconcile/copying.h"
@@ -198,10 +195,11 @@ static void purge_old_names(struct step_ctx *ctx)
     api_reply_end(&reply);
 }
 
-/* Copy from the origin, then purge its tail mirror, so that no message is copied twice. */
 static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     char tail[NATS_SUBJECT_BYTES / 2];
+    /* The origin goes only after each of its messages is in the promoted stream, or saved as a
+     * conflict. A run that dies in between compares both streams again, and copies the rest. */
     enum fs_status status = check_replicas(ctx, err);
     status = status == ST_OK ? step_copy_all(ctx, err) : status;
     status = status == ST_OK ? step_save_conflicts(ctx, err) : status;
@@ -209,6 +207,8 @@ static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, s
     if (status == ST_OK) {
         purge_old_names(ctx);
     }
+    /* The tail mirror has only messages of the origin, so a later `reconcile` could copy them
+     * twice. It is purged last, because it is their only other copy if the region fails again. */
     if (status == ST_OK && step_planned_text(ctx, PLAN_TAIL, tail, sizeof(tail))) {
         status = step_empty_tail(ctx, tail, 0, reply, err);
         if (status == ST_OK && reply->outcome != OUTCOME_OK && reply->code != API_NO_STREAM) {
@@ -311,6 +311,9 @@ static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struc
     if (!copy->has_purged_names) {
         purge_old_names(ctx);
     }
+    /* Only a fenced stream is deleted, because any other of this name may be its replacement. The
+     * region can return at any moment, so the choice below is based on a ping that has just
+     * ended. */
     enum fs_status status = prepare_delete(ctx, &responds, err);
     if (status == ST_OK && responds) {
         status = ctx->step->expect != NULL
@@ -320,6 +323,9 @@ static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struc
                                "messages: give up this run, and run `farshore plan unfence`",
                                ctx->step->stream);
     } else if (status == ST_OK) {
+        /* A partitioned region is silent too, so the guards must confirm its death. Unreplicated
+         * messages then survive only in the held tail mirror, or in the folder that a gate sets
+         * aside, which is why the gates' record was stored above. */
         step_end_copying(ctx);
         status = hooks->judge_death != NULL
                      ? hooks->judge_death(hooks->context, step_index(ctx), err)
@@ -327,6 +333,8 @@ static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struc
         /* Retry: a region that the guards see as alive may respond in a moment. */
         status = status == ST_REFUSED ? ST_TIMEOUT : status;
     }
+    /* If the run dies after this, a promoted stream keeps the writes under its interim name. The
+     * resume finds the origin gone, or its replacement in the standby, and deletes nothing. */
     return status == ST_OK ? delete_origin(ctx, reply, err) : status;
 }
 

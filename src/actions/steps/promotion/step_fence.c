@@ -5,8 +5,7 @@
  *        its config, and STREAM.NAMES with a subject filter shows it in one read.
  * Rules: if the stream is up, its own leader must show the fence too: servers older than 2.9.12 may
  *        return without a fence that the meta group has.
- *        No update lowers a limit. It has the stream's current config if that can be read, and otherwise
- *        no limits. An unfence restores a lifted limit only if the stream's contents are within it.
+ *        An unfence restores a lifted limit only if the stream's contents are within it.
  * See:   core/plan/plan_step.h; core/formats/lifted_limits.h
  */
 #include <string.h>
@@ -359,6 +358,9 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
     struct json_span config = {0};
     struct api_reply info = {0};
     enum fs_status status = ST_OK;
+    /* An update replaces the whole config, and the plan's may be outdated. A lower limit in it
+     * would delete messages when the region returns, so the limits are lifted unless the current
+     * config was read. They are noted in the same update, so that no crash can lose them. */
     if (!read_config(ctx, &info, &config)) {
         status = send_lifted(ctx, ctx->body, &fence->lifted, reply, err);
     } else if (ctx->step->kind == DO_UNFENCE) {
@@ -381,13 +383,15 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
     return status;
 }
 
-/* An application's update may lift the fence of a dead origin before any poll has seen it. */
 static enum fs_status execute_fence(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     ((struct step_fence *)ctx->state)->has_run = true;
     if (strategy_is_across_domains(api_strategy(ctx->api))) {
         return step_send_reserving(ctx, set_subjects, reply, err);
     }
+    /* A fence removes no message, and a second one changes nothing, so a resume may repeat it. So
+     * does this loop: an application's update may lift a dead origin's fence before any poll sees
+     * it. */
     enum fs_status status = set_subjects(ctx, reply, err);
     for (int sent = 1; sent < SENDS_MOST && status == ST_OK && reply->outcome == OUTCOME_UNKNOWN &&
                        check_fenced(ctx) == STEP_CHECK_NO;

@@ -403,7 +403,6 @@ static enum fs_status send_owners(struct step_ctx *ctx, struct api_reply *reply,
     return status;
 }
 
-/* The notes are stored first, so that no kill leaves a promotion without its record. */
 static enum fs_status promote_across(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct stream_config config = config_of(ctx);
@@ -412,6 +411,8 @@ static enum fs_status promote_across(struct step_ctx *ctx, struct api_reply *rep
     }
     bool is_unmirror = ctx->step->kind == DO_UNMIRROR, was_mirror = config.is_mirror;
     bool reserves = is_unmirror && !config.is_open;
+    /* The notes go first, because they record the last replicated sequence, which the stream no
+     * longer shows once it has writes. So no crash leaves a promotion without its record. */
     enum fs_status noted = store_notes(ctx, reserves ? PAIR_RESERVE : PAIR_RELEASE, was_mirror);
     /* Without the reservation, an application may have promoted the stream meanwhile. */
     if (noted != ST_OK && step_check_stream(ctx) != STEP_CHECK_YES) {
@@ -464,6 +465,9 @@ enum fs_status step_send_reserving(struct step_ctx *ctx,
             reply->outcome = OUTCOME_OK;
             return ST_OK;
         }
+        /* The servers refuse the reservation while the stream has the subjects, so the fence goes
+         * first. An application may undo it in between, or the run may die, so each turn reads it
+         * again. */
         if (!is_fenced) {
             enum fs_status status = send(ctx, reply, err);
             if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
@@ -599,6 +603,9 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
     int64_t limit_ns = ctx->step->kind == DO_OPEN_RESTORED ? WAIT_RESTORE_KNOWN.limit_ns : 0;
     struct wait wait = wait_begin_for(WAIT_RESTORE_KNOWN, limit_ns);
     enum fs_status status = ST_OK;
+    /* One update promotes, so a crash leaves the stream either unchanged or promoted, and the
+     * resume reads which. In a super-cluster the servers refuse it while the origin has the
+     * subjects, so a missing fence cannot leave two writers. */
     do {
         while (ctx->info.code == API_NO_STREAM && wait_retry(&wait)) {
             (void)step_check_stream(ctx);
@@ -613,6 +620,8 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
     const struct stream_info info = step_info_of(reply);
     bool has_info = status == ST_OK && reply->outcome == OUTCOME_OK && reply->body.length > 0;
     reply->is_confirmed = has_info && evaluate_promotion(ctx, &info) == STEP_CHECK_YES;
+    /* If the reply is lost or the run dies here, the check finds the goal met, and this is not
+     * sent. */
     if (reply->is_confirmed && ctx->step->kind == DO_PROMOTE) {
         declare_again(ctx, &info.config);
     }

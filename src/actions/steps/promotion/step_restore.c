@@ -7,9 +7,9 @@
  *        permanently: by no stream, or by an empty one that its replicas create seconds later (seen
  *        on 2.9.10 and 2.11.17). 2.15 keeps a stream that has got all chunks but not the end of
  *        its restore, and never starts it. Each such leftover is deleted.
- * Rules: a stream is deleted only after its snapshot was read back intact. A restore is completed
- *        only if the bytes sent match the journal's hash. A leftover is deleted only if no client
- *        can have written to it, because it has a restored stream's placeholder subject.
+ * Rules: a restore is completed only if the bytes sent match the journal's hash. A leftover is
+ *        deleted only if no client can have written to it, because it has a restored stream's
+ *        placeholder subject.
  * See:   step_snapshot.c; docs/variants/older-servers.md "Snapshots"
  */
 #include <stdio.h>
@@ -60,6 +60,9 @@ static enum fs_status execute_delete(struct step_ctx *ctx, struct api_reply *rep
     const char *state = step_value(ctx, "state");
     struct api_reply info = {0};
     struct json_span config = {0};
+    /* The snapshot is about to be the region's only copy, so it is read back from the disk, and the
+     * mirror must not have changed since. The config is journaled first: if the run dies after the
+     * delete, its resume restores the stream from those two, so it needs this machine's disk. */
     enum fs_status status = snapshot_find(ctx, &note, err);
     status = status == ST_OK ? snapshot_verify(&note, err) : status;
     status = status == ST_OK ? snapshot_compare(ctx, state != NULL ? state : "", err) : status;
@@ -300,6 +303,8 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
             reply->outcome = OUTCOME_OK;
             return ST_OK;
         }
+        /* A restore that a dead process began may still complete until the server drops it. Only
+         * after that can the stream of this name be taken for a leftover. */
         if (is_taken && clock_mono_ns() >= free_ns && is_leftover(ctx)) {
             (void)delete_leftover(ctx, &note, reply, NULL);
         }

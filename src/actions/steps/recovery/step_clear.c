@@ -282,6 +282,9 @@ static enum fs_status delete_folders(struct step_ctx *ctx, struct api_reply *rep
     enum fs_status status = ST_OK;
     strbuf_init(&body, alloc_heap());
     reply->outcome = OUTCOME_OK;
+    /* Only folders whose recovery the check has just proved are requested. A run that dies here
+     * leaves a grant for that one request, and its resume lists and proves the remaining folders
+     * again. */
     for (size_t at = 0;
          status == ST_OK && reply->outcome == OUTCOME_OK && put_request(ctx, &at, &body);) {
         status = send_request(ctx, &body, reply, err);

@@ -641,8 +641,7 @@ static enum fs_status copy_and_record(struct step_ctx *ctx, struct copying_state
 
 /*
  * A message that expired, or whose key a client wrote, is neither copied nor refused: only a later
- * comparison shows that. A tail mirror is purged afterwards, because a work queue cannot show later
- * that it got the copies.
+ * comparison shows that.
  */
 static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
@@ -657,6 +656,9 @@ static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, s
     if (status != ST_OK || !is_settled(ctx, &state)) {
         return status;
     }
+    /* Each message is copied or saved by now, so its source may go. The purge ends at the last
+     * sequence that was compared. It cannot be left out, because a work queue cannot show later
+     * that it got the copies. A run that dies before it compares again. */
     if (deletes_refused(ctx, &state)) {
         status = refused_stream_delete(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream,
                                        reply, err);

@@ -2,12 +2,7 @@
  * step_remove_peer.c - REMOVE_PEER_FOR_QUORUM: remove one dead server from the meta group, so that the survivors are a majority.
  *                 REJOIN: wait until that server is a member again.
  *
- * How:   the record of the removal is stored first, so that every process keeps expecting the server.
- * Facts: at the removal, the meta leader gives the server's replicas to any server of its region that is
- *        not flagged offline yet. A removed server that runs is admitted again after five minutes.
- *        The leader also deletes the server's ephemeral consumers, and sends the response to each delete
- *        to the client that asked for the consumer. A KV watcher that still waits for one then ends.
- *        Once the servers are flagged, new requests get an error after which a watcher tries again.
+ * Facts: a removed server that runs is admitted again after five minutes.
  * See:   core/plan/regions/plan_remove_peer.c; run_remove_peer.c; tests/integration/keep_names/lasting_quorum.py
  */
 #include <openssl/evp.h>
@@ -203,8 +198,18 @@ static enum fs_status prepare_removal(struct step_ctx *ctx, struct err *err)
         status = ctx->record_replaced(ctx->executor, err);
     }
     if (status == ST_OK) {
+        /* The record precedes the removal, so that every process keeps expecting the server. If the
+         * run dies in between, REJOIN finds the server still a member, and only clears the
+         * record. */
         status = record_removal(ctx, err);
     }
+    /* At the removal, the meta leader gives the server's replicas to any server of its region that
+     * is not flagged offline, so all dead ones are flagged first. It also deletes the server's
+     * ephemeral consumers, and responds to the clients that asked for them, which ends a KV watcher
+     * that still waits. Once the servers are flagged, new requests get an error after which a
+     * watcher retries. The pause of 5.5 s outlasts the earlier requests, whose default timeout is 5
+     * s, and is nearly all of this step's time. Each turn proves the removal again, because a
+     * server may have returned. */
     for (struct wait wait = wait_begin(WAIT_FLAGGED_OFFLINE); status == ST_OK;) {
         status = prove_removable(ctx, &reply, &members, err);
         if (status != ST_OK || members.unflagged == 0) {
@@ -223,6 +228,8 @@ static enum fs_status remove_peer(struct step_ctx *ctx, struct api_reply *reply,
 {
     char id[PEER_ID_LENGTH + 1];
     print_peer_id(ctx->step->expect, id);
+    /* The goal is a majority, and a removal needs exactly half of the members up. So a resume after
+     * the request finds the goal met, and no second server is removed. */
     enum fs_status status = prepare_removal(ctx, err);
     const char *body = JSON_BODY(JSON_TEXT("peer", ctx->step->expect), JSON_TEXT("peer_id", id));
     return status == ST_OK ? step_send_body(ctx, body, reply, err) : status;

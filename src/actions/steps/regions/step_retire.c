@@ -4,7 +4,6 @@
  *
  * Facts: the deletion of a dead stream commits without a response. The meta leader refuses a second
  *        change of its group until the first has committed.
- * Rules: the plan infers what is dead, so each step has the servers confirm it right before it sends.
  * See:   core/plan/plan_step.h; src/core/plan/regions/plan_retire.c; tests/integration/keep_names/retire.py
  */
 #include "actions/steps/step.h"
@@ -98,6 +97,8 @@ static enum fs_status discard(struct step_ctx *ctx, struct api_reply *reply, str
                                         .expects_silence = true,
                                         .is_seen = step_is_seen,
                                         .context = ctx};
+    /* The messages are given up for good, and the plan has only inferred that the stream is dead.
+     * So every running server must first confirm that it has no replica, in a resume too. */
     enum fs_status status = prove_dead(ctx, err);
     return status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
 }
@@ -151,6 +152,8 @@ static enum step_check check_peer_removed(struct step_ctx *ctx)
 static enum fs_status remove_peer(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     for (struct wait wait = wait_begin(WAIT_PEER_CHANGE);;) {
+        /* The server may start while the leader still commits the previous removal, so each attempt
+         * checks it anew. After a crash, a peer that is no longer listed counts as done. */
         enum peer_state state = query_peer(ctx);
         if (state == PEER_UNKNOWN) {
             return err_set(err, ST_TIMEOUT, NO_LEADER_TEXT);

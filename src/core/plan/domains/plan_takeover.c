@@ -2,8 +2,8 @@
  * plan_takeover.c - the steps of failover, promote and consumers across JetStream domains.
  *
  * Why:   a dead domain cannot be changed, and need not be: its names and subjects are its own.
- * How:   a mirror stops mirroring, and gets a subject that no client uses. It gets the origin's
- *        consumers, and only then the origin's subjects. To keep the name of an origin whose mirror
+ * How:   a mirror stops mirroring, and gets a subject that no client uses. It then gets the origin's
+ *        consumers and subjects. To keep the name of an origin whose mirror
  *        has another one, that mirror is first copied inside the standby.
  * Rules: all steps are built from the stream's move record (core/formats/move.h), and each checks its own
  *        goal. So a plan that continues an earlier run has the same steps.
@@ -388,6 +388,9 @@ static void add_takeover(struct plan_ctx *ctx, const struct plan_stream *stream)
         add_consumers(ctx, stream, &raws);
     }
     if (opens && !is_open) {
+        /* The subjects come last, so that no consumer's floor or purge can reach a new message. A
+         * run that dies earlier leaves a stream without writes, which the move's record lets any
+         * plan finish. */
         takeover_add_opening(ctx, stream, &raws);
     }
 }

@@ -259,6 +259,9 @@ static void add_alignment(struct plan_ctx *ctx, const struct plan_stream *stream
 void plan_add_drain(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
+    /* The fence gives the origin a last message, and the drain waits until the mirror has it, so
+     * the promotion loses nothing. Writes fail in between: a run that stops there tries to unfence
+     * the origin (rollback.c), and one that is killed leaves it fenced until the resume. */
     plan_add_fence(ctx, stream, false);
     add_alignment(ctx, stream);
     struct plan_step *step = add_step(ctx, stream, DO_DRAIN, "drain",

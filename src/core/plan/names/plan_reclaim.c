@@ -666,6 +666,9 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
         plan_add_bridge(ctx, stream);
     }
     if (plan_has_steps(stream, STEPS_ERASE)) {
+        /* The delete cannot be undone, so the servers must first accept the replacement. If they do
+         * not, the origin stays, and the promoted stream keeps the writes under its interim
+         * name. */
         add_trial(ctx, stream, &configs);
         plan_add_fan_in(ctx, stream, FAN_IN_BEFORE_ERASE);
         plan_add_superseded(ctx, stream);
@@ -774,6 +777,8 @@ void plan_add_reclaims(struct plan_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (takes(&plan->streams[i], STEPS_ERASE)) {
+            /* A tail mirror sources by name. Unless it is held before the delete, it follows the
+             * new stream of that name, whose messages can push out the unreplicated ones. */
             plan_add_hold(ctx, &plan->streams[i], "hold");
         }
     }

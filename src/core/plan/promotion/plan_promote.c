@@ -494,6 +494,8 @@ void plan_add_failover(struct plan_ctx *ctx)
     plan_add_schedule_starts(ctx);
     plan_add_reclaims(ctx);
     plan_add_after_emptied(ctx);
+    /* Last, because it can erase what has its only replica on that server, and the origins among
+     * those are deleted by now. run_remove_peer.c runs it earlier if the rescue would end first. */
     plan_add_peer_removal(ctx);
 }
 

@@ -7,7 +7,6 @@
  *        peers, and then mark each mirror's PLAN_HOME. That mark tells every process that the region
  *        is retired. A promoted stream without a mirror first gets one, so that demote and failback
  *        find the same pairs after either kind of failover.
- * Rules: streams go before peers: the servers would reassign a removed peer's streams.
  * See:   guard_retire.c; step_retire.c; docs/guide/fail-back.md "Retiring a region";
  *        tests/unit/core/plan/regions/test_plan_retire.c
  */
@@ -452,6 +451,8 @@ static void add_retire_steps(struct plan_ctx *ctx)
         }
     }
     if (is_complete) {
+        /* Streams go before peers, because the servers would reassign a removed peer's streams. The
+         * marks come last, so a run that dies earlier does not show the region as retired. */
         for (size_t i = 0; i < membership->account_count; i++) {
             add_discards(ctx, &membership->accounts[i]);
         }
