@@ -7,8 +7,9 @@ from . import markdown, sources
 from .markdown import paragraph, table
 from .sources import ROOT, STRING
 
-INTRODUCTION = """This page leads from a step or a guard that a run prints to its code. [The steps of a failover](run-steps.md) explains the order of the
-main steps, and [Guards](../reference/guards.md) what each guard checks."""
+INTRODUCTION = """This page leads from a step or a guard that a run prints to its code.
+[The steps of a failover](run-steps.md) explains the order of the main steps, and
+[Guards](../reference/guards.md) what each guard checks."""
 STEPS = """Look up the part of the id before its first dot: `erase` for `erase.ORDERS`. The planner decides when there is such a step.
 The executor has the kind's `struct step_ops`. Journals and JSON name the kind as in the column "stored as"."""
 
