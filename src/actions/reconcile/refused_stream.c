@@ -279,6 +279,8 @@ enum fs_status refused_stream_save(struct copying *copying, const struct api_rig
                                     2 * (bytes / saver.part_bytes) + 8, &saver.writer, err)
                  : status;
     status = status == ST_OK ? save_folder(&saver, err) : status;
+    /* Only a stream that this call has created goes: an older one may be the only copy of earlier
+     * messages. The new messages are still in their source, also if the process dies here. */
     if (status != ST_OK && is_created) {
         struct api_reply reply = {0};
         (void)refused_stream_delete(options->api, right, options->successor_region, saver.name,

@@ -337,6 +337,8 @@ enum fs_status object_purge_old_names(const struct object_store *store,
 {
     enum fs_status status = object_read_metadata(store, metadata, err);
     for (size_t i = 0; status == ST_OK && i < metadata->old_count && i < most; i++) {
+        /* The purge ends at the sequence that was read, so an object that a client has since stored
+         * under this name stays. The renamed object keeps its last name and its chunks. */
         status = object_purge_name(store, right, &metadata->names[i], purged, err);
     }
     return status;

@@ -294,6 +294,8 @@ static enum fs_status free_name(struct step_ctx *ctx, struct api_reply *reply, s
     }
     bool is_leftover = checked == STEP_CHECK_YES ? step_is_left_by_restore(ctx, &info)
                                                  : reply->code == API_NO_STREAM;
+    /* A leftover is at most a mirror of a stream that still exists, and its consumers come from the
+     * plan. A run that dies after the delete finds the name free, and restores again. */
     return is_leftover ? adopt_send_to_stream(ctx, JS_STREAM_DELETE, NULL, reply, err) : ST_OK;
 }
 

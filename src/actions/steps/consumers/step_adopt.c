@@ -288,6 +288,8 @@ static enum fs_status count_to_skip(const struct adoption *adoption, struct posi
         return status;
     }
     err_reset(adoption->err);
+    /* The consumer has delivered nothing, so no position is lost. A run that dies during the count
+     * finds it missing, and creates it again. */
     status = send_request(adoption, JS_CONSUMER_DELETE, NULL);
     status = status == ST_OK ? count_old(adoption, position.delivered + 1, out) : status;
     return status == ST_OK ? put_closed(adoption) : status;
@@ -423,6 +425,9 @@ static enum fs_status await_pulls(const struct adoption *adoption)
 static enum fs_status recreate_by_sequence(const struct adoption *adoption)
 {
     enum fs_status status = adoption->is_open && !is_push(adoption) ? await_pulls(adoption) : ST_OK;
+    /* No update can change a deliver policy. If the run dies after the delete, its resume finds the
+     * floor in the plan or on the old stream, so it skips nothing. It creates the consumer with the
+     * planned config, though, and not with one that an application has declared since. */
     status = status == ST_OK ? send_request(adoption, JS_CONSUMER_DELETE, NULL) : status;
     return status == ST_OK ? put_by_sequence(adoption) : status;
 }
@@ -457,6 +462,8 @@ static bool has_had_all(const struct adoption *adoption)
 /* With ST_OK, the last reply is that of a create or an update. */
 static enum fs_status create(const struct adoption *adoption, bool is_begun)
 {
+    /* A consumer that an interrupted run left closed may await acks that nothing will send, so it
+     * starts over. A run that dies after the delete finds it missing, and takes this path again. */
     enum fs_status status = is_begun ? send_request(adoption, JS_CONSUMER_DELETE, NULL) : ST_OK;
     bool is_at_end = adoption->is_parked && has_policy(adoption, "new") && has_had_all(adoption);
     if (status != ST_OK) {
@@ -820,6 +827,8 @@ static enum fs_status place(struct adoption *adoption, struct api_reply *reply,
     } else if (status == ST_OK) {
         status =
             closure == CLOSED_PRESET ? open_preset(adoption, *info) : move_open(adoption, *info);
+        /* The purge ends at the floor, and the interim stream keeps those jobs until REMOVE. It
+         * also runs for a consumer that is in place, so a resume makes up for a missed one. */
         status = status == ST_OK ? adopt_purge_finished(adoption) : status;
         if (is_in_place(adoption, *info)) {
             return status;

@@ -195,6 +195,7 @@ static enum fs_status create_new(struct step_ctx *ctx, struct api_reply *reply, 
     struct wait wait = wait_begin(WAIT_CONSUMER_POSITION);
     while (status == ST_OK && reply->outcome == OUTCOME_OK &&
            is_too_early(ctx, json_span_buf(&reply->body)) && !wait_is_over(&wait)) {
+        /* The start is in the plan or the journal, so a resume creates the same consumer. */
         status = delete_from(ctx, ctx->step->stream, reply, err);
         if (status == ST_OK && reply->outcome == OUTCOME_OK) {
             (void)wait_pause(&wait);

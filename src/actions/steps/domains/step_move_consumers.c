@@ -168,6 +168,9 @@ static enum fs_status prepare(struct moving *moving, struct json_span row)
     uint64_t floor = 0;
     enum fs_status status = read_floor(moving, row, &floor);
     if (status == ST_OK && moving->is_queue) {
+        /* The new consumer starts at the first job, so the purge must precede it. The floor is
+         * capped at the last sequence from the origin, which spares the successor's own jobs. The
+         * old consumer is not deleted here, so a resume reads its floor and purges again. */
         status = purge_finished(moving, config, floor);
         floor = 0;
     }

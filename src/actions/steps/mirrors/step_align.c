@@ -115,6 +115,9 @@ static enum fs_status pass_marker(struct step_ctx *ctx, const char *parking, str
     if (!await_sequence(ctx, ending->last_seq)) {
         return err_set(err, ST_REFUSED, "%.255s has stopped copying", step->expect);
     }
+    /* The filter matches only markers. The source is purged last, because a resume looks there to
+     * see that the mirror may still have one. If the run dies before this purge, the pause can end
+     * first, and the mirror's consumers then deliver the marker. */
     status = purge(ctx, step_expect_region(step), step->expect, parking, reply, err);
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED || ending->allows_ttl) {
         return status;

@@ -72,6 +72,8 @@ static enum fs_status execute_prune(struct step_ctx *ctx, struct api_reply *repl
     if (status == ST_OK && metadata.last_seq > 0) {
         status = object_list_chunks(&store, &chunks, err);
     }
+    /* Names go before chunks, so a crash in between leaves only unused chunks, and no object
+     * without its data. A resume reads both again, and purges the rest. */
     for (size_t i = 0; status == ST_OK && i < chunks.count; i++) {
         if (!object_ids_have(&metadata.ids, chunks.rows[i])) {
             status = prune_chunks(ctx, &store, &metadata, chunks.rows[i], &purged, err);

@@ -1109,6 +1109,8 @@ static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
         status = relocate_finish_halt(ctx, reply, err);
         status = status == ST_OK ? ST_END : status;
     }
+    /* After a failure or a crash the servers may continue the move, and an old replica may still
+     * have the only complete copy. So any anchors then stay until they expire. */
     if (status == ST_OK || status == ST_END) {
         relocate_delete_anchors(ctx);
     } else {

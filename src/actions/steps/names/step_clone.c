@@ -487,6 +487,8 @@ static enum fs_status grow(struct step_ctx *ctx, uint64_t first_seq, struct api_
         reply->code == API_LEADERLESS) {
         return status;
     }
+    /* The source still has the messages, which api_prove_drop() checks. A run that dies after the
+     * delete finds the name free, and starts the copy again. */
     status = delete_copy(ctx, reply, err);
     return status == ST_OK ? create_whole(ctx, first_seq, reply, err) : status;
 }
@@ -633,6 +635,8 @@ static enum fs_status restart(struct step_ctx *ctx, const struct stream_info *in
         ctx->on_status(ctx->listener, ctx->text);
     }
     state_of(ctx)->has_origin = false; /* has_stalled() has waited since */
+    /* As in grow(), no message is lost, and a resume creates the copy. What its consumers have
+     * acknowledged goes with it, so they deliver again from their recorded floors. */
     enum fs_status status = delete_copy(ctx, reply, err);
     return status == ST_OK ? create(ctx, reply, err) : status;
 }

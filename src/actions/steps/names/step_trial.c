@@ -213,6 +213,8 @@ static enum fs_status prove(struct trial *trial)
     if (status == ST_OK) {
         status = try_stages(trial);
         trial->err = status == ST_OK ? err : NULL;
+        /* The trial stream has no messages, but reserves the space that the replacement needs, so
+         * it goes after a failure too. If the run dies first, the next attempt deletes it. */
         enum fs_status deleted = delete_stream(trial);
         status = status == ST_OK ? deleted : status;
         trial->err = err;

@@ -193,6 +193,8 @@ static enum fs_status resume_copy(struct bridge_task *task, uint64_t floor, uint
 {
     enum fs_status status =
         step_has_planned(&task->ctx, PLAN_HAS_TTLS) ? lower_floor(task, &floor) : ST_OK;
+    /* The copy's consumer is resumed last: until then it delivers no finished job, and its pause
+     * shows the next attempt that the purge and the reset may still be missing. */
     status = status == ST_OK && delivered < floor ? move_copy(task, floor) : status;
     status = status == ST_OK && is_marked ? unmark(task) : status;
     if (status != ST_OK) {
@@ -226,6 +228,8 @@ static enum fs_status release_consumer(struct bridge_task *task)
         (void)await(task, stream, takes_requests, wait_begin(WAIT_BRIDGE_UNFILLED));
     }
     stream_bridge_advance(task->bridge, task->name, BRIDGE_ENDED);
+    /* The interim consumer has the only current floor until the copy's has taken it over. A run
+     * that dies before the delete leaves it paused, so the two never deliver side by side. */
     if (is_ours && stopped == ST_OK) {
         delete_interim(task);
     }

@@ -190,6 +190,8 @@ static bool purge_stale(void *context, size_t index)
     if (schedule_stale_before(schedule) == 0 || strpbrk(schedule->subject, "*>") != NULL) {
         return true;
     }
+    /* The sequence spares a pending schedule, also one that a client has published since the read.
+     * After a crash, the next read finds the stale ones that are left. */
     strbuf_init(&body, alloc_heap());
     JSON_PUT(&body, JSON_TEXT("filter", schedule->subject),
              JSON_UINT("seq", schedule_stale_before(schedule)));

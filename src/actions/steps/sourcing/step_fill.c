@@ -412,6 +412,8 @@ static enum fs_status tolerate(struct fill *fill, enum fs_status status)
 static enum fs_status clean_up(struct fill *fill, const struct stream_config *config)
 {
     const struct marker_pause pause = pause_of(fill);
+    /* The markers go before the consumers resume, which would deliver them. The private subject
+     * stays until the promotion, so after a crash the next attempt knows to do all this again. */
     enum fs_status status = fill->has_markers ? purge_markers(fill) : ST_OK;
     if (status == ST_OK && fill->has_paused) {
         status = marker_pause_end(fill->ctx, &pause, fill->err);
