@@ -72,6 +72,7 @@ struct executor {
     struct move_space *space; /* during run_stages(); else NULL */
     struct link_pace *link;   /* may be NULL */
     size_t rescue;            /* the plan's rescue step; RUN_NONE */
+    int64_t begun_ns;         /* as run_begun_ns in struct step_ctx */
     int64_t planned_ns;       /* as in struct api_right */
     atomic_bool has_sent;     /* this run sent a request, possibly before it was resumed */
     /* A run that is resumed, or drains running origins, reads their configs until one does not reply. */

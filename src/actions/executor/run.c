@@ -14,6 +14,7 @@
 #include "executor.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/assert.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "run_permissions.h"
 
@@ -89,6 +90,7 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
         FS_ASSERT(options->logged->step_count == options->step_count);
         load_journal_state(exec, options->logged);
     }
+    exec->begun_ns = clock_mono_ns();
     run_identity_begin(exec);
     return true;
 }

@@ -260,6 +260,7 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
         .await_record = run_store_moves,
         .record_replaced = run_record_replaced,
         .executor = exec,
+        .run_begun_ns = exec->begun_ns,
         .space = exec->space,
         .link = exec->link,
         .bridges = &exec->bridges,

@@ -59,6 +59,7 @@ struct step_ctx {
     _Atomic int64_t *silent_ns; /* run-wide: when a ping of the old region last ended unanswered */
     bool was_sent;              /* a request was sent, possibly before a resume */
     bool is_retryable;          /* it failed for lack of a response, leader or connection */
+    int64_t run_begun_ns;       /* when this process began the steps; monotonic, 0 outside a run */
     int64_t query_wait_ns;      /* timeout of step_query(); 0 for the default */
     int64_t again_ns;           /* check() may set when the next one is due; monotonic */
     uint64_t progress;          /* check() raises it to restart the step's timeout */

@@ -176,8 +176,8 @@ static enum fs_status execute_delete_mirror(struct step_ctx *ctx, struct api_rep
     enum fs_status status = delete_old(ctx, NULL, reply, err);
     bool is_sent = status == ST_OK && reply->outcome != OUTCOME_REFUSED;
     /* A replica of a moving work queue or interest stream that has only the mirror's consumer drops
-     * messages, so the move waits for that consumer to expire. A resume finds the mirror gone, and
-     * does not repeat this wait. */
+     * messages, so the move waits for that consumer to expire. If the run dies here, the next one
+     * finds the mirror gone, and its move waits instead (step_relocate.c). */
     if (is_sent && !coverage_is_own(ctx->step->stream) &&
         !strategy_is_across_domains(api_strategy(ctx->api))) {
         step_show_status(ctx, "waiting %d s for %.100s to drop the deleted mirror's consumer",

@@ -89,6 +89,7 @@ void relocate_read_position(const struct step_ctx *ctx, struct json_span info, s
     *out = (struct position){
         .is_placed = stream_config_is_placed_in(config, ctx->step->expect),
         .is_in_memory = config->is_in_memory,
+        .removes_acked = config->removes_acked,
         .is_over_limit = config->discards_new && step_refuses_own_messages(info),
         .has_desired = view.cluster.is_moving,
         .is_blocked = json_is_text(view.cluster.raw, "desired.status.type", "blocked"),
@@ -970,6 +971,12 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
                        "%.200s holds more than its max_msgs or max_bytes allows, and a new replica "
                        "would refuse the excess: raise the limit, then resume the run",
                        ctx->step->stream);
+    }
+    /* The servers drop a moving queue's messages while it has a deleted mirror's consumer. This run
+     * has waited after its own delete, but an earlier run may have died during that wait. */
+    int64_t lingers_ns = ctx->run_begun_ns + PLAN_LINGER_S * NS_PER_S;
+    while (at->removes_acked && ctx->run_begun_ns != 0 && clock_mono_ns() < lingers_ns) {
+        wait_sleep(lingers_ns - clock_mono_ns());
     }
     enum fs_status status = await_compaction(ctx, at, err);
     status = status == ST_OK && *claim == NULL ? await_space(ctx, at, claim, err) : status;

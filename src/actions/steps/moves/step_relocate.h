@@ -18,7 +18,7 @@ struct position {
     char status[NAME_BYTES];                     /* what the move waits for; from 2.15 on */
     char placed[NAME_BYTES];                     /* the cluster that the config names, or "" */
     bool is_placed;                              /* that cluster is the step's region */
-    bool is_moving, has_quorum, is_in_memory, is_over_limit;
+    bool is_moving, has_quorum, is_in_memory, is_over_limit, removes_acked;
     bool has_desired;  /* from 2.15 on, where the servers also move new consumers */
     bool is_blocked;   /* from 2.15 on: the leader waits for a consumer to move first */
     uint64_t replicas; /* as configured */

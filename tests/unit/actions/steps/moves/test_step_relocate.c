@@ -31,7 +31,7 @@
 #define CANCEL "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.KEY.A"
 
 static struct world {
-    int64_t now_ns, sent_ns;
+    int64_t now_ns, sent_ns, run_begun_ns;
     const char *const *infos; /* one for each 2 s; the last one stays */
     const char *account;      /* its JetStream usage */
     const char *consumers;    /* the reply to CONSUMER.LIST */
@@ -192,6 +192,7 @@ static enum fs_status run(const char *const *infos)
                            .body = world.body != NULL ? world.body
                                                       : "{\"placement\":{\"cluster\":\"west\"}}",
                            .space = world.space,
+                           .run_begun_ns = world.run_begun_ns,
                            .on_status = note_progress};
     struct api_reply reply = {0};
     world.infos = infos;
@@ -681,9 +682,31 @@ static void other_consumers_are_kept_and_named(void **state)
     }
 }
 
+#define QUEUE(placed, cluster)                                                                     \
+    "{\"config\":{\"retention\":\"workqueue\",\"num_replicas\":1,\"placement\":{\"cluster\":"      \
+    "\"" placed "\"}},"                                                                            \
+    "\"state\":{\"messages\":1000,\"bytes\":1024000},\"cluster\":{" cluster "}}"
+
+/* An earlier run may have deleted the mirror just before it died. */
+static void a_queue_moves_only_when_a_deleted_mirrors_consumer_must_have_expired(void **state)
+{
+    const char *const queue[] = {QUEUE("east", EAST), QUEUE("east", EAST), QUEUE("east", EAST),
+                                 QUEUE("east", EAST), QUEUE("east", EAST), QUEUE("east", EAST),
+                                 QUEUE("east", EAST), QUEUE("west", WEST), NULL};
+    world.run_begun_ns = world.now_ns = NS_PER_S;
+    assert_int_equal(run(queue), ST_OK);
+    assert_true(world.sent_ns >= (1 + PLAN_LINGER_S) * NS_PER_S);
+    begin(state);
+    world.run_begun_ns = world.now_ns = NS_PER_S;
+    assert_int_equal(run((const char *const[]){AT_HOME, ARRIVED, NULL}), ST_OK);
+    assert_int_equal(world.sent_ns, NS_PER_S);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_queue_moves_only_when_a_deleted_mirrors_consumer_must_have_expired,
+                               begin),
         cmocka_unit_test_setup(a_move_is_sent_once_and_reports_its_progress, begin),
         cmocka_unit_test_setup(one_stale_reply_about_the_origin_does_not_stop_its_mirror, begin),
         cmocka_unit_test_setup(a_move_in_progress_is_only_awaited, begin),
