@@ -211,11 +211,15 @@ class Deployment(Testbed):
         return found
 
     def wait_until_mirrored(self):
-        """A mirror passes a failover's gap in the sequences only with a later message, so the last message's time counts too."""
+        """A mirror passes a failover's gap in the sequences only with a later message, so it suffices that the origin has none."""
         def has_all(name, origin):
             mirror = self.info(name + "_MIRROR")["state"]
-            is_at_gap = origin.get("num_deleted") and all(mirror[key] == origin[key] for key in ("last_ts", "messages"))
-            return mirror["last_seq"] >= origin["last_seq"] or is_at_gap
+            if mirror["last_seq"] >= origin["last_seq"]:
+                return True
+            later = self.request("$JS.API.STREAM.MSG.GET." + name, {"seq": mirror["last_seq"] + 1, "next_by_subj": ">"}) or {}
+            if not (origin.get("num_deleted") and later.get("error", {}).get("err_code") == 10037):
+                raise ApiError({"origin": origin, "mirror": mirror})
+            return True
 
         for name in self.origins:
             origin = self.info(name)["state"]

@@ -104,7 +104,8 @@ def frozen(site, name):
     machine = site.machines[-1]
     journal = pathlib.Path(machine.state, "farshore", "runs", machine.last_run() + ".jsonl").read_text(encoding="utf-8")
     sent = [line["subject"] for line in map(json.loads, journal.splitlines()) if line["kind"] == "intent"]
-    check("it has restored the consumer with the stream", not [subject for subject in sent if subject.endswith(name + ".worker")], sent)
+    changes = [subject for subject in sent if subject.endswith(name + ".worker") and ".PAUSE." not in subject]  # `align` pauses it
+    check("it has restored the consumer with the stream", not changes, sent)
     site.verify(name)
 
 
