@@ -748,9 +748,14 @@ static enum fs_status read_stream(struct adoption *adoption)
     return is_read && info.has_state ? ST_OK : fail_unread(adoption);
 }
 
+bool adopt_is_left_closed(struct json_span info)
+{
+    return json_is_text(info, "config.description", MARK);
+}
+
 static enum closure closure_of(struct json_span info)
 {
-    if (json_is_text(info, "config.description", MARK)) {
+    if (adopt_is_left_closed(info)) {
         return CLOSED_MOVING;
     }
     return json_is_text(info, "config.description", PRESET_MARK) ? CLOSED_PRESET : NOT_CLOSED;

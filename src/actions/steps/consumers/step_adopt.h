@@ -40,6 +40,8 @@ size_t adopt_list_closing(const struct adoption *adoption, const char *mark,
                           char expires[NUMBER_TEXT_BYTES], struct edit out[CLOSING_EDITS]);
 /* Correct the recorded floor by what the interim stream, and its consumer of that name, show. */
 enum fs_status adopt_find_floor(struct adoption *adoption, bool is_of_mirror);
+/* True if the CONSUMER.INFO is that of a consumer which an interrupted run has left closed to its clients. */
+bool adopt_is_left_closed(struct json_span info);
 /* Move the step's consumer, which a client has created with this config, to the floor. The reply's text
  * is the step's result. */
 enum fs_status adopt_existing(struct step_ctx *ctx, struct json_span config, uint64_t floor,

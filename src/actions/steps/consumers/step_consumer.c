@@ -143,6 +143,9 @@ static enum step_check check_info(struct step_ctx *ctx, struct json_span info)
     struct json_span has = json_get(info, "config"), wants = json_get(step_body(ctx), "config");
     bool has_same_start = has_same(has, wants, "opt_start_seq") &&
                           starts_by_sequence(has) == starts_by_sequence(wants);
+    if (adopt_is_left_closed(info)) {
+        return step_report(ctx, STEP_CHECK_NO, "an interrupted run has left the consumer closed");
+    }
     if (has.length > 0 && wants.length > 0 && has_same_start) {
         return step_report(ctx, STEP_CHECK_YES, "%s", describe_start(ctx, info, wants));
     }
@@ -216,8 +219,11 @@ static enum fs_status move_existing(struct step_ctx *ctx, struct api_reply *repl
     if (step_query_consumer(ctx, ctx->step->stream, ctx->step->consumer, &found) ==
             STEP_CHECK_YES &&
         check_info(ctx, json_span_buf(&found.body)) != STEP_CHECK_YES) {
-        status = adopt_existing(ctx, json_get(json_span_buf(&found.body), "config"),
-                                start > 0 ? start - 1 : 0, reply, err);
+        /* Closing has overwritten the client's settings, and would otherwise last. */
+        struct json_span info = json_span_buf(&found.body);
+        status = adopt_existing(
+            ctx, json_get(adopt_is_left_closed(info) ? step_body(ctx) : info, "config"),
+            start > 0 ? start - 1 : 0, reply, err);
         reply->is_confirmed = status == ST_OK;
         step_note(ctx, "%s", reply->text);
     }
