@@ -18,6 +18,8 @@ fs_lint(unit_folders ${CMAKE_CURRENT_SOURCE_DIR}/unit_folders.py ${CMAKE_SOURCE_
 fs_lint(links ${CMAKE_CURRENT_SOURCE_DIR}/links.py ${CMAKE_SOURCE_DIR})
 fs_lint(headers ${CMAKE_CURRENT_SOURCE_DIR}/headers.py ${CMAKE_SOURCE_DIR} ${CMAKE_C_COMPILER})
 fs_lint(layout_selftest ${CMAKE_CURRENT_SOURCE_DIR}/test_layout.py)
+fs_lint(generated ${CMAKE_SOURCE_DIR}/scripts/man.py $<TARGET_FILE:farshore> --check)
+set_tests_properties(lint_generated PROPERTIES ENVIRONMENT "FS_LAB=$<TARGET_FILE:farshore-lab>") # so that --only builds it
 fs_lint(selftest ${CMAKE_CURRENT_SOURCE_DIR}/test_lint.py)
 set_tests_properties(lint_selftest PROPERTIES ENVIRONMENT "CC=${CMAKE_C_COMPILER};NM=${CMAKE_NM}")
 

@@ -25,15 +25,18 @@ def unit_tests_of_source(root, source):
     return {*root.glob(f"tests/unit/**/test_{source.stem}.c"), *twin.glob("test_*.c"), *named}
 
 
+def unit_tests_that_include(root, ending):
+    return {test for test in root.glob("tests/unit/**/test_*.c") if f'{ending}"' in test.read_text(errors="replace")}
+
+
 def test_files_of(root, path):
     """The files of the tests that a change of this file concerns."""
     place = path.relative_to(root).as_posix()
     if place.startswith(("src/", "include/")) and path.suffix in (".c", ".h"):
         sources = [path] if place.startswith("src/") else root.glob(f"src/**/{path.stem}.c")
-        return {test for source in sources for test in unit_tests_of_source(root, source)}
+        return unit_tests_that_include(root, f"/{path.stem}.h").union(*(unit_tests_of_source(root, source) for source in sources))
     if place.startswith("tests/support/"):
-        include = f'"{path.with_suffix(".h").relative_to(root / "tests")}"'
-        return {test for test in root.glob("tests/unit/**/test_*.c") if include in test.read_text(errors="replace")}
+        return unit_tests_that_include(root, path.with_suffix(".h").relative_to(root / "tests"))
     return {path}
 
 
@@ -44,10 +47,10 @@ def unit_name(root, test):
 
 
 def names_for(root, files, tests):
-    """The names of CMake's tests for these changed files. The linters among them read every file, so they are always included."""
+    """The names of CMake's tests for these changed files. Any change can concern the linters, and the tests that write a page."""
     wanted = {test for path in files for test in test_files_of(root, path)}
     names = {unit_name(root, test) for test in wanted if test.match("test_*.c") and test.is_relative_to(root / "tests/unit")}
-    labels = {"lint", *("golden" for path in files if path.is_relative_to(root / "tests/golden"))}
+    labels = {"lint", "docs", *("golden" for path in files if path.is_relative_to(root / "tests/golden"))}
     return {name for name, command, properties in tests
             if name in names or labels & set(properties.get("LABELS", ())) or wanted & set(map(pathlib.Path, command))}
 

@@ -399,18 +399,18 @@ class Plans(Case):
 class Selection(Case):
     FILES = {f"{SRC}/ui/table/cell.c": f"/* See: {UNIT}/report/test_rows.c */", f"{INCLUDE}/ui/cell.h": "", f"{SUPPORT}/ui/world.c": "",
              f"{UNIT}/ui/table/test_sort.c": "", f"{UNIT}/ui/old/test_cell.c": "", f"{UNIT}/report/test_rows.c": "",
-             f"{UNIT}/ui/test_ui_form.c": '#include "support/ui/world.h"'}
+             f"{UNIT}/ui/test_ui_form.c": '#include "support/ui/world.h"', f"{UNIT}/cli/test_help.c": '#include "ui/cell.h"'}
 
     def names_for(self, changed):
         for name, text in self.FILES.items():
             (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
             (self.folder / name).write_text(text)
-        tests = [(name, [], {}) for name in ("ui_sort", "ui_cell", "report_rows", "ui_form")]
+        tests = [(name, [], {}) for name in ("ui_sort", "ui_cell", "report_rows", "ui_form", "cli_help")]
         return selection.names_for(self.folder, [self.folder / changed], tests)
 
-    def test_a_source_or_its_header_selects_the_tests_of_its_name_its_folder_and_its_comment(self):
+    def test_a_source_or_its_header_selects_the_tests_of_its_name_its_folder_its_comment_and_its_header(self):
         for changed in (f"{SRC}/ui/table/cell.c", f"{INCLUDE}/ui/cell.h"):
-            self.assertEqual(self.names_for(changed), {"ui_sort", "ui_cell", "report_rows"})
+            self.assertEqual(self.names_for(changed), {"ui_sort", "ui_cell", "report_rows", "cli_help"})
 
     def test_a_test_selects_itself_and_a_support_file_those_that_include_it(self):
         self.assertEqual(self.names_for(f"{UNIT}/ui/old/test_cell.c"), {"ui_cell"})

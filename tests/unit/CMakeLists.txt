@@ -52,6 +52,7 @@ function(fs_test stem)
     endif()
     if(T_DOCS)
         target_compile_definitions(${name} PRIVATE FS_DOCS="${CMAKE_SOURCE_DIR}/docs")
+        list(APPEND labels docs) # it writes a page, so scripts/test --changed always runs it
     endif()
     # ThreadSanitizer has nothing to find where there is one thread, and is ten times as slow.
     list(REMOVE_ITEM modules base core ui)

@@ -206,6 +206,8 @@ static enum fs_status execute_unreserve(struct step_ctx *ctx, struct api_reply *
     if (status == ST_OK && step_value(ctx, STEP_DRAINED) == NULL) {
         status = complete(ctx, &info, err);
     }
+    /* The reserving subject goes last. A run that dies before this update leaves it in place, so
+     * the next run knows that the drain is unfinished, and the interim stream is not deleted. */
     if (status == ST_OK) {
         status = step_send_renewed(ctx, plan_renew_subjects, config, reply, err);
     }

@@ -146,17 +146,21 @@ static void put_id(struct strbuf *ids, const struct guard *guard)
     strbuf_put(ids, guard->id + 1);
 }
 
-static void expect_row(const char *name, struct strbuf *ids, const char *pinned)
+/* Prints a row that differs, so that one run shows them all. */
+static bool is_pinned(const char *name, struct strbuf *ids, const char *pinned)
 {
-    if (pinned == NULL || strcmp(ids->text, pinned) != 0) {
-        fail_msg("%s has the guards \"%s\"", name, ids->text);
+    bool is_equal = pinned != NULL && strcmp(ids->text, pinned) == 0;
+    if (!is_equal) {
+        print_error("%s has the guards \"%s\"\n", name, ids->text);
     }
     strbuf_destroy(ids);
+    return is_equal;
 }
 
 static void each_verb_has_its_guards(void **state)
 {
     (void)state;
+    bool are_all_pinned = true;
     for (enum plan_verb verb = 0; verb < VERBS; verb++) {
         struct strbuf ids;
         strbuf_init(&ids, alloc_heap());
@@ -165,13 +169,16 @@ static void each_verb_has_its_guards(void **state)
                 put_id(&ids, guard_table[i]);
             }
         }
-        expect_row(name_of(&names_plan_verb, verb), &ids, by_verb[verb]);
+        are_all_pinned =
+            is_pinned(name_of(&names_plan_verb, verb), &ids, by_verb[verb]) && are_all_pinned;
     }
+    assert_true(are_all_pinned);
 }
 
 static void each_step_kind_has_its_guards(void **state)
 {
     (void)state;
+    bool are_all_pinned = true;
     for (enum plan_kind kind = 0; kind < PLAN_KINDS; kind++) {
         struct strbuf ids;
         strbuf_init(&ids, alloc_heap());
@@ -180,8 +187,10 @@ static void each_step_kind_has_its_guards(void **state)
                 put_id(&ids, guard_table[i]);
             }
         }
-        expect_row(name_of(&names_plan_kind, kind), &ids, by_kind[kind]);
+        are_all_pinned =
+            is_pinned(name_of(&names_plan_kind, kind), &ids, by_kind[kind]) && are_all_pinned;
     }
+    assert_true(are_all_pinned);
 }
 
 int main(void)
