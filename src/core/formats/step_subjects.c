@@ -176,10 +176,11 @@ DECLARE(schedules,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), FETCHES("{stream}"),
              STREAM(SOMETIMES, "PURGE.{stream}")),
         .republishes = true);
-DECLARE(align, LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
-                    APP(SOMETIMES, SUBJECT_PARKING "{stream}.align"),
-                    STREAM(SOMETIMES, "PURGE.{expect}"), STREAM(SOMETIMES, "PURGE.{stream}"),
-                    LISTS(SOMETIMES, "{expect}"), CONSUMER(SOMETIMES, "PAUSE.{expect}.*")));
+DECLARE(align,
+        LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
+             APP(SOMETIMES, SUBJECT_PARKING "{stream}.align"), STREAM(SOMETIMES, "PURGE.{expect}"),
+             STREAM(SOMETIMES, "PURGE.{stream}"), STREAM(SOMETIMES, "UPDATE.{expect}"),
+             LISTS(SOMETIMES, "{expect}"), CONSUMER(SOMETIMES, "PAUSE.{expect}.*")));
 DECLARE(unreserve,
         LIST(UPDATES, STREAM(SOMETIMES, "INFO.{expect}"), FETCHES("{stream}"), FETCHES("{expect}"),
              CONSUMER(SOMETIMES, "INFO.{expect}.*")),

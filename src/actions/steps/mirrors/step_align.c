@@ -14,12 +14,16 @@
 #include "actions/steps/consumers/marker_pause.h"
 #include "actions/streams/stored_message.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/number.h"
 #include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/permission.h"
 #include "farshore/core/health/view_subjects.h"
+#include "farshore/core/util/edit.h"
 #include "farshore/core/util/small_json.h"
 
 #define PAUSE_NS (30 * NS_PER_S) /* ends by itself, because a later plan may lack this step */
+#define MARKER_BYTES 512         /* at most, with the longest name and a header */
+#define OWN_LIMITS "own_limits"  /* the mirror's, journaled before they are raised */
 
 /* True if the mirror reaches this sequence in time. */
 static bool await_sequence(struct step_ctx *ctx, uint64_t seq)
@@ -39,6 +43,60 @@ static enum fs_status purge(struct step_ctx *ctx, const char *region, const char
                                         .subject = JS_SUBJECT(JS_STREAM_PURGE, stream),
                                         .body = JSON_BODY(JSON_TEXT("filter", parking))};
     return api_change(ctx->api, &ctx->right, &request, reply, err);
+}
+
+/* Send the mirror's config with the journaled limits, raised by so many markers. True if that worked. */
+static bool send_limits(struct step_ctx *ctx, uint64_t markers)
+{
+    const struct stream_config own = stream_config_of_text(step_own_value(ctx, OWN_LIMITS));
+    char msgs[NUMBER_TEXT_BYTES], bytes[NUMBER_TEXT_BYTES];
+    struct api_reply reply = {0};
+    struct strbuf config, body;
+    strbuf_init(&config, alloc_heap());
+    strbuf_init(&body, alloc_heap());
+    number_print_u64(msgs, own.max_msgs + markers);
+    number_print_u64(bytes, own.max_bytes + markers * MARKER_BYTES);
+    const struct edit edits[] = {{"max_msgs", own.max_msgs > 0 ? msgs : "-1"},
+                                 {"max_bytes", own.max_bytes > 0 ? bytes : "-1"}};
+    enum fs_status status = step_require(ctx, step_query_expected(ctx, &reply), NULL);
+    struct json_span raw = step_info_of(&reply).config.raw;
+    status = status == ST_OK ? plan_read_config(raw.text, raw.length, &config, NULL) : status;
+    status =
+        status == ST_OK ? edit_object(config.text, config.length, edits, 2, &body, NULL) : status;
+    const struct api_request request = {.region = step_expect_region(ctx->step),
+                                        .subject = JS_SUBJECT(JS_STREAM_UPDATE, ctx->step->expect),
+                                        .body = body.text};
+    status = status == ST_OK ? api_change(ctx->api, &ctx->right, &request, &reply, NULL) : status;
+    bool has_worked = status == ST_OK && reply.outcome == OUTCOME_OK;
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    strbuf_destroy(&config);
+    return has_worked;
+}
+
+/*
+ * A full mirror would drop its oldest message for the marker, and that may be its only one. If the
+ * account refuses a higher limit, the marker goes ahead all the same: the next write would drop that
+ * message too, whereas a sequence that is used again hides new messages.
+ */
+static enum fs_status make_space(struct step_ctx *ctx, struct err *err)
+{
+    struct api_reply reply = {0};
+    enum fs_status status = step_require(ctx, step_query_expected(ctx, &reply), err);
+    const struct stream_info info = step_info_of(&reply);
+    uint64_t msgs = info.config.max_msgs, bytes = info.config.max_bytes;
+    bool is_full = (msgs > 0 && info.state.messages >= msgs) ||
+                   (bytes > 0 && info.state.bytes + MARKER_BYTES > bytes);
+    api_reply_end(&reply);
+    if (status == ST_OK && is_full && step_own_value(ctx, OWN_LIMITS) == NULL) {
+        status =
+            step_keep(ctx, OWN_LIMITS,
+                      JSON_BODY(JSON_UINT("max_msgs", msgs), JSON_UINT("max_bytes", bytes)), err);
+    }
+    if (status == ST_OK && is_full) {
+        (void)send_limits(ctx, 1);
+    }
+    return status;
 }
 
 /* A transform or a republish would turn the marker into a message that clients see. */
@@ -107,8 +165,10 @@ static enum fs_status pass_marker(struct step_ctx *ctx, const char *parking, str
                                   struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    enum fs_status status =
-        ending->has_marker ? ST_OK : publish_marker(ctx, parking, ending, reply, err);
+    enum fs_status status = ending->has_marker ? ST_OK : make_space(ctx, err);
+    if (status == ST_OK && !ending->has_marker) {
+        status = publish_marker(ctx, parking, ending, reply, err);
+    }
     if (status != ST_OK || !ending->has_marker) {
         return status;
     }
@@ -141,13 +201,17 @@ static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *repl
         }
         (void)marker_pause_end(ctx, &pause, NULL);
     }
+    /* The marker is purged, so this drops nothing. A resume finds the limits in the journal. */
+    bool stays_raised =
+        status == ST_OK && step_own_value(ctx, OWN_LIMITS) != NULL && !send_limits(ctx, 0);
     reply->code = 0;
-    (void)step_done(reply,
-                    ending.has_expired && !ending.has_marker
-                        ? "SEQUENCES UP TO %" PRIu64
-                          " MAY BE USED AGAIN: reopen the stream's watchers"
-                        : "new messages continue after sequence %" PRIu64,
-                    ending.last_seq);
+    (void)step_done(
+        reply,
+        ending.has_expired && !ending.has_marker
+            ? "SEQUENCES UP TO %" PRIu64 " MAY BE USED AGAIN: reopen the stream's watchers%s"
+            : "new messages continue after sequence %" PRIu64 "%s",
+        ending.last_seq,
+        stays_raised ? "; the stream's limits may be a little higher than its origin's" : "");
     return status;
 }
 
