@@ -113,14 +113,38 @@ struct ending {
     bool has_expired, has_marker, can_publish, allows_ttl, has_counters;
 };
 
+/* What the first round trip reads. Writes fail during this step, and most streams need no other. */
+struct first_look {
+    const char *parking;
+    struct api_reply *source;
+    struct stream_state copy;
+    bool may_have_marker;
+};
+
+static enum step_check look_at(struct step_ctx *ctx, size_t index, void *context)
+{
+    struct first_look *look = context;
+    if (index < 2) {
+        return index == 0 ? step_query_expected_state(ctx, &look->copy)
+                          : step_query_stream(ctx, ctx->step->stream, look->source);
+    }
+    struct api_reply reply = {0};
+    struct stored_message marker;
+    const char *body = JSON_BODY(JSON_TEXT("filter", look->parking));
+    look->may_have_marker = stored_message_match(ctx->api, ctx->step->region, ctx->step->stream, 1,
+                                                 json_get(json_span_text(body), "filter"), &reply,
+                                                 &marker, NULL) != ST_END;
+    api_reply_end(&reply);
+    return STEP_CHECK_YES;
+}
+
 static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, struct ending *out,
                                   struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     struct stored_message last;
-    struct stream_state copy = {0};
-    if (step_query_expected_state(ctx, &copy) != STEP_CHECK_YES ||
-        step_query_stream(ctx, step->stream, reply) != STEP_CHECK_YES) {
+    struct first_look look = {.parking = parking, .source = reply};
+    if (step_check_together(ctx, 3, look_at, &look) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, "%s", ctx->text);
     }
     const struct stream_info info = step_info_of(reply);
@@ -129,10 +153,13 @@ static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, str
     out->has_counters = info.config.allow_msg_counter;
     out->can_publish = !applies_to(info.config.subject_transform, parking) &&
                        !applies_to(info.config.republish, parking);
+    if (look.copy.last_seq >= out->last_seq && !look.may_have_marker) {
+        return ST_OK;
+    }
     enum fs_status status =
         stored_message_query(ctx->api, step->region, step->stream,
                              out->last_seq > 0 ? out->last_seq : 1, reply, &last, err);
-    out->has_expired = status == ST_END && copy.last_seq < out->last_seq;
+    out->has_expired = status == ST_END && look.copy.last_seq < out->last_seq;
     out->has_marker =
         status == ST_OK && json_is_text(json_span_buf(&reply->body), "message.subject", parking);
     return status == ST_END ? ST_OK : status;
