@@ -98,8 +98,9 @@ struct write_conn {
     bool is_connz_denied;            /* of a login that is not a view */
     bool is_details_denied;          /* ACCOUNTZ, of a view */
     int64_t up_ns, retried_ns;
-    int64_t usage_due_ns; /* when it may next request its account's usage */
-    uint64_t first_id;    /* earlier probes were sent before account_key was established */
+    int64_t usage_due_ns;  /* when it may next request its account's usage */
+    _Atomic(char *) usage; /* the reply, on its way to the loop; it is too long for a result */
+    uint64_t first_id;     /* earlier probes were sent before account_key was established */
     bool is_up;
     bool is_deaf;     /* it may not subscribe to its inbox */
     bool was_refused; /* its last login was refused */
@@ -187,7 +188,7 @@ bool write_may_stay_in_account(const struct write_probe *probe, int slot);
 void write_poll_usage(struct write_probe *probe, int64_t now_ns);
 /* Post a reply that has them. Thread: nats.c's. */
 void write_read_usage(const struct nats_reply *reply);
-void write_take_usage(const struct write_conn *conn, const struct nats_result *result);
+void write_take_usage(struct write_conn *conn, const struct nats_result *result);
 void write_usage_denied(struct write_conn *conn);
 
 /* ---- write_request.c ---- */

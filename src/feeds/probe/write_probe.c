@@ -226,6 +226,9 @@ enum fs_status write_probe_close(struct write_probe *probe, int wait_ms)
     }
     write_probe_stop(probe);
     enum fs_status status = nats_client_close(probe->client, wait_ms);
+    for (int c = 0; c < probe->conn_count; c++) {
+        free(probe->conns[c].usage);
+    }
     free(probe);
     return status;
 }

@@ -7,6 +7,8 @@
  *        logs each.
  * See:   src/core/events/source_accounts.c; tests/integration/keep_names/step_down.py
  */
+#include <stdatomic.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/clock.h"
@@ -55,23 +57,26 @@ void write_read_usage(const struct nats_reply *reply)
 {
     const struct nats_message *message = reply->message;
     struct json_span info = json_span(message->data, message->length);
-    char text[USAGE_BYTES] = "";
-    if (info.length < sizeof(text) && json_is_valid(info) && !json_has(info, "error")) {
-        memcpy(text, info.text, info.length);
-        nats_reply_post(reply, text, info.length + 1);
+    struct write_conn *conn = reply->request->link->context;
+    if (info.length < USAGE_BYTES && json_is_valid(info) && !json_has(info, "error")) {
+        free(atomic_exchange(&conn->usage, strndup(info.text, info.length)));
+        nats_reply_post(reply, "", 0);
     }
 }
 
-void write_take_usage(const struct write_conn *conn, const struct nats_result *result)
+void write_take_usage(struct write_conn *conn, const struct nats_result *result)
 {
+    char *usage = atomic_exchange(&conn->usage, NULL);
     const struct event event = {.type = EVT_ACCOUNT_USAGE,
                                 .u.account_usage = {.account_key = conn->account_key,
                                                     .age_ns = result->rtt_ns,
-                                                    .raw = result->data}};
+                                                    .raw = usage}};
     /* The connection may have been in another account when it sent the request. */
-    if (conn->account_state == WRITE_ACCOUNT_KNOWN && result->request->sent_ns >= conn->up_ns) {
+    if (usage != NULL && conn->account_state == WRITE_ACCOUNT_KNOWN &&
+        result->request->sent_ns >= conn->up_ns) {
         conn->probe->sink.put(conn->probe->sink.context, &event);
     }
+    free(usage);
 }
 
 void write_usage_denied(struct write_conn *conn)

@@ -28,7 +28,7 @@ static const struct write_probe_subject subjects[] = {
 static struct {
     struct ev_loop *loop;
     struct write_probe *probe;
-    size_t notes, views_wanted, results;
+    size_t notes, views_wanted, results, usage_bytes;
     char account_key[32], note[512];
 } test;
 
@@ -38,6 +38,8 @@ static void put(void *context, const struct event *event)
     if (event->type == EVT_NOTE) {
         test.notes++;
         text_copy(test.note, sizeof(test.note), event->u.note.text);
+    } else if (event->type == EVT_ACCOUNT_USAGE) {
+        test.usage_bytes = strlen(event->u.account_usage.raw);
     } else {
         test.results++;
         text_copy(test.account_key, sizeof(test.account_key), event->u.write.account_key);
@@ -238,12 +240,25 @@ static void the_account_is_established_again_after_a_reconnect(void **state)
     assert_true(write_probe_lacks_login(test.probe, "ASHOP"));
 }
 
+static void the_long_usage_of_an_account_with_tiers_arrives_whole(void **state)
+{
+    (void)state;
+    char body[3000];
+    (void)snprintf(body, sizeof(body), "{\"tiers\":{},\"domain\":\"%02900d\"}", 0);
+    connect_login(0, 1);
+    reply_account(0, "ASHOP");
+    write_poll_usage(test.probe, clock_mono_ns());
+    reply(0, JS_ACCOUNT_INFO, body);
+    assert_int_equal(test.usage_bytes, strlen(body));
+}
+
 int main(void)
 {
 #define ONE(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         ONE(a_subject_is_probed_only_in_its_own_account),
         ONE(two_logins_of_one_account_probe_once),
+        ONE(the_long_usage_of_an_account_with_tiers_arrives_whole),
         ONE(the_only_login_works_without_user_info_and_without_a_note),
         ONE(one_of_several_logins_is_looked_up_by_the_view),
         ONE(the_account_is_established_again_after_a_reconnect),
