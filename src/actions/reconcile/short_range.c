@@ -24,12 +24,29 @@ struct short_range {
     } slots[SHORT_RANGE_MOST];
 };
 
-static bool is_short(const struct stream_range *range)
+static bool may_fetch(const struct stream_range *range)
 {
     bool needs_consumer = range->after_ns != 0 || range->catches_up || range->filters_of.length > 0;
-    bool is_small = range->bytes > 0 && range->bytes <= STREAM_SMALL_BYTES;
-    return !needs_consumer && is_small && range->first > 0 && range->first <= range->last &&
-           range->last - range->first < SHORT_RANGE_MOST;
+    return !needs_consumer && range->bytes > 0 && range->first > 0 && range->first <= range->last;
+}
+
+static bool is_short(const struct stream_range *range)
+{
+    return range->last - range->first < SHORT_RANGE_MOST;
+}
+
+/* A failover leaves a gap before the new messages, so a long range may have only a few, at its end. */
+static void skip_gap(struct api *api, struct stream_range *range)
+{
+    struct api_reply reply = {0};
+    struct stored_message next;
+    enum fs_status status =
+        stored_message_query(api, range->region, range->stream, range->first, &reply, &next, NULL);
+    if (status == ST_END || (status == ST_OK && next.seq > range->first)) {
+        range->first = status == ST_OK && next.seq < range->last ? next.seq : range->last;
+        range->bytes = reply.body.length * SHORT_RANGE_MOST; /* the estimate counted the gap */
+    }
+    api_reply_end(&reply);
 }
 
 static void fetch_slot(void *context, size_t index)
@@ -50,9 +67,18 @@ static void fetch_slot(void *context, size_t index)
     }
 }
 
-struct short_range *short_range_fetch(struct api *api, const struct stream_range *range)
+struct short_range *short_range_fetch(struct api *api, const struct stream_range *whole)
 {
-    struct short_range *messages = is_short(range) ? calloc(1, sizeof(*messages)) : NULL;
+    struct stream_range rest = *whole, *range = &rest;
+    if (!may_fetch(range)) {
+        return NULL;
+    }
+    if (!is_short(range)) {
+        skip_gap(api, range);
+    }
+    bool is_small = range->bytes <= STREAM_SMALL_BYTES;
+    struct short_range *messages =
+        is_short(range) && is_small ? calloc(1, sizeof(*messages)) : NULL;
     if (messages == NULL) {
         return NULL;
     }

@@ -16,10 +16,10 @@ struct short_range;
 /*
  * Fetch the range's messages, with their payloads even if it is bare.
  *
- * Returns  NULL if the range is not short, may be large, or needs a consumer's features; and after any
+ * Returns  NULL if the range is long from its first message on, may be large, or needs a consumer's features; and after any
  *          failure. stream_reader_open() then reads it, or reports the cause.
  */
-struct short_range *short_range_fetch(struct api *api, const struct stream_range *range);
+struct short_range *short_range_fetch(struct api *api, const struct stream_range *whole);
 void short_range_free(struct short_range *messages); /* NULL is fine */
 
 /* Returns ST_OK, or ST_END after the last message. *out is valid until short_range_free(). */

@@ -66,6 +66,8 @@ static void each_message_of_the_range_comes_once_and_in_order(void **state)
     assert_int_equal(read_digits(range_of(1, 8)), 347);
     assert_int_equal(read_digits(range_of(4, 6)), 4);
     assert_int_equal(read_digits(range_of(8, 9)), 0);
+    assert_int_equal(read_digits(range_of(1, 10)), 347); /* long only with its gap */
+    assert_int_equal(read_digits(range_of(8, 1000)), 0);
 }
 
 static void a_missing_reply_is_not_a_deleted_message(void **state)
@@ -78,7 +80,7 @@ static void a_missing_reply_is_not_a_deleted_message(void **state)
 
 static void other_ranges_are_left_to_a_consumer(void **state)
 {
-    struct stream_range ranges[] = {range_of(1, SHORT_RANGE_MOST + 1),
+    struct stream_range ranges[] = {range_of(3, 3 + SHORT_RANGE_MOST),
                                     range_of(3, 4),
                                     range_of(3, 4),
                                     range_of(3, 4),
@@ -94,7 +96,7 @@ static void other_ranges_are_left_to_a_consumer(void **state)
     for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]); i++) {
         assert_int_equal(read_digits(ranges[i]), -1);
     }
-    assert_int_equal(requests, 0);
+    assert_int_equal(requests, 1); /* for a gap at the start of the long one */
 }
 
 int main(void)
