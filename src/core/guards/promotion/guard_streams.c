@@ -422,6 +422,17 @@ static bool has_recent_floor(const struct model *model, const struct plan_stream
     return origin->first_seq > 0 && wide_add(after_floor, -origin->msgs) <= OUT_OF_ORDER_MOST;
 }
 
+/* True if the step to check comes after the stream's FILL, before which this guard was checked too. */
+static bool follows_fill(const struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    for (size_t i = ctx->step != GUARD_ALL ? ctx->step : 0; i-- > 0;) {
+        if (ctx->plan->steps[i].kind == DO_FILL && plan_is_about(&ctx->plan->steps[i], stream)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Report redeliveries for a reclaimed stream, whose consumers restart at sampled ack floors. */
 static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
@@ -430,6 +441,9 @@ static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *st
     uint32_t mirror = plan_mirror_row(model, stream);
     struct ready_number again;
     int64_t count = mirror != ROW_NONE ? model->streams[mirror].msgs : 0;
+    if (follows_fill(ctx, stream)) {
+        return; /* the mirror's sample may count the gap's markers and sequences */
+    }
     if (origin != ROW_NONE && mirror != ROW_NONE && model->streams[origin].first_seq > 0) {
         int64_t after = wide_signed(model->streams[mirror].last_seq) -
                         wide_signed(last_acked_seq(model, &model->streams[origin]));

@@ -369,6 +369,23 @@ static void a_work_queue_without_open_jobs_needs_no_waiver(void **state)
     expect("G23", GUARD_GO, "has no message after the last known ack floor");
 }
 
+static void the_markers_of_a_gap_are_no_jobs_to_deliver_again(void **state)
+{
+    (void)state;
+    max_gap = 100000;
+    put_x(ORIGIN("X", "\"retention\":\"workqueue\""), 81);
+    put_worker(90);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    max_gap = 0;
+    assert_true(plan_find_step(plan, "fill.X") < plan_find_step(plan, "promote.X"));
+    put_stream("X_M", 3, 1, 2000);
+    guard_report_end(&report);
+    guard_evaluate(world.model, &facts, plan, plan_find_step(plan, "promote.X"), alloc_heap(),
+                   &report);
+    assert_null(finding("G23:X"));
+}
+
 static void an_empty_mirror_of_a_work_queue_has_nothing_to_deliver_again(void **state)
 {
     (void)state;
@@ -1438,6 +1455,7 @@ int main(void)
         TEST(a_deleted_queue_needs_no_waiver_for_redelivery),
         TEST(jobs_that_finished_behind_a_stuck_one_need_a_waiver),
         TEST(a_work_queue_without_open_jobs_needs_no_waiver),
+        TEST(the_markers_of_a_gap_are_no_jobs_to_deliver_again),
         TEST(a_risk_is_accepted_only_for_its_stream_and_within_its_limit),
         TEST(an_empty_mirror_of_a_work_queue_has_nothing_to_deliver_again),
         TEST(jobs_that_were_done_but_not_replicated_are_not_reconciled),
