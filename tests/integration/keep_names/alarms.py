@@ -178,10 +178,11 @@ def a_failover_that_keeps_names(farshore):
         wait_anew(site, "and one without a handover or a journal", lambda line: is_reclaimed(line) and line["next"]["step"] != "promote",
                   {"XDG_STATE_HOME": site.dir + "/elsewhere"})
 
+        last_seq = site.info("ORDERS")["state"]["last_seq"]  # after the failover's gap, so the stale copy has another
         start_without_gateways(site)
         for name, until in (("the watcher", watcher.wait), ("a later process", lambda *rest: wait_anew(site, *rest))):
             line = until(f"{name} reports the stale copy", lambda line: states(line) == {"east": "STALE COPY"} and is_reclaimed(line))
-            check("the living stream keeps its row", line["mirrors"][0]["origin_last_seq"] == 30 and line["exit_code"] == 2, line)
+            check("the living stream keeps its row", line["mirrors"][0]["origin_last_seq"] == last_seq and line["exit_code"] == 2, line)
             check("NEXT says to keep clients away", line["next"]["text"].startswith("keep clients away from east"), line["next"])
         without_health = re.sub(r"/healthz\?[^\"]*", "/varz", plan["commands"]["systemd"])
         check("the commands wait while the stream is listed", not is_ready_by_commands(site, without_health))

@@ -393,7 +393,9 @@ def users(keeps_names=False):
                 run(nats, "failback", retry_on=AFTER_RESTART)
                 for account, stream, subject in streams:
                     ack = nats.client(account, "east").request(subject, {})
-                    expect(f"{stream} has both messages, and takes a third", ack == {"stream": stream, "seq": 3}, ack)
+                    state = nats.client(account, "east").request("$JS.API.STREAM.INFO." + stream, {})["state"]
+                    expect(f"{stream} has both messages, and takes a third",
+                           ack == {"stream": stream, "seq": state["last_seq"]} and state["messages"] == 3, (ack, state))
                 if keeps_names:
                     mirrors_new_streams(nats)
             finally:
