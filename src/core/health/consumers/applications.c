@@ -195,7 +195,13 @@ static void note_share(struct model *model, uint32_t region, struct application_
 
 void applications_note_readers(struct model *model, const struct evt_readers *event)
 {
-    uint32_t at = model_find_stream(model, event->account, event->stream);
+    /* Across domains, a mirror has its origin's name, and the event names no region. */
+    uint32_t server =
+        model_is_name(event->server) ? model_find_server(model, event->server) : ROW_NONE;
+    uint32_t region = server != ROW_NONE ? model->servers[server].region : ROW_NONE;
+    uint32_t at = region != ROW_NONE
+                      ? model_find_stream_in(model, region, event->account, event->stream)
+                      : model_find_stream(model, event->account, event->stream);
     if (!is_tracking(model) || at == ROW_NONE || model->streams[at].region == ROW_NONE ||
         !model_is_name(event->server) || coverage_is_own(event->stream)) {
         return;
