@@ -39,8 +39,9 @@ def run_verb(scenario, verb, stream):
 
 
 def check_next_write(west, subject, stream):
-    expect(f"{stream} takes the next write in west",
-           west.must(subject, "x") == {"stream": stream, "seq": 31} and west.info(stream)["cluster"]["name"] == "west")
+    ack, info = west.must(subject, "x"), west.info(stream)
+    expect(f"{stream} takes the next write in west", ack == {"stream": stream, "seq": info["state"]["last_seq"]}
+           and (info["state"]["messages"], info["cluster"]["name"]) == (31, "west"))
 
 
 def verdicts(status):
