@@ -609,7 +609,8 @@ static void find_start(struct copying *copying, const struct queried_stream *own
                                            .created_ns = successors->created_ns,
                                            .last_seq = successors->state.last_seq,
                                            .keeps_newest = successors->keeps_newest,
-                                           .after_seq = options->successor_seq};
+                                           .after_seq = options->successor_seq,
+                                           .gap_seq = copying->record.gap_seq};
     if (options->is_tail_mirror) {
         uint64_t start = tail_filter_start(&copying->filter, &own->state);
         copying->replicated_seq = start > 0 ? start - 1 : 0;

@@ -3,8 +3,8 @@
  *
  * How:   the header Nats-Stream-Source has each message's sequence in the origin. A message stored
  *        after the new stream was created is a copy from that stream, unless the new stream has a
- *        different message under that sequence. Then the returning origin accepted it before it was
- *        erased.
+ *        different message under that sequence, or never used it. Then the returning origin
+ *        accepted it before it was erased.
  * See:   tail_filter.h; docs/guide/mirrors.md "Tail mirrors"
  */
 #include "tail_filter.h"
@@ -92,10 +92,11 @@ static enum fs_status compare(const struct tail_filter *filter,
         bool is_alike =
             strcmp(other.subject, message->subject) == 0 && other.length == message->length;
         status = is_alike ? compare_payloads(filter, message, &other, err) : ST_OK;
-    } else if (status == ST_OK) {
-        status = ST_AGAIN; /* it was consumed or replaced since */
-    } else if (status == ST_END) {
-        status = seq > filter->last_seq ? ST_OK : ST_AGAIN;
+    } else if (status == ST_OK || status == ST_END) {
+        /* Unless the new stream never had that sequence, the message was consumed or replaced. */
+        bool is_unused = (seq > filter->after_seq && seq <= filter->gap_seq) ||
+                         (status == ST_END && seq > filter->last_seq);
+        status = is_unused ? ST_OK : ST_AGAIN;
     }
     strbuf_destroy(&storage);
     return status;

@@ -20,6 +20,7 @@ struct tail_filter {
     uint64_t last_seq;              /* of the new stream */
     bool keeps_newest;              /* the new stream is a bucket */
     uint64_t after_seq;             /* the origin's messages up to this sequence need no copy */
+    uint64_t gap_seq; /* the new stream's own messages come after this sequence; 0 if unknown */
 
     /* The members below start as zero. */
     uint64_t first_seq;  /* the origin's sequence of the first message seen */

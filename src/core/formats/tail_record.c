@@ -171,6 +171,7 @@ bool tail_record_parse(struct json_span object, struct tail_record *out)
 {
     static const struct json_field fields[] = {
         {"after_seq", JSON_AS_U64(struct tail_record, after_seq)},
+        {"gap_seq", JSON_AS_U64(struct tail_record, gap_seq)},
         {"lost_at_least", JSON_AS_U64(struct tail_record, lost_at_least)},
         {"origin_created", JSON_AS_TIME(struct tail_record, origin_created_ns)},
         {"gates", JSON_AS_BOOL(struct tail_record, has_gates)},
@@ -227,6 +228,9 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
     struct json_out json = json_out_object(out);
     json_uint(&json, "after_seq", record->after_seq);
     json_uint(&json, "lost_at_least", record->lost_at_least);
+    if (record->gap_seq > 0) {
+        json_uint(&json, "gap_seq", record->gap_seq);
+    }
     if (record->origin_created_ns > 0) {
         json_time(&json, "origin_created", record->origin_created_ns);
     }

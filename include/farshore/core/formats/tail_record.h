@@ -54,7 +54,8 @@ struct tail_replica {
 };
 
 struct tail_record {
-    uint64_t after_seq;        /* the messages after this one were not replicated */
+    uint64_t after_seq; /* the messages after this one were not replicated */
+    uint64_t gap_seq;   /* the new stream was to leave the sequences up to here unused; 0 if none */
     uint64_t lost_at_least;    /* so many of them were known to exist at the failover */
     int64_t origin_created_ns; /* UTC; 0 if unknown */
     bool has_gates;            /* the failover counted on gates to set the origin's files aside */

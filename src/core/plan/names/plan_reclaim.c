@@ -697,6 +697,7 @@ const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream
 {
     const struct tail_record record = {
         .after_seq = plan_recorded(stream, "settled_seq"),
+        .gap_seq = plan_recorded(stream, PLAN_COPIES "." PLAN_GAP_SEQ),
         .lost_at_least = plan_recorded(stream, "lost_at_least"),
         .origin_created_ns = wide_signed(plan_recorded(stream, "origin_created_ns")),
         .has_gates = stream->naming.tail == PLAN_TAIL_GATE,

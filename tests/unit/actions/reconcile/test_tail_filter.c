@@ -95,6 +95,14 @@ static void writes_to_the_returning_origin_count(void **state)
     assert_true(filter.copies == 0 && dated_ns == CREATED_NS + 2);
 }
 
+static void a_write_whose_sequence_is_in_the_new_streams_gap_counts(void **state)
+{
+    (void)state;
+    filter.gap_seq = 102;
+    assert_int_equal(take(102, CREATED_NS + 1, "stray"), ST_OK);
+    assert_int_equal(take(104, CREATED_NS + 2, "any"), ST_AGAIN);
+}
+
 static void a_payload_that_was_not_read_is_fetched(void **state)
 {
     static const char headers[] = "Nats-Stream-Source\0X 101 > >";
@@ -147,6 +155,7 @@ int main(void)
         cmocka_unit_test_setup(copies_from_the_new_stream_are_left_out_after_one_request, begin),
         cmocka_unit_test_setup(one_that_the_new_stream_has_consumed_is_a_copy, begin),
         cmocka_unit_test_setup(writes_to_the_returning_origin_count, begin),
+        cmocka_unit_test_setup(a_write_whose_sequence_is_in_the_new_streams_gap_counts, begin),
         cmocka_unit_test_setup(a_payload_that_was_not_read_is_fetched, begin),
         cmocka_unit_test_setup(in_a_bucket_they_never_pass_for_the_newest_value, begin),
         cmocka_unit_test(a_fetched_message_keeps_its_headers_and_every_byte),
