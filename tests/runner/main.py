@@ -2,8 +2,8 @@
 
   --quick     the release build, its unit and golden tests, and the main journey with real servers: set-up, the loss of a
               region, the failover, the return and the failback. At most 15 minutes on 2 cores, from an empty cache.
-  default     also the linters, a whole incident on nats-server 2.15 and on 2.12, and a selection of the other tests with servers.
-              `--part sanitizers` runs the unit tests and another selection under ASan and UBSan. CI runs both: at most 45 minutes.
+  default     also the linters and a whole incident. `--part rest` runs the unit tests under ASan and UBSan, an incident on
+              nats-server 2.12, and a selection of the other tests with servers. CI runs both: at most 45 minutes.
   --extended  also every other test with nats-servers, DNS servers or an API server, incidents on each supported version of
               nats-server, ThreadSanitizer, and 2 s of fuzzing for each target. Takes hours; each --part takes at most one.
   --full      the checklist before a release. Also clang-tidy's analyzer on all files, the static programs, the image, real
@@ -27,7 +27,7 @@ import selection
 from jobs import FAIL, SKIP, Result
 from results import Results
 from scheduler import Scheduler
-from tiers import CORES, DEFAULT, EXTENDED, EXTENDED_PARTS, FULL, LABELS, QUICK, ROOT, SANITIZERS, Tier, labels_of
+from tiers import CORES, DEFAULT, EXTENDED, EXTENDED_PARTS, FULL, LABELS, QUICK, REST, ROOT, Tier, labels_of
 
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
@@ -37,7 +37,7 @@ def parse_options():
     tier = parser.add_mutually_exclusive_group()
     for name in (QUICK, EXTENDED, FULL):
         tier.add_argument(f"--{name}", dest="tier", action="store_const", const=name, default=DEFAULT, help="see above")
-    parser.add_argument("--part", choices=(SANITIZERS, *EXTENDED_PARTS), help="the default tier's sanitizers, or a part of --extended")
+    parser.add_argument("--part", choices=(REST, *EXTENDED_PARTS), help="the rest of the default tier, or a part of --extended")
     parser.add_argument("--resume", action="store_true", help="skip what passed in the last run of this tier")
     parser.add_argument("--jobs", type=float, default=CORES, metavar="CORES",
                         help="the cores that tests may fill, such as 0.5 on a busy machine (default: all)")
@@ -52,8 +52,8 @@ def parse_options():
     options = parser.parse_args()
     if options.jobs <= 0:
         parser.error("--jobs must be above 0")
-    if options.part == SANITIZERS and options.tier != DEFAULT:
-        parser.error(f"{SANITIZERS} is a part of the default tier; remove --{options.tier}")
+    if options.part == REST and options.tier != DEFAULT:
+        parser.error(f"{REST} is a part of the default tier; remove --{options.tier}")
     if options.part in EXTENDED_PARTS and options.tier != EXTENDED:
         parser.error(f"{options.part} is a part of --extended; add that option")
     if absent := sorted(set(options.label or ()) - set(labels_of(options.tier))):

@@ -26,8 +26,8 @@ from tiers import (
     NATS_SERVERS,
     NEWEST,
     QUICK,
+    REST,
     ROOT,
-    SANITIZERS,
     TIERS,
     UNIT_TESTS_ENDED,
     Tier,
@@ -367,16 +367,15 @@ class Plans(Case):
         for patterns in (["kill"], ["unknown"], ["unit", "unknown"]):
             self.assertIn("nats-server 2.15", self.planned(only=patterns, tier=DEFAULT))
 
-    def test_the_default_tier_and_its_sanitizers_share_out_the_tests(self):
+    def test_the_default_tier_and_its_rest_share_out_the_tests(self):
         found = [[name for name in self.planned(tier=DEFAULT, part=part) if name.startswith(("release ", "asan ", "lint tidy", "test "))]
-                 for part in (None, SANITIZERS)]
-        self.assertEqual(found, [["release journey", "release other", "release unit", "release golden", "release lint", "lint tidy",
-                                  "test runner"], ["asan other", "asan unit", "asan golden"]])
+                 for part in (None, REST)]
+        self.assertEqual(found, [["release journey", "release unit", "release golden", "release lint", "lint tidy", "test runner"],
+                                 ["release other", "asan other", "asan unit", "asan golden"]])
 
-    def test_only_a_long_lab_starts_before_the_unit_tests_have_ended(self):
+    def test_no_lab_starts_before_the_unit_tests_have_ended(self):
         found = self.jobs(tier=DEFAULT)
-        self.assertEqual(found["release journey"].after, ())
-        self.assertEqual(found["release other"].after, ("build release all", UNIT_TESTS_ENDED))
+        self.assertEqual(found["release journey"].after, ("build release all", UNIT_TESTS_ENDED))
         self.assertIn("release unit", found[UNIT_TESTS_ENDED].after)
 
     def test_a_change_selects_the_linters_and_needs_servers_only_for_a_changed_lab(self):
@@ -389,7 +388,7 @@ class Plans(Case):
 
     def test_options_that_contradict_the_quick_tier_are_refused(self):
         for options, message in ((["--label", "static"], "no tests with the label static"), (["--full"], "not allowed with"),
-                                 (["--part", "code"], "a part of --extended"), (["--part", SANITIZERS], "a part of the default tier")):
+                                 (["--part", "code"], "a part of --extended"), (["--part", REST], "a part of the default tier")):
             command = [sys.executable, "-B", ROOT / "tests/runner/main.py", "--quick", *options]
             done = subprocess.run(command, capture_output=True, text=True)
             self.assertEqual(done.returncode, 2)

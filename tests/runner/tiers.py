@@ -47,8 +47,8 @@ EXTENDED_PARTS = {
     "setup": ("custom_steps/*", "deployments/*", "dns/*", "dns_failover/*", "install/*", "kubernetes/*", "setup/*", "support/*"),
     "console": ("e2e/*", "drills/*", "lab/*", "monitoring/*", "situations/*"),
 }
-SANITIZERS = "sanitizers"  # the part of the default tier that runs only on request, as in .ci/run
-LONG_LAB_S = 300  # such a lab decides when the tier ends, so it starts before the others
+REST = "rest"  # the part of the default tier that runs only on request, as in .ci/run: the sanitizers, and the labs but these:
+FIRST_LABS = ("release integration_incident quick",)  # and those of the quick tier
 STATIC_PROGRAMS = {"FARSHORE_STATIC": "amd64", "FARSHORE_STATIC_ARM64": "arm64"}
 UNIT_TESTS_ENDED = "the tests without servers have ended"  # the job that says so
 CMAKE_OPTIONS = "-DFS_WERROR=ON -DFS_TESTS=ON"
@@ -142,7 +142,7 @@ class Tier:
         self.name, self.labels, self.only, self.logs = name, set(labels) & set(labels_of(name)), only, logs
         self.part, self.changed = part if part in EXTENDED_PARTS else None, changed
         self.changed_tests = set()  # the names of CMake's tests for those files
-        self.is_sanitizers, self.is_selection = part == SANITIZERS, bool(only) or changed is not None
+        self.is_rest, self.is_selection = part == REST, bool(only) or changed is not None
         if self.part:
             self.labels = self.labels & SERVER_LABELS if EXTENDED_PARTS[part] else self.labels - SERVER_LABELS
         self.presets = [preset for preset in {QUICK: PRESETS[:1], DEFAULT: PRESETS[:2]}.get(name, PRESETS) if self.needs_build(preset)]
@@ -161,7 +161,7 @@ class Tier:
     def needs_build(self, preset):
         """A pattern that starts with the name of a build needs that build. Any other is for the builds that would run without it."""
         if self.name == DEFAULT or self.changed is not None:
-            is_usual = preset == ("asan" if self.is_sanitizers else "release")
+            is_usual = preset == "release" or self.is_rest
         else:
             is_usual = True
         return any(pattern.startswith(preset) if pattern.startswith(PRESETS) else is_usual for pattern in self.only or [""])
@@ -245,7 +245,8 @@ class Tier:
         for preset in self.presets:
             if self.has_labs:
                 found.append(self.build(preset, "lab_programs", -4, lambda preset=preset: self.await_searches(preset)))
-            if any(runs_without_servers(self.name, preset, [label]) for label in self.labels & {"unit", "golden", "lint"}):
+            kinds = set() if self.is_rest and preset == "release" else self.labels & {"unit", "golden", "lint"}
+            if any(runs_without_servers(self.name, preset, [label]) for label in kinds):
                 found += self.build_other_tests(preset)
         if self.name in (EXTENDED, FULL) and "fuzz" in self.labels and self.changed is None and self.needs_build("fuzz"):
             found.append(self.build("fuzz", "fuzz", -2, self.fuzz_targets))
@@ -254,9 +255,9 @@ class Tier:
     # --- tests that CMake lists ---
 
     def test(self, preset, name, command, properties, part="", version=None):
-        """A test with a version is a lab. Long labs start first, and then the widest, so that narrow ones fill the gaps and
-        cannot keep a wide one waiting. The other jobs start with the longest. Short labs leave them the cores until those of
-        the release build have ended, so that a broken unit test shows early."""
+        """A test with a version is a lab. Labs wait for the release build's other tests, so that a broken unit test shows early.
+        The widest start first, so that narrow ones fill the gaps and cannot keep a wide one waiting. The other jobs start with
+        the longest."""
         name = " ".join(filter(None, (preset, name, part, version not in (None, NEWEST) and f"on {version}")))
         if unknown := set(properties) - CTEST_PROPERTIES:
             return failure(name, f"tests/runner/tiers.py does not support the test properties {sorted(unknown)}")
@@ -276,12 +277,11 @@ class Tier:
         if "pure" in properties.get("LABELS", []) and name in self.costs:
             return self.background(name, [*self.without_aslr, *command], weight, cwd=properties["WORKING_DIRECTORY"], env=env,
                                    timeout_s=IDLE_TIMEOUT_S, is_quiet=True, rank=(1, -cost.seconds))
-        is_long = cost.seconds >= LONG_LAB_S
         return Job(name, [*self.without_aslr, *command], properties["WORKING_DIRECTORY"], env, timeout_s=properties.get("TIMEOUT", 1500),
                    skip_code=properties.get("SKIP_RETURN_CODE"), skip_pattern="|".join(properties.get("SKIP_REGULAR_EXPRESSION", [])),
                    weight=weight, is_lab=bool(version), is_quiet=not version,
-                   after=("build release all", UNIT_TESTS_ENDED) if version and not is_long else (),
-                   rank=(0, not is_long, -weight) if version else (1, -cost.seconds))
+                   after=("build release all", UNIT_TESTS_ENDED) if version else (),
+                   rank=(0, -weight) if version else (1, -cost.seconds))
 
     def tests_without_servers(self, preset):
         """A test without one of the known labels counts as a unit test, so that it cannot be left out."""
@@ -313,6 +313,13 @@ class Tier:
                                    after=tuple(job.name for job in builds), then=static_tests)]
         return found
 
+    def is_in_this_half(self, job, labels):
+        """The default tier shares out its labs between a plain run and the part REST. A selection can name any of them."""
+        if self.name != DEFAULT or (self.is_selection and not self.is_rest):
+            return True
+        is_first = job.name in FIRST_LABS or (job.name.startswith("release ") and bool(places(QUICK, labels)))
+        return is_first != self.is_rest
+
     def wanted_parts(self, preset, needs_static):
         found = []
         for name, command, properties in ctest_tests(preset):
@@ -322,7 +329,7 @@ class Tier:
             if not (part := extended_part_of(labels)):
                 found.append(failure(name, "EXTENDED_PARTS in tests/runner/tiers.py lacks the file that lists this test"))
             elif self.part in (None, part):
-                found += self.parts(preset, name, command, properties)
+                found += [job for job in self.parts(preset, name, command, properties) if self.is_in_this_half(job, labels)]
         return [job for job in found if self.is_wanted(job.name)]
 
     def parts(self, preset, name, command, properties):
@@ -352,14 +359,14 @@ class Tier:
 
     def static_checks(self):
         found = []
-        if "static" in self.labels and not self.is_sanitizers:
+        if "static" in self.labels and not self.is_rest:
             options = {"tidy": ["--quick", "--unreleased"]} if self.name != FULL else {"vet": ["--all"]}
             changed = ["--changed"] * (self.changed is not None)
             found += [self.background(f"lint {tool}", ["scripts/lint", *options.get(tool, []), *changed, tool],
                                       CORES if tool == "tidy" else 1, skip_pattern="^skip ", rank=(-1,))
                       for tool in ("tidy", "format", "shell", "ruff", "vet")]
         is_runner_concerned = self.changed is None or any(path.parent == ROOT / "tests/runner" for path in self.changed)
-        if "unit" in self.labels and not self.is_sanitizers and is_runner_concerned:
+        if "unit" in self.labels and not self.is_rest and is_runner_concerned:
             found.append(Job("test runner", [sys.executable, "-B", "tests/runner/test_runner.py"], after=("packages",), rank=(1,)))
         return found
 
