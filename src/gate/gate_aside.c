@@ -273,7 +273,7 @@ static enum fs_status place_all(struct mover *mover, const char *key, const char
     /* replaced.json is on disk before the messages arrive, so that every export of them knows
      * which ones the successor lacks. */
     prepare_folders(mover);
-    /* Only the meta state tells whose a Raft group is, so the groups move while it is there. After
+    /* Only the meta state names each Raft group's stream, so the groups move while it exists. After
      * a kill, the next gate reads it again and moves the rest into the same folder. */
     *are_groups_known = store->meta_ns == 0 || mover->status != ST_OK ||
                         store_read_groups(store->meta, key, place_group, mover, NULL) == ST_OK;

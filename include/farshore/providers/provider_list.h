@@ -1,7 +1,7 @@
 /*
  * provider_list.h - the types of DNS provider.
  *
- * X(NUMBER, NAME, SEPARATOR) stands for the driver provider_NAME, which the configuration calls NAME.
+ * X(NUMBER, NAME, SEPARATOR) lists the driver provider_NAME, which the configuration calls NAME.
  * Give a new type the next unused number, which is its position in the JSON Schema's enum. The help
  * names the types in the order of these lines, each followed by its separator.
  * See:   docs/develop/architecture.md "A DNS provider"

@@ -1,5 +1,5 @@
 /*
- * plan_pair.c - the two streams of a pair, which across domains only their regions tell apart.
+ * plan_pair.c - the two streams of a pair, which across domains differ only in their regions.
  */
 #include <string.h>
 

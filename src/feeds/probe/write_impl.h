@@ -99,7 +99,7 @@ struct write_conn {
     bool is_details_denied;          /* ACCOUNTZ, of a view */
     int64_t up_ns, retried_ns;
     int64_t usage_due_ns;  /* when it may next request its account's usage */
-    _Atomic(char *) usage; /* the reply, on its way to the loop; it is too long for a result */
+    _Atomic(char *) usage; /* the reply, until the loop takes it; too long for a result */
     uint64_t first_id;     /* earlier probes were sent before account_key was established */
     bool is_up;
     bool is_deaf;     /* it may not subscribe to its inbox */

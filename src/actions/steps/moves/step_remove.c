@@ -465,7 +465,7 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
         return status;
     }
-    /* Both ends are read once more, as close to the delete as possible. A run that dies before the
+    /* Both ends are read again, as close to the delete as possible. A run that dies before the
      * delete repeats every check. One that dies after it leaves the successor with all messages,
      * but without a mirror until the resume. */
     status = check_content(ctx, &found, err);

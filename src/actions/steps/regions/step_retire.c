@@ -153,7 +153,7 @@ static enum fs_status remove_peer(struct step_ctx *ctx, struct api_reply *reply,
 {
     for (struct wait wait = wait_begin(WAIT_PEER_CHANGE);;) {
         /* The server may start while the leader still commits the previous removal, so each attempt
-         * checks it anew. After a crash, a peer that is no longer listed counts as done. */
+         * checks it again. After a crash, a peer that is no longer listed counts as done. */
         enum peer_state state = query_peer(ctx);
         if (state == PEER_UNKNOWN) {
             return err_set(err, ST_TIMEOUT, NO_LEADER_TEXT);
