@@ -4,7 +4,7 @@ import time
 
 import testbed
 from checks import expect, retry
-from guards import findings, state_of
+from guards import NO_GUARD, findings, state_of
 from servers import KILL, server_version
 from shared import Cases
 from testbed import ACCOUNTS
@@ -201,7 +201,7 @@ def switchover(lab):
     with Cases(lab, a_changed_deliver_policy_is_announced, named_consumers_move_with_their_stream, a_long_list_has_every_consumer_once,
                messages_are_counted_under_consumer_limits) as cases:
         may_stall = server_version()[:2] == (2, 10)
-        retry_on = ["G27"] if may_stall else []
+        retry_on = ["G27", NO_GUARD] if may_stall else []  # if G27 stops every fence, the run is refused with a step's text
         plan = lab.plan("switchover", retry_on=retry_on)
         result = lab.act("switchover", waive=WAIVE, retry_on=retry_on)
         if may_stall:

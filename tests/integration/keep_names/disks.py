@@ -80,6 +80,9 @@ def main(farshore):
     with Site(farshore, origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False) as site:
         watcher = watch(site, EAST)
         wait_until_sound(site)
+        site.observer.kill()  # only the observer knows that a silent watcher ever ran, and a new one polls at once
+        site.start_observer()
+        site.wait_until_saved()
         check_hung_watcher(site, watcher)
         site.publish("orders.new", ["first"], "east")
         with unreplicated(site):

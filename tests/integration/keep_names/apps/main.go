@@ -170,6 +170,7 @@ func (c client) kv(ctx context.Context, bucket string) error {
 }
 
 // object overwrites one object, which purges its old chunks, and reads it back.
+// A follower that lags can name the purged chunks, for which the read then waits in vain. So it is tried twice.
 func (c client) object(ctx context.Context, bucket string) error {
 	store, err := c.js.ObjectStore(ctx, bucket)
 	if err != nil {
@@ -179,7 +180,12 @@ func (c client) object(ctx context.Context, bucket string) error {
 		if _, err := store.PutString(ctx, c.tag, id); err != nil {
 			return err
 		}
-		text, err := store.GetString(ctx, c.tag)
+		brief, cancel := context.WithTimeout(ctx, requestTimeout/2)
+		defer cancel()
+		text, err := store.GetString(brief, c.tag)
+		if err != nil || text != id {
+			text, err = store.GetString(ctx, c.tag)
+		}
 		if err == nil && text != id {
 			return fmt.Errorf("old value %s", text)
 		}
