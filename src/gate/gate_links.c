@@ -195,14 +195,15 @@ static bool retire_stream(const struct unit *unit)
                    clock_mono_ns(), links->is_proven ? 0 : 1, (const char[]){GATE_UNPROVEN},
                    unit->path);
     path_parent(parent, to);
+    if (!links->is_attended || links->problem.status != ST_OK) {
+        mark_unattended(own);
+    }
     /* One rename takes all the links out of reach of the pending releases and of a new stream with
-     * this name. After a kill before it, the next full update finds the stream gone. */
+     * this name. After a kill before it, the next full update finds the stream gone. The mark moves
+     * with the links, so that no kill leaves a tree that passes for complete. */
     if (!dir_make_all(parent) || rename(own, to) != 0) {
         note_failure(links, "keep the links of", unit->path);
         return false;
-    }
-    if (!links->is_attended || links->problem.status != ST_OK) {
-        mark_unattended(to);
     }
     forget_changes(links, unit->path);
     links->has_removed = true;

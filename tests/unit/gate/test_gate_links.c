@@ -63,6 +63,7 @@ static const char *meta_state; /* a JSON array of SHOP's assignments; NULL if it
 static int64_t free_bytes = INT64_C(1) << 30;
 
 static bool stream_cannot_move;
+static bool had_mark_at_rename; /* what a kill just after the last rename would have left */
 static int64_t clock_ahead_ns;
 
 typedef void take_stream(void *context, const char *account, const char *stream,
@@ -115,6 +116,7 @@ int __wrap_rename(const char *from, const char *to)
         errno = EIO;
         return -1;
     }
+    had_mark_at_rename = dir_has(from, "unattended");
     return __real_rename(from, to);
 }
 
@@ -377,6 +379,7 @@ static void links_that_may_lack_the_newest_blocks_are_marked(void **state)
     scene->links.is_attended = false;
     gate_links_update(&scene->links, "");
     assert_string_equal(text_of(scene, mark), "");
+    assert_true(had_mark_at_rename);
 }
 
 static void consumers_are_linked_only_without_a_proof(void **state)
