@@ -52,6 +52,8 @@ class Gates(incident.Incident):
         self.open_next("fail back", "FAILBACK of rg1")
         console.wait("type the phrase first")
         console.press("C-r")
+        console.wait("Sends ")
+        console.press("NPage")
         console.wait("waiting[ │\n]+for[ │\n]+Raft")
         self.start("failback")
         console.wait(r"waiting[ │\n]+\d+[ │\n]+s[ │\n]+until")
