@@ -126,9 +126,10 @@ static enum fs_status judge_tree(struct gate_judging *judging, const struct gate
         status == ST_OK && !is_over
             ? gate_identify(live, judging->region, tree.streams, *end != GATE_UNPROVEN, &mirror)
             : GATE_IS_PENDING;
-    /* The end of a log that the server is writing may look damaged. */
+    /* A log that the server is writing, or a snapshot that it replaces, may look damaged. */
     if (identity == GATE_IS_UNKNOWN && live->is_meta_unreadable && judging->doubt_ns > 0 &&
-        removed_ns > judging->doubt_ns && removed_ns <= clock_mono_ns()) {
+        (judging->unreadable_ns >= judging->doubt_ns ||
+         (removed_ns > judging->doubt_ns && removed_ns <= clock_mono_ns()))) {
         identity = GATE_IS_PENDING;
     }
     if (identity == GATE_IS_ORIGIN || identity == GATE_IS_UNKNOWN) {
@@ -221,6 +222,11 @@ enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err)
     int count = lock >= 0 && flock(lock, LOCK_EX) == 0 ? scandir(folder, &trees, NULL, NULL) : 0;
     bool is_read = (count > 2 || (count > 0 && dir_has(live.aside, GATE_UNIDENTIFIED))) &&
                    (status = gate_store_read(&live, judging->key, err)) == ST_OK;
+    if (!is_read || !live.is_meta_unreadable) {
+        judging->unreadable_ns = 0;
+    } else if (judging->unreadable_ns == 0) {
+        judging->unreadable_ns = clock_mono_ns();
+    }
     for (int i = 0; i < count; i++) {
         if (is_read && trees[i]->d_name[0] != '.') {
             enum fs_status result = judge_tree(judging, &live, folder, trees[i]->d_name, err);

@@ -14,8 +14,12 @@ struct gate_judging {
     const char *region, *key; /* each may be NULL */
     const char *lock_account; /* gate.lock_account; may be NULL */
     int64_t before_ns; /* of clock_mono_ns(): a stream that was removed later is not released */
-    int64_t doubt_ns; /* one that was removed later waits for a readable meta state; 0: none does */
-    FILE *out;        /* gets a line for each stream that is set aside */
+    /* A stream waits for a readable meta state if it was removed later, or if the state has been
+     * unreadable only since then. 0: none waits. */
+    int64_t doubt_ns;
+    FILE *out; /* gets a line for each stream that is set aside */
+
+    int64_t unreadable_ns; /* since when each call has found the meta state unreadable, or 0 */
 
     /* The results. */
     size_t left;         /* streams that are still held */

@@ -580,6 +580,24 @@ static void a_meta_state_that_is_being_written_is_read_again(void **state)
     assert_string_equal(text_of(scene, UNIDENTIFIED), "none");
 }
 
+/* Without a proof a stream is held for a whole outage, and one of its many reads meets a write. */
+static void only_lasting_damage_sets_a_held_stream_aside(void **state)
+{
+    struct scene *scene = *state;
+    struct gate_judging judging = {.store = scene->dir, .region = "east", .out = scene->log};
+    remove_stream(scene, &(struct removal){OLD, NULL, false, RELEASED});
+    static const char *const reads[] = {NULL, "[" ORIGIN "," GONE "]", NULL};
+    for (size_t i = 0; i < ARRAY_COUNT(reads); i++) {
+        meta_state = reads[i];
+        judging.doubt_ns = clock_mono_ns();
+        assert_int_equal(gate_judge_removed(&judging, NULL), ST_OK);
+        assert_int_equal(judging.left, 1);
+    }
+    judging.doubt_ns = clock_mono_ns();
+    assert_int_equal(gate_judge_removed(&judging, NULL), ST_OK);
+    assert_true(has_block(scene, UNIDENTIFIED "stream/msgs/2.blk"));
+}
+
 static void a_second_origin_gets_the_position_of_its_own_tail(void **state)
 {
     struct scene *scene = *state;
@@ -783,6 +801,7 @@ int main(void)
         TEST(a_kept_folder_is_offered_once_a_tail_record_identifies_it),
         TEST(a_second_origin_gets_the_position_of_its_own_tail),
         TEST(a_meta_state_that_is_being_written_is_read_again),
+        TEST(only_lasting_damage_sets_a_held_stream_aside),
         TEST(a_folder_that_the_server_had_only_begun_is_not_kept),
         TEST(a_log_line_has_the_time_unless_it_goes_to_the_journal),
         TEST(a_server_without_a_meta_state_has_nothing_released),
