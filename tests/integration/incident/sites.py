@@ -352,7 +352,7 @@ class SuperClusterSite(Site):
         """What keeps the streams from the goal, by the JetStream API alone."""
         found = []
         try:
-            wanted, optional = self.all_names | self.all_regional, self.tenants.own_names()
+            wanted, optional = self.all_names | self.all_regional, self.tenants.own_names(goal)
             tails = {TAIL + name for name in (*self.origins, *self.sourcing)}
             optional |= tails if optional else set()  # a tenant in memory gets one, and `setup` then all others
             present = set(self.read("STREAM.NAMES")["streams"])

@@ -171,9 +171,10 @@ class Tenants:
         copies = self.locate()
         return [entry["name"] for entry in self.in_state("live") if not copies[entry["name"]].mirrors - copies[entry["name"]].origins]
 
-    def own_names(self):
-        """Of the streams that may exist for them between runs."""
-        return {name for entry in self.entries for name in (entry["name"], entry["name"] + self.site.suffix, TAIL + entry["name"])}
+    def own_names(self, goal):
+        """Of the streams that may exist for them between runs. One that a failover has created empty has a marker until it is home."""
+        names = {name for entry in self.entries for name in (entry["name"], entry["name"] + self.site.suffix, TAIL + entry["name"])}
+        return names | {"FARSHORE_HOME_" + entry["name"] for entry in self.entries if entry["moment"] == "late" and goal == FAILED_OVER}
 
     def problems(self, goal):
         """What keeps their streams from the goal."""
