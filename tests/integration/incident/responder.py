@@ -207,8 +207,9 @@ class Responder:
             text, data = self.machine.paste(line), self.machine.paste(line + " --json")
             plan, data.summary = data.wait().json(), "(the same plan)"
             if not (line := self.machine.printed_run(text.wait())):
-                if "`farshore plan offline`" in text.text and " plan offline" not in text.title:  # the remedy for outdated configs
-                    return self.paste(f"farshore --config {self.site.config} plan offline")
+                remedy = re.search(r"`farshore plan (rescue`, and then `farshore plan )?offline`", text.text)  # for outdated configs
+                if remedy and " plan offline" not in text.title:
+                    return self.paste(f"farshore --config {self.site.config} plan {'rescue' if remedy[1] else 'offline'}")
                 self.refuse(text)
                 return False
             if not plan.get("steps"):

@@ -2,6 +2,7 @@
  * guard_configs.c - G7: whether steps could be planned for each stream.
  */
 #include "core/guards/guard_impl.h"
+#include "core/health/regions/hold_served.h"
 #include "core/plan/logins/plan_accounts.h"
 #include "core/plan/promotion/plan_unseen.h"
 #include "core/views/saved_config.h"
@@ -27,6 +28,13 @@ static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *strea
                    or_else);
         guard_set_console_remedy(
             ctx, "Wait until {from} has reported the config; this form updates itself.");
+    } else if (is_missing && hold_leader_claim(ctx->model) == NULL &&
+               plan_find_step(ctx->plan, "rescue") != SIZE_MAX) {
+        SET_REMEDY(ctx, "Only a meta leader can list the config: run `farshore plan rescue`, and ",
+                   "then `farshore plan offline`. Or add --stream-config FILE, the saved output ",
+                   "of `nats stream info STREAM --json`.", or_else);
+        guard_set_console_remedy(ctx, "Only a meta leader can list the config. Press ESC and type "
+                                      ":rescue, and then :offline.");
     } else if (is_missing && saved_config_is_replaceable(ctx->model)) {
         SET_REMEDY(ctx,
                    "Have the meta leader list the config now: `farshore plan offline`. Wait up to ",

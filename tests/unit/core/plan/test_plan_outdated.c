@@ -127,6 +127,24 @@ static void an_outdated_config_is_not_used(void **state)
     assert_non_null(strstr(next.text, "outdated"));
 }
 
+static void without_a_meta_leader_the_remedy_begins_with_a_rescue(void **state)
+{
+    (void)state;
+    plan_world_begin("2.15.2", 6);
+    for (unsigned i = 0; i < 60; i++) {
+        plan_world_second();
+    }
+    plan_world_kill(false);
+    make(VERB_OFFLINE, false);
+    assert_non_null(plan->lack);
+    make(VERB_FAILOVER, false);
+    assert_true(has_finding(GUARD_STOP, "saved config is outdated"));
+    assert_non_null(strstr(remedy_of("G7"), "`farshore plan rescue`, and then"));
+    make(VERB_RESCUE, false);
+    assert_null(plan->lack);
+    assert_false(has_finding(GUARD_STOP, "saved config is outdated"));
+}
+
 static void a_finished_failover_asks_for_no_current_config(void **state)
 {
     (void)state;
@@ -190,6 +208,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_config_from_just_before_the_outage_counts_for_ever, end),
         cmocka_unit_test_teardown(an_outdated_config_is_not_used, end),
+        cmocka_unit_test_teardown(without_a_meta_leader_the_remedy_begins_with_a_rescue, end),
         cmocka_unit_test_teardown(a_finished_failover_asks_for_no_current_config, end),
         cmocka_unit_test_teardown(the_meta_leader_replaces_outdated_configs_and_consumers, end),
         cmocka_unit_test_teardown(the_meta_leader_outranks_the_last_sample, end),
