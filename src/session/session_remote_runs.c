@@ -14,6 +14,7 @@
 #include "farshore/base/text.h"
 #include "farshore/config/config.h"
 #include "farshore/connect/logins.h"
+#include "farshore/core/events/handover.h"
 #include "farshore/core/health/view_moved.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/feeds/outage_watch.h"
@@ -82,6 +83,8 @@ void remote_run_filter_put(void *context, const struct event *event)
                   !text_equal(run.totals, event->u.run_totals.totals);
     } else if (event->type == EVT_STREAM_END) {
         is_news = !view_knows_end(filter->model, &event->u.stream_end);
+    } else if (event->type == EVT_UNSEEN_STREAM) {
+        is_news = !view_knows_stream(filter->model, &event->u.unseen_stream);
     }
     if (is_news) {
         filter->sink.put(filter->sink.context, event);

@@ -23,7 +23,7 @@ static void put(void *context, const struct event *event)
     struct event stamped = *event;
     FS_ASSERT(event->type == EVT_RUN || event->type == EVT_STEP || event->type == EVT_LOCK ||
               event->type == EVT_STREAM_END || event->type == EVT_MOVE ||
-              event->type == EVT_RUN_TOTALS);
+              event->type == EVT_RUN_TOTALS || event->type == EVT_UNSEEN_STREAM);
     stamped.mono_ns = 1000000000;
     model_apply(context, &stamped);
 }

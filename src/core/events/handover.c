@@ -361,6 +361,7 @@ static const struct {
     {EVT_RUN, {AGE(run, age_ns)}},
     {EVT_STEP, {AGE(step, age_ns)}},
     {EVT_RUN_TOTALS, {0}},
+    {EVT_UNSEEN_STREAM, {0}},
     {EVT_STREAM_END, {0}},
     {EVT_OUTAGE, {AGE(outage, age_ns)}},
     {EVT_OUTAGE_LOSS, {0}},

@@ -7,10 +7,12 @@
  *        step. The totals cover all steps.
  * See:   include/farshore/core/events/handover.h; source_runs.c applies them
  */
+#include "core/health/stream_life.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/events/handover.h"
 #include "farshore/core/health/view_gap.h"
+#include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_run.h"
 
 #define STEPS_BEFORE 100 /* around the current step; together they fit into one value */
@@ -93,6 +95,23 @@ static void emit_totals(const struct model *model, const char *run, const struct
     strbuf_destroy(&text);
 }
 
+static void emit_unseen_streams(const struct model *model, const struct event_sink *out)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (!stream_is_only_listed(row)) {
+            continue;
+        }
+        const char *key = view_account_key(model, row->account);
+        emit(model, out,
+             &(struct event){.type = EVT_UNSEEN_STREAM,
+                             .u.unseen_stream = {.account = row->account,
+                                                 .stream = row->stream,
+                                                 .account_key = key != row->account ? key : NULL,
+                                                 .cluster = model->regions[row->region].name}});
+    }
+}
+
 void hand_over_run(const struct model *model, const struct event_sink *out)
 {
     struct run_view run;
@@ -120,4 +139,5 @@ void hand_over_run(const struct model *model, const struct event_sink *out)
     emit(model, out, &event);
     emit_totals(model, run.run, out);
     emit_steps(model, &run, out);
+    emit_unseen_streams(model, out);
 }

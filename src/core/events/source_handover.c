@@ -17,8 +17,10 @@
 #include "core/health/recovery/moved.h"
 #include "core/model/wiring.h"
 #include "farshore/base/number.h"
+#include "farshore/core/events/handover.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 #include "source.h"
 #include "stream_identity.h"
 
@@ -246,6 +248,29 @@ static void apply_past_stream(struct model *model, const struct event *any)
     }
 }
 
+bool view_knows_stream(const struct model *model, const struct evt_unseen_stream *event)
+{
+    const char *key = event->account_key != NULL ? event->account_key : event->account;
+    return model_find_stream(model, view_account_name(model, key), event->stream) != ROW_NONE;
+}
+
+/*
+ * The row has a region and no sample, so the stream is down with that region, and its loss is unknown.
+ * Any server's report outranks it, and the region's own lists remove it if it has been deleted.
+ */
+static void apply_unseen_stream(struct model *model, const struct event *any)
+{
+    const struct evt_unseen_stream *event = &any->u.unseen_stream;
+    uint32_t region = model_region(model, event->cluster);
+    if (region == ROW_NONE || model_find_stream(model, event->account, event->stream) != ROW_NONE) {
+        return;
+    }
+    uint32_t stream = stream_take(model, event->account, event->stream);
+    if (stream != ROW_NONE) {
+        stream_set_region(model, &model->streams[stream], region);
+    }
+}
+
 /* ---- event types ---- */
 
 static const struct event_field past_fields[] = {
@@ -315,6 +340,13 @@ static const struct event_field past_stream_fields[] = {
     TEXT("taken_floors", past_stream.taken_floors),
 };
 
+static const struct event_field unseen_stream_fields[] = {
+    KEY_TEXT("account", unseen_stream.account),
+    KEY_TEXT("stream", unseen_stream.stream),
+    TEXT("account_key", unseen_stream.account_key),
+    TEXT("cluster", unseen_stream.cluster),
+};
+
 static const struct event_info events[] = {
     {.type = EVT_PAST, .name = "past", BODY(past), FIELDS(past_fields), .apply = apply_past},
     {.type = EVT_PAST_SERVER,
@@ -329,6 +361,13 @@ static const struct event_info events[] = {
      .apply = apply_past_stream,
      .affects_mirrors = true,
      HAS_ACCOUNT(past_stream)},
+    {.type = EVT_UNSEEN_STREAM,
+     .name = "unseen_stream",
+     BODY(unseen_stream),
+     FIELDS(unseen_stream_fields),
+     .apply = apply_unseen_stream,
+     .is_apart = true,
+     HAS_ACCOUNT(unseen_stream)},
 };
 
 const struct source source_handover = {

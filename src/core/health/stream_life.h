@@ -23,6 +23,13 @@ static inline bool stream_has_changed_region(const struct stream_row *row)
     return row->former_region != NULL || row->replaced_from != NULL;
 }
 
+/* Does it exist, although no server has reported it (evt_unseen_stream)? */
+static inline bool stream_is_only_listed(const struct stream_row *row)
+{
+    return row->stream != NULL && row->region != ROW_NONE && row->sample_mono_ns == NEVER &&
+           row->seen_mono_ns == NEVER && row->gone_mono_ns == NEVER;
+}
+
 /* The promoted mirror that the stream copies while it gets its name back; ROW_NONE. */
 uint32_t stream_copied_from(const struct model *model, const struct stream_row *row);
 

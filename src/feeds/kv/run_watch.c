@@ -127,7 +127,8 @@ static void put_run(void *context, const struct event *event)
     if (event->type == EVT_RUN) {
         copy.u.run.is_here = false; /* overrides the stored value */
     }
-    if (event->type == EVT_RUN || event->type == EVT_STEP || event->type == EVT_RUN_TOTALS) {
+    if (event->type == EVT_RUN || event->type == EVT_STEP || event->type == EVT_RUN_TOTALS ||
+        event->type == EVT_UNSEEN_STREAM) {
         out->put(out->context, &copy);
     }
 }

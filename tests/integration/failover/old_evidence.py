@@ -85,6 +85,19 @@ def raised_limits():
             retry(f"the original config of {name}", lambda name=name: nats.call("STREAM.INFO." + name)["config"] == configs[name], 20)
 
 
+def check_unseen_stream(nats):
+    """Only the meta leader knows NEWS. The failover has left it behind, and every later process must learn that."""
+    advice = nats.status()["next"]
+    check("NEXT names the stream that is still down", "NEWS" in advice["text"], advice)
+    empty = ("failover", "--keep-names", "--create-empty", "NEWS", *DEATH)
+    nats.carry_out(*empty)
+    check("it accepts writes once it is created empty", nats.publish("ORDERS", "west", "news.a").get("stream") == "NEWS")
+    names = nats.call("CONSUMER.NAMES.NEWS", region="west")["consumers"]
+    check("it has its consumer", names == ["reader"], names)
+    advice = nats.status()["next"]
+    check("NEXT no longer names it", "NEWS" not in advice["text"], advice)
+
+
 def dead_observer():
     with Site() as nats:
         nats.add_stream("ORDERS", "east", "ORDERS", subjects=["orders.>"], max_msgs=2)
@@ -104,6 +117,8 @@ def dead_observer():
         nats.write("orders")
         status = retry("a dead observer", lambda: (found := nats.status())["observer"]["state"] == "OLD" and found)
         check("a dead observer is a warning", status["exit_code"] == 1 and "observer" in status["summary"], status["summary"])
+        nats.add_stream("ORDERS", "east", "NEWS", subjects=["news.>"])
+        nats.add_consumer("NEWS", "reader")
 
         nats.kill("east")
         nats.wait_for_meta_leader()
@@ -117,6 +132,7 @@ def dead_observer():
               (info["state"]["messages"], info["config"]["max_msgs"], len(info["config"]["subjects"])) == (MESSAGES, 100, 2), info)
         names = nats.call("CONSUMER.NAMES.ORDERS", region="west")["consumers"]
         check("it has its latest consumers", sorted(names) == ["added", "kept"], names)
+        check_unseen_stream(nats)
 
 
 if __name__ == "__main__":

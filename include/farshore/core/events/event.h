@@ -135,7 +135,8 @@
     EVENT(EVT_SHOWN, shown, recorder)                  /* a frame left for the terminal */      \
     EVENT(EVT_PAST, past, handover)                    /* a region, from another process */     \
     EVENT(EVT_PAST_SERVER, past_server, handover)      /* a server, from another process */     \
-    EVENT(EVT_PAST_STREAM, past_stream, handover)      /* an origin, from another process */
+    EVENT(EVT_PAST_STREAM, past_stream, handover)      /* an origin, from another process */    \
+    EVENT(EVT_UNSEEN_STREAM, unseen_stream, handover)  /* only the meta leader has listed it */
 /* clang-format on */
 
 enum event_type {

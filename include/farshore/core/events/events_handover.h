@@ -150,6 +150,14 @@ struct evt_outage_loss {
     int64_t unseen, region_unseen, region_per_s; /* as in loss_view; 0 before version 0.6.0 */
 };
 
+/* A stream of a dead region that no server has reported. A failover found it in the meta leader's list. */
+struct evt_unseen_stream {
+    const char *account;
+    const char *stream;
+    const char *account_key; /* NULL: the same as the name */
+    const char *cluster;
+};
+
 /* The times of the current incident (view_incident.h). */
 struct evt_past_incident {
     const char *region;

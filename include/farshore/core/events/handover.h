@@ -39,8 +39,12 @@ void hand_over_emit(const struct model *model, enum hand_over_part part,
                     const struct event_sink *out);
 
 /* Emit this process's run, if any: EVT_RUN, then an EVT_STEP for each step. For a long plan, only
- * the steps around the current one are emitted. */
+ * the steps around the current one are emitted. EVT_UNSEEN_STREAM follows for each such stream, also
+ * for those of earlier runs, because only the newest run is stored. */
 void hand_over_run(const struct model *model, const struct event_sink *out);
+
+/* Does the model have a stream of that name already? */
+bool view_knows_stream(const struct model *model, const struct evt_unseen_stream *event);
 
 /*
  * Add the time in transit to an event's ages. A negative time (clock skew) counts as 0. Returns

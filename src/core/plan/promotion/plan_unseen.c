@@ -13,10 +13,12 @@
 
 #include "core/health/judge.h"
 #include "core/health/regions/hold_served.h"
+#include "core/health/stream_life.h"
 #include "core/views/saved_config.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/lifted_limits.h"
 #include "farshore/core/formats/listed.h"
+#include "farshore/core/health/view_coverage.h"
 #include "farshore/core/util/stream_ref.h"
 #include "farshore/core/views/view_account.h"
 
@@ -283,7 +285,11 @@ static bool has_unseen_config(const struct plan_ctx *ctx)
     const struct model *model = ctx->model;
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->stream != NULL && (row->first_mirror != ROW_NONE || row->successor != NULL) &&
+        bool may_be_emptied = row->stream != NULL && row->mirror == ROW_NONE &&
+                              !coverage_is_own(row->stream) && row->gone_mono_ns == NEVER &&
+                              (row->raw_config != NULL || stream_is_only_listed(row));
+        if (row->stream != NULL &&
+            (row->first_mirror != ROW_NONE || row->successor != NULL || may_be_emptied) &&
             (row->region == ctx->from || row->region == ROW_NONE) &&
             !saved_config_counts(model, i)) {
             return true;

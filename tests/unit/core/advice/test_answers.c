@@ -67,6 +67,41 @@ static void next_creates_all_unmirrored_streams_empty(void **state)
     assert_non_null(strstr(step().text, "create LATE and 1 more empty in rg2"));
 }
 
+static void a_stream_that_only_the_meta_leader_listed_is_down_until_it_is_reported(void **state)
+{
+    (void)state;
+    struct event listed = {
+        .type = EVT_UNSEEN_STREAM,
+        .u.unseen_stream = {.account = "APP", .stream = "NEWS", .cluster = "rg1"}};
+    fail_orders_over();
+    world_post(&world, &listed);
+    pass(15);
+    assert_string_equal(service().names, "NEWS");
+    assert_string_equal(command(), "plan failover --create-empty NEWS");
+
+    add_origin(EXTRA, "NEWS", "news.>");
+    streams[EXTRA].servers = RG2;
+    streams[EXTRA].leader = 3;
+    pass(15);
+    assert_int_equal(service().down, 0);
+    assert_int_equal(alarms().counts[ALARM_MOVED], 0);
+    world_post(&world, &listed); /* the stored run still has it */
+    assert_int_equal(service().down, 0);
+}
+
+static void a_listed_stream_that_its_returned_region_lacks_is_forgotten(void **state)
+{
+    (void)state;
+    struct event listed = {
+        .type = EVT_UNSEEN_STREAM,
+        .u.unseen_stream = {.account = "APP", .stream = "NEWS", .cluster = "rg1"}};
+    pass(15);
+    world_post(&world, &listed);
+    pass(15);
+    kill_rg1();
+    assert_string_equal(service().names, "ORDERS");
+}
+
 static void a_stream_that_was_left_out_does_not_hold_up_an_unmirrored_one(void **state)
 {
     (void)state;
@@ -165,6 +200,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(next_creates_all_unmirrored_streams_empty),
+        TEST(a_stream_that_only_the_meta_leader_listed_is_down_until_it_is_reported),
+        TEST(a_listed_stream_that_its_returned_region_lacks_is_forgotten),
         TEST(a_stream_that_was_left_out_does_not_hold_up_an_unmirrored_one),
         TEST(a_stream_that_cannot_be_created_empty_is_named_until_its_region_returns),
         TEST(a_stop_of_the_scheduled_check_is_never_nothing_to_do),
