@@ -272,12 +272,13 @@ void step_text_unconfigured(const struct step_region *region, struct step_view *
     const struct total_loss_view loss = region_loss(now, region);
     if (region->outdated > 0) {
         out->plan = "failover";
-        SAY(out, "run `farshore plan failover`: no observer was running at the outage, so the "
-                 "config of ");
+        SAY(out, "run `farshore plan failover`, which says how to get the current config of ");
         step_say_names(out, region->unconfigured_name, region->unconfigured);
-        SAY(out, " is outdated");
+        SAY(out, ": no observer was running at the outage");
         COST(out, needs_file(now) ? "later changes are lost, unless you add --stream-config FILE"
-                                  : "the plan gets the config from the meta leader");
+                  : now->is_unobserved ? "in a shell, start the observer first: without it, each "
+                                         "command waits for the hold"
+                                       : "the saved config is outdated");
         return;
     }
     if (loss.unknown - loss.partial == loss.mirrors) {

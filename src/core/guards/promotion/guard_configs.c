@@ -30,9 +30,11 @@ static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *strea
             ctx, "Wait until {from} has reported the config; this form updates itself.");
     } else if (is_missing && hold_leader_claim(ctx->model) == NULL &&
                plan_find_step(ctx->plan, "rescue") != SIZE_MAX) {
-        SET_REMEDY(ctx, "Only a meta leader can list the config: run `farshore plan rescue`, and ",
-                   "then `farshore plan offline`. Or add --stream-config FILE, the saved output ",
-                   "of `nats stream info STREAM --json`.", or_else);
+        SET_REMEDY(
+            ctx, "Only a meta leader can list the config: run `farshore plan rescue`, and ",
+            "then `farshore plan offline`. A rescue lasts 5 minutes, and each command waits ",
+            "for the hold unless the observer runs. Or add --stream-config FILE, the ",
+            "saved output of `nats stream info STREAM --json`.", or_else);
         guard_set_console_remedy(ctx, "Only a meta leader can list the config. Press ESC and type "
                                       ":rescue, and then :offline.");
     } else if (is_missing && saved_config_is_replaceable(ctx->model)) {

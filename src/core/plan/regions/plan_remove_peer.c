@@ -90,7 +90,7 @@ static struct risk risk_of(const struct plan_ctx *ctx, const struct server_row *
     if (server->sole_durables == NULL || !saved_state_is_current(model, ctx->from)) {
         return (struct risk){.count = UINT32_MAX,
                              .names = "any stream or consumer with one replica, because no "
-                                      "observer has saved where they are"};
+                                      "observer has saved where they were at the outage"};
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];

@@ -124,7 +124,7 @@ static void an_outdated_config_is_not_used(void **state)
     assert_null(plan->lack);
     view_step(world.model, &next);
     assert_string_equal(next.plan, "failover");
-    assert_non_null(strstr(next.text, "outdated"));
+    assert_non_null(strstr(next.text, "how to get the current config"));
 }
 
 static void without_a_meta_leader_the_remedy_begins_with_a_rescue(void **state)

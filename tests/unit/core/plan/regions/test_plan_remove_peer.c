@@ -171,7 +171,7 @@ static void an_unknown_placement_is_at_risk(void **state)
     fail_over(NULL);
     assert_string_equal(removed(), "none");
     assert_true(plan->peer_removal.is_unknown);
-    assert_note("no observer has saved where they are");
+    assert_note("no observer has saved where they were at the outage");
 }
 
 static void no_server_is_removed_with_a_quorum_or_with_less_than_half(void **state)
