@@ -106,6 +106,8 @@ struct wait_time {
 #define WAIT_STOPPABLE WAIT_EVERY(100)
 /* For the announcement of dead servers as online to propagate. */
 #define DELAY_ANNOUNCED_NS (100 * NS_PER_MS)
+/* Until the polls have shown a stream that an application has just created in the standby. */
+#define DELAY_NEW_STREAM_POLLED_NS (3000 * NS_PER_MS)
 
 /* ---- requests that the servers refuse for a while ---- */
 

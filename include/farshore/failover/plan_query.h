@@ -106,6 +106,9 @@ void plan_fetch_moves(struct api *api, enum plan_verb verb, const char *lock_reg
 void plan_fetch_membership(struct api *api, const struct plan *plan,
                            struct plan_live_facts *received);
 
+/* All pages of STREAM.NAMES as one JSON array, which `received` owns; NULL if a request failed. */
+const char *plan_query_names(struct api *api, const char *region, struct plan_live_facts *received);
+
 /* Compare the mirrors with their origins, if the verb repairs them. Part of plan_fetch(). */
 void plan_fetch_copies(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 

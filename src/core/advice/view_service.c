@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "core/health/judge.h"
 #include "core/health/loss/fate_impl.h"
 #include "core/health/sourcing/sourcing.h"
 #include "core/health/stream_life.h"
@@ -82,9 +83,12 @@ void view_service(const struct model *model, const struct alarms_view *alarms,
 {
     *out = (struct service_view){0};
     for (uint32_t i = 0; i < model->region_count; i++) {
+        const struct region_row *row = &model->regions[i];
+        /* A process that starts after the failover must not wait for the hold again. */
+        bool is_down =
+            row->verdict == VERDICT_DOWN || (judge_is_dying(row) && row->moved == MOVED_AWAY);
         /* Replicas in a stretch cluster span regions, and a virtual stream has a writer in each. */
-        if (model->regions[i].verdict == VERDICT_DOWN && !wiring_is_stretched(model) &&
-            !sourcing_is_virtual(model)) {
+        if (is_down && !wiring_is_stretched(model) && !sourcing_is_virtual(model)) {
             add_region(model, i, out);
         }
     }

@@ -37,9 +37,7 @@ static const char *query_meta(struct api *api, const char *region, struct plan_l
     return kept;
 }
 
-/* All pages of STREAM.NAMES as one JSON array; NULL if a request failed. */
-static const char *query_names(struct api *api, const char *region,
-                               struct plan_live_facts *received)
+const char *plan_query_names(struct api *api, const char *region, struct plan_live_facts *received)
 {
     struct api_reply reply = {0};
     struct strbuf text;
@@ -84,7 +82,8 @@ void plan_fetch_membership(struct api *api, const struct plan *plan,
                  : out->meta == NULL        ? "no meta leader responds to the operator.sys login"
                                             : logins->unknown;
     for (size_t i = 0; i < logins->count && out->error == NULL; i++) {
-        const char *names = query_names(api_in_account(api, logins->keys[i]), plan->to, received);
+        const char *names =
+            plan_query_names(api_in_account(api, logins->keys[i]), plan->to, received);
         received->assigned[out->account_count++] = (struct plan_assigned){logins->keys[i], names};
         out->error = names == NULL ? "the meta leader does not respond to STREAM.NAMES" : NULL;
     }

@@ -7,9 +7,7 @@
  * See:   include/farshore/core/events/events_run.h
  */
 #include "farshore/base/clock.h"
-#include "farshore/core/events/handover.h"
 #include "farshore/core/plan/estimate.h"
-#include "farshore/core/views/view_account.h"
 #include "farshore/feeds/run_watch.h"
 #include "live_run_impl.h"
 #include <stdio.h>
@@ -144,24 +142,6 @@ static void emit_run(struct live_run *live)
     }
 }
 
-/* Only the plan knows the unmirrored streams that no observer saw, and they stay down after the run. */
-static void emit_unseen_streams(const struct live_run *live)
-{
-    const struct model *model = session_model(live->order.session);
-    for (uint32_t i = 0; live->plan != NULL && i < live->plan->fate_count; i++) {
-        const struct stream_fate *fate = &live->plan->fates[i];
-        const char *key = view_account_key(model, fate->account);
-        const struct evt_unseen_stream stream = {.account = fate->account,
-                                                 .stream = fate->stream,
-                                                 .account_key = key != fate->account ? key : NULL,
-                                                 .cluster = live->plan->from};
-        if (fate->region == NULL && !view_knows_stream(model, &stream)) {
-            post_event(live->order.session, EVT_UNSEEN_STREAM,
-                       &(struct event){.u.unseen_stream = stream});
-        }
-    }
-}
-
 /* Post the next steps, and advance *context past them. The first call also posts the run. */
 static void emit_begin(struct live_run *live, void *context)
 {
@@ -171,7 +151,6 @@ static void emit_begin(struct live_run *live, void *context)
     *next += left < STEPS_PER_CALL ? left : STEPS_PER_CALL;
     if (first == 0) {
         emit_run(live);
-        emit_unseen_streams(live);
     }
     for (size_t i = first; i < *next; i++) {
         if (logged != NULL) {

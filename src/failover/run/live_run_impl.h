@@ -223,6 +223,11 @@ void live_run_say_waiting(struct live_run *live, const char *text);
 void live_run_outage_begin(struct live_run *live);
 void live_run_outage_end(struct live_run *live);
 
+/* ---- live_run_unseen.c ---- */
+
+/* After a failover's steps: post the dead streams that the model lacks, and count them in the report. */
+void live_run_find_unseen(struct live_run *live);
+
 /* On the loop's thread. */
 void live_run_outage_note(struct live_run *live, const struct run_news *news);
 enum verdict live_run_verdict_of(const struct live_run *live, const char *name);

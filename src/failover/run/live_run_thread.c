@@ -413,6 +413,7 @@ static void lock_and_execute(struct live_run *live, struct permit *permit, struc
     live_run_emit_begin(live);
     execute(live, permit, lock, journal);
     warn_if_no_watchdog(live);
+    live_run_find_unseen(live);
     live_run_own_end(live);
     live_run_note_lock_gaps(live, lock, NULL);
     live_run_share_end(live);

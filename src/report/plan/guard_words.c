@@ -121,7 +121,7 @@ void phrase_explain(const char *phrase, phrase_token_fn *add, void *context)
     } tokens[] = {
         {" accept-unknown", UNKNOWN_LOSS},
         {" delete-origins", "that the old origin streams are DELETED"},
-        {" accept-data-loss", "that all data left in the region is LOST"},
+        {" accept-data-loss", "that all data which only a removed server has is LOST"},
     };
     static const struct {
         const char *token, *text;

@@ -4,6 +4,8 @@
 #include <stdio.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/advice/view_service.h"
+#include "farshore/core/health/view_alarms.h"
 #include "farshore/core/health/view_moved.h"
 #include "farshore/core/views/view_account.h"
 #include "section.h"
@@ -124,6 +126,13 @@ static void evaluate_moved(const struct model *model, struct judgement *out)
         snprintf(what, sizeof(what), "%.60s %s", moved.region, words[moved.state]);
         status_raise(out, moved.severity == SEV_CRIT ? STATUS_CRITICAL : STATUS_WARNING, what,
                      moved_label(moved.state));
+    }
+    struct alarms_view alarms;
+    struct service_view service;
+    view_alarms(model, &alarms);
+    view_service(model, &alarms, &service);
+    if (service.left_behind > 0) {
+        status_raise(out, STATUS_CRITICAL, "still down after the failover:", service.names);
     }
 }
 

@@ -87,15 +87,16 @@ def raised_limits():
 
 def check_unseen_stream(nats):
     """Only the meta leader knows NEWS. The failover has left it behind, and every later process must learn that."""
-    advice = nats.status()["next"]
-    check("NEXT names the stream that is still down", "NEWS" in advice["text"], advice)
-    empty = ("failover", "--keep-names", "--create-empty", "NEWS", *DEATH)
-    nats.carry_out(*empty)
+    status = nats.farshore("status")
+    check("status names the stream that is still down", status.returncode == 2 and "still down after the failover: NEWS" in status.stdout,
+          status.stdout)
+    nats.carry_out("offline", *DEATH)
+    nats.carry_out("failover", "--keep-names", "--create-empty", "NEWS", *DEATH)
     check("it accepts writes once it is created empty", nats.publish("ORDERS", "west", "news.a").get("stream") == "NEWS")
     names = nats.call("CONSUMER.NAMES.NEWS", region="west")["consumers"]
     check("it has its consumer", names == ["reader"], names)
-    advice = nats.status()["next"]
-    check("NEXT no longer names it", "NEWS" not in advice["text"], advice)
+    status = nats.farshore("status")
+    check("status no longer names it as down", "still down" not in status.stdout, status.stdout)
 
 
 def dead_observer():
@@ -135,6 +136,28 @@ def dead_observer():
         check_unseen_stream(nats)
 
 
+def last_moment():
+    """The observer has saved everything else, so no plan asks the meta leader for a config."""
+    with Site() as nats:
+        nats.add_stream("ORDERS", "east", "ORDERS", subjects=["orders.>"])
+        nats.add_stream("ORDERS", "west", "ORDERS_MIRROR", mirror={"name": "ORDERS"})
+        nats.add_consumer("ORDERS", "kept")
+        nats.init()
+        check("setup creates the buckets", nats.farshore("setup", "--yes").returncode == 0)
+        with subprocess.Popen([FARSHORE, "--config", nats.config, "observe"], env=nats.env, stdout=subprocess.DEVNULL) as observer:
+            try:
+                nats.wait_until_saved("kept")
+            finally:
+                observer.kill()
+        nats.add_stream("ORDERS", "east", "NEWS", subjects=["news.>"])
+        nats.add_consumer("NEWS", "reader")
+        nats.kill("east")
+        nats.wait_for_meta_leader()
+        lines = nats.carry_out("failover", "--keep-names", *DEATH)
+        check("the outcome counts the stream", "STILL DOWN: 1 stream" in lines[-1]["text"], lines[-1])
+        check_unseen_stream(nats)
+
+
 if __name__ == "__main__":
-    for part in parts.select([raised_limits, dead_observer]):
+    for part in parts.select([raised_limits, dead_observer, last_moment]):
         part()

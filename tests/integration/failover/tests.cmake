@@ -3,7 +3,7 @@ fs_lab_test(failover failover.py RUNS farshore stop_at PARTS DEFAULT release:kil
 fs_lab_test(names names.py RUNS farshore stop_at DEFAULT release)
 fs_lab_test(night night.py RUNS farshore PARTS DEFAULT release:from_the_servers)
 fs_lab_test(offline offline.py RUNS farshore PARTS DEFAULT release:waiting_run)
-fs_lab_test(old_evidence old_evidence.py RUNS farshore PARTS DEFAULT release:raised_limits EXTENDED tsan:dead_observer)
+fs_lab_test(old_evidence old_evidence.py RUNS farshore PARTS DEFAULT release:raised_limits EXTENDED tsan:dead_observer tsan:last_moment)
 fs_lab_test(returns returns.py RUNS farshore stop_at PARTS EXTENDED release:fence@2.9 release:strays@2.9)
 fs_lab_test(namesakes namesakes.py RUNS farshore stop_at PARTS)
 fs_lab_test(approval approval.py RUNS farshore PARTS)

@@ -474,7 +474,9 @@ static void add_rescue_steps(struct plan_ctx *ctx)
     }
     plan_add_rescue(ctx);
     /* A server is removed only after the fences, and only while its whole region is away. */
-    if (view_has_failed_over(ctx->model, ctx->from) && !judge_answers(ctx->model, ctx->from)) {
+    bool may_remove =
+        view_has_failed_over(ctx->model, ctx->from) && !judge_answers(ctx->model, ctx->from);
+    if (may_remove) {
         plan_add_peer_removal(ctx);
     } else if (ctx->request->removed_server != NULL) {
         plan->lack =
@@ -482,7 +484,9 @@ static void add_rescue_steps(struct plan_ctx *ctx)
     }
     if (rescue.is_active == TRI_YES && !plan->peer_removal.is_planned &&
         ctx->request->removed_server == NULL) {
-        plan->lack = "a rescue is active, and the servers refuse another until it has ended";
+        plan->lack =
+            JOIN(plan, "a rescue is active, and the servers refuse another until it has ended",
+                 may_remove ? "; --remove-server NAME can make the quorum last" : "");
     }
 }
 

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/core/advice/view_service.h"
 #include "farshore/core/formats/observer_warning.h"
 #include "farshore/core/views/view_last_check.h"
@@ -87,6 +88,15 @@ static void a_stream_that_only_the_meta_leader_listed_is_down_until_it_is_report
     assert_int_equal(alarms().counts[ALARM_MOVED], 0);
     world_post(&world, &listed); /* the stored run still has it */
     assert_int_equal(service().down, 0);
+}
+
+static void a_stream_that_was_left_behind_is_down_before_the_hold_has_passed(void **state)
+{
+    (void)state;
+    add_origin(EXTRA, "NEWS", "news.>");
+    fail_orders_over();
+    world.model->regions[0].verdict = VERDICT_SUSPECT; /* as for a process that has just started */
+    assert_string_equal(service().names, "NEWS");
 }
 
 static void a_listed_stream_that_its_returned_region_lacks_is_forgotten(void **state)
@@ -201,6 +211,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(next_creates_all_unmirrored_streams_empty),
         TEST(a_stream_that_only_the_meta_leader_listed_is_down_until_it_is_reported),
+        TEST(a_stream_that_was_left_behind_is_down_before_the_hold_has_passed),
         TEST(a_listed_stream_that_its_returned_region_lacks_is_forgotten),
         TEST(a_stream_that_was_left_out_does_not_hold_up_an_unmirrored_one),
         TEST(a_stream_that_cannot_be_created_empty_is_named_until_its_region_returns),

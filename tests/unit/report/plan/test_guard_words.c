@@ -62,7 +62,7 @@ static void each_token_is_explained(void **state)
                      "that the old origin streams are DELETED (delete-origins)\n"
                      "that acknowledged messages are delivered again (G23:JOBS)\n");
     expect_explained("retire rg1 2 accept-data-loss",
-                     "that all data left in the region is LOST (accept-data-loss)\n");
+                     "that all data which only a removed server has is LOST (accept-data-loss)\n");
     expect_explained("reconcile rg2 1 skip-up-to 40",
                      "that up to 40 finished messages are NOT restored (skip-up-to)\n");
     expect_explained("repair rg2 2 erase-up-to 100 waive G58",
