@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(farshore VERSION 0.7.0 LANGUAGES C
+project(farshore VERSION 0.8.0 LANGUAGES C
         DESCRIPTION "Terminal console for two-region NATS failover")
 
 set(CMAKE_C_STANDARD 11)

@@ -67,7 +67,7 @@ void world_begin(struct world *world)
     world->origin_seq = 1000;
     world_put(world, (struct event){.type = EVT_START,
                                     .u.start = {.program = "farshore",
-                                                .version = "0.7.0",
+                                                .version = "0.8.0",
                                                 .mode = "status",
                                                 .context = "prod \"east\""}});
     world_put(world, (struct event){.type = EVT_SETTINGS,

@@ -95,7 +95,7 @@ static void put_session(struct world *world)
 {
     world_put(world, (struct event){.type = EVT_START,
                                     .u.start = {.program = "farshore",
-                                                .version = "0.7.0",
+                                                .version = "0.8.0",
                                                 .mode = "live",
                                                 .context = "prod/payments",
                                                 .operator_name = "ana",
