@@ -31,9 +31,9 @@ NATS_SERVERS = {QUICK: {NEWEST: NEWEST}, DEFAULT: {OLDER: OLDER},
 # The other programs that each tier adds: the variable that tests read, and the command that prints its value.
 PROGRAMS = {
     QUICK: {"FARSHORE_DNS_SERVERS": ["scripts/dns-servers"]},
-    DEFAULT: {"FARSHORE_KUBERNETES": ["scripts/kubernetes"]},
+    DEFAULT: {"FARSHORE_KUBERNETES": ["scripts/kubernetes"], "FARSHORE_NSC": ["scripts/fetch/nsc"]},
     EXTENDED: {"FARSHORE_MOTO": ["scripts/fetch/moto"], "FARSHORE_PROMTOOL": ["scripts/fetch/promtool"],
-               "FARSHORE_PROMETHEUS": ["scripts/fetch/promtool", "prometheus"], "FARSHORE_NSC": ["scripts/fetch/nsc"],
+               "FARSHORE_PROMETHEUS": ["scripts/fetch/promtool", "prometheus"],
                "FARSHORE_CLIENTS": ["scripts/clients"], "FARSHORE_FRAMEWORKS": ["scripts/fetch/frameworks"]},
     FULL: {"FARSHORE_OPERATORS": ["scripts/operators", "all"]},
 }
