@@ -11,6 +11,9 @@ add_test(NAME compat_released
                  $<TARGET_FILE:compat_print_bucket> $<TARGET_FILE:compat_resume_journal>)
 set_tests_properties(compat_released PROPERTIES LABELS "golden;not-tsan" TIMEOUT 300)
 
+add_test(NAME compat_surface COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/surface.py $<TARGET_FILE:farshore>)
+set_tests_properties(compat_surface PROPERTIES LABELS "golden;not-tsan" TIMEOUT 300)
+
 add_executable(compat_formats test_formats.c)
 target_link_libraries(compat_formats PRIVATE fs_test_flags fs_actions)
 target_compile_definitions(compat_formats PRIVATE FS_FIXTURES="${CMAKE_SOURCE_DIR}/tests/fixtures")

@@ -1,4 +1,4 @@
-"""One region loss in a lab, with every JSON output and stored value saved to a folder. make_fixtures.py runs it."""
+"""One region loss in a lab, whose recording, journals and stored values are saved to a folder. make_fixtures.py runs it."""
 import base64
 import contextlib
 import json
@@ -13,7 +13,6 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration" / "support"))
 from ledger import Wire  # noqa: E402
 
-VERBS = "fence unfence reopen rescue promote consumers failover switchover reconcile demote failback nudge leader flip".split()
 STATE_KEYS = "observer standby streams consumers servers verdicts run ends".split()
 BASE_PORT = os.environ.get("FARSHORE_TEST_BASE_PORT", "23000")
 
@@ -46,22 +45,10 @@ class Scenario:
     def lab(self, *args):
         subprocess.run([self.farshore, "lab", *args, "--dir", self.lab_dir], env=self.environment, check=True)
 
-    def save(self, name, text):
-        with open(self.saved / name, "a", encoding="utf-8") as file:
-            file.write(text)
-        return text
-
-    def save_json(self, name, *args):
-        """Run a command with --json and save its output. Returns the last document, or {}."""
-        lines = self.save(name + ".jsonl", self.output(*args, "--json")).splitlines()
+    def json(self, *args):
+        """Run a command with --json. Returns the last document, or {}."""
+        lines = self.output(*args, "--json").splitlines()
         return json.loads(lines[-1]) if lines else {}
-
-    def save_reports(self):
-        for command in ("status", "check"):
-            self.save_json(command, command)
-            self.save(command + ".prom", self.output(command, "--prometheus"))
-        for command in ("status", "audit"):
-            self.save_json("lab-" + command, "lab", command, "--dir", self.lab_dir)
 
     def request(self, node, subject, body):
         nodes = json.loads(self.output("lab", "status", "--json", "--dir", self.lab_dir))["nodes"]
@@ -76,37 +63,32 @@ class Scenario:
         return "message" in reply
 
     def verdicts_are(self, **wanted):
-        verdicts = {row["name"]: row["verdict"] for row in self.save_json("status", "status")["regions"]}
+        verdicts = {row["name"]: row["verdict"] for row in self.json("status")["regions"]}
         return wanted.items() <= verdicts.items()
 
     def run_arguments(self, verb):
         """The command line that runs a verb, as soon as no guard says STOP."""
         def runnable_plan():
-            plan = self.save_json("plan", "plan", verb)
+            plan = self.json("plan", verb)
             return plan.get("exit_code") in (0, 1) and plan
         plan = wait_for(f"a {verb} plan", runnable_plan)
         names = {row["id"] for row in plan["guards"] if row["state"] == "WARN" and row["waivable"]}
         waivers = [word for name in sorted(names) for word in ("--waive", name)]
-        plan = self.save_json("plan", "plan", verb, *waivers)
+        plan = self.json("plan", verb, *waivers)
         return ["run", verb, "--confirm", plan["confirm"], "--reason", "compatibility fixture", *waivers]
 
     def healthy(self):
         wait_for("healthy regions", lambda: self.verdicts_are(rg1="OK", rg2="OK"))
         wait_for("a standby observer", lambda: self.save_value("FARSHORE_STATE", "standby"))
-        self.save_reports()
-        for verb in ("switchover", "failover", "leader", "flip"):
-            self.save_json("plan", "plan", verb, "--to", "rg2")
-        self.save_json("run", "run", "failover", "--confirm", "wrong", "--reason", "refused")
 
     def stopped_failover(self):
         """Kill the primary and stop the failover after its second step. Returns the run's id."""
         self.lab("fault", "kill", "rg1")
         wait_for("rg1 DOWN", lambda: self.verdicts_are(rg1="DOWN"))
-        self.save_reports()
         run = self.start(*self.run_arguments("failover"), "--json")
         steps = 0
         for line in run.stdout:
-            last = json.loads(self.save("run.jsonl", line))
+            last = json.loads(line)
             steps += "outcome" in last
             if steps == 2 and "outcome" in last:
                 run.send_signal(signal.SIGSTOP)
@@ -119,15 +101,12 @@ class Scenario:
         self.save_value("FARSHORE_LOCK", "lock", "lock-released")
         for key in STATE_KEYS:
             self.save_value("FARSHORE_STATE", key)
-        self.save_json("status", "status")
         return last["run"]
 
     def resume(self, run):
-        self.save_json("run", "run", "--resume", run, "--reread", "--reason", "read back")
-        wait_for("the resumed run", lambda: self.save_json("run", "run", "--resume", run, "--reason", "resume").get("result") == "DONE")
+        self.json("run", "--resume", run, "--reread", "--reason", "read back")
+        wait_for("the resumed run", lambda: self.json("run", "--resume", run, "--reason", "resume").get("result") == "DONE")
         shutil.copy(self.state / "runs" / f"{run}.jsonl", self.saved / "finished-run.journal")
-        self.save_reports()
-        self.save_json("plan-return", "plan", "return")
 
     def split_brain(self):
         """Start the old primary in isolation and write to it, so that the keeper stores the key `ends`."""
@@ -136,28 +115,14 @@ class Scenario:
             self.lab("fault", "cut", link)
         self.lab("fault", "start", "rg1")
         wait_for("a write to the old primary", lambda: "seq" in self.request("rg1-n1", "events.split-brain", {}))
-        self.save_json("status", "status")
         for link in links:
             self.lab("fault", "heal", link)
         wait_for("the key `ends`", lambda: self.save_value("FARSHORE_STATE", "ends"))
         wait_for("healthy regions", lambda: self.verdicts_are(rg1="OK", rg2="OK"))
-        self.save_reports()
-
-    def failback(self):
-        self.lab("fault", "kill", "rg1")
-        self.save_json("run-return", "run", "return")
-        wait_for("healthy regions", lambda: self.verdicts_are(rg1="OK", rg2="OK"))
-        self.save_json("plan-return", "plan", "return")
-        for verb in VERBS:
-            self.save_json("plan", "plan", verb)
-        self.output("run", "reconcile", "--export", self.saved / "reconcile-export.jsonl")
-        wait_for("the failback", lambda: self.save_json("run", *self.run_arguments("failback")).get("result") == "DONE")
-        self.save_reports()
 
     def play(self, nats_server):
         try:
             self.lab("up", "--nats-server", nats_server, "--base-port", BASE_PORT, "--rate", "20", "--no-gate")
-            # The recording ends before the failback, whose steps name local files.
             observer = self.start("observe", "--record", self.saved / "failover.frec")
             try:
                 self.healthy()
@@ -166,6 +131,5 @@ class Scenario:
             finally:
                 observer.terminate()
                 observer.communicate()
-            self.failback()
         finally:
             self.lab("down")

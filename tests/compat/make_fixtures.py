@@ -14,16 +14,11 @@ import subprocess
 import sys
 from pathlib import Path
 
-import released
 from lab_scenario import Scenario
 from released import FIXTURES, output_of
 
 HOST = "ops-1"  # journals, recordings and the bucket store the host name
 WORK = Path("/tmp/farshore-compat")
-
-
-def write_table(name, header, rows):
-    (FIXTURES / name).write_text("".join("\t".join(row) + "\n" for row in [header, *rows]))
 
 
 def copy_files(source, saved):
@@ -53,42 +48,16 @@ def write_bucket_model(source):
     (FIXTURES / "bucket-model.jsonl").write_text(output_of(program, *sorted((FIXTURES / "bucket").iterdir())))
 
 
-def write_json_keys(source, farshore, saved):
-    """`seen` tells where a test can expect a key again: in the goldens, in the recording's export, or only in a lab."""
-    (saved / "export.jsonl").write_text(output_of(farshore, "export", FIXTURES / "failover.frec", "--format", "json"))
-    shutil.copyfile(saved / "export.jsonl", FIXTURES / "failover.json")
-    rows = []
-    for output in sorted({path.stem for path in saved.glob("*.jsonl")} | released.GOLDENS.keys()):
-        goldens = released.read_documents(source / "tests/golden", released.GOLDENS[output]) if output in released.GOLDENS else []
-        in_goldens = released.keys_of(output, goldens)
-        for path, key in sorted(released.keys_of(output, goldens + released.read_documents(saved, output + ".jsonl")).items()):
-            seen = "golden" if path in in_goldens else "recording" if output == "export" else "lab"
-            rows.append([path, "|".join(sorted(key.types)), "always" if key.is_always else "sometimes", seen])
-    write_table("json-keys.tsv", ["path", "types", "present", "seen"], rows)
+def write_exports(farshore):
+    (FIXTURES / "failover.json").write_text(output_of(farshore, "export", FIXTURES / "failover.frec", "--format", "json"))
     (FIXTURES / "failover.csv").write_text(output_of(farshore, "export", FIXTURES / "failover.frec", "--format", "csv", "--every", "60s"))
-
-
-def write_metrics(source, saved):
-    goldens = "".join(path.read_text() for path in source.glob("tests/golden/*/*.prom"))
-    in_goldens = released.metrics_of(goldens)
-    metrics = released.metrics_of(goldens + "".join(path.read_text() for path in saved.glob("*.prom")))
-    write_table("metrics.tsv", ["name", "type", "labels", "seen"],
-                [[name, kind, ",".join(sorted(labels)), "golden" if name in in_goldens else "lab"]
-                 for name, (kind, labels) in sorted(metrics.items())])
-
-
-def write_commands(farshore):
-    commands = re.findall(r"^  farshore ([a-z]*)", output_of(farshore, "--help"), re.MULTILINE) + released.LAB_COMMANDS
-    write_table("commands.tsv", ["command", "flags"], [[name, " ".join(sorted(released.flags_of(farshore, name)))] for name in commands])
 
 
 def write_fixtures(source, farshore, saved):
     copy_files(source, saved)
     write_config(farshore)
     write_bucket_model(source)
-    write_json_keys(source, farshore, saved)
-    write_metrics(source, saved)
-    write_commands(farshore)
+    write_exports(farshore)
 
 
 def main():

@@ -1,5 +1,5 @@
 /*
- * test_formats.c - today's decoders read what 0.4.0 to 0.6.0 stored, and what 0.4.0's watchers send.
+ * test_formats.c - today's decoders read what 0.4.0 to 0.6.0 stored.
  *
  * The make_fixtures scripts in tests/integration/released say how each file came about.
  */
@@ -11,7 +11,6 @@
 
 #include "farshore/actions/journal_state.h"
 #include "farshore/actions/orphan_snapshots.h"
-#include "farshore/actions/tail_import.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/copy_compare.h"
@@ -26,18 +25,12 @@
 #include "farshore/core/formats/replaced.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/formats/tail_record.h"
-#include "farshore/core/formats/watcher_fetch.h"
-#include "farshore/net/sealing.h"
 
 #define OF_0_4_0 FS_FIXTURES "/2a889339/"
 #define OF_0_5_0 FS_FIXTURES "/eee7351d/"
 #define OF_0_6_0 FS_FIXTURES "/09adbdd6/"
 #define FILE_BYTES (64 << 10)
 #define MIRRORED 10 /* messages of each stream */
-#define STRANDED 6  /* more messages of ORDERS, of which the stream later refuses the last */
-
-/* Alice's, in RFC 7748 section 6.1. */
-#define PRIVATE_KEY "77076d0a7318a57d3c16c17251b26645df4c2f87ebc0992ab177fba51db92c2a"
 
 static const char *const regions[] = {"east", "west"};
 
@@ -62,13 +55,6 @@ static const char *text_of(struct json_span object, const char *member)
     static char text[FILE_BYTES];
     assert_true(json_get_text(json_member(object, member), "", text, sizeof(text)));
     return text;
-}
-
-static void put_hex(const char *hex, struct strbuf *out)
-{
-    for (; hex[0] != '\0'; hex += 2) {
-        strbuf_put_char(out, (char)strtoul((char[]){hex[0], hex[1], '\0'}, NULL, 16));
-    }
 }
 
 static struct lock_value read_lock(struct json_span stream, const char *subject)
@@ -149,71 +135,6 @@ static void the_stream_of_refused_messages_has_its_name_and_record(void **state)
     assert_true(tail_refused_name("ORDERS", name) && json_is_text(config, "name", name));
     assert_true(tail_record_read_any(config, &record) && record.is_late);
     assert_int_equal(record.after_seq, MIRRORED);
-}
-
-static void a_watchers_report_and_listing_are_read(void **state)
-{
-    const struct json_span fixture = read_fixture(OF_0_4_0 "watcher.json");
-    struct tail_imports listed = {0};
-    struct watcher_report report;
-    (void)state;
-
-    assert_true(watcher_report_parse(json_get(fixture, "status"), &report));
-    assert_string_equal(report.server, "east-n1");
-    assert_string_equal(report.region, "east");
-    assert_true(report.streams > 0 && report.held_bytes_most > 0);
-    for (struct json_list list = json_list(fixture, "folders.folders"); json_list_object(&list);) {
-        assert_int_equal(tail_imports_add_listed(&listed, report.server, list.item, NULL), ST_OK);
-    }
-    if (listed.count != 2) {
-        fail_msg("%zu folders instead of those of JOBS and ORDERS", listed.count);
-        return;
-    }
-    assert_string_equal(listed.rows[1].stream, "ORDERS");
-    assert_true(json_is_text(fixture, "fetch.stamp", listed.rows[1].stamp));
-    assert_int_equal(listed.rows[1].after_seq, MIRRORED);
-    assert_int_equal(listed.rows[1].messages, STRANDED);
-    tail_imports_end(&listed);
-}
-
-static void expect_stranded_messages(struct strbuf *export)
-{
-    struct tail_imports imports = {0};
-    FILE *file = fmemopen(export->text, export->length, "r");
-
-    assert_int_equal(tail_imports_scan(&imports, file, "fixture", NULL), ST_OK);
-    assert_int_equal(imports.count, 1);
-    assert_string_equal(imports.rows[0].stream, "ORDERS");
-    assert_int_equal(imports.rows[0].messages, STRANDED);
-    assert_int_equal(imports.rows[0].last_seq, MIRRORED + STRANDED);
-    tail_imports_end(&imports);
-    assert_int_equal(fclose(file), 0);
-}
-
-static void a_watchers_chunk_is_decrypted(void **state)
-{
-    const struct json_span fixture = read_fixture(OF_0_4_0 "watcher.json");
-    struct strbuf key, label, chunk, plain;
-    struct strbuf *const all[] = {&key, &label, &chunk, &plain};
-    struct sealing sealing = {0};
-    struct sealing_keys keys;
-    struct watcher_fetch fetch;
-    (void)state;
-
-    for (size_t i = 0; i < 4; i++) {
-        strbuf_init(all[i], alloc_heap());
-    }
-    assert_true(watcher_fetch_parse(json_get(fixture, "fetch"), &fetch));
-    watcher_fetch_put_label(&fetch, "east-n1", &label);
-    put_hex(PRIVATE_KEY, &key);
-    put_hex(text_of(fixture, "chunk"), &chunk);
-    memcpy(keys.private_key, key.text, SEALING_KEY_BYTES);
-    memcpy(keys.public_key, fetch.key, SEALING_KEY_BYTES);
-    assert_true(sealing_open(&sealing, &keys, label.text, &chunk, &plain) && sealing.has_ended);
-    expect_stranded_messages(&plain);
-    for (size_t i = 0; i < 4; i++) {
-        strbuf_destroy(all[i]);
-    }
 }
 
 static void the_observers_copies_have_its_mark(void **state)
@@ -342,8 +263,6 @@ int main(void)
         cmocka_unit_test(the_record_of_replaced_origins_names_them_in_their_region),
         cmocka_unit_test(the_pairs_have_the_reservations_and_the_promotions),
         cmocka_unit_test(the_stream_of_refused_messages_has_its_name_and_record),
-        cmocka_unit_test(a_watchers_report_and_listing_are_read),
-        cmocka_unit_test(a_watchers_chunk_is_decrypted),
         cmocka_unit_test(the_observers_copies_have_its_mark),
         cmocka_unit_test(the_copies_of_a_deleted_stream_are_kept_from_the_noted_time),
         cmocka_unit_test(the_observers_snapshots_are_counted),

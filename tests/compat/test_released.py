@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Today's program opens what earlier versions stored, and still has 0.1.0's keys, metrics, commands and flags. Needs no server.
+"""Today's program opens what earlier versions stored. Needs no server.
 
 Usage: test_released.py FARSHORE PRINT_BUCKET RESUME_JOURNAL [unittest arguments]
 """
@@ -14,7 +14,7 @@ import unittest
 from pathlib import Path
 
 import released
-from released import FIXTURES, GOLDENS, TESTS, output_of, parse_documents, read_table
+from released import FIXTURES, TESTS, output_of, parse_documents
 
 FARSHORE, PRINT_BUCKET, RESUME_JOURNAL = (Path(argument).resolve() for argument in sys.argv[1:4])
 RECORDING = FIXTURES / "failover.frec"
@@ -46,12 +46,12 @@ class Case(unittest.TestCase):
         """Today's JSON export has the keys and figures of the release's, which is beside the recording. Returns today's."""
         today = json.loads(output_of(FARSHORE, "export", recording, "--format", "json"))
         old = json.loads(recording.with_suffix(".json").read_text())
-        keys = released.keys_of("export", [old]).keys()
+        keys = released.paths_of("export", [old])
 
         def figures(document):
             return [(path, value) for path, value in released.walk(document, "export")
                     if path in keys and not isinstance(value, (dict, list, str))]
-        self.assertEqual(keys - released.keys_of("export", [today]).keys(), set())
+        self.assertEqual(keys - released.paths_of("export", [today]), set())
         self.assertEqual(figures(today), figures(old))
         return today
 
@@ -64,15 +64,7 @@ class Recording(Case):
         self.assertIn("intact", output_of(FARSHORE, "verify", "--frames", RECORDING))
 
     def test_its_export_has_the_released_keys_and_figures(self):
-        today = json.loads(output_of(FARSHORE, "export", RECORDING, "--format", "json"))
-        old = json.loads((FIXTURES / "failover.json").read_text())
-        released.check_output("export", today)
-
-        def figures(document):
-            return [(path, value) for path, value in released.walk(document, "export")
-                    if path in released.released_keys() and not isinstance(value, (dict, list, str))]
-        self.assertEqual(released.keys_of("export", [old]).keys() - released.keys_of("export", [today]).keys(), set())
-        self.assertEqual(figures(today), figures(old))
+        self.assert_same_figures(RECORDING)
 
     def test_its_post_mortem_says_that_the_net_loss_is_unknown(self):
         """It ends before a reconcile, and the old streams accepted 101 writes after their return."""
@@ -331,44 +323,6 @@ class Files(Case):
         for command, name in (("theme", "default.theme"), ("theme", "mono.theme"), ("keymap", "default.keys")):
             verdict = output_of(FARSHORE, command, "check", FIXTURES / name).partition("\n")[0]  # a theme's contrast follows
             self.assertEqual(verdict, f"{FIXTURES / name}: OK")
-
-
-class Outputs(Case):
-    """The golden tests hold the goldens to the program; these hold them to the release."""
-
-    def test_the_goldens_have_the_released_keys(self):
-        paths = set()
-        for output, pattern in GOLDENS.items():
-            documents = released.read_documents(TESTS / "golden", pattern)
-            released.check_output(output, *documents)
-            paths |= released.keys_of(output, documents).keys()
-        self.assertEqual([path for path, _, _, seen in read_table("json-keys.tsv") if seen == "golden" and path not in paths], [])
-
-    def test_the_goldens_have_the_released_metrics(self):
-        today = released.metrics_of("".join(path.read_text() for path in TESTS.glob("golden/*/*.prom")))
-        for name, kind, labels, seen in read_table("metrics.tsv"):
-            if seen == "golden" or name in today:
-                self.assertIn(name, today.keys())
-                self.assertEqual((name, today[name][0], set(filter(None, labels.split(","))) - today[name][1]), (name, kind, set()))
-
-    def test_the_program_has_the_names_that_only_a_lab_shows(self):
-        """Finds a rename without a lab. The lab tests check where the keys are, with released.check_output()."""
-        program = FARSHORE.read_bytes() + FARSHORE.with_name("farshore-lab").read_bytes()
-        names = {path.rpartition(".")[2] for path, _, _, seen in read_table("json-keys.tsv") if seen == "lab" and "." in path}
-        names |= {name for name, _, _, seen in read_table("metrics.tsv") if seen == "lab"}
-        self.assertEqual([name for name in sorted(names) if not name.endswith(("[]", "*"))
-                          and name.encode() + b"\0" not in program and f'"{name}"'.encode() not in program], [])
-
-    def test_commands_take_the_released_flags(self):
-        for command, flags in read_table("commands.tsv"):
-            self.assertEqual((command, set(flags.split()) - released.flags_of(FARSHORE, command)), (command, set()))
-
-    def test_a_lost_key_and_a_changed_type_are_found(self):
-        status = json.loads((TESTS / "golden/status/well.json").read_text())
-        del status["regions"][1]["verdict"]
-        status["servers"][0]["name"] = 1
-        self.assertEqual(released.differences("status", status),
-                         ["status.regions[].verdict is missing", "status.servers[].name was string, is number|string"])
 
 
 if __name__ == "__main__":

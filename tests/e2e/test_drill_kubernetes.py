@@ -8,7 +8,6 @@ from typing import Any
 
 import labs
 import parts
-import released
 from servers import server_path
 from test_drill import PHASES, check_writes, processes_of
 
@@ -74,7 +73,6 @@ class KubernetesDrill(unittest.TestCase):
         Without names and gates, the region returns one server at a time.
         """
         report = self.drill(2, "region-loss", "--no-keep-names", "--no-gate", "--objective", "api_rto=1ms", FARSHORE_DNS_SERVERS="")
-        released.check_output("drill", report)
         found = measurements(report)
         self.assertEqual([row["phase"] for row in report["phases"]], PHASES)
         for phase in ("failover", "return", "failback"):

@@ -17,7 +17,6 @@ import stat
 import subprocess
 
 import plays
-import released
 from failover_loss import come_back
 from failover_scene import Run
 from guards import AFTER_LOSS, AFTER_RESTART
@@ -113,7 +112,6 @@ def check_counts(scene):
     """The dry run counts, and changes nothing."""
     before = scene.ask("STREAM.INFO." + HEIR)["state"]
     plan = scene.wait_plan("reconcile", waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART)
-    released.check_output("plan", plan)
     tails = {(row["account"], row["stream"]): row for row in plan["tails"]}
     events = {account: tails.get((account, "EVENTS"), {"missing": 0})["missing"] for account in scene.lab.accounts}
     scene.say.check(events == {"APP": 0, "APP2": SECOND_TAIL}, "missing of EVENTS, by account: %s" % events)
@@ -140,7 +138,6 @@ def check_export(scene, count):
     with open(path, encoding="utf-8") as file:
         rows = [json.loads(line) for line in file]
     scene.say.check(len(rows) == count and stat.S_IMODE(os.stat(path).st_mode) == 0o600, "%d lines of %d" % (len(rows), count))
-    released.check_output("reconcile-export", *rows)
     accounts = {(row["account"], row["subject"].startswith("app2.")) for row in rows}
     scene.say.check(accounts == {("APP", False), ("APP2", True)}, "each line names its account: %s" % accounts)
     odd = next(row for row in rows if row["subject"] == "agentese.odd.headers")

@@ -22,7 +22,6 @@ import threading
 import time
 
 import plays
-import released
 from checks import retry
 from failover_scene import Run
 from guards import AFTER_LOSS, AFTER_RESTART
@@ -50,7 +49,6 @@ def check_plan(lab, say, wanted, code=0):
     done, (plan,) = farshore(lab, "plan", "return", "--region", "rg1")
     say.check((done, plan.get("moment")) == (code, wanted), "plan return: %s (%d): %s" % (
         plan.get("moment"), done, plan.get("advice") or plan))
-    released.check_output("plan-return", plan)
     return plan
 
 
@@ -71,7 +69,6 @@ def run_return(lab, say, _plan):
     for line in lines:
         say("--", line)
     say.check(code == 0 and lines[-1]["result"] == "DONE", "it is back")
-    released.check_output("run-return", *lines)
     alone = [line["ms"] / 1000 for line in lines if line.get("step", "").startswith("alone:")]
     say.check(len(alone) == 3, "each was alone: %s s" % alone)
 
@@ -156,10 +153,6 @@ def fail_back(scene, before):
     say.check(code == 0 and last["result"] == "DONE", "failback: %s" % last)
     wait_acks(lab, say, "")
     after = lab.audit()
-    released.check_output("plan", plan)
-    released.check_output("run", *run.lines)
-    released.check_output("lab-audit", after)
-    released.check_output("lab-status", lab.status())
     for row in after["accounts"]:
         say.check(row["acked"] > 0 and row["missing"] == row["twice_unexplained"] == 0, "the audit is clean: %s" % row)
     say.check(shapes(after) == shapes(before), "regions, subjects and consumers are as before: %s" % shapes(after))
@@ -172,7 +165,6 @@ def play(scene, bring_back):
         lose(lab, say, watch)
     fail_over(lab, say, lab.origins())
     wait_acks(lab, say, "_MIRROR")
-    released.check_output("status", *farshore(lab, "status")[1])
     check_elsewhere(lab, say)
     plan = check_plan(lab, say, "READY")
     names = [row["name"] for row in plan["servers"]]

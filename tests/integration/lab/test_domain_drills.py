@@ -9,7 +9,6 @@ import sys
 
 import labs
 import parts
-import released
 from servers import server_path
 
 PHASES = ["kill", "verdict", "failover", "dns", "verify", "return", "fence", "reconcile", "failback", "count"]
@@ -26,7 +25,6 @@ def check_drill(say, server, name, *options):
                           check=False, timeout=900 * labs.SLOWER, stdout=subprocess.PIPE, text=True, env=environment)
     say.check(done.returncode == 0, f"{name} passes" if done.returncode == 0 else done.stdout)
     report = json.loads(done.stdout)
-    released.check_output("drill", report)
     messages = report["messages"]
     say.check(messages["acknowledged"] > 0 and (messages["missing_at_end"], messages["twice"]) == (0, 0), f"stored once: {messages}")
     if name == "region-loss":

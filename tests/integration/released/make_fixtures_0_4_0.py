@@ -5,7 +5,6 @@ Usage: make_fixtures_0_4_0.py FARSHORE STOP_AT
     FARSHORE is built from commit 2a889339, and tmux is installed. continued.py has the tests with servers, and tests/compat the others.
 """
 import base64
-import contextlib
 import json
 import os
 import shutil
@@ -30,13 +29,12 @@ from make_fixtures import HOST
 from on_call import OWN_STREAMS, Hold, Incident
 from operator_mode import write_private
 from reclaim import wait_for_return
-from watcher import EAST, blocks, report_of, wait_until_sound, watch
+from watcher import EAST, blocks, wait_until_sound, watch
 
 sys.path.append(str(TESTS / "e2e"))
 os.environ["FARSHORE"] = os.path.abspath(sys.argv[1]) if len(sys.argv) == 3 else sys.exit(__doc__)
 from incident import Screen  # noqa: E402
 
-PUBLIC_KEY = "8520f0098930a754748b7ddcb43ef75a0dbf3a0d26381af4eba4a98eaa9b4e6a"  # Alice's, in RFC 7748 section 6.1
 
 
 def save(name, value):
@@ -77,28 +75,6 @@ def record_console(site):
         console.tmux("kill-server")
     (recording,) = Path(site.dir, "console", "farshore", "recordings").glob("*.frec")
     shutil.copyfile(recording, FIXTURES / "console.frec")
-
-
-def request_bytes(client, subject, body):
-    data = json.dumps(body)
-    client.send(f"PUB {subject} {client.inbox}.bytes {len(data)}\r\n{data}\r\n")
-    while (words := client.file.readline().split())[0] != b"MSG":
-        client.send("PONG\r\n")
-    return client.file.read(int(words[-1]) + 2)[:-2]
-
-
-def save_watcher_replies(site):
-    """The transfer is requested as a run does, with the key on the mirror."""
-    config = site.info("ORDERS_MIRROR")["config"]
-    with contextlib.closing(site.client("SYS", "west")) as client:
-        folders = retry("the folders", lambda: (reply := client.request("farshore.gate.folders." + EAST, {}) or {}).get("folders")
-                        and reply)
-        (stamp,) = (folder["stamp"] for folder in folders["folders"] if folder["stream"] == "ORDERS")
-        fetch = {"account_key": site.accounts[ACCOUNT].key, "stream": "ORDERS", "stamp": stamp, "key": PUBLIC_KEY, "chunk": 0}
-        site.ask("STREAM.UPDATE.ORDERS_MIRROR", {**config, "metadata": {**config["metadata"], "farshore.fetch": PUBLIC_KEY}})
-        chunk = retry("the chunk", lambda: (reply := request_bytes(client, "farshore.gate.fetch." + EAST, fetch))[:2] == b"\1\1" and reply)
-    save("watcher.json", {"status": report_of(site), "folders": folders, "fetch": fetch, "chunk": chunk.hex()})
-    site.ask("STREAM.UPDATE.ORDERS_MIRROR", config)
 
 
 def locks(farshore, stop_at):
@@ -163,10 +139,6 @@ def returned(farshore, stop_at):
         save("replaced.json", {"account_key": site.accounts[ACCOUNT].key, "config": site.info("FARSHORE_JOURNAL")["config"]})
         check("the gate passes", gate(site, EAST).returncode == 0)
         wait_for_return(site)
-        watcher = watch(site, EAST)
-        wait_until_sound(site)
-        save_watcher_replies(site)
-        watcher.kill()
         site.ask("STREAM.UPDATE.ORDERS", {**site.info("ORDERS")["config"], "max_msg_size": len(REFUSED) // 2})
         site.finish("demote", waive=["G37:*", "G48"], retry_on=AFTER_RESTART + ("G26", "G27"))
         save("refused.json", {"account_key": site.accounts[ACCOUNT].key,
