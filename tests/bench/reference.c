@@ -242,7 +242,7 @@ void reference_begin(struct reference *reference)
 {
     struct event event = {.type = EVT_START};
     event.u.start = (struct evt_start){.program = "farshore",
-                                       .version = "0.1.0",
+                                       .version = "0.8.0",
                                        .mode = "live",
                                        .context = "bench",
                                        .operator_name = "bench",

@@ -42,15 +42,18 @@ class Case(unittest.TestCase):
         for line in old.splitlines():
             self.assertTrue(line in rest, f"missing: {line}")
 
-    def assert_same_figures(self, recording):
-        """Today's JSON export has the keys and figures of the release's, which is beside the recording. Returns today's."""
+    def assert_same_figures(self, recording, evaluated=()):
+        """Today's JSON export has the keys and figures of the release's, which is beside the recording. Returns today's.
+
+        evaluated has the endings of the paths whose figures today's model computes differently.
+        """
         today = json.loads(output_of(FARSHORE, "export", recording, "--format", "json"))
         old = json.loads(recording.with_suffix(".json").read_text())
         keys = released.paths_of("export", [old])
 
         def figures(document):
             return [(path, value) for path, value in released.walk(document, "export")
-                    if path in keys and not isinstance(value, (dict, list, str))]
+                    if path in keys and not path.endswith(evaluated) and not isinstance(value, (dict, list, str))]
         self.assertEqual(keys - released.paths_of("export", [today]), set())
         self.assertEqual(figures(today), figures(old))
         return today
@@ -64,18 +67,22 @@ class Recording(Case):
         self.assertIn("intact", output_of(FARSHORE, "verify", "--frames", RECORDING))
 
     def test_its_export_has_the_released_keys_and_figures(self):
-        self.assert_same_figures(RECORDING)
+        """Today's model dates the death by the connection's reset, which narrows the loss, and logs other lines."""
+        evaluated = ("rpo_ms", "high", "log[].is_main", "incidents[].more")
+        (incident,) = self.assert_same_figures(RECORDING, evaluated)["incidents"]
+        self.assertEqual([(row["high"], row["rpo_ms"]) for row in incident["loss"]["streams"]], [(4, 363), (3, 272)])
 
     def test_its_post_mortem_says_that_the_net_loss_is_unknown(self):
         """It ends before a reconcile, and the old streams accepted 101 writes after their return."""
         page = output_of(FARSHORE, "export", RECORDING, "--format", "markdown").partition("\n---\n")[0]
         self.assertLessEqual(len(page.splitlines()), 60)
-        self.assertIn("| 101-155 | 0 | 0 | unknown | **unknown** |", page)
+        self.assertIn("| 101-108 | 0 | 0 | unknown | **unknown** |", page)
         self.assertIn("No reconcile was recorded", page)
 
     def test_its_csv_has_the_released_rows(self):
         today = output_of(FARSHORE, "export", RECORDING, "--format", "csv", "--every", "60s")
-        self.assert_in_order(today, (FIXTURES / "failover.csv").read_text())
+        old = (FIXTURES / "failover.csv").read_text()
+        self.assert_in_order(*(re.sub(r",loss_high,\d+,", ",loss_high,N,", text) for text in (today, old)))
 
 
 class ConsoleRecording(Case):

@@ -13,7 +13,6 @@
 #include "core/events/source.h"
 #include "core/health/consumers/applications.h"
 #include "core/health/recovery/unrecovered.h"
-#include "core/health/regions/death.h"
 #include "core/health/run_effects.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
@@ -258,8 +257,7 @@ static void end_incident(const struct stage_ctx *ctx, enum stage last, enum stag
 {
     struct incident_row *row = ctx->row;
     struct run_view run;
-    if (find_run(ctx, RUN_RELOCATES_STREAMS, &run) &&
-        !was_recorded_before(ctx->model, (struct version){0, 6, 0})) {
+    if (find_run(ctx, RUN_RELOCATES_STREAMS, &run)) {
         row->has_failed_back = (run.traits & RUN_RETURNS_HOME) != 0;
         row->has_demoted = text_equal(run.verb, name_of(&names_plan_verb, VERB_DEMOTE));
     }

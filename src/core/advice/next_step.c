@@ -16,7 +16,6 @@
 #include "advice_text.h"
 #include "core/health/judge.h"
 #include "core/health/recovery/unrecovered.h"
-#include "core/health/regions/death.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/login_refusal.h"
@@ -317,13 +316,8 @@ static bool fits_unknown_loss(const struct step_region *region)
 /* A failover begins with the rescue. Where it needs other advice first, that follows a rescue of its own. */
 static bool fits_failover_with_rescue(const struct step_region *region)
 {
-    const struct model *model = region->now->model;
-    if (!fits_rescue(region) ||
-        (model != NULL && was_recorded_before(model, (struct version){0, 6, 0}))) {
-        return false;
-    }
-    return !fits_no_lock(region) && !fits_open(region) && !fits_only_broken(region) &&
-           !fits_unconfigured(region) && !fits_unknown_loss(region);
+    return fits_rescue(region) && !fits_no_lock(region) && !fits_open(region) &&
+           !fits_only_broken(region) && !fits_unconfigured(region) && !fits_unknown_loss(region);
 }
 
 static bool fits_unknown_fence(const struct step_region *region)
@@ -356,9 +350,6 @@ static bool fits_away(const struct step_region *region)
 static bool needs_rescue(const struct step_region *region)
 {
     const struct situation *now = region->now;
-    if (now->model != NULL && was_recorded_before(now->model, (struct version){0, 6, 0})) {
-        return false; /* those versions had no rescue after a failover */
-    }
     return now->has_quorum == TRI_NO && now->has_rescue == TRI_YES && region->has_failed_over &&
            strategy_has_verb(now->strategy, VERB_RESCUE) && step_region_is_up(region->successor);
 }

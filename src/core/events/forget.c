@@ -227,9 +227,6 @@ static void log_gone(struct model *model, uint32_t stream, const char *why,
             text_copy(gone->first, sizeof(gone->first), row->stream);
             gone->why = why;
         }
-        if (run_effects_are_as_recorded(model)) {
-            log_origins(model, gone);
-        }
     }
 }
 
@@ -281,9 +278,7 @@ static void sweep_stream(struct model *model, uint32_t stream, const struct list
         }
         row->gone_mono_ns = model->mono_ns;
         log_gone(model, stream, is_unlisted ? GONE_TEXT : LEADERLESS_TEXT, gone);
-        if (!run_effects_are_as_recorded(model)) {
-            withdraw_silence(model, row);
-        }
+        withdraw_silence(model, row);
     }
     uint32_t destination = find_silent_destination(model, row);
     if (destination != ROW_NONE) {

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/health/regions/death.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/views/view_rescue.h"
@@ -136,9 +135,6 @@ static void note_members(struct model *model, uint32_t reporter, const struct pe
 {
     bool is_whole = (int64_t)count + (event->is_leader ? 1 : 0) == event->size;
     bool is_named = are_all_named(peers, count);
-    if (was_recorded_before(model, (struct version){0, 6, 0})) {
-        return; /* its screens counted every server */
-    }
     for (uint32_t i = 0; i < model->server_count; i++) {
         struct server_row *row = &model->servers[i];
         if (row->name == NULL || row->domain != model->servers[reporter].domain ||

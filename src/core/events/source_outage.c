@@ -4,7 +4,6 @@
  * Rules: all numbers are untrusted. Whether a record applies is decided on each use.
  * See:   include/farshore/core/events/outage_record.h
  */
-#include "core/health/regions/death.h"
 #include "farshore/core/util/wide.h"
 #include "source.h"
 
@@ -22,7 +21,7 @@ static void apply_outage(struct model *model, const struct event *any)
     row->fence_ns = wide_clamp(event->fence_ns, -INTERVAL_MAX_NS, INTERVAL_MAX_NS);
     row->is_withdrawn = event->is_withdrawn;
     /* After the return, this still decides whether the stranded messages have an upper bound. */
-    if (!event->is_withdrawn || was_recorded_before(model, (struct version){0, 5, 0})) {
+    if (!event->is_withdrawn) {
         row->is_exact = event->is_exact;
     }
 }

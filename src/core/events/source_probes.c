@@ -242,7 +242,7 @@ static uint32_t find_former_owner(const struct model *model, const struct write_
 static void log_new_owner(struct model *model, const struct write_row *row, const char *owner,
                           const char *account)
 {
-    for (uint32_t i = 0; i < model->write_count && !run_effects_are_as_recorded(model); i++) {
+    for (uint32_t i = 0; i < model->write_count; i++) {
         const struct write_row *other = &model->writes[i];
         if (other != row && other->result == WRITE_TAKEN &&
             text_equal(other->stream, row->stream) && text_equal(other->subject, row->subject) &&
@@ -394,8 +394,7 @@ static void apply_write(struct model *model, const struct event *any)
     if (row == NULL) {
         return;
     }
-    bool has_vanished = event->result == WRITE_NO_RESPONDERS && row->result == WRITE_TAKEN &&
-                        !run_effects_are_as_recorded(model);
+    bool has_vanished = event->result == WRITE_NO_RESPONDERS && row->result == WRITE_TAKEN;
     const struct stream_row *stream = has_vanished ? find_owner(model, row) : NULL;
     if (stream != NULL && may_be_deleted(model, row, stream)) {
         return;

@@ -10,7 +10,6 @@
  */
 #include <string.h>
 
-#include "core/health/regions/death.h"
 #include "core/health/run_effects.h"
 #include "core/util/line.h"
 #include "farshore/base/array.h"
@@ -156,11 +155,6 @@ static void log_done(struct model *model, const struct run_row *row, const char 
 {
     static const char done[] = LOG_RUN_DONE;
     char outcome[RUN_OUTCOME_BYTES];
-    if (run_effects_are_as_recorded(model)) {
-        CHANGE(model, SEV_OK, name, " by ", who, done, row->text != NULL ? ": " : "",
-               or_else(row->text, ""));
-        return;
-    }
     const char *remarks = run_outcome_split(row->text, outcome);
     bool is_joined = outcome[0] != '\0' && strlen(name) + strlen(who) + strlen(outcome) +
                                                    sizeof(done) + strlen(" by : ") <=
@@ -303,7 +297,7 @@ static void log_step_done(struct model *model, const char *id, const char *text)
 {
     char first[RUN_OUTCOME_BYTES];
     const char *rest = run_outcome_split(text, first);
-    if (rest[0] == '\0' || run_effects_are_as_recorded(model) ||
+    if (rest[0] == '\0' ||
         strlen(id) + strlen(text) + sizeof("step  is done: ") <= CHANGE_TEXT_BYTES) {
         NOTE_OF(model, TOPIC_STEP, SEV_INFO, "step ", id, " is done", text[0] != '\0' ? ": " : "",
                 text);
@@ -324,8 +318,7 @@ static void log_step(struct model *model, const struct evt_step *event)
         NOTE_OF(model, TOPIC_STEP, SEV_CRIT, "step ", id, " is UNSURE, and may still take effect",
                 colon, text);
     } else if (event->state == ACT_STEP_REFUSED) {
-        bool is_critical = step_has_failed(id, event->state) &&
-                           !was_recorded_before(model, (struct version){0, 7, 0});
+        bool is_critical = step_has_failed(id, event->state);
         NOTE_OF(model, TOPIC_STEP, is_critical ? SEV_CRIT : SEV_WARN, "step ", id, " was REFUSED",
                 colon, text);
     } else if (is_running_approval(event) && text[0] != '\0') {

@@ -17,7 +17,6 @@
 #include "core/health/mirrors/orphans.h"
 #include "core/health/promotion/subject_drift.h"
 #include "core/health/recovery/moved.h"
-#include "core/health/regions/death.h"
 #include "core/health/run_effects.h"
 #include "core/health/sourcing/sourcing_rows.h"
 #include "core/health/stream_alarms.h"
@@ -503,8 +502,7 @@ static void take_contact(struct model *model, struct mirror_row *row,
 {
     const char *copied = move_copy_origin(event->stream);
     int64_t active_ns = event->active_ns < 0 ? -1 : event->active_ns;
-    if (copied == NULL || text_equal(copied, event->origin) ||
-        was_recorded_before(model, (struct version){0, 6, 0})) {
+    if (copied == NULL || text_equal(copied, event->origin)) {
         if (active_ns >= 0 && active_ns < MONO_MAX_NS) {
             row->contact_mono_ns = date_contact(model, row, active_ns);
         }

@@ -10,7 +10,6 @@
  */
 #include "congestion.h"
 
-#include "core/health/regions/death.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/util/wide.h"
 
@@ -122,7 +121,5 @@ void congestion_evaluate(struct model *model, struct link_row *link)
     }
     congestion->is_on = is_long;
     model_begin_since(model, &congestion->since);
-    if (!was_recorded_before(model, (struct version){0, 7, 0})) {
-        log_change(model, link, backlog_ns);
-    }
+    log_change(model, link, backlog_ns);
 }

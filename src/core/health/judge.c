@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "congestion.h"
-#include "core/health/regions/death.h"
 #include "core/model/wiring.h"
 
 int64_t judge_streams_interval(const struct model *model, uint32_t region)
@@ -68,9 +67,9 @@ void judge_server(struct model *model, uint32_t server)
     }
     if (state == SERVER_GONE) {
         /* A fence publishes a silent server's SHUTDOWN event, which looks like the server's own. */
-        bool is_own = before == SERVER_UP || was_recorded_before(model, (struct version){0, 7, 0});
         CHANGE_OF(model, TOPIC_SERVER, SEV_WARN, "server ", row->name,
-                  is_own ? " was shut down" : " is marked offline, but may still be running");
+                  before == SERVER_UP ? " was shut down"
+                                      : " is marked offline, but may still be running");
     } else if (before == SERVER_UNKNOWN && state == SERVER_UP) {
         CHANGE_OF(model, TOPIC_SERVER, SEV_INFO, "server ", row->name, " is up, version ",
                   row->version != NULL ? row->version : "?");
@@ -112,10 +111,8 @@ static enum link_state state_of_link(const struct model *model, const struct lin
         connected += has_outbound(row, link->to) ? 1 : 0;
     }
     /* A server that has just started responds before its gateways have connected. */
-    bool is_connecting =
-        link->state == LINK_UNKNOWN && connected < answering &&
-        model_age(model, model->regions[link->from].back_mono_ns) < CONNECTING_NS &&
-        !was_recorded_before(model, (struct version){0, 6, 0});
+    bool is_connecting = link->state == LINK_UNKNOWN && connected < answering &&
+                         model_age(model, model->regions[link->from].back_mono_ns) < CONNECTING_NS;
     if (answering == 0 || is_connecting) {
         return LINK_UNKNOWN;
     }

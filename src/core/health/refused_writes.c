@@ -11,7 +11,6 @@
  */
 #include "refused_writes.h"
 
-#include "core/health/regions/death.h"
 #include "core/health/regions/witness_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/health/view_coverage.h"
@@ -121,7 +120,7 @@ static bool has_planned_run(const struct model *model)
             has_one = true;
         }
     }
-    return has_one && !was_recorded_before(model, (struct version){0, 7, 0});
+    return has_one;
 }
 
 /* A probe that has never succeeded proves no write either. */

@@ -17,7 +17,6 @@
 #include <string.h>
 
 #include "core/health/promotion/subject_drift.h"
-#include "core/health/regions/death.h"
 #include "core/health/regions/witness_impl.h"
 #include "core/util/line.h"
 #include "farshore/base/hash.h"
@@ -40,11 +39,6 @@
      BIT(PHASE_OWN_STREAMS))
 #define ELECTS_META_LEADER (BIT(PHASE_LEADER) | BIT(PHASE_QUORUM) | BIT(PHASE_PEERS))
 _Static_assert(PHASES <= 64, "a set of phases has 64 bits");
-
-bool run_effects_are_as_recorded(const struct model *model)
-{
-    return was_recorded_before(model, (struct version){0, 5, 0});
-}
 
 uint32_t run_number(const struct run_row *run)
 {
@@ -456,7 +450,7 @@ static void set_run(struct model *model, struct change_row *line, uint32_t run)
     if (run == line->run) {
         return;
     }
-    if (run != 0 && line->severity > SEV_INFO && !run_effects_are_as_recorded(model)) {
+    if (run != 0 && line->severity > SEV_INFO) {
         line->own_severity = line->severity;
         line->severity = SEV_INFO;
     } else if (run == 0 && line->own_severity != SEV_OK) {

@@ -15,9 +15,6 @@
 
 struct witness;
 
-/* A recording from before version 0.5.0 keeps the lines and severities of its log, which its exports have. */
-bool run_effects_are_as_recorded(const struct model *model);
-
 /* The number that a run's lines share; never 0. */
 uint32_t run_number(const struct run_row *run);
 

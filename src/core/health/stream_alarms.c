@@ -14,7 +14,6 @@
 #include "core/health/mirrors/taken_jobs.h"
 #include "core/health/recovery/harm.h"
 #include "core/health/recovery/moved.h"
-#include "core/health/regions/death.h"
 #include "core/model/wiring.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
@@ -85,8 +84,7 @@ static bool undoes_run(const struct model *model, const struct run_row *run,
     const char *left = (run->traits & RUN_RETURNS_HOME) != 0 ? run->to : run->from;
     return run->state == ACT_DONE && (run->traits & RUN_MOVES_LIVE) != 0 &&
            row->mirror == ROW_NONE && region != ROW_NONE &&
-           text_equal(model->regions[region].name, left) &&
-           !was_recorded_before(model, (struct version){0, 6, 0});
+           text_equal(model->regions[region].name, left);
 }
 
 /* The servers finish a move that a run has requested, also if that run stops. region is its goal, if known. */

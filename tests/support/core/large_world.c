@@ -332,7 +332,7 @@ static void post_round(struct large_world *world)
         }
     }
     post_dns(world);
-    POST(world, EVT_OBSERVER, observer, .host = "observer-0", .version = "0.5.0",
+    POST(world, EVT_OBSERVER, observer, .host = "observer-0", .version = "0.8.0",
          .started_ns = CREATED_NS, .recording = RECORDER_ON);
     POST(world, EVT_LOCK, lock, .state = is_running ? LOCK_OURS : LOCK_FREE,
          .operator_name = is_running ? "ana" : NULL, .host = is_running ? "bastion-2" : NULL,
@@ -408,7 +408,7 @@ static void name_consumer(struct large_world *world, size_t number)
 
 static void post_configuration(struct large_world *world)
 {
-    POST(world, EVT_START, start, .program = "farshore", .version = "0.5.0", .mode = "live",
+    POST(world, EVT_START, start, .program = "farshore", .version = "0.8.0", .mode = "live",
          .context = "prod", .operator_name = "ana", .host = "bastion-2");
     POST(world, EVT_SETTINGS, settings, .interval_ns = NS_PER_S, .hold_ns = 10 * NS_PER_S,
          .clear_ns = 10 * NS_PER_S, .lag_warn_ns = 180 * NS_PER_S, .rpo_ns = 300 * NS_PER_S);

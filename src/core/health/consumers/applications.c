@@ -17,7 +17,6 @@
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/health/regions/death.h"
 #include "core/health/regions/edges.h"
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
@@ -793,8 +792,7 @@ static void carry_missing(struct model *model, const struct run_row *failback)
 {
     const struct application_move_row *move = move_of(model);
     if (!move->is_done || move->run == NULL || !model_is_name(failback->run) ||
-        strcmp(failback->run, move->run) <= 0 || !text_equal(move->to, failback->to) ||
-        was_recorded_before(model, (struct version){0, 6, 0})) {
+        strcmp(failback->run, move->run) <= 0 || !text_equal(move->to, failback->to)) {
         return;
     }
     for (uint32_t i = 0, count = model->applications.count; i < count; i++) {

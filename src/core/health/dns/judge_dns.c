@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/health/regions/death.h"
 #include "core/health/run_effects.h"
 #include "core/health/sourcing/sourcing_rows.h"
 #include "farshore/base/duration.h"
@@ -507,7 +506,7 @@ void dns_look(const struct model *model, const struct dns_row *record, struct dn
     bool is_changing =
         out->verdict == DNS_MIXED && record->values != NULL && out->basis != DNS_BASIS_API;
     out->to = is_changing ? dns_place(record, record->values) : ROW_NONE;
-    if (out->trust <= TRUST_STALE && !was_recorded_before(model, (struct version){0, 6, 0})) {
+    if (out->trust <= TRUST_STALE) {
         out->is_moving = is_moving(model, record, out);
         out->is_detour = !out->is_moving && is_detour(model, record, out);
     }
@@ -570,8 +569,7 @@ static bool is_awaited(const struct model *model, uint32_t region)
     const struct region_row *row = &model->regions[region];
     return row->role == ROLE_STANDBY &&
            (row->verdict == VERDICT_OK || row->verdict == VERDICT_UNKNOWN) &&
-           !judge_has_reported(model, region) &&
-           !was_recorded_before(model, (struct version){0, 6, 0});
+           !judge_has_reported(model, region);
 }
 
 /* dns_home() assumes the primary while no stream is known, which must not raise or end an alarm. */

@@ -10,7 +10,6 @@
 #include "write_peak.h"
 
 #include "core/health/judge.h"
-#include "core/health/regions/death.h"
 #include "core/util/run_id.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/health/view_coverage.h"
@@ -36,7 +35,7 @@ static bool find_copying(const struct model *model, uint32_t region, struct peri
     }
     if (newest == NULL || newest->state != ACT_DONE || (newest->traits & COPYING_RUNS) == 0 ||
         model_age(model, newest->since.mono_ns) > 2 * PEAK_WINDOW_NS || region == ROW_NONE ||
-        was_recorded_before(model, (struct version){0, 6, 0}) || newest->run == NULL) {
+        newest->run == NULL) {
         return false;
     }
     int64_t poll_ns = judge_streams_interval(model, region);
@@ -99,9 +98,6 @@ void write_peak_note(struct model *model, const struct stream_row *row, int64_t 
         return;
     }
     struct region_writes *writes = &model->regions[row->region].writes;
-    if (writes->peak == 0 && was_recorded_before(model, (struct version){0, 6, 0})) {
-        return;
-    }
     int64_t poll_ns = judge_streams_interval(model, row->region);
     if (model_age(model, writes->poll_mono_ns) >= poll_ns - poll_ns / 4) { /* polls have jitter */
         begin_poll(model, row->region, writes);

@@ -12,7 +12,6 @@
  * See:   tests/unit/core/sources/test_model_mirrors.c
  */
 #include "core/health/recovery/moved.h"
-#include "core/health/regions/death.h"
 #include "core/health/regions/witness_impl.h"
 #include "core/health/run_effects.h"
 #include "core/health/stream_life.h"
@@ -96,8 +95,7 @@ static bool is_origin_silent(const struct model *model, const struct stream_row 
 static int64_t find_restart(const struct model *model, const struct mirror_row *row)
 {
     int64_t back_mono_ns = NEVER;
-    if (row->contact_mono_ns <= model->begun_mono_ns ||
-        was_recorded_before(model, (struct version){0, 6, 0})) {
+    if (row->contact_mono_ns <= model->begun_mono_ns) {
         return NEVER;
     }
     for (uint32_t i = 0; i < model->server_count; i++) {
@@ -205,7 +203,7 @@ static enum mirror_state state_of_mirror(const struct model *model, const struct
 static bool is_withheld(const struct model *model, const struct mirror_row *row)
 {
     const struct stream_row *origin = &model->streams[row->origin];
-    if (run_effects_are_as_recorded(model) || origin->region == ROW_NONE) {
+    if (origin->region == ROW_NONE) {
         return false;
     }
     int64_t interval = judge_streams_interval(model, origin->region);

@@ -15,7 +15,6 @@
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/health/regions/death.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -97,8 +96,7 @@ static bool is_delayed(const struct model *model, const struct stream_row *row,
                        const struct evt_stream *event)
 {
     uint32_t at = model_find_server(model, event->server);
-    if (at == ROW_NONE || event->created_ns != row->created_ns ||
-        was_recorded_before(model, (struct version){0, 7, 0})) {
+    if (at == ROW_NONE || event->created_ns != row->created_ns) {
         return false;
     }
     const struct server_row *server = &model->servers[at];

@@ -463,8 +463,7 @@ bool moved_is_gated(const struct model *model, uint32_t region)
 static void log_state_change(struct model *model, const struct region_row *row,
                              enum moved_state before)
 {
-    bool is_gated = moved_is_gated(model, (uint32_t)(row - model->regions)) &&
-                    !run_effects_are_as_recorded(model);
+    bool is_gated = moved_is_gated(model, (uint32_t)(row - model->regions));
     bool is_news = before == MOVED_AWAY || before == MOVED_NOTHING;
     switch (row->moved) {
     case MOVED_UNREPORTED:

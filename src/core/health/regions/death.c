@@ -6,7 +6,6 @@
 #include "death.h"
 
 #include "core/health/judge.h"
-#include "core/util/versions.h"
 #include "farshore/core/events/outage_record.h"
 #include "farshore/core/util/wide.h"
 
@@ -22,20 +21,13 @@ int64_t death_last_sign(const struct model *model, const struct region_row *row)
                       wide_later(unseen_ns, reported_ns));
 }
 
-bool was_recorded_before(const struct model *model, struct version release)
-{
-    struct version recorded;
-    return version_parse(model->version, &recorded) && version_compare(&recorded, &release) < 0;
-}
-
 int64_t death_by_reset(const struct model *model, const struct region_row *row)
 {
     int64_t sign_ns = death_last_sign(model, row);
     if (!judge_is_dying(row) || row->was_apart || !row->is_reset_watched ||
         row->conn_mono_ns == NEVER || row->last_mono_ns == NEVER ||
         row->conn_mono_ns > wide_add(sign_ns, model->interval_ns) ||
-        sign_ns > row->conn_mono_ns + model->interval_ns / 2 ||
-        was_recorded_before(model, (struct version){0, 3, 0})) {
+        sign_ns > row->conn_mono_ns + model->interval_ns / 2) {
         return NEVER;
     }
     return wide_later(row->conn_mono_ns, sign_ns);
@@ -48,8 +40,7 @@ bool death_is_unproven(const struct model *model, uint32_t region)
         (row->outage.is_exact && outage_is_shared(model, row))) {
         return false;
     }
-    return death_by_reset(model, row) == NEVER && !judge_has_closed_ports(model, region) &&
-           !was_recorded_before(model, (struct version){0, 4, 0});
+    return death_by_reset(model, row) == NEVER && !judge_has_closed_ports(model, region);
 }
 
 bool view_death(const struct model *model, size_t region_index, struct death_view *out)

@@ -5,10 +5,6 @@
 #define FARSHORE_CORE_DEATH_H
 
 #include "core/model/model_impl.h"
-#include "core/util/versions.h"
-
-/* A recording of an earlier release keeps the figures that its operator saw. */
-bool was_recorded_before(const struct model *model, struct version release);
 
 /*
  * The last sign of life from any signal or process, or the end of a later period in which farshore

@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "core/health/run_effects.h"
-#include "death.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/util/wide.h"
@@ -125,8 +124,7 @@ static void note_edges(struct model *model, struct region_row *row, const struct
         return;
     }
     row->is_lost = is_lost;
-    if (is_lost && is_past_valid(model, row) &&
-        !was_recorded_before(model, (struct version){0, 5, 0})) {
+    if (is_lost && is_past_valid(model, row)) {
         return; /* the process whose verdict was taken over has counted this loss */
     }
     row->edge_mono_ns = model->mono_ns;
@@ -516,8 +514,7 @@ static void note_report(const struct model *model, struct region_row *row,
     bool is_alive = (event->verdict == VERDICT_DEGRADED || event->verdict == VERDICT_FLAPPING) &&
                     event->silent_ns < 0;
     bool is_apart = event->verdict == VERDICT_PARTITION || (is_alive && event->was_apart);
-    if ((row->reported_mono_ns != 0 && then_ns < row->reported_mono_ns) ||
-        was_recorded_before(model, (struct version){0, 6, 0})) {
+    if (row->reported_mono_ns != 0 && then_ns < row->reported_mono_ns) {
         return;
     }
     row->reported_mono_ns = is_apart ? then_ns : 0;

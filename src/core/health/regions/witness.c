@@ -16,7 +16,6 @@
 #include "core/health/promotion/subject_drift.h"
 #include "core/health/stream_life.h"
 #include "core/health/stream_quorum.h"
-#include "death.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/login_refusal.h"
@@ -249,8 +248,7 @@ static bool is_of_moving_stream(const struct model *model, const struct write_ro
 static bool is_cut_off(const struct model *model, uint32_t region, uint32_t via)
 {
     const struct link_row *link = model_find_link(model, via, region);
-    return link != NULL && link->state == LINK_DOWN && judge_is_dying(&model->regions[region]) &&
-           !was_recorded_before(model, (struct version){0, 6, 0});
+    return link != NULL && link->state == LINK_DOWN && judge_is_dying(&model->regions[region]);
 }
 
 /* The last probes of a deleted stream had no responders, which says nothing about its region. */
@@ -363,9 +361,8 @@ static int64_t gone_since(const struct model *model, const struct region_row *ro
     bool is_broken = row->is_configured && row->conn != CONN_UP && row->conn_mono_ns != NEVER &&
                      received->newest_mono_ns <= row->conn_mono_ns + model->interval_ns / 2;
     /* One server may have had all of them, and our connection then moves to the next. */
-    bool is_reconnecting = row->verdict <= VERDICT_DEGRADED &&
-                           model_age(model, row->conn_mono_ns) < RECONNECT_NS &&
-                           !was_recorded_before(model, (struct version){0, 6, 0});
+    bool is_reconnecting =
+        row->verdict <= VERDICT_DEGRADED && model_age(model, row->conn_mono_ns) < RECONNECT_NS;
     return is_broken && !is_reconnecting && gateways > 0 && down == gateways ? row->conn_mono_ns
                                                                              : NEVER;
 }

@@ -68,7 +68,7 @@ class Markdown(unittest.TestCase):
         self.assertIn("# Post-mortem: region rg1 DOWN, ", text)
         self.assertIn("injected into the lab: kill rg1", text)
         self.assertIn("No run was recorded.", text)
-        self.assertIn("| 2 streams | 0-124 | ", text)
+        self.assertIn("| 2 streams | 0-10 | ", text)
         self.assertRegex(text, r"`stream_rto` 15m00s: met")
 
     def test_the_guide_quotes_it(self):
