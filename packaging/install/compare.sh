@@ -80,7 +80,7 @@ pull_from_any() {
 }
 
 # settings_of [OWN...]: turn the JSON of an account into a line for each setting. Left out are the
-# date and the signer, and each OWN export, import or mapping that is as this script adds it.
+# date and the signer, the observer's permissions, and each OWN export, import or mapping that is as this script adds it.
 settings_of() {
     OWN=$(printf '\n%s' "$@" .) awk '
         function is_own(subject) { return index(ENVIRON["OWN"], "\n" section " " subject "\n") }
@@ -88,6 +88,10 @@ settings_of() {
             split(item, part, "\"")
             if (section == "mappings")
                 return item !~ /[}],/ && item !~ /"cluster"/ && is_own(part[2] " " part[6])
+            if (section == "imports" && match(item, /"local_subject": "[^"]*"/) && is_own(substr(item, RSTART + 18, RLENGTH - 19)))
+                return 1
+            if (section == "exports" && item ~ /^[{]("(name|subject|type|response_type)": "[^"]*",?)*[}]$/)
+                return match(item, /"subject": "[^"]*"/) && is_own(substr(item, RSTART + 12, RLENGTH - 13) " public")
             if (!match(item, /"subject": "[^"]*"/) || !is_own(substr(item, RSTART + 12, RLENGTH - 13)))
                 return 0
             return section == "imports" ||
@@ -100,6 +104,8 @@ settings_of() {
         /[[{]$/ { if (++depth <= 3) item = ""; next }
         depth <= 3 {
             sub(/,$/, "", item)
+            if (section == "signing_keys" && item ~ /"role": "farshore-observe"/ && match(item, /"key": "[^"]*"/))
+                item = "farshore-observe " substr(item, RSTART + 8, RLENGTH - 9)
             if (item !~ /^([]}]|"(jti|iat|iss)": .*|"[a-z_]*": [{][}])$/ && !(depth == 3 && is_addition()))
                 print (depth == 3 ? section " " : "") item
             item = ""
@@ -121,9 +127,13 @@ compare_account() {
     settings_of "$@" <"$pulled/servers.json" >"$pulled/servers"
     settings_of "$@" <"$pulled/store.json" >"$pulled/store"
     grep -q '^"sub"' "$pulled/store" || cannot_compare "the output of \"nsc describe\" has an unknown form"
-    [ -n "$(comm -3 "$pulled/servers" "$pulled/store")" ] || return 0
-    comm -23 "$pulled/servers" "$pulled/store" | sed -n '1,3s/^/only on the servers: /p' | cut -c 1-160 >&2
-    comm -13 "$pulled/servers" "$pulled/store" | sed -n '1,3s/^/only in your store:  /p' | cut -c 1-160 >&2
+    # An observer's key that only the servers have would be revoked by a push.
+    {
+        comm -23 "$pulled/servers" "$pulled/store" | sed -n '1,3s/^/only on the servers: /p'
+        comm -13 "$pulled/servers" "$pulled/store" | grep -v '^signing_keys farshore-observe ' | sed -n '1,3s/^/only in your store:  /p'
+    } >"$pulled/differences"
+    [ -s "$pulled/differences" ] || return 0
+    cut -c 1-160 "$pulled/differences" >&2
     refuse "the account $account differs between the servers and your nsc store, so nothing was changed." \
         "Update the store, as with \"nsc pull --all\", or push your own changes. Then repeat this."
 }

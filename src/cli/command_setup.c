@@ -330,7 +330,7 @@ static int print_users(struct setup_ctx *ctx)
 {
     const struct setup_facts *facts = find_users(ctx);
     if (facts != NULL) {
-        setup_advise_users(facts, &ctx->out);
+        setup_advise_users(ctx->config, facts, &ctx->out);
     }
     return finish(ctx, ctx->err.status);
 }

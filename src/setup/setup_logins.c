@@ -147,7 +147,7 @@ static enum fs_status write_users(struct logins_ctx *ctx, const struct setup_fac
     const char *name = ctx->is_nsc ? "users.sh" : "users.conf";
     struct strbuf text;
     strbuf_init(&text, alloc_wiped());
-    setup_put_users(facts, take_user, ctx, &text);
+    setup_put_users(ctx->config, facts, take_user, ctx, &text);
     secret_forget(ctx->password);
     text.has_failed |= ctx->err->status != ST_OK || ctx->view.has_failed ||
                        ctx->observe.has_failed || ctx->sys.has_failed || ctx->app.has_failed;

@@ -7,6 +7,7 @@
  */
 #include "farshore/setup/setup_permissions.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "farshore/actions/own_streams.h"
@@ -24,6 +25,7 @@
 #include "farshore/core/health/view_subjects.h"
 #include "farshore/core/plan/dead_connections.h"
 #include "farshore/core/plan/pull_bridge.h"
+#include "farshore/setup/setup_tail.h"
 
 /* clang-format off */
 #define MONITORING SYS_PING "\n" SYS_PING ".*\n"
@@ -43,6 +45,9 @@
 #define OBSERVING                                                                                  \
     "$KV.FARSHORE_STATE.>\n" JS_DIRECT_GET "KV_FARSHORE_STATE.>\n"                                 \
     JS_DIRECT_GET "KV_FARSHORE_LOCK.>\n" JS_DIRECT_GET "*.$KV.FARSHORE_STATE.>\n"
+#define HOLD_RESET JS_CONSUMER_RESET "*.FARSHORE_HOLD\n"
+#define CONSUMER_EVENTS                                                                            \
+    "$JS.EVENT.ADVISORY.CONSUMER.CREATED.>\n$JS.EVENT.ADVISORY.CONSUMER.DELETED.>\n"
 /* clang-format on */
 #define REHEARSING                                                                                 \
     CANARY_RESULT_SUBJECT "\n" CANARY_RESULT_GET "\n" REHEARSAL_LOCK_SUBJECT                       \
@@ -97,6 +102,12 @@ static void put_declared(enum subject_login login, const struct strategy *strate
     }
 }
 
+/* A server expands {{...}} in the permissions of a signing key, and refuses the user if it cannot. */
+static bool is_literal(const char *text)
+{
+    return strstr(text, "{{") == NULL;
+}
+
 /* The observer probes a stream's first subject. */
 static void put_probe_subject(const struct ready_stream *stream, struct strbuf *out)
 {
@@ -107,7 +118,7 @@ static void put_probe_subject(const struct ready_stream *stream, struct strbuf *
             subject_is_parking(subject, strlen(subject))) {
             continue;
         }
-        if (subject_of_probe(subject, probe) == SUBJECT_KNOWN) {
+        if (subject_of_probe(subject, probe) == SUBJECT_KNOWN && is_literal(probe)) {
             put_line(out, probe);
         }
         return;
@@ -156,6 +167,83 @@ void setup_subscribe_subjects(enum setup_role role, struct strbuf *out)
     }
     if (role == SETUP_OPERATOR_APP) {
         strbuf_put(out, JS_DIRECT_GET ">\n");
+    }
+}
+
+static void put_erasing(const char *stream, struct strbuf *out)
+{
+    /* A backslash can only come from text_clean(). */
+    if (is_literal(stream) && strchr(stream, '\\') == NULL && strlen(stream) < SETUP_NAME_BYTES) {
+        STRBUF_PUT(out, JS_STREAM_PURGE, stream, "\n" JS_MSG_DELETE, stream, "\n");
+    }
+}
+
+static bool has_stream(const struct setup_account *account, const char *name)
+{
+    for (size_t i = 0; i < account->stream_count; i++) {
+        if (strcmp(account->streams[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The copies that the origin lacks. Any of their names may belong to a stream that did not respond. */
+static void put_future_copies(const struct config *config, const struct setup_account *account,
+                              const struct ready_stream *origin, struct strbuf *publish,
+                              struct strbuf *withdrawn)
+{
+    char name[SETUP_NAME_BYTES + sizeof(TAIL_MIRROR_PREFIX)];
+    const struct ready_stream *mirror = setup_find_mirror(account, origin);
+    bool gets_mirror = (mirror == NULL || text_equal(mirror->region, origin->region)) &&
+                       !setup_is_listed(&config->objectives.accept_loss, account, origin->name);
+    (void)snprintf(name, sizeof(name), "%s" MIRROR_SUFFIX, origin->name);
+    if (gets_mirror && !account->lacks_subjects && !has_stream(account, name)) {
+        put_erasing(name,
+                    setup_is_listed(&config->copies.archives, account, name) ? withdrawn : publish);
+    }
+    (void)snprintf(name, sizeof(name), TAIL_MIRROR_PREFIX "%s", origin->name);
+    if ((gets_mirror || mirror != NULL) && !has_stream(account, name)) {
+        put_erasing(name, publish);
+    }
+}
+
+static bool is_erasable(const struct config *config, const struct setup_account *account,
+                        const struct ready_stream *stream)
+{
+    char name[SETUP_NAME_BYTES + sizeof(MIRROR_SUFFIX)];
+    const char *tail_of = tail_mirror_origin(stream->name);
+    if (tail_of != NULL) {
+        return tail_mirror_has_source(json_span_text(stream->config), tail_of);
+    }
+    (void)snprintf(name, sizeof(name), "%s" MIRROR_SUFFIX,
+                   stream->origin != NULL ? stream->origin : "");
+    return stream->origin != NULL && strcmp(name, stream->name) == 0 &&
+           setup_is_mirror_of(stream, stream->origin) &&
+           !setup_is_listed(&config->copies.archives, account, stream->name);
+}
+
+static bool has_name_of_copy(const char *stream)
+{
+    size_t length = strlen(stream), suffix = strlen(MIRROR_SUFFIX);
+    return tail_mirror_origin(stream) != NULL ||
+           (length > suffix && strcmp(stream + length - suffix, MIRROR_SUFFIX) == 0);
+}
+
+void setup_mirror_subjects(const struct config *config, const struct setup_account *account,
+                           struct strbuf *publish, struct strbuf *subscribe,
+                           struct strbuf *withdrawn)
+{
+    strbuf_put(publish, HOLD_RESET);
+    strbuf_put(subscribe, CONSUMER_EVENTS);
+    for (size_t i = 0; i < account->stream_count; i++) {
+        const struct ready_stream *stream = &account->streams[i];
+        if (has_name_of_copy(stream->name)) {
+            put_erasing(stream->name, is_erasable(config, account, stream) ? publish : withdrawn);
+        }
+        if (setup_is_origin(stream) && !setup_is_own(stream->name)) {
+            put_future_copies(config, account, stream, publish, withdrawn);
+        }
     }
 }
 

@@ -1,16 +1,21 @@
 /*
  * setup_shares.c - see setup_shares.h.
  *
- * Rules: every export is private. The script can run again, and never replaces an export, on which other
- *        accounts may depend.
+ * Rules: every export is private, except one that the servers make public anyway. The script can run again,
+ *        and never replaces an export, on which other accounts may depend.
  */
 #include "setup_shares.h"
 
 #include <string.h>
 
+#include "farshore/base/array.h"
+#include "farshore/base/text.h"
+
+#define OWN_IMPORT " 'imports " SHARE_MIRROR_IMPORT "'"
+
 static const struct {
     const char *name, *text;
-} comparison[] = {
+} scripts[] = {
 #include "builtin_comparison.h"
 };
 
@@ -39,6 +44,8 @@ static void put_additions(const struct share_names *names, enum share_account ac
 {
     const struct account_share *share = NULL;
     const struct share_mapping *mapping = NULL;
+    strbuf_put(out, account == SHARE_HOME ? OWN_IMPORT : "");
+    strbuf_put(out, account == SHARE_SYSTEM ? " 'exports " SHARE_MIRROR_EXPORT " public'" : "");
     for (size_t i = 0; (share = account_share_at(i)) != NULL; i++) {
         bool exports = share->exporter == account && share->renamed == NULL;
         if (share_is_named(names, share) && (exports || share->importer == account)) {
@@ -52,19 +59,53 @@ static void put_additions(const struct share_names *names, enum share_account ac
     }
 }
 
-void setup_put_nsc_comparison(const struct share_names *names, struct strbuf *out)
+static void put_call(const char *command, const char *account, struct strbuf *out)
 {
-    const char *after_first_line = strchr(comparison[0].text, '\n') + 1;
-    STRBUF_PUT(out, after_first_line, "\npull_accounts \"$@\"\n");
+    STRBUF_PUT(out, command, " ");
+    strbuf_put_shell(out, account);
+}
+
+void setup_put_nsc_comparison(const struct share_names *names,
+                              const struct share_applications *applications, struct strbuf *out)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(scripts); i++) {
+        const char *after_first_line = strchr(scripts[i].text, '\n') + 1;
+        STRBUF_PUT(out, after_first_line, "\n");
+    }
+    strbuf_put(out, "pull_accounts \"$@\"\n");
+    for (size_t i = 0; i < applications->count; i++) {
+        if (!text_equal(applications->names[i], names->of[SHARE_HOME])) {
+            put_call("compare_account", applications->names[i], out);
+            strbuf_put(out, OWN_IMPORT "\n");
+        }
+    }
     for (enum share_account account = 0; account < SHARE_ACCOUNTS; account++) {
         if (names->of[account] != NULL) {
-            strbuf_put(out, "compare_account ");
-            strbuf_put_shell(out, names->of[account]);
+            put_call("compare_account", names->of[account], out);
             put_additions(names, account, out);
             strbuf_put_char(out, '\n');
         }
     }
     strbuf_put_char(out, '\n');
+}
+
+static void put_mirror_imports(const struct share_names *names,
+                               const struct share_applications *applications, struct strbuf *out)
+{
+    put_call("nsc add export --account", names->of[SHARE_SYSTEM], out);
+    strbuf_put(out, " --name farshore-mirrors --service --subject '" SHARE_MIRROR_EXPORT
+                    "' 2>/dev/null || true # it may exist\n");
+    for (size_t i = 0; i < applications->count; i++) {
+        put_call("add_mirror_import", applications->names[i], out);
+        put_call("", names->of[SHARE_SYSTEM], out);
+        strbuf_put(out, " '" SHARE_MIRROR_EXPORT "' '" SHARE_MIRROR_IMPORT "'\n");
+    }
+}
+
+static void put_push(const char *account, struct strbuf *out)
+{
+    put_call("nsc push --account", account, out);
+    strbuf_put(out, " \"$@\"\n");
 }
 
 static void put_nsc_share(const struct share_names *names, const struct account_share *share,
@@ -86,7 +127,8 @@ static void put_nsc_share(const struct share_names *names, const struct account_
                share->renamed != NULL ? share->renamed : "", "\n");
 }
 
-void setup_put_nsc_shares(const struct share_names *names, struct strbuf *out)
+void setup_put_nsc_shares(const struct share_names *names,
+                          const struct share_applications *applications, struct strbuf *out)
 {
     const struct account_share *share = NULL;
     const struct share_mapping *mapping = NULL;
@@ -106,12 +148,18 @@ void setup_put_nsc_shares(const struct share_names *names, struct strbuf *out)
                        "\n");
         }
     }
+    if (names->has_mirror_api) {
+        put_mirror_imports(names, applications, out);
+    }
+    for (size_t i = 0; i < applications->count; i++) {
+        if (!text_equal(applications->names[i], names->of[SHARE_HOME])) {
+            put_push(applications->names[i], out);
+        }
+    }
     /* The system account is last, because the servers at once load the accounts that it imports from. */
     for (size_t i = 0; i < SHARE_ACCOUNTS; i++) {
         if (names->of[i] != NULL) {
-            strbuf_put(out, "nsc push --account ");
-            strbuf_put_shell(out, names->of[i]);
-            strbuf_put(out, " \"$@\"\n");
+            put_push(names->of[i], out);
         }
     }
     strbuf_put_char(out, '\n');

@@ -7,6 +7,7 @@
  */
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/array.h"
@@ -20,6 +21,7 @@
 #define VARIABLE_BYTES (USER_BYTES + 16)
 
 struct advice_ctx {
+    const struct config *config;
     const struct setup_facts *facts;
     const struct setup_account *home; /* for the lock and the state; NULL: it is unknown */
     struct share_names names;
@@ -82,6 +84,13 @@ static const struct setup_account *next_account(const struct advice_ctx *ctx, si
 static bool is_global(const struct setup_account *account)
 {
     return strcmp(account->key, ACCOUNT_GLOBAL) == 0;
+}
+
+/* Does the observer maintain its mirrors? Only in a super-cluster, with the system account. */
+static bool is_application(const struct advice_ctx *ctx, const struct setup_account *account)
+{
+    return account != NULL && strcmp(account->name, SHARE_HOME_NAME) != 0 &&
+           !ctx->facts->has_no_system_account && ctx->facts->domain == NULL;
 }
 
 /* ---- names ---- */
@@ -168,14 +177,16 @@ void setup_put_nsc_subjects(struct strbuf *out, const char *flag, const char *li
     strbuf_destroy(&field);
 }
 
+/* With `withdrawn`, the user is the observer of an application's account; else that is NULL. */
 static void put_nsc_user(struct strbuf *out, const char *account, const char *user,
-                         const char *publish, const char *subscribe)
+                         const char *publish, const char *subscribe, const char *withdrawn)
 {
-    strbuf_put(out, "add_user --account ");
+    strbuf_put(out, withdrawn != NULL ? "add_observer " : "add_user --account ");
     strbuf_put_shell(out, account);
-    strbuf_printf(out, " --name %s", user);
+    STRBUF_PUT(out, withdrawn != NULL ? " " : " --name ", user);
     setup_put_nsc_subjects(out, "--allow-pub", publish);
     setup_put_nsc_subjects(out, "--allow-sub", subscribe);
+    setup_put_nsc_subjects(out, "--rm", withdrawn != NULL ? withdrawn : "");
     strbuf_put(out, "\nnsc generate creds --account ");
     strbuf_put_shell(out, account);
     /* A failure must not empty the creds that are in use. */
@@ -237,10 +248,12 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role, const c
                      const struct setup_account *account)
 {
     char user[USER_BYTES], variable[VARIABLE_BYTES];
-    struct strbuf publish, subscribe;
+    struct strbuf publish, subscribe, withdrawn;
+    bool keeps_mirrors = role == SETUP_OBSERVE && is_application(ctx, account);
     bool is_home = account != NULL && account == ctx->home;
     strbuf_init(&publish, ctx->out->alloc);
     strbuf_init(&subscribe, ctx->out->alloc);
+    strbuf_init(&withdrawn, ctx->out->alloc);
     user_name(ctx, role, account, user);
     password_variable(user, variable);
     const char *password =
@@ -252,6 +265,9 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role, const c
         setup_stream_subjects(role, setup_find_twin(ctx->facts->far, account), &publish);
     }
     setup_subscribe_subjects(role, &subscribe);
+    if (keeps_mirrors) {
+        setup_mirror_subjects(ctx->config, account, &publish, &subscribe, &withdrawn);
+    }
     if (role == SETUP_OPERATOR_APP && account != NULL && ctx->facts->domain != NULL) {
         setup_link_test_subjects(is_home, &publish, &subscribe);
     }
@@ -261,11 +277,13 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role, const c
                    "stream, also a new one.\n");
     }
     if (ctx->is_nsc) {
-        put_nsc_user(ctx->out, account_name, user, publish.text, subscribe.text);
+        put_nsc_user(ctx->out, account_name, user, publish.text, subscribe.text,
+                     keeps_mirrors ? withdrawn.text : NULL);
     } else {
         put_conf_user(ctx->out, user, password, publish.text, subscribe.text);
     }
-    ctx->out->has_failed = ctx->out->has_failed || publish.has_failed || subscribe.has_failed;
+    ctx->out->has_failed |= publish.has_failed || subscribe.has_failed || withdrawn.has_failed;
+    strbuf_destroy(&withdrawn);
     strbuf_destroy(&subscribe);
     strbuf_destroy(&publish);
 }
@@ -336,8 +354,16 @@ static void put_script(const struct advice_ctx *ctx)
     struct strbuf *out = ctx->out;
     const struct setup_account *account = NULL;
     const char *system = ctx->names.of[SHARE_SYSTEM];
+    struct share_applications applications = {
+        .names = calloc(ctx->facts->account_count + 1, sizeof(*applications.names))};
+    out->has_failed |= applications.names == NULL;
+    for (size_t at = 0; applications.names != NULL && (account = next_account(ctx, &at)) != NULL;) {
+        if (is_application(ctx, account)) {
+            applications.names[applications.count++] = account->name;
+        }
+    }
     strbuf_put(out, script_start);
-    setup_put_nsc_comparison(&ctx->names, out);
+    setup_put_nsc_comparison(&ctx->names, &applications, out);
     put_system_users(ctx);
     if (ctx->home == &new_home) {
         strbuf_put(out, "add_account " SHARE_HOME_NAME "\nnsc edit account --name " SHARE_HOME_NAME
@@ -346,7 +372,8 @@ static void put_script(const struct advice_ctx *ctx)
     for (size_t at = 0; (account = next_account(ctx, &at)) != NULL;) {
         put_users(ctx, account);
     }
-    setup_put_nsc_shares(&ctx->names, out);
+    setup_put_nsc_shares(&ctx->names, &applications, out);
+    free(applications.names);
     if (system != NULL) {
         strbuf_put(
             out,
@@ -383,6 +410,9 @@ static void put_conf(const struct advice_ctx *ctx)
         put_users(ctx, account);
         if (account == ctx->home) {
             share_put_conf(&ctx->names, SHARE_HOME, out);
+        }
+        if (ctx->names.has_mirror_api && is_application(ctx, account)) {
+            share_put_conf_mirror_import(&ctx->names, out);
         }
         strbuf_put(out, "  }\n");
     }
@@ -474,24 +504,28 @@ static struct share_names name_accounts(const struct setup_facts *facts,
             facts->system.name[0] != '\0' ? facts->system.name : facts->system.key;
         names.of[SHARE_VIEW] = SHARE_VIEW_NAME;
         names.of[SHARE_GATE] = facts->domain == NULL ? SHARE_GATE_NAME : NULL;
+        names.has_mirror_api =
+            facts->domain == NULL && strverscmp(facts->lowest_version, SHARE_MIRROR_VERSION) >= 0;
     }
     return names;
 }
 
-static struct advice_ctx begin_advice(const struct setup_facts *facts, struct strbuf *out)
+static struct advice_ctx begin_advice(const struct config *config, const struct setup_facts *facts,
+                                      struct strbuf *out)
 {
     const struct setup_account *home = choose_home(facts);
-    return (struct advice_ctx){.facts = facts,
+    return (struct advice_ctx){.config = config,
+                               .facts = facts,
                                .home = home,
                                .names = name_accounts(facts, home),
                                .is_nsc = setup_is_operator_mode(facts),
                                .out = out};
 }
 
-void setup_put_users(const struct setup_facts *facts, setup_user_visitor *visit, void *context,
-                     struct strbuf *out)
+void setup_put_users(const struct config *config, const struct setup_facts *facts,
+                     setup_user_visitor *visit, void *context, struct strbuf *out)
 {
-    struct advice_ctx ctx = begin_advice(facts, out);
+    struct advice_ctx ctx = begin_advice(config, facts, out);
     ctx.visit = visit;
     ctx.context = context;
     (ctx.is_nsc ? put_script : put_conf)(&ctx);
@@ -500,10 +534,11 @@ void setup_put_users(const struct setup_facts *facts, setup_user_visitor *visit,
     }
 }
 
-void setup_advise_users(const struct setup_facts *facts, struct strbuf *out)
+void setup_advise_users(const struct config *config, const struct setup_facts *facts,
+                        struct strbuf *out)
 {
-    const struct advice_ctx ctx = begin_advice(facts, out);
-    setup_put_users(facts, NULL, NULL, out);
+    const struct advice_ctx ctx = begin_advice(config, facts, out);
+    setup_put_users(config, facts, NULL, NULL, out);
     if (facts->region != NULL) {
         strbuf_printf(
             out,

@@ -47,7 +47,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     (void)setup_fit(&state, NULL);
     setup_report(&state, &out);
     setup_report_next(&state, NULL, &out);
-    setup_advise_users(&state.facts, &out);
+    setup_advise_users(&(struct config){0}, &state.facts, &out);
     setup_nack_put(&(struct setup_nack){.state = &state, .has_existing = true}, &out);
     (void)setup_extra_put("west", json_span((const char *)data, size), &out, NULL);
     for (size_t i = 0; i < out.length; i++) {

@@ -15,15 +15,16 @@
  * shell script of nsc commands in operator mode, else server configuration. Across domains
  * they are those of facts->region, and facts->far gives the subjects of the other region's streams.
  */
-void setup_advise_users(const struct setup_facts *facts, struct strbuf *out);
+void setup_advise_users(const struct config *config, const struct setup_facts *facts,
+                        struct strbuf *out);
 
 /* Returns the user's password, which must last until the next call; NULL leaves the variable. */
 typedef const char *setup_user_visitor(void *context, enum setup_role role, const char *user,
                                        const char *variable);
 
 /* The same without the advice on farshore's configuration. The lock's account is visited before the others. */
-void setup_put_users(const struct setup_facts *facts, setup_user_visitor *visit, void *context,
-                     struct strbuf *out);
+void setup_put_users(const struct config *config, const struct setup_facts *facts,
+                     setup_user_visitor *visit, void *context, struct strbuf *out);
 
 struct setup_domains {
     const char *primary, *standby; /* the names of their JetStream domains */

@@ -5,6 +5,7 @@
 #define FARSHORE_SETUP_SETUP_PERMISSIONS_H
 
 #include "farshore/base/strbuf.h"
+#include "farshore/config/config.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/pair_notes.h"
 #include "farshore/core/model/strategy.h"
@@ -42,6 +43,16 @@ void setup_publish_subjects(enum setup_role role, bool is_home, const struct str
 void setup_stream_subjects(enum setup_role role, const struct setup_account *account,
                            struct strbuf *out);
 void setup_subscribe_subjects(enum setup_role role, struct strbuf *out);
+/*
+ * What the observer needs in an application's account of a super-cluster: to reset the holds of queues, and
+ * to erase from the mirrors and tail mirrors that `setup` has created or would create.
+ *
+ * withdrawn  gets the subjects of streams that have a mirror's name but must not be erased, such as a
+ *            promoted mirror. An earlier output may have allowed them.
+ */
+void setup_mirror_subjects(const struct config *config, const struct setup_account *account,
+                           struct strbuf *publish, struct strbuf *subscribe,
+                           struct strbuf *withdrawn);
 /* Across domains: what `check` needs of operator.app to test the link, and to store the result. */
 void setup_link_test_subjects(bool is_home, struct strbuf *publish, struct strbuf *subscribe);
 /* Those that change farshore's own streams, which an application in their account must be denied. */

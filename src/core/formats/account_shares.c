@@ -7,6 +7,8 @@
  *        CONNZ with only that account's connections, and in operator mode it cannot be replaced. The other
  *        leads to the JetStream API. A reply also enters it, and is harmless only because the server has not
  *        yet given the reply its subject (nats-server client.go processServiceImport). We do not rely on that.
+ *        A server also exports its JetStream API to every account, but only once JetStream has started.
+ *        Accounts can be loaded before that, so SHARE_MIRROR_EXPORT repeats a part of that public export.
  */
 #include "farshore/core/formats/account_shares.h"
 
@@ -101,6 +103,10 @@ static void put_conf_exports(const struct share_names *names, enum share_account
             strbuf_put(out, "] }\n");
         }
     }
+    if (account == SHARE_SYSTEM && names->has_mirror_api) {
+        STRBUF_PUT(out, count++ == 0 ? "    exports: [\n" : "",
+                   "      { service: \"" SHARE_MIRROR_EXPORT "\" }\n");
+    }
     strbuf_put(out, count > 0 ? "    ]\n" : "");
 }
 
@@ -122,6 +128,14 @@ static void put_conf_imports(const struct share_names *names, enum share_account
         }
     }
     strbuf_put(out, count > 0 ? "    ]\n" : "");
+}
+
+void share_put_conf_mirror_import(const struct share_names *names, struct strbuf *out)
+{
+    strbuf_put(out, "    imports: [\n      { service: { account: ");
+    put_conf_name(names, SHARE_SYSTEM, out);
+    strbuf_put(out, ", subject: \"" SHARE_MIRROR_EXPORT "\" }, to: \"" SHARE_MIRROR_IMPORT
+                    "\" }\n    ]\n");
 }
 
 void share_put_conf(const struct share_names *names, enum share_account account, struct strbuf *out)

@@ -682,9 +682,9 @@ static void nsc_commands_quote_names_and_subjects(void **state)
     take(setup_take_accountz, "{`data`:{`account_detail`:{`decoded_jwt`:{`name`:`my sys`}}}}");
     add_stream("east", "`name`:`A`,`subjects`:[`a.*`]");
     add_stream("east", "`name`:`B`,`subjects`:[`b,\\`$(c).*`]");
-    setup_advise_users(&setup.facts, &out);
+    setup_advise_users(&(struct config){0}, &setup.facts, &out);
     expect_text("add_user --account 'my sys' --name farshore-operator-sys \\\n");
-    expect_text("add_user --account 'R&D'\\''s' --name farshore-observe-rds \\\n");
+    expect_text("add_observer 'R&D'\\''s' farshore-observe-rds \\\n");
     expect_text("add_user --account FARSHORE_GATE --name farshore-gate \\\n");
     expect_text("--allow-pub a.farshore-probe \\\n");
     expect_text("--allow-pub '\"b,\"\"$(c).farshore-probe\"' \\\n");
@@ -699,7 +699,7 @@ static void server_configuration_quotes_them_too(void **state)
     setup_account_of(&setup.facts, "rd\"s")->has_login = true;
     setup_account_of(&setup.facts, "$G")->has_login = true;
     add_stream("east", "`name`:`A`,`subjects`:[`b\\`c.*`]");
-    setup_advise_users(&setup.facts, &out);
+    setup_advise_users(&(struct config){0}, &setup.facts, &out);
     expect_text("  \"R&D's\": {\n");
     expect_text("  'rd\"s': {\n");
     expect_text("\"b\\\"c.farshore-probe\"\n");
@@ -711,7 +711,7 @@ static void only_the_operator_may_publish_to_a_future_stream(void **state)
 {
     (void)state;
     take(setup_take_accountz, "{`data`:{`system_account`:`SYS`}}");
-    setup_advise_users(&setup.facts, &out);
+    setup_advise_users(&(struct config){0}, &setup.facts, &out);
     const char *wildcard = strstr(out.text, "\">\"");
     const char *last_user = strstr(out.text, "\"farshore-operator-rds\"");
     assert_non_null(wildcard);
@@ -726,7 +726,7 @@ static void only_a_new_lock_gets_an_account_of_its_own(void **state)
     (void)state;
     take(setup_take_accountz, "{`data`:{`system_account`:`SYS`}}");
     add_stream("east", "`name`:`A`,`subjects`:[`a`]");
-    setup_advise_users(&setup.facts, &out);
+    setup_advise_users(&(struct config){0}, &setup.facts, &out);
     expect_text("  \"FARSHORE\": {\n    jetstream: enabled\n");
     expect_text("#     app:\n#       - {user: farshore-operator-farshore,");
     assert_null(strstr(strstr(out.text, "\"R&D's\": {"), "$KV.FARSHORE_"));
@@ -734,7 +734,7 @@ static void only_a_new_lock_gets_an_account_of_its_own(void **state)
 
     strbuf_reset(&out);
     setup.facts.accounts[0].has_lock = true;
-    setup_advise_users(&setup.facts, &out);
+    setup_advise_users(&(struct config){0}, &setup.facts, &out);
     assert_null(strstr(out.text, "\"FARSHORE\""));
     expect_text("#     app:\n#       - {user: farshore-operator-rds,");
     expect_text("deny: [\n#     \"$KV.FARSHORE_LOCK.>\"\n#     \"$KV.FARSHORE_STATE.>\"\n");
@@ -743,8 +743,99 @@ static void only_a_new_lock_gets_an_account_of_its_own(void **state)
     /* The second output may replace the first. */
     strbuf_reset(&out);
     setup_account_of(&setup.facts, "FARSHORE")->has_login = true;
-    setup_advise_users(&setup.facts, &out);
+    setup_advise_users(&(struct config){0}, &setup.facts, &out);
     expect_text("  \"FARSHORE\": {\n    jetstream: enabled\n");
+}
+
+static void take_system(const char *system, const char *version)
+{
+    (void)snprintf(setup.facts.system.key, sizeof(setup.facts.system.key), "%s", system);
+    (void)snprintf(setup.facts.lowest_version, sizeof(setup.facts.lowest_version), "%s", version);
+}
+
+static void expect_erasing(const char *flag, const char *stream, bool is_expected)
+{
+    char purge[128], delete[128];
+    (void)snprintf(purge, sizeof(purge), "%s '$JS.API.STREAM.PURGE.%s'", flag, stream);
+    (void)snprintf(delete, sizeof(delete), "%s '$JS.API.STREAM.MSG.DELETE.%s'", flag, stream);
+    if ((strstr(out.text, purge) != NULL) != is_expected ||
+        (strstr(out.text, delete) != NULL) != is_expected) {
+        fail_msg("%s is wrongly %s", purge, is_expected ? "missing" : "present");
+    }
+}
+
+static void the_observer_may_erase_only_from_mirrors_that_setup_makes(void **state)
+{
+    (void)state;
+    const char *archives[] = {"KEY/AUDIT*", "R&D's/LATER_MIRROR"}, *accepted[] = {"KEY/CACHE"};
+    const struct config config = {.copies.archives = {archives, 2},
+                                  .objectives.accept_loss = {accepted, 1}};
+    const char *const origins[] = {"NEW",   "OLD",   "TAKEN",  "TAKEN_MIRROR", "AUDIT",
+                                   "LATER", "CACHE", "THEIRS", "HELD",         "{{x}}"};
+    take_system(SYSTEM_KEY, "2.15.3");
+    for (size_t i = 0; i < sizeof(origins) / sizeof(origins[0]); i++) {
+        char members[64];
+        (void)snprintf(members, sizeof(members), "`name`:`%s`,`subjects`:[`%s`]", origins[i],
+                       origins[i]);
+        add_stream("east", members);
+    }
+    add_stream("west", "`name`:`OLD_MIRROR`,`mirror`:{`name`:`OLD`}");
+    add_stream("east", "`name`:`FARSHORE_TAIL_OLD`,`sources`:[{`name`:`OLD`}]");
+    add_stream("east", "`name`:`FARSHORE_TAIL_HELD`,`subjects`:[`_HELD.FARSHORE_TAIL_HELD.7`]");
+    add_stream("west", "`name`:`AUDIT_MIRROR`,`mirror`:{`name`:`AUDIT`}");
+    add_stream("west", "`name`:`THEIRS_DR`,`mirror`:{`name`:`THEIRS`}");
+    add_stream("west", "`name`:`PROMOTED_MIRROR`,`subjects`:[`p`]");
+    add_stream("west", "`name`:`FAR_MIRROR`,`mirror`:{`name`:`FAR`,`external`:{`api`:`other`}}");
+    setup_advise_users(&config, &setup.facts, &out);
+
+    const char *const allowed[] = {"NEW_MIRROR", "FARSHORE_TAIL_NEW", "OLD_MIRROR",
+                                   "FARSHORE_TAIL_OLD"};
+    const char *const withdrawn[] = {"TAKEN_MIRROR",    "AUDIT_MIRROR",       "LATER_MIRROR",
+                                     "PROMOTED_MIRROR", "FARSHORE_TAIL_HELD", "FAR_MIRROR"};
+    const char *const others[] = {"NEW", "CACHE_MIRROR", "THEIRS_MIRROR", "THEIRS_DR"};
+    for (size_t i = 0; i < sizeof(allowed) / sizeof(allowed[0]); i++) {
+        expect_erasing("--allow-pub", allowed[i], true);
+        expect_erasing("--rm", allowed[i], false);
+        expect_erasing("--allow-pub", others[i], false);
+    }
+    for (size_t i = 0; i < sizeof(withdrawn) / sizeof(withdrawn[0]); i++) {
+        expect_erasing("--allow-pub", withdrawn[i], false);
+        expect_erasing("--rm", withdrawn[i], true);
+    }
+    assert_null(strstr(out.text, "{{x}}"));
+    expect_text("--allow-pub '$JS.API.CONSUMER.RESET.*.FARSHORE_HOLD'");
+    expect_text("--allow-sub '$JS.EVENT.ADVISORY.CONSUMER.DELETED.>'");
+
+    /* A stream that did not respond may have the name of a missing mirror. */
+    strbuf_reset(&out);
+    setup.facts.accounts[0].lacks_subjects = true;
+    setup_advise_users(&config, &setup.facts, &out);
+    expect_erasing("--allow-pub", "OLD_MIRROR", true);
+    expect_erasing("--allow-pub", "NEW_MIRROR", false);
+}
+
+static void only_servers_that_reserve_the_prefix_get_the_mirrors_import(void **state)
+{
+    (void)state;
+    add_stream("east", "`name`:`A`,`subjects`:[`a`]");
+    take_system("SYS", "2.15.0");
+    setup_advise_users(&(struct config){0}, &setup.facts, &out);
+    expect_text("      { service: \"$JS.API.CONSUMER.>\" }\n    ]\n");
+    const char *import = strstr(out.text, "to: \"$NRG.FARSHORE.CONSUMER.>\"");
+    assert_non_null(import);
+    assert_true(import > strstr(out.text, "\"R&D's\": {"));
+
+    strbuf_reset(&out);
+    take_system(SYSTEM_KEY, "2.15.3");
+    setup_advise_users(&(struct config){0}, &setup.facts, &out);
+    expect_text("\ncompare_account 'R&D'\\''s' ");
+    expect_text("\nadd_mirror_import 'R&D'\\''s' " SYSTEM_KEY " '$JS.API.CONSUMER.>' ");
+    assert_null(strstr(out.text, "\nadd_mirror_import FARSHORE"));
+
+    strbuf_reset(&out);
+    take_system(SYSTEM_KEY, "2.10.29");
+    setup_advise_users(&(struct config){0}, &setup.facts, &out);
+    assert_null(strstr(out.text, "\nadd_mirror_import '"));
 }
 
 static void the_unit_runs_an_installed_program(void **state)
@@ -1166,6 +1257,8 @@ int main(void)
         TEST(a_queue_gets_no_mirror_while_it_lacks_a_server),
         TEST(only_the_operator_may_publish_to_a_future_stream),
         TEST(only_a_new_lock_gets_an_account_of_its_own),
+        TEST(the_observer_may_erase_only_from_mirrors_that_setup_makes),
+        TEST(only_servers_that_reserve_the_prefix_get_the_mirrors_import),
         TEST(the_unit_runs_an_installed_program),
         TEST(a_pattern_that_matches_no_stream_is_reported),
     };

@@ -214,7 +214,7 @@ static void the_standby_s_users_get_the_subjects_of_the_primary_s_streams(void *
 {
     (void)state;
     add_stream(&east, "`name`:`A`,`subjects`:[`orders.>`]");
-    setup_advise_users(&west.facts, &out);
+    setup_advise_users(&(struct config){0}, &west.facts, &out);
     assert_non_null(strstr(out.text, "\"orders.farshore-probe\""));
     assert_non_null(strstr(out.text, "\"$KV.FARSHORE_STATE.link\""));
     assert_non_null(strstr(out.text, "\"farshore-probe\"\n          \">\""));

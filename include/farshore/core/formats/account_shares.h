@@ -25,6 +25,16 @@
 /* A request from another account arrives with such a reply subject. */
 #define SHARE_REPLY_SUBJECTS "_R_.>"
 
+/*
+ * A mirror answers its origin's direct gets unless it has `external`. So an application's account imports
+ * the system account's consumer API under this prefix, and its mirrors name that as their external API.
+ * Servers refuse clients that publish to $NRG.>, so the import bypasses no user's permissions.
+ */
+#define SHARE_MIRROR_API "$NRG.FARSHORE"
+#define SHARE_MIRROR_IMPORT SHARE_MIRROR_API ".CONSUMER.>"
+#define SHARE_MIRROR_EXPORT "$JS.API.CONSUMER.>"
+#define SHARE_MIRROR_VERSION "2.15" /* the oldest server that gets the import */
+
 enum share_account {
     SHARE_HOME, /* has farshore's buckets */
     SHARE_VIEW,
@@ -36,6 +46,7 @@ enum share_account {
 /* The accounts' names. All that involves an account whose name is NULL is left out. */
 struct share_names {
     const char *of[SHARE_ACCOUNTS];
+    bool has_mirror_api; /* the system account exports SHARE_MIRROR_EXPORT */
 };
 
 enum share_kind {
@@ -70,5 +81,8 @@ bool share_is_named(const struct share_names *names, const struct account_share 
 /* Append the members `exports`, `imports` and `mappings` of one account in a server's configuration. */
 void share_put_conf(const struct share_names *names, enum share_account account,
                     struct strbuf *out);
+
+/* Append the member `imports` of an application's account. It needs has_mirror_api. */
+void share_put_conf_mirror_import(const struct share_names *names, struct strbuf *out);
 
 #endif
