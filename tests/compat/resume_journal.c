@@ -20,6 +20,8 @@ static void put_step(struct strbuf *out, const struct journal_step *step)
     strbuf_printf(out, "{\"sent\":%zu,\"is_read\":%s", step->sent, plan->is_read ? "true" : "null");
     strbuf_printf(out, ",\"messages\":%" PRId64 ",\"bytes\":%" PRId64 ",\"replicas\":%" PRId64,
                   plan->copy.messages, plan->copy.bytes, plan->copy.replicas);
+    strbuf_printf(out, ",\"link_bytes\":%" PRId64, plan->link_bytes);
+    put_text(out, "link_to", plan->link_to);
     put_text(out, "state", names_step_state.words[step->state]);
     put_text(out, "kind", names_plan_kind.words[plan->kind]);
     put_text(out, "id", plan->id);
