@@ -15,6 +15,7 @@ import threading
 import time
 from collections.abc import Callable
 
+import lab_coverage
 from usage import Meter
 
 PASS, FLAKY, FAIL, SKIP = "PASS", "FLAKY", "FAIL", "SKIP"
@@ -149,8 +150,12 @@ def judge(job, code, output, left):
 def run(job, mark, log):
     """Run a job to its end. The mark must not be a prefix of another job's."""
     started, reports = time.monotonic(), log.with_suffix(".sanitizer")
+    env = environment(job, mark, reports)
+    if job.is_lab:
+        lab_coverage.report_of(log).write_text("")
+        env["FARSHORE_TEST_REACHED"] = str(lab_coverage.report_of(log))
     meter.begin(mark)
-    code, cpu_s = execute(job, environment(job, mark, reports), log)
+    code, cpu_s = execute(job, env, log)
     usage = meter.end(mark)
     left = [describe(pid) for pid in wait_until_gone(mark, 0 if code is None else EXIT_GRACE_S)]
     if left:

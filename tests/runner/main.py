@@ -23,6 +23,7 @@ import sys
 import time
 
 import costs
+import lab_coverage
 import selection
 from jobs import FAIL, SKIP, Result
 from results import Results
@@ -41,14 +42,16 @@ def parse_options():
     parser.add_argument("--resume", action="store_true", help="skip what passed in the last run of this tier")
     parser.add_argument("--jobs", type=float, default=CORES, metavar="CORES",
                         help="the cores that tests may fill, such as 0.5 on a busy machine (default: all)")
-    parser.add_argument("--save-costs", action="store_true", help="write the times of the jobs that passed to tests/runner/costs.tsv")
+    parser.add_argument("--save-costs", action="store_true",
+                        help="write the times of the jobs that passed, and what the labs covered, to costs.tsv and coverage.tsv")
     parser.add_argument("--label", action="append", choices=LABELS, help="only this kind of test; may be repeated")
     chosen = parser.add_mutually_exclusive_group()
     chosen.add_argument("--only", action="append", metavar="PATTERN",
                         help="only tests whose name contains this shell pattern, and what they need; may be repeated. "
                              "One that starts with a build, as in 'asan*return', selects that build")
     chosen.add_argument("--changed", action="store_true",
-                        help="only the linters, and the tests of the files that differ from main: a source's unit tests, or a test itself")
+                        help="only the linters, and the tests of the files that differ from main: a source's unit tests, "
+                             "the labs that cover a step or a guard, or a test itself")
     options = parser.parse_args()
     if options.jobs <= 0:
         parser.error("--jobs must be above 0")
@@ -100,7 +103,11 @@ def main():
     if options.only and not results.count(FAIL) and not any(tier.is_wanted(name) for name in results.verdicts):
         results.add("--only", Result(FAIL, f"no test of the {options.tier} tier matches"))
     results.repeat_failures()
+    covered = {name: lab_coverage.reached_by(result.log) for name, result in results.passed.items()
+               if result.log and lab_coverage.report_of(result.log).exists()}
+    lab_coverage.save(covered, lab_coverage.LOCAL)
     if options.save_costs:
+        lab_coverage.save(covered, lab_coverage.PATH)
         is_partial = any((options.resume, options.part, options.label, options.only, options.changed, results.count(FAIL, SKIP)))
         costs.save({name: costs.Cost(result.seconds, result.cpu_s, result.peak_cores)
                     for name, result in results.passed.items() if name in tier.tests}, options.tier in (EXTENDED, FULL) and not is_partial)

@@ -1,6 +1,7 @@
 """The test runner: verdicts, measurements, admission, --resume, clean-up and the choice of tests. Jobs are small shell scripts."""
 import contextlib
 import io
+import json
 import os
 import pathlib
 import re
@@ -12,6 +13,7 @@ from unittest import mock
 
 import costs
 import jobs
+import lab_coverage
 import selection
 from costs import Cost
 from jobs import Job
@@ -386,6 +388,14 @@ class Plans(Case):
             found = self.planned(tier=DEFAULT, changed=[ROOT / "README.md"])
         self.assertEqual([name for name in found if name.startswith(("release ", "asan "))], ["release other", "release lint"])
 
+    def test_a_changed_step_selects_the_labs_that_ran_it_and_those_that_were_never_measured(self):
+        def labs(measured):
+            with mock.patch("lab_coverage.read", return_value=measured):
+                found = self.jobs(tier=DEFAULT, changed=[ROOT / SRC / "actions/steps/mirrors/step_align.c"])
+            return [name for name, job in found.items() if job.is_lab]
+        self.assertEqual(labs({"release journey": {"FENCE", "G23"}, "release other": {"ALIGN"}}), ["release other"])
+        self.assertEqual(labs({"release other": set()}), ["release journey"])
+
     def test_options_that_contradict_the_quick_tier_are_refused(self):
         for options, message in ((["--label", "static"], "no tests with the label static"), (["--full"], "not allowed with"),
                                  (["--part", "code"], "a part of --extended"), (["--part", REST], "a part of the default tier")):
@@ -393,6 +403,42 @@ class Plans(Case):
             done = subprocess.run(command, capture_output=True, text=True)
             self.assertEqual(done.returncode, 2)
             self.assertIn(message, done.stderr)
+
+
+class Coverage(Case):
+    def concerned_by(self, name):
+        return lab_coverage.concerned_by(ROOT, [ROOT / SRC / name])
+
+    def test_the_index_gives_a_source_for_every_step_and_guard(self):
+        header = (ROOT / INCLUDE / "core/formats/plan_names.h").read_text()
+        kinds = set(re.findall(r'STEP_KIND\(DO_\w+,\s+\w+,[\s\\]+"(\w+)"', header))
+        guards = set(re.findall(r"(?m)^[#| ]+(G\d+)\b", (ROOT / "docs/reference/guards.md").read_text()))
+        self.assertLessEqual({"ERASE", "G1"}, kinds | guards)
+        self.assertEqual(set().union(*lab_coverage.read_index(ROOT).values()), kinds | guards)
+
+    def test_a_planner_an_executor_and_a_guard_concern_their_own_and_a_helper_those_of_its_folder(self):
+        self.assertEqual(self.concerned_by("actions/steps/names/step_erase.c"), {"ERASE", "HOLD"})
+        self.assertIn("ERASE", self.concerned_by("core/plan/names/plan_reclaim.c"))
+        self.assertIn("G1", self.concerned_by("core/guards/regions/guard_region.c"))
+        self.assertEqual(self.concerned_by("actions/steps/sourcing/surplus.h") & {"FILL", "ERASE"}, {"FILL"})
+        self.assertEqual(self.concerned_by("base/text.c"), set())
+
+    def test_a_lab_reports_the_steps_that_ended_and_the_guards_that_objected(self):
+        steps = [{"id": "fence.A", "kind": "FENCE"}, {"id": "erase.A", "kind": "ERASE"}]
+        (self.folder / "runs").mkdir()
+        (self.folder / "runs/run.jsonl").write_text(json.dumps({"steps": steps}) + '\n{"kind":"outcome","step":"fence.A"}\n{"torn')
+        plan = {"guards": [{"id": "G1", "state": "GO"}, {"id": "G33:A", "state": "WARN"}]}
+        script = f"import guards, reached; reached.report_steps({str(self.folder)!r}); guards.findings({plan}, 'G1')"
+        log = self.folder / "lab.log"
+        jobs.run(Job("lab", [sys.executable, "-B", "-c", script], ROOT / "tests/integration/support", is_lab=True), "reached.", log)
+        self.assertEqual(lab_coverage.reached_by(log), {"FENCE", "G33"})
+
+    def test_a_new_measurement_replaces_its_line_and_two_tables_add_up(self):
+        first, second = self.folder / "first.tsv", self.folder / "second.tsv"
+        lab_coverage.save({"a": {"FENCE"}, "b": set()}, first)
+        lab_coverage.save({"a": {"ERASE"}}, first)
+        lab_coverage.save({"a": {"G1"}}, second)
+        self.assertEqual(lab_coverage.read(first, second, self.folder / "absent"), {"a": {"ERASE", "G1"}, "b": set()})
 
 
 class Selection(Case):

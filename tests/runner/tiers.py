@@ -13,6 +13,7 @@ import subprocess
 import sys
 
 import costs
+import lab_coverage
 import selection
 from jobs import Job
 
@@ -142,6 +143,8 @@ class Tier:
         self.name, self.labels, self.only, self.logs = name, set(labels) & set(labels_of(name)), only, logs
         self.part, self.changed = part if part in EXTENDED_PARTS else None, changed
         self.changed_tests = set()  # the names of CMake's tests for those files
+        self.changed_code = lab_coverage.concerned_by(ROOT, changed or ())  # their steps and guards
+        self.coverage = lab_coverage.read(lab_coverage.PATH, lab_coverage.LOCAL)
         self.is_rest, self.is_selection = part == REST, bool(only) or changed is not None
         if self.part:
             self.labels = self.labels & SERVER_LABELS if EXTENDED_PARTS[part] else self.labels - SERVER_LABELS
@@ -157,6 +160,10 @@ class Tier:
         if self.changed is not None:
             return name.split()[1] in self.changed_tests
         return not self.only or any(matches(name, pattern) for pattern in self.only)
+
+    def covers_change(self, job):
+        """A lab that has not been measured may cover anything."""
+        return job.is_lab and bool(self.changed_code & self.coverage.get(job.name, self.changed_code))
 
     def needs_build(self, preset):
         """A pattern that starts with the name of a build needs that build. Any other is for the builds that would run without it."""
@@ -193,7 +200,7 @@ class Tier:
         others = [f"{preset} {name}" for preset, name, _, properties in tests if not is_lab(properties)]
         others += [job.name for job in self.static_checks()]
         known_parts = [name for name in self.costs if " ".join(name.split()[:2]) in labs]
-        return (any(map(self.is_wanted, [*labs, *known_parts])) or
+        return (bool(self.changed_code) or any(map(self.is_wanted, [*labs, *known_parts])) or
                 not all(any(matches(name, pattern) for name in others) for pattern in self.only or ()))
 
     # --- beside the first build ---
@@ -330,7 +337,7 @@ class Tier:
                 found.append(failure(name, "EXTENDED_PARTS in tests/runner/tiers.py lacks the file that lists this test"))
             elif self.part in (None, part):
                 found += [job for job in self.parts(preset, name, command, properties) if self.is_in_this_half(job, labels)]
-        return [job for job in found if self.is_wanted(job.name)]
+        return [job for job in found if self.is_wanted(job.name) or self.covers_change(job)]
 
     def parts(self, preset, name, command, properties):
         """A job for each part of a test (support/parts.py) and each version that it runs on in this build.

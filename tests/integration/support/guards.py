@@ -7,6 +7,8 @@ import fnmatch
 import re
 import time
 
+import reached
+
 NO_GUARD = "no-guard"  # in retry_on: no plan can be made, or a run is refused before its guards are evaluated
 
 AFTER_LOSS = ("G1", "G2", "G3", "G21", "G22")  # the hold runs, and the survivors elect a meta leader
@@ -30,6 +32,7 @@ def is_listed(guard, listed):
 
 
 def findings(plan, guard):
+    reached.report_guards(plan)
     return [one for one in plan["guards"] if one["id"] == guard]
 
 
@@ -40,6 +43,7 @@ def state_of(plan, guard):
 
 def warnings(plan):
     """{id: text} of the WARNs that need a waiver."""
+    reached.report_guards(plan)
     return {row["id"]: row["text"] for row in plan["guards"] if row["state"] == "WARN" and row["waivable"] and not row["waived"]}
 
 
@@ -53,6 +57,7 @@ def waivers(plan, waive=()):
 
 def obstacles(plan, waive=None):
     """{id: text} of what keeps the plan from running. With waive, that includes the other WARNs."""
+    reached.report_guards(plan)
     if plan.get("exit_code") not in (0, 1, 2):
         return {NO_GUARD: plan.get("lack") or plan.get("text") or plan.get("stderr")}
     found = {row["id"]: row["text"] for row in plan["guards"] if row["state"] == "STOP" and not row["waived"]}
