@@ -32,6 +32,7 @@ import urllib.request
 
 import guards
 import parts
+import reached
 import saved_state
 from checks import ApiError, check, finish, retry
 from operator_mode import Certificates, Operator, write_context, write_private
@@ -150,6 +151,7 @@ class Testbed:
             for pid in find_watchdogs(self.root + os.sep):
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
+            reached.report_steps(self.root)
             shutil.rmtree(self.root, ignore_errors=True)
 
     # ---- the servers' configuration ----
