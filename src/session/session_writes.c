@@ -42,11 +42,9 @@ struct session_writes {
     const struct feed_env *env;
     struct write_probe *probe;
     struct logins *logins;
-    struct logins *views; /* NULL until an account or its routes must be looked up */
+    struct logins *views; /* NULL until an account must be looked up */
     bool has_looked;
     uint64_t streams_revision, subjects_revision; /* the second as of the first */
-    bool has_unlisted;                            /* as of the last update, like `revision` */
-    size_t mqtt_streams;                          /* likewise */
     uint64_t revision;        /* of the subjects that are probed, and of the logins' accounts */
     uint64_t logged[REASONS]; /* hash of the last line logged */
     size_t logged_rest;
@@ -196,17 +194,11 @@ static void log_over_limit(struct session_writes *writes, size_t rest)
     writes->logged_rest = rest;
 }
 
-/* A server that has not listed its streams yet may have those of MQTT. */
-static bool has_unlisted_server(const struct model *model)
+static struct write_target describe(void *context, const char *region, const char *account,
+                                    const char *stream)
 {
-    for (size_t i = 0; i < view_servers(model); i++) {
-        struct server_view server;
-        view_server(model, i, &server);
-        if (server.state == SERVER_UP && server.has_jetstream && !server.has_listed_streams) {
-            return true;
-        }
-    }
-    return false;
+    const struct session_writes *writes = context;
+    return write_target_of(writes->env->model, region, account, stream);
 }
 
 /* Update the probed subjects if the model's subjects or the logins have changed. */
@@ -225,26 +217,19 @@ static void tick_writes(void *context, const struct feed_env *env)
         writes->subjects_revision = view_subjects_revision(model); /* reads every stream */
     }
     uint64_t revision = writes->subjects_revision + write_probe_logins_revision(writes->probe);
-    bool has_unlisted = has_unlisted_server(model);
-    size_t mqtt_streams = mqtt_count_streams(model, NULL);
-    if (writes->has_looked && writes->revision == revision &&
-        writes->has_unlisted == has_unlisted && writes->mqtt_streams == mqtt_streams) {
+    if (writes->has_looked && writes->revision == revision) {
         return;
     }
-    writes->has_unlisted = has_unlisted;
-    writes->mqtt_streams = mqtt_streams;
     writes->has_looked = true;
     writes->revision = revision;
     size_t all = select_rows(writes, REASON_NONE, rows, WRITE_PROBE_SUBJECTS);
     size_t count = all < WRITE_PROBE_SUBJECTS ? all : WRITE_PROBE_SUBJECTS;
     for (size_t i = 0; i < count; i++) {
-        subjects[i] = (struct write_probe_subject){
-            .account = rows[i].account,
-            .account_key = view_account_key(model, rows[i].account),
-            .stream = rows[i].stream,
-            .subject = rows[i].subject,
-            .may_have_mqtt = has_unlisted ||
-                             (mqtt_streams > 0 && mqtt_count_streams(model, rows[i].account) > 0)};
+        subjects[i] =
+            (struct write_probe_subject){.account = rows[i].account,
+                                         .account_key = view_account_key(model, rows[i].account),
+                                         .stream = rows[i].stream,
+                                         .subject = rows[i].subject};
     }
     write_probe_set(writes->probe, subjects, count);
     log_unprobed(writes, REASON_PARKED);
@@ -278,15 +263,18 @@ static enum fs_status open_writes(const struct feed_env *env, void **out, struct
     }
     *out = writes;
     writes->env = env;
+    bool is_across_domains = config_is_across_domains(env->config);
     struct write_probe_options probe = {.loop = env->loop,
                                         .sink = env->sink,
                                         .interval_ns = env->interval_ns,
                                         .gather_ns = GATHER_NS,
                                         .mode = (enum write_mode)env->config->write_probes,
-                                        .polls_usage = env->options->is_observer &&
-                                                       !config_is_across_domains(env->config),
+                                        .is_across_domains = is_across_domains,
+                                        .reports_usage =
+                                            env->options->is_observer && !is_across_domains,
                                         .connections = count + env->config->regions.count,
                                         .want_view = start_views,
+                                        .describe = describe,
                                         .context = writes};
     struct logins_options logins = {.loop = env->loop,
                                     .loop_queue = env->loop_queue,
@@ -295,10 +283,6 @@ static enum fs_status open_writes(const struct feed_env *env, void **out, struct
                                     .done = login_done,
                                     .context = writes};
     enum fs_status status = write_probe_open(&writes->probe, &probe, err);
-    if (status == ST_OK && probe.mode == WRITE_UNLESS_SUBSCRIBED &&
-        !env->config->has_no_system_account) {
-        start_views(writes);
-    }
     return status == ST_OK ? logins_start(&writes->logins, &logins, err) : status;
 }
 

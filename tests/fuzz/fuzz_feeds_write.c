@@ -1,5 +1,5 @@
 /*
- * fuzz_feeds_write.c - answers to a write probe, and complaints about permissions.
+ * fuzz_feeds_write.c - answers to a write probe and to its queries, and complaints about permissions.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -37,6 +37,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct write_listing listing;
     write_decode_listing((const char *)data, size, &listing);
     FS_ASSERT(!listing.is_empty || listing.first[0] == '\0');
+    struct write_usage usage;
+    write_decode_usage((const char *)data, size, &usage);
+    /* Only a stated limit or a missing tier makes an account full. */
+    FS_ASSERT(!usage.is_full[0][0] || json_has(json_span((const char *)data, size), "limits") ||
+              json_has(json_span((const char *)data, size), "tiers"));
     struct account_routes routes;
     account_routes_read(json_span((const char *)data, size), &routes);
     FS_ASSERT(!account_routes_take(&routes, "orders.new") || routes.patterns[0] != '\0');

@@ -46,6 +46,7 @@ struct api_request {
     int64_t reply_due_ns; /* likewise: is_seen is not polled before this, unless expects_silence */
     size_t reply_count;   /* with is_gathered: this many replies end the wait; 0: none does */
     bool is_heartbeat;    /* it renews a lock, on a connection that has no other traffic */
+    bool is_traced;       /* it counts as denied if the server would ignore Nats-Trace-Only */
     bool is_unanswered;   /* no reply is expected: OK once it is sent */
     bool is_gathered;     /* collect all replies within wait_ns, one body per line */
     bool is_shared;       /* identical concurrent reads share one request */
@@ -128,10 +129,14 @@ enum fs_status api_share(struct api *api, const struct api_work *work, struct ap
 enum fs_status api_list_consumers(struct api *api, const char *region, const char *stream,
                                   struct strbuf *out, bool *is_named, struct err *err);
 
-/* Find the stream that accepts writes on a subject, with a publish that cannot be stored
- * (docs/guide/observer.md "The observer"). The outcome is OK if a stream replies with its name and the code
- * 10071, or 10169 if it has counters. */
+/* Find the stream that accepts writes on a subject, with a publish that cannot be stored. The outcome is
+ * OK if a stream rejects it and names itself. Subscribers receive it, so it is for farshore's own subjects. */
 enum fs_status api_probe(struct api *api, const char *region, const char *subject,
+                         struct api_reply *reply, struct err *err);
+
+/* The same as a message trace, which only MQTT clients receive. reply->is_denied is also set if the
+ * server is older than 2.11, or if the login may not publish to the trace's destination. */
+enum fs_status api_trace(struct api *api, const char *region, const char *subject,
                          struct api_reply *reply, struct err *err);
 
 /* Probe a stream's new subject until it has reached this connection's server, for at most 15 s. Until

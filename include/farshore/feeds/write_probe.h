@@ -1,12 +1,13 @@
 /*
- * write_probe.h - find which stream accepts writes to a subject, by a publish that stores nothing.
+ * write_probe.h - find which stream accepts writes to a subject, by a publish that no client receives.
  *
- * The probe's header expects a last sequence that no stream has. The stream that owns the subject
- * rejects it and names itself, which shows the stream, the route and the latency. Each region and
- * `observe` login has a connection, with at most one open probe for each subject.
+ * The probe is a message trace, with a header that expects a last sequence that no stream has. The
+ * stream that owns the subject rejects it and names itself, which shows the stream, the route and the
+ * latency. Where a trace is not possible, STREAM.INFO shows only the leader. Each region and `observe`
+ * login has a connection, with at most one open probe for each subject.
  *
- * Limits:  it does not show whether the stream has space, or a quorum (newer servers reject before
- *          they replicate). Plain subscribers of the subject see an empty message; see `mode`.
+ * Limits:  it does not show whether the stream is within its own limits, or has a quorum. A full account
+ *          or server is reported from their sampled usage.
  * Results: one EVT_WRITE each. A late response counts on arrival, with its own round trip, unless a
  *          later probe was answered first. A denied subject is retried after a minute; one whose
  *          probe was stored, never. A probe that was never sent is a note, not a timeout.
@@ -26,12 +27,17 @@
 
 #include "farshore/base/err.h"
 #include "farshore/core/events/event.h"
+#include "farshore/core/health/write_target.h"
 #include "farshore/feeds/nats_feed.h"
 
 #define WRITE_PROBE_SUBJECTS 64 /* of all accounts together */
 
 struct ev_loop;
 struct write_probe;
+
+/* As write_target_of(). */
+typedef struct write_target write_describe_fn(void *context, const char *region,
+                                              const char *account, const char *stream);
 
 struct write_probe_options {
     struct ev_loop *loop;
@@ -40,10 +46,12 @@ struct write_probe_options {
     int64_t
         gather_ns; /* results may wait this long, so that the loop takes a burst of them at once */
     enum write_mode mode;
-    bool polls_usage;   /* also report each account's limits and usage, as EVT_ACCOUNT_USAGE */
+    bool is_across_domains;
+    bool reports_usage; /* also report each account's limits and usage, as EVT_ACCOUNT_USAGE */
     size_t connections; /* the maximum, views included */
     /* Called once, when only write_probe_connect_view() can establish an account. NULL: never. */
     void (*want_view)(void *context);
+    write_describe_fn *describe; /* called for each probe and each reply */
     void *context;
 };
 
@@ -51,7 +59,6 @@ struct write_probe_subject {
     const char *account, *stream; /* the subject's owner, as far as known */
     const char *subject;
     const char *account_key;
-    bool may_have_mqtt; /* its account may; `auto` then publishes no probe */
 };
 
 /* Start without connections or subjects, after nats_lib_open(). The options are copied. Returns
@@ -69,8 +76,7 @@ enum fs_status write_probe_open(struct write_probe **out, const struct write_pro
 enum fs_status write_probe_connect(struct write_probe *probe, const struct nats_endpoint *region,
                                    size_t login, size_t login_count, struct err *err);
 
-/* A connection of the system account, to look up the others' accounts and their routes.
- * Without one, WRITE_UNLESS_SUBSCRIBED publishes no probe. Returns as above. */
+/* A connection of the system account, to look up the others' accounts. Returns as above. */
 enum fs_status write_probe_connect_view(struct write_probe *probe,
                                         const struct nats_endpoint *region, struct err *err);
 

@@ -20,12 +20,12 @@
 #include <time.h>
 
 #include "api_impl.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/write_probe_header.h"
 
@@ -356,6 +356,9 @@ static bool send_request(struct api *api, struct pending_request *pending, int64
         api_why_unready(api, link, request->is_system, why, sizeof(why));
         set_unsent(pending->reply, "", why);
         pending->reply->is_denied = link != NULL && link->is_inbox_denied;
+    } else if (request->is_traced && !link->identity.account.server_traces) {
+        set_unsent(pending->reply, "a message trace needs nats-server 2.11 in ", link->region);
+        pending->reply->is_denied = true;
     } else {
         pending->link = link;
         pending->trip_ns = api_shortest_trip_ns(api->pool, link->region);
@@ -446,20 +449,47 @@ enum fs_status api_read(struct api *api, const struct api_request *request, stru
     return (request->is_shared ? api_send_shared : api_send)(api, request, reply, err);
 }
 
-enum fs_status api_probe(struct api *api, const char *region, const char *subject,
-                         struct api_reply *reply, struct err *err)
+static enum fs_status send_probe(struct api *api, const char *region, const char *subject,
+                                 bool is_traced, struct api_reply *reply, struct err *err)
 {
-    const struct nats_header header = {WRITE_PROBE_HEADER, WRITE_PROBE_SEQUENCE};
-    const struct api_request request = {
-        .region = region, .subject = subject, .headers = &header, .header_count = 1};
+    static const struct nats_header headers[] = WRITE_PROBE_TRACE_HEADERS;
+    const struct api_request request = {.region = region,
+                                        .subject = subject,
+                                        .headers = headers,
+                                        .header_count = is_traced ? ARRAY_COUNT(headers) : 1,
+                                        .is_traced = is_traced};
     if (js_subject_is_of_servers(subject) || strpbrk(subject, "*> ") != NULL) {
         return err_set(err, ST_INVALID, "%s is not a valid subject for a write probe", subject);
     }
     enum fs_status status = api_send(api, &request, reply, err);
     if (status == ST_OK && reply->outcome == OUTCOME_REFUSED &&
-        (reply->code == 10071 || reply->code == COUNTERS_NO_INCREMENT)) {
+        write_probe_is_rejection(reply->code)) {
         reply->outcome = OUTCOME_OK;
     }
+    return status;
+}
+
+enum fs_status api_probe(struct api *api, const char *region, const char *subject,
+                         struct api_reply *reply, struct err *err)
+{
+    return send_probe(api, region, subject, false, reply, err);
+}
+
+enum fs_status api_trace(struct api *api, const char *region, const char *subject,
+                         struct api_reply *reply, struct err *err)
+{
+    return send_probe(api, region, subject, true, reply, err);
+}
+
+static enum fs_status repeat_probe(struct api *api, const char *region, const char *subject,
+                                   bool is_traced, struct wait *wait, struct api_reply *reply,
+                                   struct err *err)
+{
+    enum fs_status status = ST_OK;
+    do {
+        status = send_probe(api, region, subject, is_traced, reply, err);
+    } while (status == ST_OK && reply->outcome != OUTCOME_OK && !reply->is_denied &&
+             wait_retry(wait));
     return status;
 }
 
@@ -467,11 +497,11 @@ enum fs_status api_await_subject(struct api *api, const char *region, const char
                                  struct api_reply *reply, struct err *err)
 {
     struct wait wait = wait_begin(WAIT_SUBJECT);
-    enum fs_status status = ST_OK;
-    do {
-        status = api_probe(api, region, subject, reply, err);
-    } while (status == ST_OK && reply->outcome != OUTCOME_OK && !reply->is_denied &&
-             wait_retry(&wait));
+    enum fs_status status = repeat_probe(api, region, subject, true, &wait, reply, err);
+    /* Without a trace only a publish proves the route. The caller is about to publish there too. */
+    if (status == ST_OK && reply->outcome != OUTCOME_OK) {
+        status = repeat_probe(api, region, subject, false, &wait, reply, err);
+    }
     return status != ST_OK || reply->outcome == OUTCOME_OK
                ? status
                : err_set(err, reply->is_denied ? ST_REFUSED : ST_TIMEOUT,

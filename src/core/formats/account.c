@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/util/line.h"
+#include "farshore/core/formats/write_probe_header.h"
 #include "farshore/core/util/small_json.h"
 
 #define NKEY_ALPHABET "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"
@@ -22,6 +23,12 @@ static bool find_text(struct json_span from, const char *path, char out[ACCOUNT_
         out[0] = '\0';
     }
     return out[0] != '\0';
+}
+
+static bool does_server_trace(struct json_span reply)
+{
+    char version[ACCOUNT_BYTES];
+    return find_text(reply, "server.ver", version) && write_probe_version_traces(version);
 }
 
 bool account_is_from_other_server(const char *bytes, size_t length, const char *server_id)
@@ -38,6 +45,7 @@ bool account_read_user_info(const char *body, size_t length, struct account_id *
         return false;
     }
     (void)find_text(data, "account_name", out->name);
+    out->server_traces = does_server_trace(json_span(body, length));
     return true;
 }
 
@@ -69,10 +77,12 @@ bool account_read_connz(const char *body, size_t length, const char *server_id, 
         if (json_u64(list.item, "cid") != client_id) {
             continue;
         }
-        if (json_has(list.item, "account")) {
-            return find_text(list.item, "account", out->key);
+        if (!json_has(list.item, "account")) {
+            memcpy(out->key, ACCOUNT_GLOBAL, sizeof(ACCOUNT_GLOBAL));
+        } else if (!find_text(list.item, "account", out->key)) {
+            return false;
         }
-        memcpy(out->key, ACCOUNT_GLOBAL, sizeof(ACCOUNT_GLOBAL));
+        out->server_traces = does_server_trace(reply);
         return true;
     }
     return false;

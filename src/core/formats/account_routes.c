@@ -1,9 +1,7 @@
 /*
- * account_routes.c - read an account's exports, imports and mappings from ACCOUNTZ.
+ * account_routes.c - read an account's service imports and mappings from ACCOUNTZ.
  *
- * Facts: the exporter's details do not say whether any account imports a stream, so every export counts.
- *        A service export only brings requests in, and a stream import only brings messages in.
- * See:   include/farshore/core/formats/account_routes.h; tests/unit/feeds/probe/test_write_shared.c
+ * See:   include/farshore/core/formats/account_routes.h; tests/unit/core/formats/test_account_routes.c
  */
 #include "farshore/core/formats/account_routes.h"
 
@@ -33,14 +31,13 @@ static void add_pattern(struct account_routes *routes, const char *pattern)
     memcpy(routes->patterns + used + length, " ", 2);
 }
 
-static void add_listed(struct account_routes *routes, struct json_list list, const char *type,
-                       const char *member)
+static void add_service_imports(struct account_routes *routes, struct json_list list)
 {
     char pattern[ACCOUNT_ROUTES_BYTES];
     while (json_list_object(&list)) {
-        if (json_is_text(list.item, "type", type)) {
+        if (json_is_text(list.item, "type", "service")) {
             add_pattern(routes,
-                        json_get_text(list.item, member, pattern, sizeof(pattern)) ? pattern : "");
+                        json_get_text(list.item, "to", pattern, sizeof(pattern)) ? pattern : "");
         }
     }
 }
@@ -63,9 +60,8 @@ static void add_mappings(struct account_routes *routes, struct json_span mapping
 void account_routes_read(struct json_span reply, struct account_routes *out)
 {
     struct json_span detail = json_get(reply, "data.account_detail");
-    *out = (struct account_routes){.is_known = json_has(detail, "account_name")};
-    add_listed(out, json_list(detail, "exports"), "stream", "subject");
-    add_listed(out, json_list(detail, "imports"), "service", "to");
+    *out = (struct account_routes){0};
+    add_service_imports(out, json_list(detail, "imports"));
     add_mappings(out, json_get(detail, "mappings"));
 }
 

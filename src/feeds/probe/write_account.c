@@ -102,7 +102,8 @@ static void send_request(struct write_conn *conn, const char *subject, const cha
                             NULL);
 }
 
-struct write_conn *write_find_view(const struct write_conn *conn)
+/* A view connection that is up, or NULL. The first call has the views connected. */
+static struct write_conn *find_view(const struct write_conn *conn)
 {
     struct write_conn *found = NULL;
     if (!conn->probe->has_wanted_view && conn->probe->want_view != NULL) {
@@ -121,7 +122,7 @@ struct write_conn *write_find_view(const struct write_conn *conn)
 
 static void look_up_account(struct write_conn *conn)
 {
-    struct write_conn *view = write_find_view(conn);
+    struct write_conn *view = find_view(conn);
     struct nats_link_status status;
     struct strbuf body;
     if (view == NULL) {
@@ -206,7 +207,8 @@ void write_account_begin(struct write_conn *conn)
     }
     conn->account_state = WRITE_ACCOUNT_PENDING; /* a creds file is read again at each connect */
     conn->up_ns = clock_mono_ns();
-    conn->retried_ns = 0;
+    conn->retried_ns = conn->trace_denied_until_ns = 0;
+    conn->server_traces = false;
     if (conn->is_request_denied) {
         skip_user_info(conn);
     } else {
@@ -225,20 +227,24 @@ void write_account_denied(struct write_conn *conn)
     }
 }
 
-void write_account_answered(struct write_conn *conn, const char *key)
+void write_account_answered(struct write_conn *conn, const struct account_id *account)
 {
-    if (key == NULL) {
+    const char *key = account->key;
+    if (key[0] == '\0') {
         skip_user_info(conn);
         return;
     }
     bool is_new = strcmp(conn->account_key, key) != 0;
     if (is_new) {
         memset(conn->states, 0, sizeof(conn->states));
+        conn->space_ns = conn->usage_due_ns = 0;
         conn->first_id = conn->probe->last_id + 1;
     }
     conn->probe->logins_revision += is_new || conn->account_state == WRITE_ACCOUNT_UNKNOWN ? 1 : 0;
     conn->account_state = WRITE_ACCOUNT_KNOWN;
     text_copy(conn->account_key, sizeof(conn->account_key), key);
+    conn->server_traces = account->server_traces;
+    write_poll_usage(conn->probe, clock_mono_ns()); /* before the first probes */
 }
 
 void write_account_read(const struct write_conn *about, const struct nats_reply *reply)

@@ -3,24 +3,22 @@
  *
  * "Wrong last sequence" is the expected reply, and names the stream that accepts writes. A subject
  * without a stream yields a status message. An ack without an error means that the probe was
- * stored.
+ * stored. A trace gets the same replies, so the servers' trace events are not read.
  *
- * See:   nats-server server/errors.json 10071 and 10164; tests/fuzz/corpus/feeds_write
+ * See:   nats-server server/errors.json; tests/fuzz/corpus/feeds_write
  */
 #include "write_decode.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/listed.h"
+#include "farshore/core/formats/write_probe_header.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/net/nats_conn.h"
 
-#define WRONG_LAST_SEQUENCE 10071
-#define WRONG_LAST_SEQUENCE_BUSY 10164 /* the same, with another message in flight (2.12) */
+#define SMALL_MESSAGE_BYTES 128 /* as stored, with its subject */
 
 struct decoded_answer {
     struct write_answer answer;
@@ -56,8 +54,7 @@ static void read_answer(struct json_span body, struct write_answer *out)
     bool is_valid = json_decode(body, fields, &decoded);
     bool has_error = decoded.has_error;
     *out = decoded.answer;
-    if (has_error && (out->code == WRONG_LAST_SEQUENCE || out->code == WRONG_LAST_SEQUENCE_BUSY ||
-                      out->code == COUNTERS_NO_INCREMENT)) {
+    if (has_error && write_probe_is_rejection(out->code)) {
         out->result = WRITE_TAKEN;
         out->text[0] = '\0';
     } else if (!has_error && is_valid && out->stream[0] != '\0') {
@@ -98,32 +95,24 @@ void write_decode_info(const char *data, size_t length, int status, struct write
     }
 }
 
-uint64_t write_hash_server(const char *id)
-{
-    return hash_finish(hash_text(HASH_SEED, id));
-}
-
 void write_decode_listing(const char *data, size_t length, struct write_listing *out)
 {
-    struct reply {
-        struct json_span connections, streams;
-        bool is_connz;
-        char server_id[DECODE_NAME_BYTES];
-    } reply = {0};
-    static const struct json_field server_fields[] = {{"id", JSON_AS_TEXT(struct reply, server_id)},
-                                                      {0}};
-    static const struct json_field connz_fields[] = {
-        {"connections", JSON_AS_SPAN(struct reply, connections)}, {0}};
-    static const struct json_field fields[] = {
-        {"data", JSON_AS_OBJECT(connz_fields), JSON_SEEN(struct reply, is_connz)},
-        {"server", JSON_AS_OBJECT(server_fields)},
-        {"streams", JSON_AS_SPAN(struct reply, streams)},
-        {0},
-    };
-    (void)json_decode(json_span(data, length), fields, &reply);
-    struct json_list rows = json_list(reply.is_connz ? reply.connections : reply.streams, "");
-    *out = (struct write_listing){.is_valid = reply.is_connz || reply.streams.length > 0,
-                                  .server = write_hash_server(reply.server_id)};
+    struct json_span reply = json_span(data, length);
+    struct json_list rows = json_list(reply, "streams");
+    *out =
+        (struct write_listing){.is_valid = json_has(reply, "total") && !json_has(reply, "error")};
     out->is_empty = !json_list_next(&rows);
     (void)json_get_text(rows.item, "", out->first, sizeof(out->first));
+}
+
+void write_decode_usage(const char *data, size_t length, struct write_usage *out)
+{
+    for (int i = 0; i < ACCOUNT_TIERS; i++) {
+        const struct account_tier tier = account_tier_of(json_span(data, length), i + 1);
+        for (int is_in_memory = 0; is_in_memory < 2; is_in_memory++) {
+            out->is_full[i][is_in_memory] =
+                tier.is_missing ||
+                !account_tier_has_space(&tier, SMALL_MESSAGE_BYTES, is_in_memory);
+        }
+    }
 }

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/names_probe.h"
 #include "feeds/decode/decode.h"
 
@@ -29,13 +30,18 @@ void write_decode(const char *data, size_t length, int status, struct write_answ
 /* The same for STREAM.INFO: TAKEN if the stream has a leader and subjects that are not a fence's. */
 void write_decode_info(const char *data, size_t length, int status, struct write_answer *out);
 
-/* A reply to CONNZ or STREAM.NAMES. */
+/* A reply to STREAM.NAMES. */
 struct write_listing {
     bool is_valid, is_empty;
     char first[DECODE_NAME_BYTES]; /* the first stream's name */
-    uint64_t server;               /* write_hash_server() of the one that replied to CONNZ */
 };
-uint64_t write_hash_server(const char *id);
 void write_decode_listing(const char *data, size_t length, struct write_listing *out);
+
+/* A reply to $JS.API.INFO. */
+struct write_usage {
+    /* Not even a small message fits. Indexed by the replicas less one, and by is_in_memory. */
+    bool is_full[ACCOUNT_TIERS][2];
+};
+void write_decode_usage(const char *data, size_t length, struct write_usage *out);
 
 #endif

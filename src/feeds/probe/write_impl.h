@@ -14,7 +14,6 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/account.h"
-#include "farshore/core/formats/account_routes.h"
 #include "farshore/core/health/view_subjects.h"
 #include "farshore/feeds/write_probe.h"
 #include "write_decode.h"
@@ -30,9 +29,7 @@ enum write_request_kind {
     WRITE_REQUEST_PROBE,
     WRITE_REQUEST_INFO, /* in place of a probe */
     WRITE_REQUEST_OWNER,
-    WRITE_REQUEST_CONNZ,
-    WRITE_REQUEST_ROUTES, /* of the account of the slot */
-    WRITE_REQUEST_USAGE,  /* of the connection's account */
+    WRITE_REQUEST_USAGE, /* of the connection's account */
 };
 
 /* The tag of a request: about a slot's subject, or about an account. */
@@ -43,27 +40,11 @@ struct write_request {
     uint64_t subject; /* its hash: the slot may hold another one by now */
 };
 
-enum write_subscribers {
-    WRITE_SUBSCRIBERS_UNASKED,
-    WRITE_SUBSCRIBERS_UNKNOWN,
-    WRITE_SUBSCRIBERS_NONE,
-    WRITE_SUBSCRIBERS_SOME,
-};
-
 struct write_slot {
     uint64_t hash; /* of account key and subject; 0: free */
     char account_key[ACCOUNT_BYTES];
     char account[WRITE_NAME_BYTES], stream[WRITE_NAME_BYTES], subject[SUBJECT_BYTES];
     char owner[WRITE_NAME_BYTES]; /* of the subject, by STREAM.NAMES; "" is `stream` */
-    bool may_have_mqtt;
-    enum write_subscribers subscribers;
-    int64_t asked_ns;               /* for them; 0 never */
-    bool has_reply, has_subscriber; /* since then */
-    bool is_asked_once;             /* through one connection only, which may be enough */
-    unsigned most_servers;          /* that have ever replied through one connection */
-    bool has_routes;                /* a server has reported those of its account */
-    int64_t routes_asked_ns;        /* 0 never */
-    int64_t shared_ns;              /* when a route last took the subject; 0 if none does */
 };
 
 /* One subject as one connection sees it. */
@@ -71,12 +52,12 @@ struct write_state {
     uint64_t open_id; /* 0: no probe is open */
     uint64_t answered_id;
     int64_t denied_until_ns, info_denied_until_ns;
-    bool has_result;  /* a probe was answered, denied or timed out */
-    bool is_proven;   /* a stream answered it: the login is of its account */
-    bool is_reported; /* the lack of proof was reported */
-    /* Since the subscribers were last requested: */
-    unsigned servers;      /* that have replied through this connection */
-    bool has_server_reply; /* its own server has replied, through any connection */
+    bool has_result;      /* a probe was answered, denied or timed out */
+    bool is_proven;       /* a stream answered it: the login is of its account */
+    bool is_reported;     /* the lack of proof was reported */
+    bool is_traced;       /* the last probe was a trace, and not STREAM.INFO */
+    bool has_no_owner;    /* STREAM.NAMES lists no stream for the subject */
+    int64_t owner_due_ns; /* when an overdue trace may next cause that query */
 };
 
 enum write_account {
@@ -89,18 +70,19 @@ struct write_conn {
     struct write_probe *probe;
     char name[WRITE_NAME_BYTES];
     struct nats_link link;
-    uint64_t server;           /* write_hash_server() of the one that it is connected to */
-    bool is_view;              /* it sends CONNZ and ACCOUNTZ, and no probes */
+    bool is_view;              /* it sends CONNZ, and no probes */
     size_t login, login_count; /* which of its region's observe logins */
     enum write_account account_state;
     char account_key[ACCOUNT_BYTES]; /* the last that was established; "" none */
     bool is_request_denied;          /* USER.INFO; of a view CONNZ */
-    bool is_connz_denied;            /* of a login that is not a view */
-    bool is_details_denied;          /* ACCOUNTZ, of a view */
+    bool server_traces;              /* its server is known to honor Nats-Trace-Only */
+    int64_t trace_denied_until_ns;   /* it may not publish to the traces' destination */
     int64_t up_ns, retried_ns;
-    int64_t usage_due_ns;  /* when it may next request its account's usage */
-    _Atomic(char *) usage; /* the reply, until the loop takes it; too long for a result */
-    uint64_t first_id;     /* earlier probes were sent before account_key was established */
+    int64_t usage_due_ns;     /* when it may next request its account's usage */
+    _Atomic(char *) usage;    /* the reply, until the loop takes it; too long for a result */
+    struct write_usage space; /* of its account */
+    int64_t space_ns;         /* when that was sampled; 0 never */
+    uint64_t first_id;        /* earlier probes were sent before account_key was established */
     bool is_up;
     bool is_deaf;     /* it may not subscribe to its inbox */
     bool was_refused; /* its last login was refused */
@@ -116,12 +98,13 @@ struct write_probe {
     struct event_sink sink;
     int64_t interval_ns;
     struct nats_client *client;
-    ev_timer ticker, account_timer, usage_timer;
-    bool is_stopped, is_calm;
+    ev_timer ticker, overdue_timer, account_timer, usage_timer;
+    bool is_stopped, is_calm, reports_usage, is_across_domains;
     int64_t round_ns,
         failed_ns; /* when all subjects were last probed, and when a probe last failed */
     enum write_mode mode;
     void (*want_view)(void *context);
+    write_describe_fn *describe;
     void *context;
     bool has_wanted_view;
     uint64_t logins_revision;
@@ -145,8 +128,8 @@ void write_account_tick(struct write_probe *probe, int64_t now_ns);
 /* Decode a reply to USER.INFO or CONNZ, and post the account. Thread: nats.c's. */
 void write_account_read(const struct write_conn *about, const struct nats_reply *reply);
 
-/* key NULL: the server does not answer USER.INFO. */
-void write_account_answered(struct write_conn *conn, const char *key);
+/* The key is empty if the server does not answer USER.INFO. */
+void write_account_answered(struct write_conn *conn, const struct account_id *account);
 
 /* The connection may not publish USER.INFO, or as a view CONNZ. */
 void write_account_denied(struct write_conn *conn);
@@ -154,33 +137,14 @@ void write_account_denied(struct write_conn *conn);
 /* Is the slot's subject this connection's to probe? */
 bool write_may_probe(const struct write_conn *conn, int slot);
 
-/* A view connection that is up, or NULL. The first call has the views connected. */
-struct write_conn *write_find_view(const struct write_conn *conn);
-
-/* ---- write_quiet.c ---- */
-
-/* Ask the servers who subscribes to the slot's subject, if that is due. */
-void write_check_subscribers(struct write_probe *probe, int slot, int64_t now_ns);
-void write_take_subscribers(struct write_conn *conn, int slot, const struct write_listing *listing);
-
-/* The window for those replies is over. Returns true if that decided how the slot is probed. */
-bool write_close_subscribers(struct write_conn *conn, int slot);
+/* ---- write_owner.c ---- */
 
 /* Ask which stream has the slot's subject now. */
 void write_request_owner(struct write_conn *conn, int slot);
+/* Do so for each trace that is still open. */
+void write_check_overdue(struct write_probe *probe, int64_t now_ns);
+void write_take_owner(struct write_conn *conn, int slot, const struct write_listing *listing);
 void write_info_subject(const struct write_slot *row, char out[WRITE_INFO_SUBJECT_BYTES]);
-
-/* Returns false if the denied request is none of this file's. */
-bool write_take_query_denial(struct write_conn *conn, const struct nats_error *error);
-
-/* ---- write_shared.c ---- */
-
-/* Ask the servers for the routes of the slot's account, if that is due. */
-void write_check_routes(struct write_probe *probe, int slot, int64_t now_ns);
-void write_take_routes(struct write_probe *probe, int slot, const struct account_routes *routes);
-
-/* False if a route takes the slot's subject, or if no connection can find that out. */
-bool write_may_stay_in_account(const struct write_probe *probe, int slot);
 
 /* ---- write_usage.c ---- */
 
@@ -191,6 +155,9 @@ void write_read_usage(const struct nats_reply *reply);
 void write_take_usage(struct write_conn *conn, const struct nats_result *result);
 void write_usage_denied(struct write_conn *conn);
 
+/* Turn a success into the error that a real write would get, if the account or the server is full. */
+void write_apply_limits(struct write_conn *conn, int slot, struct evt_write *found);
+
 /* ---- write_request.c ---- */
 
 uint64_t write_hash(const char *account_key, const char *subject);
@@ -198,7 +165,7 @@ uint64_t write_hash(const char *account_key, const char *subject);
 /* Was a probe of this subject stored, or of so many that no subject is probed any more? */
 bool write_is_stopped(const struct write_probe *probe, uint64_t hash);
 
-/* Probe every subject, and send the queries that are due. */
+/* Probe every subject that is due. */
 void write_send_due(struct write_probe *probe);
 
 /* The client's on_timeout: a probe's window is over. */

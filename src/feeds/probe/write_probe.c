@@ -19,6 +19,7 @@
 #include "write_impl.h"
 
 #define LEAST_INTERVAL_NS (100 * NS_PER_MS)
+#define OVERDUE_S 0.3 /* leaves most of the shortest window for the query */
 #define INBOX_MSGS 1024
 #define INBOX_BYTES (1 << 20)
 #define HISTORY 4096 /* requests remembered: replies may be minutes late */
@@ -84,7 +85,6 @@ void write_probe_set(struct write_probe *probe, const struct write_probe_subject
         }
         struct write_slot *slot = &probe->slots[s];
         slot->hash = hash;
-        slot->may_have_mqtt = subjects[i].may_have_mqtt;
         text_copy(slot->account_key, sizeof(slot->account_key), subjects[i].account_key);
         text_copy(slot->account, sizeof(slot->account), subjects[i].account);
         text_copy(slot->stream, sizeof(slot->stream), subjects[i].stream);
@@ -106,9 +106,21 @@ void write_probe_set_calm(struct write_probe *probe, bool is_calm)
 
 static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
 {
+    struct write_probe *probe = timer->data;
+    uint64_t last_id = probe->last_id;
+    (void)events;
+    write_send_due(probe);
+    if (probe->last_id != last_id && !ev_is_active(&probe->overdue_timer)) {
+        ev_timer_set(&probe->overdue_timer, OVERDUE_S, 0.0);
+        ev_timer_start(loop, &probe->overdue_timer);
+    }
+}
+
+static void on_overdue_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
     (void)loop;
     (void)events;
-    write_send_due(timer->data);
+    write_check_overdue(timer->data, clock_mono_ns());
 }
 
 static void on_account_timer(struct ev_loop *loop, ev_timer *timer, int events)
@@ -138,6 +150,9 @@ enum fs_status write_probe_open(struct write_probe **out, const struct write_pro
     probe->mode = options->mode;
     probe->conn_capacity = options->connections;
     probe->want_view = options->want_view;
+    probe->describe = options->describe;
+    probe->reports_usage = options->reports_usage;
+    probe->is_across_domains = options->is_across_domains;
     probe->context = options->context;
     probe->interval_ns = options->interval_ns == 0 ? NS_PER_S : options->interval_ns;
     if (probe->interval_ns < LEAST_INTERVAL_NS) {
@@ -147,6 +162,8 @@ enum fs_status write_probe_open(struct write_probe **out, const struct write_pro
     ev_timer_init(&probe->account_timer, on_account_timer, 1.0, 1.0);
     probe->account_timer.data = probe;
     probe->ticker.data = probe;
+    ev_timer_init(&probe->overdue_timer, on_overdue_timer, 0.0, 0.0);
+    probe->overdue_timer.data = probe;
     ev_timer_init(&probe->usage_timer, on_usage_timer, 1.0, 1.0);
     probe->usage_timer.data = probe;
     const struct nats_client_options client = {
@@ -169,9 +186,7 @@ enum fs_status write_probe_open(struct write_probe **out, const struct write_pro
         free(probe);
         return status;
     }
-    if (options->polls_usage) {
-        ev_timer_start(probe->loop, &probe->usage_timer);
-    }
+    ev_timer_start(probe->loop, &probe->usage_timer);
     *out = probe;
     return ST_OK;
 }
@@ -214,6 +229,7 @@ void write_probe_stop(struct write_probe *probe)
     }
     probe->is_stopped = true;
     ev_timer_stop(probe->loop, &probe->ticker);
+    ev_timer_stop(probe->loop, &probe->overdue_timer);
     ev_timer_stop(probe->loop, &probe->account_timer);
     ev_timer_stop(probe->loop, &probe->usage_timer);
     nats_client_stop(probe->client);

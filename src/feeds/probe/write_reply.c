@@ -14,11 +14,13 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/write_probe_header.h"
 #include "write_decode.h"
 #include "write_impl.h"
 
 #define SOURCE_BYTES (WRITE_NAME_BYTES + 48)
 #define LINE_BYTES 512
+#define TRACE_DENIED_NS (10 * NS_PER_MINUTE) /* the server logs each denial */
 
 /* ---- events and notes ---- */
 
@@ -94,7 +96,6 @@ void write_on_state(void *context, struct nats_link *link, const struct nats_lin
     char line[LINE_BYTES];
     (void)context;
     conn->is_up = status->state == CONN_UP;
-    conn->server = write_hash_server(status->server_id);
     if (is_refused) {
         (void)snprintf(line, sizeof(line), "login rejected: %s", status->reason);
         write_note(conn, SEV_WARN, line);
@@ -106,7 +107,7 @@ void write_on_state(void *context, struct nats_link *link, const struct nats_lin
         conn->is_deaf = false;
     }
     if (is_refused) { /* the next login may be of another account */
-        conn->is_request_denied = conn->is_connz_denied = conn->is_details_denied = false;
+        conn->is_request_denied = false;
         conn->account_key[0] = '\0';
         for (size_t s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
             conn->states[s].is_proven = false;
@@ -118,45 +119,53 @@ void write_on_state(void *context, struct nats_link *link, const struct nats_lin
     if (conn->is_up) {
         write_account_begin(conn);
     }
-    for (int s = 0; s < WRITE_PROBE_SUBJECTS && conn->is_up && conn->is_view; s++) {
-        if (conn->probe->slots[s].hash != 0 && conn->probe->mode == WRITE_UNLESS_SUBSCRIBED) {
-            write_check_routes(conn->probe, s,
-                               clock_mono_ns()); /* before the first probes are due */
+}
+
+/* The server drops such a trace, so it is no sample. STREAM.INFO follows at the next tick. */
+static void take_trace_denial(struct write_conn *conn)
+{
+    conn->trace_denied_until_ns = clock_mono_ns() + TRACE_DENIED_NS;
+    for (int s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
+        conn->states[s].open_id = conn->states[s].is_traced ? 0 : conn->states[s].open_id;
+    }
+    write_note(conn, SEV_INFO,
+               "streams are probed by STREAM.INFO, which does not test the route of a publish: "
+               "allow this login to publish to " WRITE_PROBE_TRACE_SUBJECT);
+}
+
+static void take_probe_denial(struct write_conn *conn, const struct nats_error *error)
+{
+    const struct write_probe *probe = conn->probe;
+    char info[WRITE_INFO_SUBJECT_BYTES];
+    for (int s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
+        struct write_state *state = &conn->states[s];
+        write_info_subject(&probe->slots[s], info);
+        bool is_info = strcmp(info, error->denied_subject) == 0;
+        if ((is_info || strcmp(probe->slots[s].subject, error->denied_subject) == 0) &&
+            probe->slots[s].hash != 0 && write_may_probe(conn, s)) {
+            int64_t *until_ns = is_info ? &state->info_denied_until_ns : &state->denied_until_ns;
+            *until_ns = clock_mono_ns() + WRITE_DENIED_AGAIN_NS;
+            state->open_id = 0;
+            state->has_result = true;
+            state->answered_id = probe->last_id; /* what was sent until now is settled */
+            write_emit(
+                conn, s,
+                (struct evt_write){.result = WRITE_DENIED, .rtt_ns = -1, .detail = error->text});
+            return;
         }
     }
 }
 
 static void take_denial(struct write_conn *conn, const struct nats_error *error)
 {
-    const struct write_probe *probe = conn->probe;
-    if (strcmp(error->denied_subject, SYS_PING_ACCOUNTZ) == 0) {
-        conn->is_details_denied = true;
-        return;
-    }
     if (conn->is_view || strcmp(error->denied_subject, SYS_USER_INFO) == 0) {
         write_account_denied(conn);
-        return;
-    }
-    if (strcmp(error->denied_subject, JS_ACCOUNT_INFO) == 0) {
+    } else if (strcmp(error->denied_subject, JS_ACCOUNT_INFO) == 0) {
         write_usage_denied(conn);
-        return;
-    }
-    if (write_take_query_denial(conn, error)) {
-        return;
-    }
-    for (int s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
-        struct write_state *state = &conn->states[s];
-        if (strcmp(probe->slots[s].subject, error->denied_subject) == 0 &&
-            write_may_probe(conn, s)) {
-            state->open_id = 0;
-            state->has_result = true;
-            state->answered_id = probe->last_id; /* what was sent until now is settled */
-            state->denied_until_ns = clock_mono_ns() + WRITE_DENIED_AGAIN_NS;
-            write_emit(
-                conn, s,
-                (struct evt_write){.result = WRITE_DENIED, .rtt_ns = -1, .detail = error->text});
-            return;
-        }
+    } else if (strcmp(error->denied_subject, WRITE_PROBE_TRACE_SUBJECT) == 0) {
+        take_trace_denial(conn);
+    } else {
+        take_probe_denial(conn, error);
     }
 }
 
@@ -205,11 +214,11 @@ static void take_answer(struct write_conn *conn, int slot, const struct nats_res
     const struct write_answer *answer = result->data;
     struct write_state *state = &conn->states[slot];
     uint64_t id = result->request->id;
-    const struct evt_write found = {.result = answer->result,
-                                    .stream = text_unless_empty(answer->stream),
-                                    .code = answer->code,
-                                    .rtt_ns = result->rtt_ns,
-                                    .detail = text_unless_empty(answer->text)};
+    struct evt_write found = {.result = answer->result,
+                              .stream = text_unless_empty(answer->stream),
+                              .code = answer->code,
+                              .rtt_ns = result->rtt_ns,
+                              .detail = text_unless_empty(answer->text)};
     conn->rtts[conn->rtt_count++ % WRITE_RTTS] = found.rtt_ns;
     state->open_id = state->open_id == id ? 0 : state->open_id;
     if (found.result == WRITE_STORED) {
@@ -221,6 +230,10 @@ static void take_answer(struct write_conn *conn, int slot, const struct nats_res
     conn->has_unsent = false;
     state->has_result = true;
     state->is_proven = state->is_proven || found.stream != NULL;
+    state->has_no_owner = state->has_no_owner && found.stream == NULL;
+    if (found.result == WRITE_TAKEN) {
+        write_apply_limits(conn, slot, &found);
+    }
     if (found.result != WRITE_NO_RESPONDERS || write_is_proven(conn, slot, "no responders")) {
         write_emit(conn, slot, found);
     }
@@ -233,21 +246,13 @@ bool write_on_result(void *context, const struct nats_result *result)
     struct write_request tag;
     memcpy(&tag, result->request->tag, sizeof(tag));
     if (tag.about != NULL) {
-        const struct account_id *account = result->data;
-        write_account_answered(tag.about, text_unless_empty(account->key));
+        write_account_answered(tag.about, result->data);
     } else if (tag.kind == WRITE_REQUEST_USAGE) {
         write_take_usage(conn, result);
     } else if (probe->slots[tag.slot].hash != tag.subject) {
         return true; /* it is not probed any more */
-    } else if (tag.kind == WRITE_REQUEST_CONNZ) {
-        write_take_subscribers(conn, tag.slot, result->data);
-    } else if (tag.kind == WRITE_REQUEST_ROUTES) {
-        write_take_routes(probe, tag.slot, result->data);
     } else if (tag.kind == WRITE_REQUEST_OWNER) {
-        const struct write_listing *listing = result->data;
-        if (!listing->is_empty) {
-            text_copy(probe->slots[tag.slot].owner, WRITE_NAME_BYTES, listing->first);
-        }
+        write_take_owner(conn, tag.slot, result->data);
     } else {
         const struct write_answer *answer = result->data;
         if (tag.kind == WRITE_REQUEST_INFO && answer->result != WRITE_TAKEN) {
@@ -273,13 +278,7 @@ void write_on_reply(void *context, const struct nats_reply *reply)
         return;
     }
     const struct nats_message *message = reply->message;
-    if (tag.kind == WRITE_REQUEST_ROUTES) {
-        struct account_routes routes;
-        account_routes_read(json_span(message->data, message->length), &routes);
-        nats_reply_post(reply, &routes, sizeof(routes));
-        return;
-    }
-    if (tag.kind == WRITE_REQUEST_CONNZ || tag.kind == WRITE_REQUEST_OWNER) {
+    if (tag.kind == WRITE_REQUEST_OWNER) {
         struct write_listing listing;
         write_decode_listing(message->data, message->length, &listing);
         nats_reply_post(reply, &listing, sizeof(listing));

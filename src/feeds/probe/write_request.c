@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
@@ -61,17 +62,34 @@ static void note_unsent(struct write_conn *conn)
     }
 }
 
+/* A server passes no trace on to an older one, so only the connection's own server could deliver it. */
+static bool can_trace(const struct write_conn *conn, int slot, int64_t now_ns)
+{
+    const struct write_probe *probe = conn->probe;
+    const struct write_slot *row = &probe->slots[slot];
+    if (probe->mode == WRITE_NEVER || now_ns < conn->trace_denied_until_ns) {
+        return false;
+    }
+    const struct write_target target =
+        probe->describe(probe->context, conn->name, row->account, row->stream);
+    bool is_supported = conn->account_state == WRITE_ACCOUNT_KNOWN
+                            ? conn->server_traces && target.servers_trace != TRI_NO
+                            : target.servers_trace == TRI_YES;
+    return is_supported && !target.is_silent &&
+           (!target.may_reach_mqtt || probe->mode == WRITE_ALWAYS);
+}
+
 static void send_probe(struct write_conn *conn, int slot, bool is_quiet)
 {
-    static const struct nats_header header = {WRITE_PROBE_HEADER, WRITE_PROBE_SEQUENCE};
+    static const struct nats_header headers[] = WRITE_PROBE_TRACE_HEADERS;
     struct write_probe *probe = conn->probe;
     char info[WRITE_INFO_SUBJECT_BYTES];
     const struct write_request tag = {.kind = is_quiet ? WRITE_REQUEST_INFO : WRITE_REQUEST_PROBE,
                                       .subject = probe->slots[slot].hash,
                                       .slot = slot};
     const struct nats_outgoing message = {.subject = is_quiet ? info : probe->slots[slot].subject,
-                                          .headers = &header,
-                                          .header_count = is_quiet ? 0 : 1};
+                                          .headers = headers,
+                                          .header_count = is_quiet ? 0 : ARRAY_COUNT(headers)};
     const struct nats_request_options options = {
         .timeout_ns = window_of(conn), .tag = &tag, .tag_bytes = sizeof(tag)};
     uint64_t id = 0;
@@ -80,6 +98,7 @@ static void send_probe(struct write_conn *conn, int slot, bool is_quiet)
     }
     if (nats_request_send(&conn->link, &message, &options, &id) == ST_OK) {
         conn->states[slot].open_id = probe->last_id = id;
+        conn->states[slot].is_traced = !is_quiet;
     } else {
         note_unsent(conn);
     }
@@ -87,22 +106,15 @@ static void send_probe(struct write_conn *conn, int slot, bool is_quiet)
 
 static void send_slot(struct write_probe *probe, int slot, int64_t now_ns, bool is_due)
 {
-    const struct write_slot *row = &probe->slots[slot];
-    enum write_subscribers subscribers = row->subscribers;
-    bool is_checked = probe->mode == WRITE_UNLESS_SUBSCRIBED;
-    bool is_quiet = is_checked ? subscribers != WRITE_SUBSCRIBERS_NONE || row->may_have_mqtt ||
-                                     !row->has_routes || row->shared_ns != 0
-                               : probe->mode == WRITE_NEVER;
-    if (is_checked && subscribers == WRITE_SUBSCRIBERS_UNASKED) {
-        return;
-    }
     for (int c = 0; c < probe->conn_count; c++) {
         struct write_conn *conn = &probe->conns[c];
         const struct write_state *state = &conn->states[slot];
-        if ((is_due || !state->has_result) && conn->is_up && !conn->is_deaf &&
-            state->open_id == 0 &&
-            now_ns >= (is_quiet ? state->info_denied_until_ns : state->denied_until_ns) &&
-            write_may_probe(conn, slot)) {
+        if ((state->has_result && !is_due) || !conn->is_up || conn->is_deaf ||
+            state->open_id != 0 || !write_may_probe(conn, slot)) {
+            continue;
+        }
+        bool is_quiet = !can_trace(conn, slot, now_ns);
+        if (now_ns >= (is_quiet ? state->info_denied_until_ns : state->denied_until_ns)) {
             send_probe(conn, slot, is_quiet);
         }
     }
@@ -115,32 +127,17 @@ void write_send_due(struct write_probe *probe)
                   now_ns - probe->round_ns > WRITE_CALM_NS - probe->interval_ns / 2;
     probe->round_ns = is_due ? now_ns : probe->round_ns;
     for (int s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
-        if (probe->slots[s].hash == 0 || write_is_stopped(probe, probe->slots[s].hash)) {
-            continue;
+        if (probe->slots[s].hash != 0 && !write_is_stopped(probe, probe->slots[s].hash)) {
+            send_slot(probe, s, now_ns, is_due);
         }
-        if (probe->mode == WRITE_UNLESS_SUBSCRIBED) {
-            write_check_routes(probe, s, now_ns);
-            write_check_subscribers(probe, s, now_ns);
-        }
-        send_slot(probe, s, now_ns, is_due);
     }
 }
 
-/* Without STREAM.INFO, a subject is probed only once CONNZ has shown that it has no subscriber. */
 static bool can_get_result(const struct write_conn *conn, int slot)
 {
-    const struct write_slot *row = &conn->probe->slots[slot];
-    if (row->hash == 0 || conn->is_deaf || !write_may_probe(conn, slot) ||
-        write_is_stopped(conn->probe, row->hash)) {
-        return false;
-    }
-    if (conn->states[slot].info_denied_until_ns == 0) {
-        return true;
-    }
-    return conn->probe->mode == WRITE_UNLESS_SUBSCRIBED && !row->may_have_mqtt &&
-           row->subscribers != WRITE_SUBSCRIBERS_SOME &&
-           write_may_stay_in_account(conn->probe, slot) &&
-           (!conn->is_connz_denied || write_find_view(conn) != NULL);
+    uint64_t hash = conn->probe->slots[slot].hash;
+    return hash != 0 && !conn->is_deaf && write_may_probe(conn, slot) &&
+           !write_is_stopped(conn->probe, hash);
 }
 
 static bool awaits_result(const struct write_conn *conn)
@@ -185,16 +182,6 @@ void write_close_window(void *context, const struct nats_request *request)
     struct write_request tag;
     (void)context;
     memcpy(&tag, request->tag, sizeof(tag));
-    if (tag.kind == WRITE_REQUEST_ROUTES || tag.kind == WRITE_REQUEST_USAGE) {
-        return;
-    }
-    if (tag.kind == WRITE_REQUEST_CONNZ) {
-        if (conn->probe->slots[tag.slot].hash == tag.subject &&
-            write_close_subscribers(conn, tag.slot)) {
-            send_slot(conn->probe, tag.slot, clock_mono_ns(), true);
-        }
-        return;
-    }
     if (conn->states[tag.slot].open_id != request->id) {
         return; /* it was denied, or its subject is not probed any more */
     }
@@ -213,8 +200,12 @@ void write_close_window(void *context, const struct nats_request *request)
     if (tag.kind == WRITE_REQUEST_INFO) {
         write_request_owner(conn, tag.slot);
     }
+    struct evt_write found = {.result = WRITE_TIMEOUT, .rtt_ns = -1, .detail = detail};
+    if (tag.kind == WRITE_REQUEST_PROBE && conn->is_up && conn->states[tag.slot].has_no_owner) {
+        found.result = WRITE_NO_RESPONDERS;
+        found.detail = "no stream has the subject";
+    }
     if (write_is_proven(conn, tag.slot, "no response")) {
-        write_emit(conn, tag.slot,
-                   (struct evt_write){.result = WRITE_TIMEOUT, .rtt_ns = -1, .detail = detail});
+        write_emit(conn, tag.slot, found);
     }
 }

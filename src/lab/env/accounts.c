@@ -11,6 +11,7 @@
 #include "farshore/base/array.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/watcher_report.h"
+#include "farshore/core/formats/write_probe_header.h"
 #include "farshore/core/plan/pull_log.h"
 
 #define FURTHER_ACCOUNT(n)                                                                         \
@@ -97,7 +98,7 @@ static const char *const bucket_subjects[] = {
     JS_ACK "KV_FARSHORE_STATE.>",
 };
 #define BUCKET_SUBJECTS ARRAY_COUNT(bucket_subjects)
-_Static_assert(LAB_ORIGINS_MAX + 5 + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");
+_Static_assert(LAB_ORIGINS_MAX + 6 + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");
 
 static struct lab_user observe_user(int number)
 {
@@ -117,7 +118,8 @@ static struct lab_user observe_user(int number)
     for (size_t i = 0; number == 0 && i < BUCKET_SUBJECTS; i++) {
         user.publish[count++] = bucket_subjects[i];
     }
-    user.publish[count++] = SYS_PING_CONNZ;
+    user.publish[count++] = WRITE_PROBE_TRACE_SUBJECT;
+    user.publish[count++] = JS_ACCOUNT_INFO;
     user.publish[count++] = JS_STREAM_NAMES;
     user.publish[count++] = JS_STREAM_INFO "*";
     if (number > 0) { /* farshore must identify an account with and without this permission */

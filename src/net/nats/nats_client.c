@@ -29,6 +29,7 @@
 #include "farshore/core/formats/account.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/jsz.h"
+#include "farshore/core/formats/write_probe_header.h"
 #include "nats_client_impl.h"
 #include "nats_share.h"
 
@@ -195,6 +196,16 @@ enum fs_status nats_link_publish(struct nats_link *link, const struct nats_outgo
     return status;
 }
 
+static bool is_traced(const struct nats_outgoing *message)
+{
+    for (size_t i = 0; i < message->header_count; i++) {
+        if (strcmp(message->headers[i].name, WRITE_PROBE_TRACE_HEADER) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum fs_status nats_request_start(struct nats_queue *queue, struct nats_link *link,
                                   const struct nats_outgoing *message,
                                   const struct nats_request_options *options, uint64_t *id)
@@ -212,6 +223,7 @@ enum fs_status nats_request_start(struct nats_queue *queue, struct nats_link *li
                                                 .first_rtt_ns = -1},
                                     .replies = options->replies,
                                     .queue = queue,
+                                    .is_traced = is_traced(message),
                                     .is_open = true};
     memcpy(entry->subject, message->subject, subject_bytes);
     if (options->tag_bytes > 0) {
@@ -477,6 +489,18 @@ void nats_error_parse(struct nats_error *error, const char *inbox)
     }
 }
 
+/* A long subject is cut off in the server's text, and then only its beginning is compared. */
+static bool needs_permission(const struct request_entry *entry, const char *subject, size_t length,
+                             bool is_cut_off)
+{
+    if (entry->is_traced && length == strlen(WRITE_PROBE_TRACE_SUBJECT) &&
+        strncmp(subject, WRITE_PROBE_TRACE_SUBJECT, length) == 0) {
+        return true;
+    }
+    return strncmp(entry->subject, subject, length) == 0 &&
+           (is_cut_off || entry->subject[length] == '\0');
+}
+
 /*
  * Under the mutex. A denial names only the subject. It goes to the newest request that could have caused
  * it: an older one may have been accepted before the permissions were reloaded.
@@ -488,7 +512,7 @@ static void take_denial(struct nats_link *link, const char *subject)
         for (struct request_entry *entry = TAILQ_LAST(lists[i], request_list); entry != NULL;
              entry = TAILQ_PREV(entry, request_list, list)) {
             if (entry->request.link == link && entry->request.first_rtt_ns < 0 && !entry->is_lost &&
-                !entry->is_denied && strcmp(entry->subject, subject) == 0) {
+                !entry->is_denied && needs_permission(entry, subject, strlen(subject), false)) {
                 entry->is_denied = true;
                 if (entry->queue != NULL) {
                     nats_queue_wake(entry->queue);
@@ -514,8 +538,8 @@ static bool is_foreign_denial(const struct nats_link *link, const char *text)
     for (size_t i = 0; i < 2; i++) {
         for (const struct request_entry *entry = TAILQ_FIRST(lists[i]); entry != NULL;
              entry = TAILQ_NEXT(entry, list)) {
-            if (entry->request.link == link && strncmp(entry->subject, subject, length) == 0 &&
-                (is_cut_off || entry->subject[length] == '\0')) {
+            if (entry->request.link == link &&
+                needs_permission(entry, subject, length, is_cut_off)) {
                 return false;
             }
         }

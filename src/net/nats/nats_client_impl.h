@@ -24,6 +24,7 @@ struct request_entry {
     bool is_open;             /* which of the two lists holds it */
     bool is_lost;             /* the link went down while it was open */
     bool is_denied;
+    bool is_traced; /* the server also denies it if it denies the trace's destination */
     char subject[];
 };
 

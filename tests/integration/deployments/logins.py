@@ -24,7 +24,8 @@ ANONYMOUS = {"anonymous": True}
 UNLIMITED = {"subs": -1, "data": -1, "payload": -1}
 PREFIX = "_INBOX_UDXU4RCSJNZOIQHZNWXHXORDPRTGNJAHAHFRGZNEEJCPQTT2M7NLCNF4"  # with a user's public key
 ROLES = {"west": "primary", "east": "standby", "central": "arbiter"}
-OBSERVE_OF_0_2_0 = ["orders.farshore-probe", "$SYS.REQ.USER.INFO", "$KV.FARSHORE_STATE.>", "$JS.API.DIRECT.GET.>"]
+OBSERVE_WITHOUT_TRACES = ["orders.farshore-probe", "$SYS.REQ.USER.INFO", "$KV.FARSHORE_STATE.>", "$JS.API.DIRECT.GET.>",
+                          "$JS.API.STREAM.INFO.*"]
 
 
 def streams_in_the_default_account(scenario):
@@ -72,9 +73,9 @@ def a_long_inbox_prefix_works_for_a_run(scenario):
     expect("a run takes the lock and ends DONE", result.returncode == 0, result.stdout)
 
 
-def probes_with_the_permissions_of_0_2_0(scenario):
-    """That release's observe user may send neither CONNZ nor STREAM.INFO, so `view` looks for subscribers first."""
-    scenario.configure(ROLES, {"observe": {**login("observe"), "user": "observe-0-2-0"}})
+def probes_without_the_right_to_trace(scenario):
+    """The observe users of releases up to 0.7.0 may not publish to the destination of a trace."""
+    scenario.configure(ROLES, {"observe": {**login("observe"), "user": "observe-no-trace"}})
     for when in ("without", "with"):
         for _ in range(3):
             metrics = scenario.farshore("status", "--prometheus").stdout.splitlines()
@@ -90,7 +91,7 @@ def restricted_logins(scenario):
 
     system = user("prefixed-sys", "sys", subscribe=PREFIX + ".>")
     app = (user("prefixed", "app", subscribe=PREFIX + ".>") + user("shallow", "app", subscribe=PREFIX + ".*.*")
-           + user("observe-0-2-0", "observe", publish=OBSERVE_OF_0_2_0))
+           + user("observe-no-trace", "observe", publish=OBSERVE_WITHOUT_TRACES))
     accounts = ACCOUNTS.replace("{user: view,", system + "{user: view,").replace("{user: app,", app + "{user: app,")
     scenario.super_cluster(dict.fromkeys(ROLES, 1), accounts=accounts + "no_auth_user: sys")
     client = scenario.client("app", "west")
@@ -104,7 +105,7 @@ def restricted_logins(scenario):
     scenario.add_buckets(client, "east")
     the_system_account_needs_no_login(scenario)
     a_long_inbox_prefix_works_for_a_run(scenario)
-    probes_with_the_permissions_of_0_2_0(scenario)
+    probes_without_the_right_to_trace(scenario)
 
 
 class Callout:

@@ -2,10 +2,8 @@
 
 usage: causes.py FARSHORE
 """
-import json
 import signal
 import sys
-import time
 
 from checks import ApiError, check, retry
 from deployment import ACCOUNT, Deployment
@@ -51,28 +49,14 @@ def takers(status):
 
 def subscribers(site):
     subscriber = attach(site, "west", b"SUB orders.> 1\r\n")
-    time.sleep(13)  # until the observer has searched for subscribers again
-    count_messages(*subscriber)
-    wait_for_status(site, "only the subject without a subscriber or an export is probed",
-                    lambda status: takers(status) == {("orders", "ORDERS", False), ("log", "LOG", True), ("shared", "SHARED", False)})
+    is_traced = server_version() >= (2, 11)
+    wait_for_status(site, "a subscriber or an export changes nothing about how a subject is probed",
+                    lambda status: takers(status) == {(name.lower(), name, is_traced) for name in ORIGINS})
+    yield
+    yield
+    wait_for_status(site, "the probe follows the subject to the promoted stream",
+                    lambda status: ("orders", "ORDERS_MIRROR", is_traced) in takers(status))
     check("the subscriber got nothing", count_messages(*subscriber) == 0)
-    yield
-    yield
-    wait_for_status(site, "the leader's response follows the subject to the promoted stream",
-                    lambda status: ("orders", "ORDERS_MIRROR", False) in takers(status))
-    check("the subscriber got only the run's one probe", count_messages(*subscriber) == 1)
-    with open(site.config, "r+", encoding="utf-8") as file:
-        config = json.load(file)
-        file.seek(0)
-        json.dump({**config, "write_probes": "always"}, file)
-    site.json("status", "--for", "3s")
-    check("write_probes: always reaches it", count_messages(*subscriber) > 0)
-
-
-def exports(site):
-    yield
-    steps = {step["step"]: step["text"] for step in (yield)["lines"] if "step" in step}
-    check("a run probes no exported subject", "no write probe" in steps["verify.SHARED"] and "accepts writes" in steps["verify.LOG"], steps)
 
 
 def stuck_mirror(site):
@@ -97,7 +81,7 @@ def main():
         sys.exit(77)
     with Exporting(sys.argv[1], origins=ORIGINS, keeps_names=False) as site:
         site.wait_until_saved()
-        with Cases(site, subscribers, exports, stuck_mirror, lame_duck) as cases:
+        with Cases(site, subscribers, stuck_mirror, lame_duck) as cases:
             clients = [attach(site, "east") for _ in range(100)]  # in lame duck mode, the server closes one a second
             site.running["east-n1"].send_signal(signal.SIGUSR2)
             cases.resume()

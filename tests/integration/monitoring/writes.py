@@ -15,7 +15,7 @@ import threading
 import time
 
 from labs import Failure, Lab, Say, patience
-from servers import Client, server_path
+from servers import Client, server_path, server_version
 
 FARSHORE, WRITE_WATCH = sys.argv[1:3]
 AGENTESE, EVENTS, OTHER = ("%s.farshore-probe" % name for name in ("agentese", "events", "other"))
@@ -288,7 +288,8 @@ def main():
         fill(lab, say)
         with Writes(lab.config, say) as writes:
             taken(lab, writes, say)
-            denied(lab, writes, say)
+            if server_version() >= (2, 11):  # older servers get no publish
+                denied(lab, writes, say)
             fenced(lab, writes, say)
             slow(lab, writes, say)
             frozen(lab, writes, say)

@@ -25,6 +25,7 @@
 struct account_id {
     char key[ACCOUNT_BYTES];
     char name[ACCOUNT_BYTES]; /* "" when the reply has none; JSZ reports the name of each key */
+    bool server_traces;       /* the connection's server honors Nats-Trace-Only */
 };
 
 /* Across a leaf connection the other end answers USER.INFO too, about that connection and not the user. */

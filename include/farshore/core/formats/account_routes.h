@@ -1,8 +1,8 @@
 /*
- * account_routes.h - the subjects on which a publish leaves its account, or changes its subject.
+ * account_routes.h - the subjects on which another stream may reply to a publish, or none.
  *
- * CONNZ lists only an account's own subscribers. So nothing shows who would receive a write probe on a
- * subject that the account exports as a stream, imports as a service, or maps to another subject.
+ * The account maps such a subject to another one, or imports it as a service. A run's write probe then
+ * says nothing about the stream that has the subject.
  *
  * Source  nats-server monitor.go (AccountInfo); docs/reference/configuration.md "Write probes"
  */
@@ -17,14 +17,13 @@
 #define ACCOUNT_ROUTES_BYTES 700
 
 struct account_routes {
-    bool is_known;
     char patterns[ACCOUNT_ROUTES_BYTES]; /* each ends with a blank; "> " if they do not fit */
 };
 
 /* Append the body of a SYS_PING_ACCOUNTZ request. */
 void account_routes_request(const char *account_key, struct strbuf *out);
 
-/* Read one server's reply. A server that has not loaded the account leaves is_known false. */
+/* Read one server's reply. A server that has not loaded the account reports none. */
 void account_routes_read(struct json_span reply, struct account_routes *out);
 
 /* True if a publish on this subject takes one of the routes. It must not begin with "$". */

@@ -670,7 +670,7 @@ static enum step_check check_unprobed(struct step_ctx *ctx)
     return checked;
 }
 
-/* True if the first server to reply shows that another account or subject would get the probe. */
+/* True if the first server to reply shows that the probe goes to another account or subject. */
 static bool is_probe_routed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
@@ -691,6 +691,25 @@ static bool is_probe_routed(struct step_ctx *ctx)
     api_reply_end(&reply);
     strbuf_destroy(&body);
     return account_routes_take(&routes, ctx->step->subject);
+}
+
+/* No server passes a trace on to one before 2.11. */
+static bool has_old_leader(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    bool is_found = step_query_stream(ctx, ctx->step->expect, &reply) == STEP_CHECK_YES;
+    const struct stream_info info = step_info_of(&reply);
+    bool is_old = is_found && info.has_config && stream_config_api_level(&info.config) == 0;
+    api_reply_end(&reply);
+    return is_old;
+}
+
+/* Is there a lasting reason why the probe does not reach a stream that has the subject? */
+static bool is_probe_diverted(struct step_ctx *ctx)
+{
+    bool has_system = ctx->options != NULL && !ctx->options->has_no_system_account;
+    return has_old_leader(ctx) ||
+           (ctx->step->subject[0] != '$' && has_system && is_probe_routed(ctx));
 }
 
 /* Without a probe, the meta leader shows that the stream has the subject. */
@@ -714,19 +733,19 @@ static enum step_check check_owner(struct step_ctx *ctx)
     if (step->subject == NULL) {
         return check_unprobed(ctx);
     }
-    if (step->subject[0] != '$' && ctx->options != NULL && !ctx->options->has_no_system_account &&
-        is_probe_routed(ctx)) {
-        return check_listed(ctx);
+    if (api_trace(ctx->api, step->region, step->subject, &reply, &err) != ST_OK) {
+        api_reply_end(&reply);
+        return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
     }
-    if (api_probe(ctx->api, step->region, step->subject, &reply, &err) != ST_OK) {
-        checked = step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
-    } else if (reply.is_denied) {
+    bool has_owner = json_get_text(json_span_buf(&reply.body), "stream", owner, sizeof(owner));
+    bool has_missed = !reply.is_unsent && (!has_owner || strcmp(owner, step->expect) != 0);
+    if (reply.is_denied || (has_missed && is_probe_diverted(ctx))) {
         checked = check_listed(ctx);
     } else if (reply.outcome != OUTCOME_OK) {
         step_note(ctx, "%s", reply.text);
         checked = reply.outcome == OUTCOME_UNKNOWN || reply.is_unsent ? STEP_CHECK_NO_RESPONSE
                                                                       : STEP_CHECK_NO;
-    } else if (json_get_text(json_span_buf(&reply.body), "stream", owner, sizeof(owner))) {
+    } else if (has_owner) {
         checked = step_check_of(strcmp(owner, step->expect) == 0);
         step_note(ctx, "%s accepts writes", owner);
     }

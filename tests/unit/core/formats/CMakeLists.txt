@@ -1,4 +1,5 @@
 fs_test(account)
+fs_test(account_routes)
 fs_test(canary)
 fs_test(closed_mirror)
 fs_test(copy_compare)

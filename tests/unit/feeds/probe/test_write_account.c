@@ -20,9 +20,9 @@
 #define BILLS "bills.farshore-probe"
 
 static const struct write_probe_subject subjects[] = {
-    {"SHOP", "ORDERS", SAME, "ASHOP", false},
-    {"BILLING", "ORDERS", SAME, "ABILLING", false},
-    {"BILLING", "BILLS", BILLS, "ABILLING", false},
+    {"SHOP", "ORDERS", SAME, "ASHOP"},
+    {"BILLING", "ORDERS", SAME, "ABILLING"},
+    {"BILLING", "BILLS", BILLS, "ABILLING"},
 };
 
 static struct {
@@ -52,16 +52,27 @@ static void want_view(void *context)
     test.views_wanted++;
 }
 
+static struct write_target describe(void *context, const char *region, const char *account,
+                                    const char *stream)
+{
+    (void)context;
+    (void)region;
+    (void)account;
+    (void)stream;
+    return (struct write_target){.servers_trace = TRI_YES};
+}
+
 static int begin(void **state)
 {
     (void)state;
     memset(&test, 0, sizeof(test));
     fake_nats_reset();
     test.loop = ev_loop_new(EVFLAG_AUTO);
-    const struct write_probe_options options = {.mode = WRITE_ALWAYS,
+    const struct write_probe_options options = {.describe = describe,
                                                 .loop = test.loop,
                                                 .sink = {.put = put},
                                                 .connections = CONNS,
+                                                .reports_usage = true,
                                                 .want_view = want_view};
     if (write_probe_open(&test.probe, &options, NULL) != ST_OK) {
         return -1;
@@ -137,7 +148,8 @@ static void reply(int conn, const char *subject, const char *body)
 static void reply_account(int conn, const char *key)
 {
     char body[96];
-    (void)snprintf(body, sizeof(body), "{\"data\":{\"account\":\"%s\"}}", key);
+    (void)snprintf(body, sizeof(body),
+                   "{\"server\":{\"ver\":\"2.15.3\"},\"data\":{\"account\":\"%s\"}}", key);
     reply(conn, SYS_USER_INFO, body);
 }
 
@@ -217,7 +229,8 @@ static void one_of_several_logins_is_looked_up_by_the_view(void **state)
     write_send_due(test.probe);
     assert_int_equal(count_probes(), 0); /* another server's client of the same id */
     reply(1, SYS_PING_CONNZ,
-          "{\"server\":{\"id\":\"N1\"},\"data\":{\"connections\":[{\"cid\":10,\"account\":"
+          "{\"server\":{\"id\":\"N1\",\"ver\":\"2.15.3\"},\"data\":{\"connections\":[{\"cid\":10,"
+          "\"account\":"
           "\"ABILLING\"}]}}");
     write_send_due(test.probe);
     assert_int_equal(count_sent(0, BILLS), 1);
@@ -247,7 +260,6 @@ static void the_long_usage_of_an_account_with_tiers_arrives_whole(void **state)
     (void)snprintf(body, sizeof(body), "{\"tiers\":{},\"domain\":\"%02900d\"}", 0);
     connect_login(0, 1);
     reply_account(0, "ASHOP");
-    write_poll_usage(test.probe, clock_mono_ns());
     reply(0, JS_ACCOUNT_INFO, body);
     assert_int_equal(test.usage_bytes, strlen(body));
 }

@@ -48,9 +48,9 @@ static void put(void *context, const struct event *event)
 }
 
 static const struct write_probe_subject subjects[] = {
-    {"APP", "AGENTESE", "agentese.farshore-probe", "APP", false},
-    {"APP", "EVENTS", "events.farshore-probe", "APP", false},
-    {"BILLING", "BILLS", "bills.farshore-probe", "BILLING", false},
+    {"APP", "AGENTESE", "agentese.farshore-probe", "APP"},
+    {"APP", "EVENTS", "events.farshore-probe", "APP"},
+    {"BILLING", "BILLS", "bills.farshore-probe", "BILLING"},
 };
 
 /* Let the loop queue deliver; the tests play the timers themselves. */
@@ -61,6 +61,16 @@ static void deliver(void)
     ev_run(loop, EVRUN_NOWAIT);
 }
 
+static struct write_target describe(void *context, const char *region, const char *account,
+                                    const char *stream)
+{
+    (void)context;
+    (void)region;
+    (void)account;
+    (void)stream;
+    return (struct write_target){.servers_trace = TRI_YES};
+}
+
 static int begin(void **state)
 {
     (void)state;
@@ -68,7 +78,7 @@ static int begin(void **state)
     now_ns = NS_PER_MINUTE;
     loop = ev_loop_new(EVFLAG_AUTO);
     struct write_probe_options options = {
-        .mode = WRITE_ALWAYS, .loop = loop, .sink = {.put = put}, .connections = 1};
+        .describe = describe, .loop = loop, .sink = {.put = put}, .connections = 1};
     assert_int_equal(write_probe_open(&probe, &options, NULL), ST_OK);
     assert_int_equal(write_probe_connect(probe, &(struct nats_endpoint){.name = "rg2"}, 0, 1, NULL),
                      ST_OK);

@@ -160,9 +160,9 @@ static void a_user_is_signed_by_its_account_and_that_by_the_operator(void **stat
     assert_string_equal(string(user, "iss"), signing_key(account));
     assert_string_equal(string(nats, "issuer_account"), string(account, "sub"));
     char *allowed = cJSON_PrintUnformatted(member(nats, "pub"));
-    assert_string_equal(allowed,
-                        "{\"allow\":[\"app2.farshore-probe\",\"$SYS.REQ.SERVER.PING.CONNZ\",\"$JS."
-                        "API.STREAM.NAMES\",\"$JS.API.STREAM.INFO.*\",\"$SYS.REQ.USER.INFO\"]}");
+    assert_string_equal(
+        allowed, "{\"allow\":[\"app2.farshore-probe\",\"farshore.trace\",\"$JS.API.INFO\",\"$JS."
+                 "API.STREAM.NAMES\",\"$JS.API.STREAM.INFO.*\",\"$SYS.REQ.USER.INFO\"]}");
     cJSON_free(allowed);
     cJSON_Delete(user);
     cJSON_Delete(account);
