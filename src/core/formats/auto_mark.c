@@ -13,6 +13,12 @@ enum fs_status auto_mark_put(struct json_span config, struct strbuf *out, struct
     return edit_metadata(config.text, config.length, &mark, 1, out, err);
 }
 
+enum fs_status auto_mark_remove(struct json_span config, struct strbuf *out, struct err *err)
+{
+    static const struct edit mark = {AUTO_MARK_KEY, NULL};
+    return edit_metadata(config.text, config.length, &mark, 1, out, err);
+}
+
 bool auto_mark_is_set(struct json_span config)
 {
     char name[STREAM_NAME_BYTES];

@@ -11,6 +11,7 @@
 #include "core/plan/mirrors/ack_limit.h"
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
+#include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/tail_record.h"
 #include "farshore/core/plan/relocate.h"
@@ -138,6 +139,22 @@ static enum fs_status renew(const char *reported, size_t reported_bytes, const c
     return status;
 }
 
+/* As renew(), with or without the mark of farshore's mirrors. */
+static enum fs_status renew_marked(struct json_span reported, struct json_span config,
+                                   bool has_mark, struct edit *edits, size_t edit_count,
+                                   struct strbuf *out, struct err *err)
+{
+    struct strbuf marked;
+    strbuf_init(&marked, out->alloc);
+    enum fs_status status = (has_mark ? auto_mark_put : auto_mark_remove)(reported, &marked, err);
+    if (status == ST_OK) {
+        status = renew(marked.text, marked.length, config.text, config.length, edits, edit_count,
+                       out, err);
+    }
+    strbuf_destroy(&marked);
+    return status;
+}
+
 enum fs_status plan_renew(const char *reported, size_t reported_bytes, const char *config,
                           size_t config_bytes, struct strbuf *out, struct err *err)
 {
@@ -159,7 +176,10 @@ enum fs_status plan_renew(const char *reported, size_t reported_bytes, const cha
             edits[count++] = (struct edit){name, NULL};
         }
     }
-    return renew(reported, reported_bytes, config, config_bytes, edits, count, out, err);
+    struct json_span planned = json_span(config, config_bytes);
+    bool has_mark = json_member(json_get(planned, "metadata"), AUTO_MARK_KEY).length > 0;
+    return renew_marked(json_span(reported, reported_bytes), planned, has_mark, edits, count, out,
+                        err);
 }
 
 enum fs_status plan_renew_settings(const char *reported, size_t reported_bytes, const char *config,
@@ -210,7 +230,8 @@ enum fs_status plan_renew_mirror(const char *reported, size_t reported_bytes, co
 {
     struct edit edits[PLAN_MIRROR_EDITS];
     size_t count = plan_mirror_edits(edits);
-    return renew(reported, reported_bytes, config, config_bytes, edits, count, out, err);
+    return renew_marked(json_span(reported, reported_bytes), json_span(config, config_bytes), true,
+                        edits, count, out, err);
 }
 
 enum fs_status plan_renew_subjects(const char *reported, size_t reported_bytes, const char *config,

@@ -1,7 +1,8 @@
 /*
- * auto_mark.h - the mark in the metadata of a mirror or tail mirror that the observer created.
+ * auto_mark.h - the mark in the metadata of a mirror or tail mirror that farshore created.
  *
- * The observer deletes only streams that have it. Servers before 2.10 store no metadata.
+ * Unattended work erases from, and deletes, only streams that have it. `setup`, the observer and runs
+ * write it, and a promotion removes it. Servers before 2.10 store no metadata.
  *
  * Source  docs/reference/configuration.md "Copies"
  */
@@ -16,8 +17,9 @@
 
 #define AUTO_MARK_KEY "farshore.auto"
 
-/* Append a stream's config with the mark. Returns as edit_object(). */
+/* Append a stream's config with the mark, or without it. They return as edit_object(). */
 enum fs_status auto_mark_put(struct json_span config, struct strbuf *out, struct err *err);
+enum fs_status auto_mark_remove(struct json_span config, struct strbuf *out, struct err *err);
 
 /* Is this the config of a marked mirror or tail mirror? A promoted mirror is neither. */
 bool auto_mark_is_set(struct json_span config);

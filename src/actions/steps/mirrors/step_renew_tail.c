@@ -57,8 +57,7 @@ static enum step_check check_renewed(struct step_ctx *ctx)
 }
 
 /* Delete the step's stream. The outcome is also OK if it does not exist. was_auto may be NULL. */
-static enum fs_status delete_old(struct step_ctx *ctx, bool *was_auto, struct api_reply *reply,
-                                 struct err *err)
+static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     enum step_check checked = step_take_stream(ctx, reply);
@@ -70,9 +69,6 @@ static enum fs_status delete_old(struct step_ctx *ctx, bool *was_auto, struct ap
         return step_require(ctx, checked, err);
     }
     const struct stream_info info = step_info_of(reply);
-    if (was_auto != NULL) {
-        *was_auto = auto_mark_is_set(info.config.raw);
-    }
     enum step_check held = query_held(ctx, &info);
     if (held == STEP_CHECK_NO_RESPONSE) {
         return err_set(err, ST_TIMEOUT, "%s", ctx->text);
@@ -90,8 +86,8 @@ static enum fs_status delete_old(struct step_ctx *ctx, bool *was_auto, struct ap
     return step_change(ctx, JS_SUBJECT(JS_STREAM_DELETE, step->stream), NULL, reply, err);
 }
 
-static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, bool is_auto,
-                                 struct api_reply *reply, struct err *err)
+static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, struct api_reply *reply,
+                                 struct err *err)
 {
     struct tail_mirror_spec spec = {.name = ctx->step->stream,
                                     .origin = tail_mirror_origin(ctx->step->stream),
@@ -106,11 +102,11 @@ static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, bool 
     strbuf_init(&marked, alloc_heap());
     tail_mirror_put_config(&spec, &config);
     enum fs_status status = config.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
-    if (status == ST_OK && is_auto) {
+    if (status == ST_OK) {
         status = auto_mark_put(json_span_buf(&config), &marked, err);
     }
     if (status == ST_OK) {
-        status = step_send_body(ctx, is_auto ? marked.text : config.text, reply, err);
+        status = step_send_body(ctx, marked.text, reply, err);
     }
     strbuf_destroy(&marked);
     strbuf_destroy(&config);
@@ -134,13 +130,12 @@ static enum fs_status execute_renew(struct step_ctx *ctx, struct api_reply *repl
     /* Unless it is held, which delete_old() checks, a tail mirror is only a copy of a live origin.
      * The start was read before the delete, and can only be too early. A run that dies between the
      * two requests leaves the origin without a tail mirror until the resume creates one. */
-    bool was_auto = false;
-    enum fs_status status = delete_old(ctx, &was_auto, reply, err);
+    enum fs_status status = delete_old(ctx, reply, err);
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
         return status;
     }
     ctx->was_sent = true;
-    status = create_new(ctx, mirror.last_seq + 1, was_auto, reply, err);
+    status = create_new(ctx, mirror.last_seq + 1, reply, err);
     if (status == ST_OK && reply->outcome == OUTCOME_OK) { /* the reply is the new STREAM.INFO */
         const struct stream_info info = step_info_of(reply);
         reply->is_confirmed = report_renewed(ctx, is_renewed(ctx, &info)) == STEP_CHECK_YES;
@@ -173,7 +168,7 @@ static enum step_check check_mirror_deleted(struct step_ctx *ctx)
 static enum fs_status execute_delete_mirror(struct step_ctx *ctx, struct api_reply *reply,
                                             struct err *err)
 {
-    enum fs_status status = delete_old(ctx, NULL, reply, err);
+    enum fs_status status = delete_old(ctx, reply, err);
     bool is_sent = status == ST_OK && reply->outcome != OUTCOME_REFUSED;
     /* A replica of a moving work queue or interest stream that has only the mirror's consumer drops
      * messages, so the move waits for that consumer to expire. If the run dies here, the next one

@@ -20,6 +20,7 @@
 #include "core/plan/plan_index.h"
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
+#include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/canary.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/counters.h"
@@ -117,7 +118,12 @@ const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream 
             edits[count++] = (struct edit){name, value};
         }
     }
-    return plan_mark_readers(ctx, stream, plan_edit(plan, raws->copy, edits, count));
+    const char *config = plan_edit(plan, raws->copy, edits, count);
+    /* A mirror that hands its subjects on is created again from this config, so it keeps the mark. */
+    if (!plan_reclaims(stream) && strstr(config, AUTO_MARK_KEY) != NULL) {
+        config = plan_edit_metadata(plan, config, AUTO_MARK_KEY, NULL);
+    }
+    return plan_mark_readers(ctx, stream, config);
 }
 
 /* ---- snapshots ---- */

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/views/view_kept.h"
 #include "support/core/plan_world.h"
 
@@ -69,6 +70,21 @@ static void a_promotion_hours_later_keeps_the_limits_of_then(void **state)
     world_end(&world);
 }
 
+static void a_promotion_removes_the_mark_and_a_new_mirror_gets_it(void **state)
+{
+    static const char mirror[] = "{\"name\":\"M\",\"mirror\":{\"name\":\"A\"},"
+                                 "\"metadata\":{\"farshore.auto\":\"true\",\"team\":\"a\"}}";
+    static const char promoted[] = "{\"name\":\"M\",\"metadata\":{\"team\":\"a\"}}";
+    (void)state;
+    assert_int_equal(plan_renew(mirror, strlen(mirror), promoted, strlen(promoted), &out, NULL),
+                     ST_OK);
+    assert_string_equal(out.text, promoted);
+    strbuf_reset(&out);
+    assert_int_equal(
+        plan_renew_mirror(promoted, strlen(promoted), mirror, strlen(mirror), &out, NULL), ST_OK);
+    assert_true(auto_mark_is_set(json_span_buf(&out)));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -76,6 +92,8 @@ int main(void)
                                         begin, end),
         cmocka_unit_test_setup_teardown(a_promotion_hours_later_keeps_the_limits_of_then, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(a_promotion_removes_the_mark_and_a_new_mirror_gets_it,
+                                        begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
