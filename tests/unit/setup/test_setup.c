@@ -126,10 +126,11 @@ static void a_mirror_keeps_limits_and_unknown_members_byte_for_byte(void **state
                        "`duplicate_window`:5,`republish`:{`src`:`a`},`allow_atomic`:true,"
                        "`allow_msg_ttl`:true,`metadata`:{`_nats.ver`:`2`,`team`:`x`}");
     find_mirrors();
-    assert_string_equal(setup.mirrors.rows[0].config.text,
-                        json("{`name`:`A_MIRROR`,`max_age`:2592000000000000,`future`:1e3,"
-                             "`num_replicas`:2,`placement`:{`cluster`:`west`},`allow_msg_ttl`:true,"
-                             "`metadata`:{`team`:`x`},`mirror`:{`name`:`A`}}"));
+    assert_string_equal(
+        setup.mirrors.rows[0].config.text,
+        json("{`name`:`A_MIRROR`,`max_age`:2592000000000000,`future`:1e3,"
+             "`num_replicas`:2,`placement`:{`cluster`:`west`},`allow_msg_ttl`:true,"
+             "`metadata`:{`team`:`x`,`farshore.auto`:`true`},`mirror`:{`name`:`A`}}"));
     assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_MISSING);
     setup.wants_mirrors = false;
     assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_DONE);
@@ -617,6 +618,7 @@ static void the_mirror_of_a_queue_keeps_finished_messages_within_a_limit(void **
     assert_string_equal(
         setup.mirrors.rows[0].config.text,
         json("{`name`:`Q_MIRROR`,`retention`:`limits`,`max_msgs`:-1,`max_age`:7,"
+             "`metadata`:{`farshore.auto`:`true`},"
              "`mirror`:{`name`:`Q`},`discard`:`old`,`max_msgs_per_subject`:-1,"
              "`placement`:{`cluster`:`west`},`num_replicas`:1,`max_bytes`:67108864}"));
 }

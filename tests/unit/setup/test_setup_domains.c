@@ -110,8 +110,9 @@ static void a_mirror_has_the_name_and_config_of_its_origin_but_no_place_or_promo
                       "`cluster`:`east`},`metadata`:{`farshore.promoted`:`{}`,`team`:`x`}");
     const struct setup_mirror *row = find_mirrors(1);
     assert_string_equal(row->account->key, "KEY_W");
-    assert_string_equal(row->config.text, json("{`name`:`A`,`max_age`:5,`num_replicas`:1,"
-                                               "`metadata`:{`team`:`x`}," MIRROR_IN("E") "}"));
+    assert_string_equal(row->config.text,
+                        json("{`name`:`A`,`max_age`:5,`num_replicas`:1,"
+                             "`metadata`:{`team`:`x`,`farshore.auto`:`true`}," MIRROR_IN("E") "}"));
 }
 
 static void only_a_work_queue_keeps_its_retention_and_needs_its_consumer_first(void **state)
