@@ -15,6 +15,7 @@
 #include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/watcher_report.h"
 #include "farshore/core/health/view_coverage.h"
@@ -323,6 +324,19 @@ void setup_take_accountz(struct setup_facts *facts, const char *reply, size_t le
     }
 }
 
+void setup_take_imports(struct setup_account *account, const char *replies)
+{
+    for (size_t length = 0; *replies != '\0'; replies += length + (replies[length] == '\n')) {
+        length = strcspn(replies, "\n");
+        struct json_span detail = json_get(json_span(replies, length), "data.account_detail");
+        /* A server that has not loaded the account lists not even the imports that all accounts have. */
+        if (json_has(detail, "imports") && !json_is_true(detail, "expired") &&
+            account->has_quiet_import != TRI_NO) {
+            account->has_quiet_import = quiet_mirror_has_import(detail) ? TRI_YES : TRI_NO;
+        }
+    }
+}
+
 void setup_facts_settle(struct setup_facts *facts)
 {
     struct ready_facts *found = &facts->inventory;
@@ -341,6 +355,12 @@ void setup_facts_settle(struct setup_facts *facts)
             }
         }
     }
+}
+
+bool setup_supports_quiet_mirrors(const struct setup_facts *facts)
+{
+    return facts->region == NULL && !facts->has_no_system_account &&
+           strverscmp(facts->lowest_version, SHARE_MIRROR_VERSION) >= 0;
 }
 
 bool setup_is_operator_mode(const struct setup_facts *facts)

@@ -19,6 +19,7 @@
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -66,16 +67,37 @@ static const char *mirror_region_of(const struct setup_facts *facts,
     return is_in_standby(facts, origin) ? facts->primary : facts->standby;
 }
 
+static const struct setup_account *account_of(const struct setup_facts *facts,
+                                              const struct ready_stream *stream)
+{
+    for (size_t i = 0; i < facts->account_count; i++) {
+        if (text_equal(facts->accounts[i].key, stream->account)) {
+            return &facts->accounts[i];
+        }
+    }
+    return NULL;
+}
+
+bool setup_wants_quiet(const struct setup_facts *facts, const struct ready_stream *origin)
+{
+    const struct setup_account *account = account_of(facts, origin);
+    const struct stream_config config = stream_config_of_text(origin->config);
+    return account != NULL && setup_supports_quiet_mirrors(facts) && quiet_mirror_suits(&config) &&
+           !setup_is_listed(&facts->read_from_mirrors, account, origin->name);
+}
+
 enum fs_status setup_mirror_config(const struct setup_facts *facts,
                                    const struct ready_stream *origin, struct strbuf *out,
                                    struct err *err)
 {
-    struct mirror_spec spec = {.origin = origin->name,
-                               .config = origin->config,
-                               .api = facts->far != NULL ? JS_DOMAIN_API(facts->far->domain) : NULL,
-                               .cluster = mirror_region_of(facts, origin),
-                               .servers = is_in_standby(facts, origin) ? facts->primary_servers
-                                                                       : facts->standby_servers};
+    struct mirror_spec spec = {
+        .origin = origin->name,
+        .config = origin->config,
+        .api = facts->far != NULL ? JS_DOMAIN_API(facts->far->domain) : NULL,
+        .cluster = mirror_region_of(facts, origin),
+        .servers = is_in_standby(facts, origin) ? facts->primary_servers : facts->standby_servers,
+        .may_be_quiet = setup_wants_quiet(facts, origin) &&
+                        account_of(facts, origin)->has_quiet_import == TRI_YES};
     return mirror_put_config(&spec, out, err);
 }
 
@@ -199,6 +221,8 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
             text_copy(row->why, sizeof(row->why),
                       "the counters go on counting after a failover only in files, and with "
                       "keep_names in a super-cluster");
+        } else if (setup_wants_quiet(facts, origin) && row->account->has_quiet_import != TRI_YES) {
+            text_copy(row->why, sizeof(row->why), SETUP_LACKS_IMPORT);
         } else if (setup_is_work_queue(origin)) {
             text_copy(
                 row->why, sizeof(row->why),

@@ -124,6 +124,23 @@ static void query_limits(struct api *api, struct setup_facts *facts, struct setu
     api_reply_end(&reply);
 }
 
+static void query_imports(struct api *api, const struct setup_facts *facts,
+                          struct setup_account *account)
+{
+    struct api_reply reply = {0};
+    const struct api_request request = {.is_system = true,
+                                        .subject = SYS_PING_ACCOUNTZ,
+                                        .body = JSON_BODY(JSON_TEXT("account", account->key)),
+                                        .wait_ns = JSZ_SECOND_NS,
+                                        .reply_count = facts->servers,
+                                        .is_gathered = true};
+    if (setup_supports_quiet_mirrors(facts) && api_read(api, &request, &reply, NULL) == ST_OK &&
+        reply.body.length > 0) {
+        setup_take_imports(account, reply.body.text);
+    }
+    api_reply_end(&reply);
+}
+
 void setup_query_consumers(struct api *api, struct ready_facts *inventory,
                            struct ready_stream *stream)
 {
@@ -288,6 +305,7 @@ enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct er
         if (facts->accounts[i].has_login) {
             list_streams(api, facts, &facts->accounts[i]);
             query_limits(api, facts, &facts->accounts[i]);
+            query_imports(api, facts, &facts->accounts[i]);
         }
     }
     setup_facts_settle(facts);

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
+#include "farshore/config/config_login.h"
 #include "farshore/core/formats/account.h"
 #include "farshore/core/guards/readiness_facts.h"
 
@@ -30,6 +31,8 @@ struct setup_account {
     size_t stream_count;
     const char *info; /* its reply to $JS.API.INFO; NULL none */
     bool is_tiered;
+    enum tri
+        has_quiet_import; /* on every server that has loaded it; see core/formats/quiet_mirror.h */
     int64_t snapshot_bytes;          /* of its deleted streams, in the observer's files */
     char list_error[ERR_TEXT_BYTES]; /* why the streams are not all known; "" they are */
     bool lacks_subjects;             /* an application's stream may be among the unknown ones */
@@ -48,8 +51,9 @@ struct setup_facts {
     bool has_no_system_account; /* set with the names: the numbers of servers are then estimates */
     const char *region,
         *domain; /* across domains, set with the names: of this JetStream; else NULL */
-    const struct setup_facts *far; /* after setup_facts_join(): the other domain's */
-    struct ready_facts inventory;  /* the streams of the accounts that have a login */
+    struct config_list read_from_mirrors; /* set with the names: copies.read_from_mirrors */
+    const struct setup_facts *far;        /* after setup_facts_join(): the other domain's */
+    struct ready_facts inventory;         /* the streams of the accounts that have a login */
     const char *moves; /* the unfinished ones, as move_store_read() has them; NULL none */
     struct setup_account *accounts;
     size_t account_count;
@@ -74,6 +78,9 @@ void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length);
 
 /* Take a reply to $SYS.REQ.SERVER.PING.ACCOUNTZ: the system account's key, or then its name. */
 void setup_take_accountz(struct setup_facts *facts, const char *reply, size_t length);
+
+/* Take the servers' replies to ACCOUNTZ for this account, one in each line. */
+void setup_take_imports(struct setup_account *account, const char *replies);
 
 /* Take an account's reply to $JS.API.INFO. */
 void setup_take_info(struct setup_facts *facts, struct setup_account *account,
@@ -120,6 +127,9 @@ const struct ready_stream *setup_find_origin(const struct setup_facts *facts,
 
 /* An account that has a lock bucket while the first login's has none; else NULL. */
 const struct setup_account *setup_other_lock(const struct setup_facts *facts);
+
+/* Is it a super-cluster whose version and system account allow mirrors that answer no gets? */
+bool setup_supports_quiet_mirrors(const struct setup_facts *facts);
 
 /* Are the accounts JWTs that nsc manages? */
 bool setup_is_operator_mode(const struct setup_facts *facts);

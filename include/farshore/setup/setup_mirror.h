@@ -13,6 +13,9 @@
 #include "farshore/setup/setup_origin.h"
 
 #define SETUP_MISFIT "it does not fit: " /* begins `why` with is_too_large */
+#define SETUP_LACKS_IMPORT                                                                         \
+    "it answers direct gets, also with old values, because its account lacks the import that "     \
+    "\"farshore setup logins\" adds"
 
 enum setup_mirror_state {
     SETUP_MIRROR_MISSING,
@@ -94,6 +97,9 @@ bool setup_put_limit(struct strbuf *config, int64_t max_bytes);
 
 /* The same with the row's max_bytes. The observer's mirrors also get their mark. */
 bool setup_complete_config(const struct setup_mirror *row, struct strbuf *config);
+
+/* Should the origin's mirror answer no gets, provided that its account has the import for that? */
+bool setup_wants_quiet(const struct setup_facts *facts, const struct ready_stream *origin);
 
 /* Append the config of the origin's mirror in the other region. facts and the result are as for
  * setup_mirrors_find() and edit_object(). */

@@ -6,6 +6,7 @@
  * See: tests/unit/core/formats/test_jsz.c
  */
 #include "farshore/core/formats/jsz.h"
+#include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/formats/stream_limits.h"
 
@@ -77,10 +78,22 @@ static void note_transform(struct json_reader *in, void *target)
     ((struct jsz_mirror *)target)->is_filtered = true;
 }
 
+/* A quiet mirror names a prefix, but its origin is in its own account. */
+static void read_external(struct json_reader *in, void *target)
+{
+    static const struct json_field fields[] = {
+        {"api", JSON_AS_NAME(struct jsz_mirror, external_api)}, {0}};
+    struct jsz_mirror *mirror = target;
+    mirror->is_external = json_read_object(in, fields, mirror);
+    if (strcmp(mirror->external_api, SHARE_MIRROR_API) == 0) {
+        mirror->is_external = false;
+        mirror->external_api[0] = '\0';
+    }
+}
+
 static const struct json_field mirror_fields[] = {
     {"name", JSON_AS_NAME(struct jsz_mirror, name)},
-    {"external", JSON_AS_MEMBERS({"api", JSON_AS_NAME(struct jsz_mirror, external_api)}),
-     JSON_SEEN(struct jsz_mirror, is_external)},
+    {"external", JSON_AS_CALL(read_external)},
     {"filter_subject", JSON_AS_CALL(read_filter)},
     {"subject_transforms", JSON_AS_EACH(note_transform)},
     {"lag", JSON_AS_I64(struct jsz_mirror, lag)},

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/number.h"
+#include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/listed.h"
 #include "farshore/core/formats/move.h"
 
@@ -54,6 +55,8 @@ static void read_mirror(struct json_reader *in, void *target)
         {0}};
     struct stream_mirror *mirror = target;
     mirror->raw = read_nested(in, fields, mirror, sizeof(*mirror));
+    mirror->is_quiet = json_is_text(mirror->external, "api", SHARE_MIRROR_API);
+    mirror->external = mirror->is_quiet ? json_span(NULL, 0) : mirror->external;
     mirror->is_external = is_object(mirror->external);
 }
 

@@ -201,6 +201,8 @@ static void check_take_config(const struct config *config, struct ready_facts *f
     facts->priority = plan_priority_of(config);
     facts->archives =
         (struct stream_priority){config->copies.archives.rows, config->copies.archives.count};
+    facts->read_from_mirrors = (struct stream_priority){config->copies.read_from_mirrors.rows,
+                                                        config->copies.read_from_mirrors.count};
     facts->accept = config_accept_list(config);
     check_find_control_plane(config, &facts->control_plane);
     custom_steps_survey(config, &facts->custom);

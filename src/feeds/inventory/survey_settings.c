@@ -16,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/permission.h"
+#include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/guards/readiness_settings.h"
 #include "survey_impl.h"
 
@@ -106,6 +107,7 @@ static void take_accountz(struct survey_settings *found, struct ready_values whe
         take_expiry(found->facts, key, name, detail);
         where.source = SETTINGS_OF_ACCOUNTZ;
         where.account = key;
+        where.has_quiet_import = quiet_mirror_has_import(detail);
         ready_add_values(found->facts, &where, detail);
     }
 }
@@ -146,7 +148,8 @@ bool survey_decode_settings(struct survey_settings *found, enum survey_topic top
         !text_equal(ready_region_of_server(found->facts, server.cluster, server.domain), region)) {
         return false;
     }
-    const struct ready_values where = {SETTINGS_OF_VARZ, "", region, server.name, NULL};
+    const struct ready_values where = {
+        .source = SETTINGS_OF_VARZ, .account = "", .region = region, .server = server.name};
     if (json_type(data, "") != JSON_OBJECT) {
         return topic == TOPIC_ACCOUNTZ; /* the server does not have that account */
     }
@@ -328,10 +331,11 @@ void survey_query_settings(struct survey *survey)
     for (uint32_t i = 0; i < facts->account_count; i++) {
         const struct ready_account *row = &facts->accounts[i];
         if (row->key != NULL && row->info != NULL) {
-            ready_add_values(
-                facts,
-                &(struct ready_values){SETTINGS_OF_API_INFO, row->key, row->region, NULL, NULL},
-                json_span_text(row->info));
+            ready_add_values(facts,
+                             &(struct ready_values){.source = SETTINGS_OF_API_INFO,
+                                                    .account = row->key,
+                                                    .region = row->region},
+                             json_span_text(row->info));
         }
     }
     if (!survey_is_stopping(survey) && !survey->options->has_no_system_account) {

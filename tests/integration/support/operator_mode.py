@@ -10,10 +10,12 @@ import json
 import os
 
 from nkeys import Key, creds, openssl
+from servers import server_version
 
 NO_LIMITS = {"subs": -1, "data": -1, "payload": -1}
 ACCOUNT_LIMITS = {**NO_LIMITS, "imports": -1, "exports": -1, "wildcards": True, "conn": -1, "leaf": -1}
 JETSTREAM_LIMITS = {"mem_storage": -1, "disk_storage": -1, "streams": -1, "consumer": -1}
+CONSUMER_API = {"name": "mirrors", "type": "service", "subject": "$JS.API.CONSUMER.>"}
 
 
 def write_private(path, text):
@@ -32,13 +34,14 @@ def permission(allow, deny):
 class Account:
     """An account: its name, its public key, its JWT, and the creds file of a user without restrictions."""
 
-    def __init__(self, folder, name, signer, limits):
+    def __init__(self, folder, name, signer, limits, shares=None):
         self.folder, self.name = folder, name
+        self.shares = shares or {}  # its imports and exports, unless sign() gets others
         identity = Key("account")
         self.signer = Key("account")
         self.key = identity.public
         self.sign = lambda dates=(), **more: signer.claim(
-            identity, name, {"limits": limits, "signing_keys": [self.signer.public], **more}, **dict(dates))
+            identity, name, {"limits": limits, "signing_keys": [self.signer.public], **self.shares, **more}, **dict(dates))
         self.jwt = self.sign()
         self.creds = self.user("app")
 
@@ -62,12 +65,20 @@ class Operator:
         self.system = self.account("SYS", has_jetstream=False)
         self.jwt = identity.claim(identity, name, {"signing_keys": [self.signer.public], "system_account": self.system.key})
 
-    def account(self, name, has_jetstream=True, **limits):
-        """Adds an account; two may have the same name. limits are fields of the JWT, such as disk_storage."""
+    def account(self, name, has_jetstream=True, has_mirror_import=True, **limits):
+        """Adds an account; two may have the same name. limits are fields of the JWT, such as disk_storage.
+
+        has_mirror_import gives it the import that `farshore setup logins` adds, for mirrors that answer no gets.
+        """
         folder = os.path.join(self.folder, f"account-{len(self.accounts)}")
         os.makedirs(folder, mode=0o700)
         limits = {**ACCOUNT_LIMITS, **(JETSTREAM_LIMITS if has_jetstream else {}), **limits}
-        self.accounts.append(Account(folder, name, self.signer, limits))
+        shares = {}
+        if not self.accounts:
+            shares = {"exports": [CONSUMER_API]}
+        elif has_jetstream and has_mirror_import and server_version()[:2] >= (2, 15):
+            shares = {"imports": [{**CONSUMER_API, "account": self.system.key, "local_subject": "$NRG.FARSHORE.CONSUMER.>"}]}
+        self.accounts.append(Account(folder, name, self.signer, limits, shares))
         return self.accounts[-1]
 
     def server_config(self):

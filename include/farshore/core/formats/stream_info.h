@@ -41,6 +41,7 @@ struct stream_config {
         struct json_span raw, name, external, subject_transforms;
         uint64_t opt_start_seq;
         bool is_external; /* the origin is in another account or JetStream domain */
+        bool is_quiet;    /* see quiet_mirror.h; `external` is then missing, except in `raw` */
     } mirror;
     struct stream_placement {
         struct json_span raw, cluster, tags;

@@ -16,8 +16,9 @@ struct ready_values {
     enum setting_source source;
     const char *account; /* "" for the server itself */
     const char *region;
-    const char *server; /* NULL if the reply does not name it */
-    const char *json;   /* from setting_put_values() */
+    const char *server;    /* NULL if the reply does not name it */
+    const char *json;      /* from setting_put_values() */
+    bool has_quiet_import; /* of an account; see core/formats/quiet_mirror.h */
 };
 
 enum ready_service {

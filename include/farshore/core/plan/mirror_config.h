@@ -7,6 +7,7 @@
 #ifndef FARSHORE_CORE_MIRROR_CONFIG_H
 #define FARSHORE_CORE_MIRROR_CONFIG_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"
@@ -19,6 +20,7 @@ struct mirror_spec {
     const char *api;             /* the origin's API prefix if it is in another domain; else NULL */
     const char *cluster;         /* of the mirror; only used within one domain */
     uint64_t servers;            /* with JetStream, in the mirror's region */
+    bool may_be_quiet;           /* the account has the import of core/formats/quiet_mirror.h */
 };
 
 /* Append the body of the mirror's STREAM.CREATE. Returns as edit_object(). */

@@ -25,6 +25,7 @@ bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum 
     if (mirror_direct_fails_alone(info.config.raw) || step_has_planned(ctx, PLAN_STARTS_WHOLE)) {
         *start = MIRROR_STARTS_WHOLE;
     } else if (!step_is_across_domains(ctx) &&
+               !stream_config_of_text(ctx->step->body).mirror.is_quiet &&
                mirror_direct_copies_alone(info.config.raw, state->messages)) {
         *start = MIRROR_COPIES_SINGLE;
     }

@@ -24,6 +24,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/reduced_mirror.h"
 #include "farshore/core/formats/rehearsal.h"
@@ -131,8 +132,12 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
 {
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
-    const char *mirror = JSON_BODY(JSON_TEXT("name", ctx->step->expect),
-                                   JSON_IF(first_seq > 1, JSON_UINT("opt_start_seq", first_seq)));
+    const struct stream_config planned = stream_config_of_text(ctx->step->body);
+    const char *mirror =
+        JSON_BODY(JSON_TEXT("name", ctx->step->expect),
+                  JSON_IF(planned.mirror.is_quiet,
+                          JSON_NESTED("external", JSON_TEXT("api", SHARE_MIRROR_API))),
+                  JSON_IF(first_seq > 1, JSON_UINT("opt_start_seq", first_seq)));
     char max_bytes[NUMBER_TEXT_BYTES];
     struct edit edits[4] = {{"mirror", mirror}};
     size_t count = 1;
@@ -140,8 +145,7 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
         edits[count++] = (struct edit){"num_replicas", "1"};
     }
     /* The run must be able to read the copy. Its promotion restores the limit. */
-    uint64_t slots = stream_config_of_text(ctx->step->body).max_consumers;
-    if (slots > 0 && adopt_count_presets(ctx) >= slots) {
+    if (planned.max_consumers > 0 && adopt_count_presets(ctx) >= planned.max_consumers) {
         edits[count++] = (struct edit){"max_consumers", "-1"};
     }
     if (state_of(ctx)->max_bytes != 0) {

@@ -19,9 +19,12 @@ void ready_add_values(struct ready_facts *facts, const struct ready_values *wher
     struct strbuf json;
     strbuf_init(&json, facts->alloc);
     setting_put_values(where->source, reply, table->system_account, &json);
-    const struct ready_values copy = {
-        where->source, ready_text(facts, where->account), ready_text(facts, where->region),
-        ready_text(facts, where->server), ready_text(facts, json.text)};
+    const struct ready_values copy = {where->source,
+                                      ready_text(facts, where->account),
+                                      ready_text(facts, where->region),
+                                      ready_text(facts, where->server),
+                                      ready_text(facts, json.text),
+                                      where->has_quiet_import};
     struct ready_values *row =
         facts->has_failed || json.has_failed
             ? NULL

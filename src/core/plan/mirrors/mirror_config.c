@@ -19,6 +19,7 @@
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/overrides.h"
 #include "farshore/core/formats/promoted.h"
+#include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/plan/plan_step.h"
@@ -29,7 +30,7 @@
 static enum fs_status as_mirror(const struct mirror_spec *spec, struct strbuf *out, struct err *err)
 {
     static const struct edit notes[] = {
-        {PROMOTED_KEY, NULL}, {AUTO_MARK_KEY, NULL}, {OVERRIDES_KEY, NULL}};
+        {PROMOTED_KEY, NULL}, {AUTO_MARK_KEY, NULL}, {OVERRIDES_KEY, NULL}, {QUIET_KEY, NULL}};
     struct strbuf wanted, config;
     strbuf_init(&wanted, out->alloc);
     strbuf_init(&config, out->alloc);
@@ -114,10 +115,17 @@ static enum fs_status place(const struct mirror_spec *spec, const struct strbuf 
 enum fs_status mirror_put_config(const struct mirror_spec *spec, struct strbuf *out,
                                  struct err *err)
 {
-    bool is_queue = stream_config_of_text(spec->config).removes_acked;
+    const struct stream_config origin = stream_config_of_text(spec->config);
     struct strbuf mirror;
     strbuf_init(&mirror, out->alloc);
-    enum fs_status status = (is_queue ? as_queue_mirror : as_mirror)(spec, &mirror, err);
+    enum fs_status status =
+        (origin.removes_acked ? as_queue_mirror : as_mirror)(spec, &mirror, err);
+    if (status == ST_OK && spec->may_be_quiet && spec->api == NULL && quiet_mirror_suits(&origin)) {
+        struct strbuf plain = mirror;
+        strbuf_init(&mirror, out->alloc);
+        status = quiet_mirror_put(json_span_buf(&plain), &mirror, err);
+        strbuf_destroy(&plain);
+    }
     status = status == ST_OK ? place(spec, &mirror, out, err) : status;
     strbuf_destroy(&mirror);
     return status;

@@ -23,6 +23,8 @@
 
 #define BRIDGE                                                                                     \
     "bridge" /* in a move record: {"gets":true,"obstacle":"why no consumer is bridged"} */
+#define GETS_ONLY "bridges_gets" /* in a move record without BRIDGE */
+#define SMALL_BUCKETS_MOST 32    /* each bridge takes a connection of the account */
 
 /* ---- the record ---- */
 
@@ -113,14 +115,36 @@ static const char *find_stream_obstacle(struct plan_ctx *ctx, const struct plan_
     return find_denial(ctx, stream, needs, ARRAY_COUNT(needs));
 }
 
+/* A quiet mirror has answered no get since the outage began, so even a small bucket needs the bridge. */
+static bool is_early_quiet_bucket(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct plan *plan = ctx->plan;
+    uint32_t earlier = 0;
+    if (!stream_is_kv(stream->origin) ||
+        !stream_config_of_text(plan_raws_of(ctx, stream).copy).mirror.is_quiet) {
+        return false;
+    }
+    for (uint32_t i = 0;
+         i < plan->stream_count && &plan->streams[i] != stream && earlier < SMALL_BUCKETS_MOST;
+         i++) {
+        earlier += stream_is_kv(plan->streams[i].origin) ? 1 : 0;
+    }
+    return earlier < SMALL_BUCKETS_MOST;
+}
+
 void plan_put_bridge(struct plan_ctx *ctx, const struct plan_stream *stream, struct json_out *out)
 {
     /* The applications of a stream that an earlier run has promoted use the interim name. */
-    if (!stream->is_promoted && is_large(ctx, stream)) {
+    if (stream->is_promoted) {
+        return;
+    }
+    if (is_large(ctx, stream)) {
         json_open(out, BRIDGE, '{');
         json_bool(out, "gets", can_bridge_gets(ctx, stream));
         json_text_if_any(out, "obstacle", find_stream_obstacle(ctx, stream));
         json_close(out, '}');
+    } else if (is_early_quiet_bucket(ctx, stream) && can_bridge_gets(ctx, stream)) {
+        json_bool(out, GETS_ONLY, true);
     }
 }
 
@@ -246,8 +270,9 @@ static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream
 
 static bool bridges_gets(const struct plan_stream *stream)
 {
-    return has_bridge(stream, STEPS_SWAP) &&
-           json_is_true(json_span_text(stream->record), BRIDGE ".gets");
+    struct json_span record = json_span_text(stream->record);
+    return plan_has_steps(stream, STEPS_SWAP) && stream->naming.emptied == EMPTY_NOT_CHOSEN &&
+           (json_is_true(record, BRIDGE ".gets") || json_is_true(record, GETS_ONLY));
 }
 
 /* STREAM.UPDATE that allows direct gets on the interim stream, to which they are then repeated. */

@@ -21,6 +21,7 @@
 #include <string.h>
 
 #include "core/plan/limits/plan_space.h"
+#include "core/plan/mirrors/plan_quiet.h"
 #include "core/plan/moves/plan_move_copy.h"
 #include "core/plan/moves/plan_relocate.h"
 #include "core/plan/moves/plan_unfinished.h"
@@ -347,7 +348,8 @@ static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream 
     const char *home =
         EDITED(plan, plan_home_placement(ctx, raws),
                {RELOCATE_TAIL_BYTES, plan_read_set(plan, stream->record, RELOCATE_TAIL_BYTES)});
-    const char *config = plan_mirror_config(plan, raws->copy, stream->origin);
+    const char *config =
+        plan_keep_quiet(plan, plan_mirror_config(plan, raws->copy, stream->origin), raws->copy);
     if (!plan_sets(config, "placement")) {
         config = EDITED(plan, config, {"placement", plan_placement(plan, plan->to)});
     }

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "core/plan/logins/plan_accounts.h"
+#include "core/plan/mirrors/plan_quiet.h"
 #include "core/plan/moves/plan_relocate.h"
 #include "core/util/store.h"
 #include "core/util/versions.h"
@@ -377,6 +378,7 @@ static void add_mirror(struct plan_ctx *ctx, const struct plan_stream *stream)
         EDITED(plan, plan_mirror_config(plan, stream->read_config, stream->mirror),
                {"name", plan_quote(plan, stream->origin)}, {"retention", "\"limits\""},
                {"placement", plan_placement(plan, plan->to)});
+    config = plan_keep_quiet(plan, config, stream->read_config);
     struct plan_step *step = STEP_OF(ctx, stream, DO_CLONE, "mirror", "create ", stream->origin,
                                      " in ", plan->to, " as a mirror of ", stream->mirror);
     step_sends(plan, step, JS_STREAM_CREATE, stream->origin,

@@ -39,8 +39,11 @@ static int end(void **state)
 static void add_reply(const char *account, unsigned server, const char *reply)
 {
     const struct ready_values where = {account[0] != '\0' ? SETTINGS_OF_ACCOUNTZ : SETTINGS_OF_VARZ,
-                                       account, world_region_name(server),
-                                       world_server_name(server), NULL};
+                                       account,
+                                       world_region_name(server),
+                                       world_server_name(server),
+                                       NULL,
+                                       false};
     ready_add_values(&facts, &where, json_span_text(reply));
     ready_settle_values(&facts);
 }

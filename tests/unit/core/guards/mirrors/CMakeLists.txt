@@ -1,1 +1,2 @@
 fs_test(check_copies SUPPORT core/ready_world core/world)
+fs_test(check_reads SUPPORT core/ready_world core/world)
