@@ -723,6 +723,7 @@ static int take_config(struct setup_ctx *ctx, struct config *config)
         }
     }
     facts->has_no_system_account = config->has_no_system_account;
+    facts->read_from_mirrors = config->copies.read_from_mirrors;
     ctx->state.erases_origins = strategy_erases_origins(config_strategy(config));
     if (ctx->state.is_unattended) {
         ctx->state.patterns = config->copies.auto_mirror;

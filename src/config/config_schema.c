@@ -421,6 +421,12 @@ static const struct config_key copies_keys[] = {
      .help = "account/stream names of work queues that the observer mirrors too, although a mirror "
              "removes the jobs for which the queue has no consumer; a trailing * matches any "
              "suffix"},
+    {.name = "read_from_mirrors",
+     .kind = KIND_LIST,
+     .item = KIND_STREAM,
+     .offset = AT(config_copies, read_from_mirrors),
+     .help = "account/stream names whose mirrors answer direct gets too, also with old or purged "
+             "values; a trailing * matches any suffix"},
     {.name = "keep_deleted",
      .kind = KIND_DURATION,
      .offset = AT(config_copies, keep_deleted_ns),

@@ -184,6 +184,7 @@ struct config_copies {
     struct config_list archives;                  /* const char *: account/mirror */
     struct config_list auto_mirror;               /* const char *: account/stream */
     struct config_list auto_mirror_may_take_jobs; /* const char *: account/stream */
+    struct config_list read_from_mirrors;         /* const char *: account/stream */
     int64_t auto_mirror_share;                    /* percent of each limit of an account */
     int64_t keep_deleted_ns;
     int64_t repair_interval_ns; /* 0: the observer repairs nothing */

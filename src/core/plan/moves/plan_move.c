@@ -15,6 +15,7 @@
 #include "core/health/stream_life.h"
 #include "core/health/stream_quorum.h"
 #include "core/plan/limits/plan_space.h"
+#include "core/plan/mirrors/plan_quiet.h"
 #include "core/plan/recovery/plan_clear.h"
 #include "core/plan/sourcing/plan_sources.h"
 #include "core/util/store.h"
@@ -705,7 +706,8 @@ static void add_switch(struct plan_ctx *ctx, const struct plan_stream *pair, con
 static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream *pair,
                                  const char *raw)
 {
-    return plan_mirror_config(ctx->plan, raw, pair->successor);
+    return plan_keep_quiet(ctx->plan, plan_mirror_config(ctx->plan, raw, pair->successor),
+                           plan_raws_of(ctx, pair).copy);
 }
 
 const struct planner planner_of_super_cluster = {

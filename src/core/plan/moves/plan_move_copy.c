@@ -19,6 +19,7 @@
 #include "core/model/stream_traits.h"
 #include "core/plan/logins/plan_accounts.h"
 #include "core/plan/mirrors/ack_limit.h"
+#include "core/plan/mirrors/plan_quiet.h"
 #include "core/plan/recovery/plan_clear.h"
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
@@ -297,6 +298,7 @@ static const char *config_of(struct plan *plan, const struct plan_stream *stream
                                             stream->is_detached ? stream->mirror : stream->origin);
     config = EDITED(plan, config, {"name", plan_quote(plan, name)}, {"placement", placement},
                     {"republish", NULL}, {"sealed", NULL});
+    config = plan_keep_quiet(plan, config, mirror_config);
     config = plan_edit_metadata(plan, config, PLAN_HOME, NULL);
     config = plan_edit_metadata(plan, config, TAIL_RECORD_KEY, NULL);
     config = plan_edit_metadata(plan, config, TAIL_RECORD_LATE_KEY, NULL);

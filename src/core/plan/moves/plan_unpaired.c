@@ -22,6 +22,7 @@
 #include "core/health/stream_life.h"
 #include "core/model/wiring.h"
 #include "core/plan/logins/plan_accounts.h"
+#include "core/plan/mirrors/plan_quiet.h"
 #include "core/plan/plan_select.h"
 #include "core/util/store.h"
 #include "core/util/versions.h"
@@ -145,7 +146,9 @@ static const char *new_mirror_config(const struct search *search, const struct p
                                      .config = row->raw_config,
                                      .api = plan_api_prefix(ctx, name_at(search, search->here)),
                                      .cluster = name_at(search, region),
-                                     .servers = (uint64_t)plan_count_servers(ctx->model, region)};
+                                     .servers = (uint64_t)plan_count_servers(ctx->model, region),
+                                     .may_be_quiet =
+                                         plan_has_quiet_mirror(ctx->model, row->account)};
     struct strbuf text;
     strbuf_init(&text, ctx->plan->alloc);
     ctx->plan->has_failed = mirror_put_config(&spec, &text, NULL) != ST_OK || ctx->plan->has_failed;
