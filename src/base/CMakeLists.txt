@@ -1,1 +1,2 @@
-fs_module(base)
+fs_module(base
+    LIBS PkgConfig::UTF8PROC)

@@ -1,31 +1,31 @@
 /*
  * number.c - exact integers from and to text.
  *
- * Why:   sequences are 64-bit; a double loses them above 2^53, and printf() follows the locale.
- * How:   digits by hand, every step checked for overflow. Signed values print through their
- *        magnitude as uint64_t, so that INT64_MIN needs no special case.
+ * Why:   sequences are 64-bit, and a double loses them above 2^53.
+ * How:   signed values print through their magnitude as uint64_t, so that INT64_MIN needs no
+ *        special case.
  * Rules: pure; core may use all of it.
  * See:   tests/unit/base/test_number.c
  */
 #include "farshore/base/number.h"
 
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 bool number_parse_u64(const char *text, size_t count, uint64_t *out)
 {
-    uint64_t value = 0;
-    if (count == 0) {
+    char digits[NUMBER_TEXT_BYTES] = ""; /* strtoull() needs a NUL */
+    char *end = NULL;
+    /* strtoull() would skip blanks and accept a sign. */
+    if (count == 0 || count >= sizeof(digits) || text[0] < '0' || text[0] > '9') {
         return false;
     }
-    for (size_t i = 0; i < count; i++) {
-        if (text[i] < '0' || text[i] > '9') {
-            return false;
-        }
-        uint64_t digit = (uint64_t)(text[i] - '0');
-        if (value > (UINT64_MAX - digit) / 10) {
-            return false;
-        }
-        value = value * 10 + digit;
+    memcpy(digits, text, count);
+    errno = 0;
+    uint64_t value = strtoull(digits, &end, 10);
+    if (errno != 0 || end != digits + count) {
+        return false;
     }
     *out = value;
     return true;
@@ -33,23 +33,13 @@ bool number_parse_u64(const char *text, size_t count, uint64_t *out)
 
 bool number_parse_i64(const char *text, size_t count, int64_t *out)
 {
-    bool is_negative = count > 0 && text[0] == '-';
-    size_t skip = is_negative ? 1 : 0;
+    size_t sign = count > 0 && text[0] == '-' ? 1 : 0;
     uint64_t magnitude = 0;
-    if (!number_parse_u64(text + skip, count - skip, &magnitude)) {
+    if (!number_parse_u64(text + sign, count - sign, &magnitude) ||
+        magnitude > (uint64_t)INT64_MAX + sign) {
         return false;
     }
-    if (!is_negative) {
-        if (magnitude > (uint64_t)INT64_MAX) {
-            return false;
-        }
-        *out = (int64_t)magnitude;
-        return true;
-    }
-    if (magnitude > (uint64_t)INT64_MAX + 1) {
-        return false;
-    }
-    *out = magnitude == 0 ? 0 : -(int64_t)(magnitude - 1) - 1;
+    *out = (int64_t)(sign == 1 ? 0 - magnitude : magnitude);
     return true;
 }
 

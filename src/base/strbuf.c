@@ -4,13 +4,16 @@
  * Why:   JSON, plain lines and messages have no length that is known beforehand.
  * How:   capacity doubles; text always ends in NUL; before the first allocation text points at one
  *        shared empty string that nothing writes to.
- * Rules: pure, so that core may use it; strbuf_printf() is in strbuf_printf.c for that reason.
+ * Rules: pure, so that core may use it.
  * See:   tests/unit/base/test_strbuf.c
  */
 #include "farshore/base/strbuf.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/hex.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
@@ -117,7 +120,6 @@ void strbuf_put_i64(struct strbuf *buf, int64_t value)
 /* The escape sequence of an ASCII byte other than the quote, or NULL if it needs none. */
 static const char *json_escape(unsigned char byte, char scratch[8])
 {
-    static const char hex[] = "0123456789abcdef";
     switch (byte) {
     case '\\':
         return "\\\\";
@@ -134,9 +136,7 @@ static const char *json_escape(unsigned char byte, char scratch[8])
         return NULL;
     }
     memcpy(scratch, "\\u00", 4);
-    scratch[4] = hex[byte >> 4];
-    scratch[5] = hex[byte & 15];
-    scratch[6] = '\0';
+    hex_print(scratch + 4, &byte, 1);
     return scratch;
 }
 
@@ -206,4 +206,23 @@ void strbuf_put_shell(struct strbuf *buf, const char *text)
         }
     }
     strbuf_put_char(buf, '\'');
+}
+
+void strbuf_printf(struct strbuf *buf, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    int length = vsnprintf(NULL, 0, format, args);
+    va_end(args);
+    if (length < 0) {
+        buf->has_failed = true;
+        return;
+    }
+    if (length == 0 || !strbuf_reserve(buf, (size_t)length)) {
+        return;
+    }
+    va_start(args, format);
+    (void)vsnprintf(buf->text + buf->length, (size_t)length + 1, format, args);
+    va_end(args);
+    buf->length += (size_t)length;
 }

@@ -12,7 +12,10 @@
 
 #include <string.h>
 
+#include <utf8proc.h>
+
 #include "farshore/base/assert.h"
+#include "farshore/base/hex.h"
 
 #define ESCAPE_BYTES 4 /* \xNN */
 
@@ -66,51 +69,26 @@ static bool is_continuation(char byte)
     return ((unsigned char)byte & 0xc0) == 0x80;
 }
 
-/* Length of the sequence that a first byte announces and the least value it may hold; 0 if none. */
-static size_t sequence_length(unsigned char first, uint32_t *least)
-{
-    if (first < 0x80) {
-        *least = 0;
-        return 1;
-    }
-    if (first >= 0xc2 && first <= 0xdf) {
-        *least = 0x80;
-        return 2;
-    }
-    if (first >= 0xe0 && first <= 0xef) {
-        *least = 0x800;
-        return 3;
-    }
-    if (first >= 0xf0 && first <= 0xf4) {
-        *least = 0x10000;
-        return 4;
-    }
-    return 0;
-}
-
 size_t text_decode(const char *bytes, size_t count, uint32_t *codepoint)
 {
-    if (count == 0) {
+    utf8proc_int32_t value = 0;
+    utf8proc_ssize_t length =
+        utf8proc_iterate((const utf8proc_uint8_t *)bytes, (utf8proc_ssize_t)count, &value);
+    if (length <= 0) {
         return 0;
     }
-    unsigned char first = (unsigned char)bytes[0];
-    uint32_t least = 0;
-    size_t length = sequence_length(first, &least);
-    if (length == 0 || length > count) {
-        return 0;
+    *codepoint = (uint32_t)value;
+    return (size_t)length;
+}
+
+/* The printable ASCII at the start. Most texts have nothing else, and need no decoding. */
+static size_t count_plain(const char *bytes, size_t count)
+{
+    size_t plain = 0;
+    while (plain < count && bytes[plain] >= ' ' && bytes[plain] <= '~') {
+        plain++;
     }
-    uint32_t value = length == 1 ? first : (uint32_t)first & (0x7fU >> length);
-    for (size_t i = 1; i < length; i++) {
-        if (!is_continuation(bytes[i])) {
-            return 0;
-        }
-        value = value << 6 | ((unsigned char)bytes[i] & 0x3fU);
-    }
-    if (value < least || value > 0x10ffff || (value >= 0xd800 && value <= 0xdfff)) {
-        return 0;
-    }
-    *codepoint = value;
-    return length;
+    return plain;
 }
 
 /* Where text_clean() writes; once something did not fit, nothing more is written. */
@@ -135,11 +113,10 @@ static void sink_put(struct text_sink *sink, const char *bytes, size_t count)
 
 static void sink_escape(struct text_sink *sink, const char *bytes, size_t count)
 {
-    static const char hex[] = "0123456789abcdef";
     for (size_t i = 0; i < count; i++) {
-        unsigned char byte = (unsigned char)bytes[i];
-        const char escape[ESCAPE_BYTES] = {'\\', 'x', hex[byte >> 4], hex[byte & 15]};
-        sink_put(sink, escape, sizeof escape);
+        char escape[ESCAPE_BYTES + 1] = "\\x";
+        hex_print(escape + 2, bytes + i, 1);
+        sink_put(sink, escape, ESCAPE_BYTES);
     }
 }
 
@@ -149,10 +126,7 @@ size_t text_clean(char *out, size_t out_bytes, const char *bytes, size_t count)
     uintptr_t to = (uintptr_t)out;
     uintptr_t from = (uintptr_t)bytes;
     FS_ASSERT(out_bytes == 0 || count == 0 || to + out_bytes <= from || from + count <= to);
-    size_t plain = 0; /* most texts are printable ASCII, which is copied at once */
-    while (plain < count && plain < sink.room && bytes[plain] >= ' ' && bytes[plain] <= '~') {
-        plain++;
-    }
+    size_t plain = count_plain(bytes, count < sink.room ? count : sink.room);
     if (plain > 0) {
         sink_put(&sink, bytes, plain);
     }
@@ -178,7 +152,7 @@ size_t text_clean(char *out, size_t out_bytes, const char *bytes, size_t count)
 
 bool text_is_clean(const char *bytes, size_t count)
 {
-    for (size_t i = 0; i < count;) {
+    for (size_t i = count_plain(bytes, count); i < count;) {
         uint32_t codepoint = 0;
         size_t length = text_decode(bytes + i, count - i, &codepoint);
         if (length == 0 || is_hidden(codepoint)) {

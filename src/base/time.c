@@ -1,76 +1,21 @@
 /*
- * time.c - points in time as text, UTC, without the C library's calendar.
+ * time.c - points in time as text, in UTC.
  *
- * Why:   core reads and prints times and may not reach gmtime(), which knows locale and time zone.
- * How:   days since 1970 to and from year, month, day in the proleptic Gregorian calendar, counted
- *        in 400-year cycles from 1 March of year 0, so that the leap day is the last of its year.
+ * Why:   strptime() accepts blanks, short fields and 31 February, so the form is checked here.
  * Rules: pure; core may use all of it. int64_t nanoseconds hold the years 1677 to 2262.
  * See:   RFC 3339; tests/unit/base/test_time.c
  */
-#include "farshore/base/duration.h"
-#include "farshore/base/number.h"
+#include <stdio.h>
+#include <time.h>
 
-#define SECONDS_PER_DAY INT64_C(86400)
-#define DAYS_PER_CYCLE INT64_C(146097) /* 400 years */
-#define DAYS_TO_1970 INT64_C(719468)   /* from 0000-03-01 */
+#include "farshore/base/duration.h"
+
 #define DATE_TIME_BYTES (sizeof "2026-11-23T03:12:44" - 1)
 
-struct time_date {
-    int64_t year;
-    int64_t month; /* 1..12 */
-    int64_t day;   /* 1..31 */
-};
-
-static int64_t floor_divide(int64_t value, int64_t by)
+/* Exactly count digits, at most 9; -1 when one is not. */
+static int parse_digits(const char *text, size_t count)
 {
-    return value / by - (value % by < 0 ? 1 : 0);
-}
-
-static int64_t days_from_date(const struct time_date *date)
-{
-    int64_t year = date->month <= 2 ? date->year - 1 : date->year;
-    int64_t month = (date->month + 9) % 12; /* March is 0 */
-    int64_t cycle = floor_divide(year, 400);
-    int64_t year_of_cycle = year - cycle * 400;
-    int64_t day_of_year = (153 * month + 2) / 5 + date->day - 1;
-    int64_t day_of_cycle =
-        year_of_cycle * 365 + year_of_cycle / 4 - year_of_cycle / 100 + day_of_year;
-    return cycle * DAYS_PER_CYCLE + day_of_cycle - DAYS_TO_1970;
-}
-
-static struct time_date date_from_days(int64_t days)
-{
-    int64_t since = days + DAYS_TO_1970;
-    int64_t cycle = floor_divide(since, DAYS_PER_CYCLE);
-    int64_t day_of_cycle = since - cycle * DAYS_PER_CYCLE;
-    int64_t year_of_cycle = (day_of_cycle - day_of_cycle / 1460 + day_of_cycle / 36524 -
-                             day_of_cycle / (DAYS_PER_CYCLE - 1)) /
-                            365;
-    int64_t day_of_year =
-        day_of_cycle - (365 * year_of_cycle + year_of_cycle / 4 - year_of_cycle / 100);
-    int64_t month = (5 * day_of_year + 2) / 153; /* March is 0 */
-    struct time_date date = {
-        .year = year_of_cycle + cycle * 400,
-        .month = month < 10 ? month + 3 : month - 9,
-        .day = day_of_year - (153 * month + 2) / 5 + 1,
-    };
-    if (date.month <= 2) {
-        date.year++;
-    }
-    return date;
-}
-
-static int64_t days_in_month(int64_t year, int64_t month)
-{
-    static const int64_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    bool is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-    return days[month - 1] + (month == 2 && is_leap ? 1 : 0);
-}
-
-/* Exactly count digits; -1 when one is not. */
-static int64_t parse_digits(const char *text, size_t count)
-{
-    int64_t value = 0;
+    int value = 0;
     for (size_t i = 0; i < count; i++) {
         if (text[i] < '0' || text[i] > '9') {
             return -1;
@@ -94,24 +39,19 @@ static int64_t parse_hour_minute(const char *text)
 /* YYYY-MM-DDThh:mm:ss, DATE_TIME_BYTES long, to seconds since 1970 as if it were UTC. */
 static bool parse_date_time(const char *text, int64_t *out_s)
 {
-    struct time_date date = {
-        .year = parse_digits(text, 4),
-        .month = parse_digits(text + 5, 2),
-        .day = parse_digits(text + 8, 2),
-    };
+    int year = parse_digits(text, 4);
+    int month = parse_digits(text + 5, 2);
+    int day = parse_digits(text + 8, 2);
     int64_t of_day = parse_hour_minute(text + 11);
-    int64_t second = parse_digits(text + 17, 2);
+    int second = parse_digits(text + 17, 2);
     if (text[4] != '-' || text[7] != '-' || (text[10] != 'T' && text[10] != 't') ||
-        text[16] != ':') {
+        text[16] != ':' || year < 0 || of_day < 0 || second < 0 || second > 59) {
         return false;
     }
-    if (date.year < 0 || date.month < 1 || date.month > 12 || date.day < 1 ||
-        date.day > days_in_month(date.year, date.month) || of_day < 0 || second < 0 ||
-        second > 59) {
-        return false;
-    }
-    *out_s = days_from_date(&date) * SECONDS_PER_DAY + of_day + second;
-    return true;
+    struct tm date = {.tm_year = year - 1900, .tm_mon = month - 1, .tm_mday = day};
+    *out_s = timegm(&date) + of_day + second;
+    /* timegm() moves a date that does not exist into another month. */
+    return date.tm_mon == month - 1 && date.tm_mday == day;
 }
 
 /* "Z" or "+hh:mm", the whole of text, to seconds east of UTC. */
@@ -165,44 +105,24 @@ bool time_parse_rfc3339(const char *text, size_t count, int64_t *out_ns)
     return true;
 }
 
-/* width digits with leading zeros, then one more byte. Returns the place after it. */
-static char *put_padded(char *out, int64_t value, size_t width, char after)
+static struct tm utc_of(int64_t at_ns)
 {
-    for (size_t i = width; i > 0; i--) {
-        out[i - 1] = (char)('0' + value % 10);
-        value /= 10;
-    }
-    out[width] = after;
-    return out + width + 1;
-}
-
-static char *put_time_of_day(char *out, int64_t second_of_day, char after)
-{
-    out = put_padded(out, second_of_day / 3600, 2, ':');
-    out = put_padded(out, second_of_day / 60 % 60, 2, ':');
-    return put_padded(out, second_of_day % 60, 2, after);
+    const time_t seconds = at_ns / NS_PER_S - (at_ns % NS_PER_S < 0 ? 1 : 0);
+    struct tm utc;
+    (void)gmtime_r(&seconds, &utc);
+    return utc;
 }
 
 size_t time_print_clock(char *out, int64_t at_ns)
 {
-    int64_t seconds = floor_divide(at_ns, NS_PER_S);
-    int64_t days = floor_divide(seconds, SECONDS_PER_DAY);
-    char *end = put_time_of_day(out, seconds - days * SECONDS_PER_DAY, 'Z');
-    *end = '\0';
-    return (size_t)(end - out);
+    const struct tm utc = utc_of(at_ns);
+    return strftime(out, sizeof "03:12:44Z", "%H:%M:%SZ", &utc);
 }
 
 size_t time_print_iso(char *out, int64_t at_ns)
 {
-    int64_t seconds = floor_divide(at_ns, NS_PER_S);
-    int64_t days = floor_divide(seconds, SECONDS_PER_DAY);
-    struct time_date date = date_from_days(days);
-    char *end = put_padded(out, date.year, 4, '-');
-    end = put_padded(end, date.month, 2, '-');
-    end = put_padded(end, date.day, 2, 'T');
-    end = put_time_of_day(end, seconds - days * SECONDS_PER_DAY, '.');
-    int64_t fraction = (at_ns % NS_PER_S + NS_PER_S) % NS_PER_S;
-    end = put_padded(end, fraction / NS_PER_MS, 3, 'Z');
-    *end = '\0';
-    return (size_t)(end - out);
+    const struct tm utc = utc_of(at_ns);
+    unsigned ms = (unsigned)((at_ns % NS_PER_S + NS_PER_S) / NS_PER_MS) % 1000;
+    size_t length = strftime(out, DATE_TIME_BYTES + 1, "%Y-%m-%dT%H:%M:%S", &utc);
+    return length + (size_t)snprintf(out + length, sizeof ".000Z", ".%03uZ", ms);
 }

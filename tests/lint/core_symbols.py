@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """core_symbols.py - hold core to the symbols that a pure module may reach.
 
-Why:   a replay equals the live run only when core has no clock, no I/O, no heap and no locale.
+Why:   a replay equals the live run only when core has no clock, no I/O and no memory but its caller's.
 How:   nm over the archive; what one object of it defines is known to the others, every other
        undefined symbol must stand in the allow file (one a line, * at the end means any ending).
 Usage: core_symbols.py ARCHIVE ALLOW [NM]    prints each finding; exit 1 when there is one

@@ -51,8 +51,8 @@ MODULES = {}
 for name, direct in DIRECT.items():
     MODULES[name] = set(direct).union(*(MODULES[used] for used in direct))
 
-# Prefix of a library's header: who may include it. ui gets callbacks instead of a loop; core and base
-# know no library at all.
+# Prefix of a library's header: who may include it. ui gets callbacks instead of a loop, and core
+# knows no library at all.
 LIBRARIES = {
     "ev.h": {"net", "providers", "feeds", "lab", "connect", "session", "failover", "console", "drill", "cli"},
     "nats/": {"net", "feeds", "actions", "lab"},
@@ -66,16 +66,17 @@ LIBRARIES = {
     "ncurses.h": {"ui"},
     "ncursesw/": {"ui"},
     "term.h": {"ui"},
-    "utf8proc.h": {"ui", "actions"},
+    "utf8proc.h": {"base", "ui", "actions"},
     "zstd.h": {"record"},
 }
 
-# What core may know of the C library: types, and what works on memory that it is given.
-CORE_HEADERS = {"limits.h", "stdbool.h", "stddef.h", "stdint.h", "string.h"}
+# The headers of the C library that have pure functions; core_symbols.allow lists those.
+CORE_HEADERS = {"errno.h", "inttypes.h", "limits.h", "stdarg.h", "stdbool.h", "stddef.h", "stdint.h", "stdio.h",
+                "stdlib.h", "string.h", "time.h"}
 
 C_LIBRARY = re.compile(
     r"(sys|net|netinet|arpa|linux)/\w+\.h|"
-    r"(assert|ctype|dirent|dlfcn|endian|errno|execinfo|fcntl|fnmatch|ftw|getopt|glob|grp|ifaddrs|inttypes|"
+    r"(assert|ctype|dirent|dlfcn|endian|errno|execinfo|fcntl|fnmatch|ftw|getopt|glob|grp|iconv|ifaddrs|inttypes|"
     r"langinfo|libgen|limits|locale|malloc|math|netdb|paths|poll|pthread|pty|pwd|sched|semaphore|"
     r"setjmp|signal|spawn|stdalign|stdarg|stdatomic|stdbool|stddef|stdint|stdio|stdlib|stdnoreturn|"
     r"string|strings|syslog|termios|threads|time|ucontext|unistd|wchar|wctype)\.h")

@@ -136,8 +136,8 @@ class LayersTest(Tree):
         (self.root / "src/ui/term/a.c").unlink()
         self.check_one("src/core/util/a.c", "#include <ev.h>\n", "core may not use <ev.h>")
 
-    def test_core_may_not_know_stdio(self):
-        self.check_one("src/core/util/a.c", "#  include <stdio.h>\n", "core is pure")
+    def test_core_may_not_know_system_calls(self):
+        self.check_one("src/core/util/a.c", "#  include <unistd.h>\n", "core is pure")
 
     def test_unknown_library_is_refused(self):
         self.check_one("src/cli/a.c", "#include <glib.h>\n", "no table")
@@ -251,14 +251,15 @@ class CoreSymbolsTest(Tree):
     def test_pure_objects_that_use_each_other_are_quiet(self):
         self.assertEqual(self.findings(
             one="#include <string.h>\nsize_t one(const char *t) { return strlen(t); }",
+            three="#include <stdio.h>\nint three(char *t, int n) { return snprintf(t, 9, \"%d\", n); }",
             two="int one(const char *);\nint hash_text(void);\n"
                 "int two(void) { return one(\"\") + hash_text(); }"), [])
 
     def test_io_clock_heap_and_printf_are_caught(self):
         for call in ("puts(\"\")", "(int)time(0)", "malloc(1) != 0", "printf(\"%d\", 1)",
-                     "setlocale(0, 0) != 0", "log_write()", "strbuf_printf()", "alloc_heap()"):
+                     "setlocale(0, 0) != 0", "log_write()", "localtime(0) != 0", "alloc_heap()"):
             code = ("#include <locale.h>\n#include <stdio.h>\n#include <stdlib.h>\n#include <time.h>\n"
-                    "int log_write(void);\nint strbuf_printf(void);\nint alloc_heap(void);\n"
+                    "int log_write(void);\nint alloc_heap(void);\n"
                     f"int f(void) {{ return {call}; }}")
             findings = self.findings(bad=code)
             self.assertEqual(len(findings), 1, (call, findings))

@@ -3,7 +3,7 @@
  *
  * Why:   recordings and other programs read events; adding an event must not mean writing a codec.
  * How:   every field is reached through its offset; integers are printed and parsed as text.
- * Rules: core has no printf and no doubles; decoding cleans texts as ingest does.
+ * Rules: no number passes through a double; decoding cleans texts as ingest does.
  * See:   docs/develop/architecture.md "Events"; tests/unit/core/codec/test_event_codec.c
  */
 #include "farshore/core/events/event_codec.h"
