@@ -1,15 +1,15 @@
 /*
- * store.c - texts in chunks, growing tables, heapsort.
+ * store.c - texts in chunks, and tables that grow and are sorted.
  *
  * See:   store.h; tests/unit/core/readiness/test_readiness_facts.c
  */
 #include "store.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define CHUNK_BYTES ((size_t)16384)
 #define ROWS_LEAST 16u
-#define SWAP_BYTES 64
 
 struct text_chunk {
     struct text_chunk *next;
@@ -65,36 +65,25 @@ void *table_add(const struct fs_alloc *alloc, void **rows, uint32_t *count, uint
     return row;
 }
 
-static void swap_rows(char *rows, size_t row_bytes, uint32_t a, uint32_t b)
+struct table_order {
+    const char *rows;
+    size_t row_bytes;
+    bool (*is_before)(const void *rows, uint32_t a, uint32_t b);
+};
+
+static int compare_rows(const void *left, const void *right, void *context)
 {
-    char scratch[SWAP_BYTES];
-    for (size_t at = 0; at < row_bytes; at += SWAP_BYTES) {
-        size_t bytes = row_bytes - at < SWAP_BYTES ? row_bytes - at : SWAP_BYTES;
-        memcpy(scratch, rows + a * row_bytes + at, bytes);
-        memcpy(rows + a * row_bytes + at, rows + b * row_bytes + at, bytes);
-        memcpy(rows + b * row_bytes + at, scratch, bytes);
-    }
+    const struct table_order *order = context;
+    uint32_t a = (uint32_t)((size_t)((const char *)left - order->rows) / order->row_bytes);
+    uint32_t b = (uint32_t)((size_t)((const char *)right - order->rows) / order->row_bytes);
+    return order->is_before(order->rows, a, b) ? -1 : order->is_before(order->rows, b, a);
 }
 
 void table_sort(void *rows, uint32_t count, size_t row_bytes,
                 bool (*is_before)(const void *rows, uint32_t a, uint32_t b))
 {
-    uint32_t start = count / 2;
-    uint32_t end = count;
-    while (end > 1) {
-        if (start > 0) {
-            start--;
-        } else {
-            swap_rows(rows, row_bytes, 0, --end);
-        }
-        uint32_t root = start;
-        for (uint32_t child = 2 * root + 1; child < end; child = 2 * root + 1) {
-            child += child + 1 < end && is_before(rows, child, child + 1) ? 1 : 0;
-            if (!is_before(rows, root, child)) {
-                break;
-            }
-            swap_rows(rows, row_bytes, root, child);
-            root = child;
-        }
+    if (count > 1) {
+        qsort_r(rows, count, row_bytes, compare_rows,
+                &(struct table_order){rows, row_bytes, is_before});
     }
 }

@@ -24,7 +24,10 @@ void texts_drop(const struct fs_alloc *alloc, struct text_chunk **chunks);
 void *table_add(const struct fs_alloc *alloc, void **rows, uint32_t *count, uint32_t *capacity,
                 size_t row_bytes);
 
-/* Heapsort: no recursion, no memory, the same order whatever the input's if no two rows are equal. */
+/*
+ * qsort_r(). glibc and musl order equal rows differently, so is_before must break each tie that can
+ * show on a screen or in a plan's hash, and not by the indexes, which change while rows move.
+ */
 void table_sort(void *rows, uint32_t count, size_t row_bytes,
                 bool (*is_before)(const void *rows, uint32_t a, uint32_t b));
 

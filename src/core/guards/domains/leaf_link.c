@@ -129,7 +129,9 @@ static int compare_prefix(const struct leaf_pattern *pattern, const char *text, 
 static bool is_pattern_before(const void *rows, uint32_t a, uint32_t b)
 {
     const struct leaf_pattern *patterns = rows;
-    return compare_prefix(&patterns[a], patterns[b].text, patterns[b].prefix) < 0;
+    int order = compare_prefix(&patterns[a], patterns[b].text, patterns[b].prefix);
+    order = order != 0 ? order : strcmp(patterns[a].text, patterns[b].text);
+    return order != 0 ? order < 0 : patterns[a].is_held && !patterns[b].is_held;
 }
 
 void leaf_test_begin(struct leaf_test *test, struct ready_facts *facts, const char *account,

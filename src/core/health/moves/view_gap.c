@@ -7,6 +7,8 @@
  */
 #include "farshore/core/health/view_gap.h"
 
+#include <string.h>
+
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "core/util/store.h"
@@ -64,7 +66,8 @@ static bool is_shorter(const void *rows, uint32_t a, uint32_t b)
 {
     const struct closed_gap *first = (const struct closed_gap *)rows + a;
     const struct closed_gap *second = (const struct closed_gap *)rows + b;
-    return first->ns != second->ns ? first->ns < second->ns : a < b;
+    return first->ns != second->ns ? first->ns < second->ns
+                                   : strcmp(first->stream, second->stream) < 0;
 }
 
 static bool read_reported(const struct model *model, const struct run_totals *totals,
