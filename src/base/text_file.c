@@ -2,14 +2,16 @@
  * text_file.c - read a file that a person wrote, however the editor saved it.
  *
  * Why:   Windows editors add a byte order mark, and `>` in Windows PowerShell writes UTF-16.
- * Rules: iconv is not used, because it keeps copies of what may be a secret in its own buffers.
- *        Without a byte order mark, the encoding is never guessed.
+ * Rules: the encoding is never guessed: a file without a byte order mark is UTF-8.
  * See:   tests/unit/base/test_text_file.c; tests/fuzz/fuzz_base_text_file.c
  */
 #include "farshore/base/text_file.h"
 
 #include <errno.h>
+#include <iconv.h>
 #include <string.h>
+
+#include <utf8proc.h>
 
 #include "farshore/base/system.h"
 
@@ -22,59 +24,48 @@ bool text_file_is_utf16(const char *bytes, size_t count)
     return count >= 2 && (memcmp(bytes, "\xff\xfe", 2) == 0 || memcmp(bytes, "\xfe\xff", 2) == 0);
 }
 
-static uint32_t unit_at(const struct strbuf *text, size_t at)
+/*
+ * The text may be a secret. Asked for UTF-8, glibc would leave its code points in a buffer of its
+ * own, so they go to a buffer that the caller's allocator can wipe, and are encoded in place.
+ */
+static enum fs_status decode_utf16(struct strbuf *text, struct err *err)
 {
-    const unsigned char *bytes = (const unsigned char *)text->text;
-    size_t high = bytes[0] == 0xfe ? 0 : 1;
-    return (uint32_t)bytes[at + high] << 8 | bytes[at + 1 - high];
-}
-
-static void put_utf8(struct strbuf *out, uint32_t point)
-{
-    static const uint32_t first[] = {0, 0xc0, 0xe0, 0xf0};
-    unsigned more = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
-    strbuf_put_char(out, (char)(first[more] | point >> (6 * more)));
-    while (more > 0) {
-        more--;
-        strbuf_put_char(out, (char)(0x80 | (point >> (6 * more) & 0x3f)));
+    struct strbuf decoded;
+    size_t in_bytes = text->length, out_bytes = in_bytes / 2 * sizeof(utf8proc_int32_t);
+    iconv_t converter = iconv_open("WCHAR_T", "UTF-16");
+    if ((intptr_t)converter == -1) {
+        return err_set_errno(err, ST_INVALID, errno,
+                             "cannot convert UTF-16; save the file as UTF-8");
     }
-}
-
-/* False at an unpaired surrogate, or if half a unit is left over. */
-static bool put_utf16(struct strbuf *out, const struct strbuf *text)
-{
-    size_t at = 2;
-    for (; at + 2 <= text->length; at += 2) {
-        uint32_t point = unit_at(text, at);
-        uint32_t next = at + 4 <= text->length ? unit_at(text, at + 2) : 0;
-        if (point >> 10 == 0xd800 >> 10 && next >> 10 == 0xdc00 >> 10) {
-            point = 0x10000 + ((point & 0x3ff) << 10 | (next & 0x3ff));
-            at += 2;
-        } else if (point >= 0xd800 && point <= 0xdfff) {
-            return false;
-        }
-        put_utf8(out, point);
+    strbuf_init(&decoded, text->alloc);
+    bool has_room = strbuf_reserve(&decoded, out_bytes);
+    char *in = text->text, *out = decoded.text;
+    bool is_valid = has_room && iconv(converter, &in, &in_bytes, &out, &out_bytes) != (size_t)-1;
+    (void)iconv_close(converter);
+    if (has_room) {
+        ptrdiff_t points = (out - decoded.text) / (ptrdiff_t)sizeof(utf8proc_int32_t);
+        decoded.length = (size_t)utf8proc_reencode((void *)decoded.text, points, 0);
     }
-    return at == text->length;
+    strbuf_destroy(text);
+    *text = decoded;
+    return !has_room  ? err_set(err, ST_NO_MEMORY, "out of memory")
+           : is_valid ? ST_OK
+                      : err_set(err, ST_INVALID, "contains invalid UTF-16; save the file as UTF-8");
 }
 
 enum fs_status text_file_decode(struct strbuf *text, struct err *err)
 {
+    if (text->has_failed) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
     if (text_file_is_utf16(text->text, text->length)) {
-        struct strbuf decoded;
-        strbuf_init(&decoded, text->alloc);
-        bool is_valid = put_utf16(&decoded, text);
-        strbuf_destroy(text);
-        *text = decoded;
-        if (!is_valid) {
-            return err_set(err, ST_INVALID, "contains invalid UTF-16; save the file as UTF-8");
+        enum fs_status status = decode_utf16(text, err);
+        if (status != ST_OK) {
+            return status;
         }
     } else if (strncmp(text->text, UTF8_MARK, strlen(UTF8_MARK)) == 0) {
         text->length -= strlen(UTF8_MARK);
         memmove(text->text, text->text + strlen(UTF8_MARK), text->length + 1);
-    }
-    if (text->has_failed) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     return strlen(text->text) == text->length
                ? ST_OK

@@ -79,11 +79,9 @@ static void report_encoding(const yaml_parser_t *parser, const char *text, size_
         place.line += text[i] == '\n' ? 1 : 0;
         place.column = text[i] == '\n' ? 1 : place.column + 1;
     }
-    bool is_wide = memchr(text, '\0', length < 4 ? length : 4) != NULL;
-    config_problem_add(
-        problems, CONFIG_ERROR, place, "not UTF-8 text at byte %zu: %s; %ssave the file as UTF-8",
-        parser->problem_offset, parser->problem,
-        is_wide ? "it looks like UTF-32, or UTF-16 without a byte order mark: " : "");
+    config_problem_add(problems, CONFIG_ERROR, place,
+                       "not UTF-8 text at byte %zu: %s; save the file as UTF-8",
+                       parser->problem_offset, parser->problem);
 }
 
 static enum fs_status report_syntax(const yaml_parser_t *parser, const char *text, size_t length,

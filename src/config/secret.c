@@ -108,26 +108,19 @@ bool secret_has_public_name(const struct config_secret *secret, const char *conf
 }
 
 /* Kubernetes, Docker and systemd choose a secret's owner and read bits; `config check` warns. */
-static enum fs_status fetch_file(const char *path, char *text, struct err *err)
+static enum fs_status fetch_file(const char *path, struct strbuf *text, struct err *err)
 {
     struct stat info;
-    struct strbuf content;
     if (stat(path, &info) == 0 && S_ISREG(info.st_mode) && (info.st_mode & S_IWOTH) != 0) {
         return err_set(err, ST_REFUSED,
                        "%s: every user can write this file (mode %03o); run chmod o-w",
                        nats_secret_name(path), (unsigned)(info.st_mode & 0777));
     }
-    strbuf_init(&content, alloc_wiped());
-    enum fs_status status = nats_secret_read(&content, path, err);
-    if (status == ST_OK) {
-        memcpy(text, content.text, content.length + 1);
-    }
-    strbuf_destroy(&content);
-    return status;
+    return nats_secret_read(text, path, err);
 }
 
 static enum fs_status fetch_command(const char *command, int cancel_fd, bool quotes_errors,
-                                    char *text, struct err *err)
+                                    struct strbuf *text, struct err *err)
 {
     const char *const argv[] = {"/bin/sh", "-c", command, NULL};
     const struct subprocess program = {.name = "command",
@@ -147,32 +140,30 @@ static enum fs_status fetch_command(const char *command, int cancel_fd, bool quo
     if (status != ST_OK) {
         (void)err_set(err, status, "%s%s%s", why.text, quote[0] != '\0' ? ": " : "", quote);
     }
-    if (status == ST_OK && strlen(result.output.text) != result.output.length) {
-        status = err_set(err, ST_INVALID, "command: contains a zero byte");
-    }
     if (status == ST_OK) {
-        memcpy(text, result.output.text, result.output.length + 1);
+        strbuf_put_bytes(text, result.output.text, result.output.length);
+        status = nats_secret_trim(text, &why);
+        status = status == ST_OK ? ST_OK : err_set(err, status, "command: %s", why.text);
     }
     subprocess_result_end(&result);
     return status;
 }
 
-static enum fs_status fetch_env(const char *name, char *text, struct err *err)
+static enum fs_status fetch_env(const char *name, struct strbuf *text, struct err *err)
 {
     const char *value = getenv(name);
     if (value == NULL || value[0] == '\0') {
         return err_set(err, ST_NOT_FOUND, "$%s is not set", nats_secret_name(name));
     }
-    size_t length = strlen(value);
-    if (length >= SECRET_MAX_BYTES) {
+    if (strlen(value) >= SECRET_MAX_BYTES) {
         return err_set(err, ST_INVALID, "$%s is larger than %d bytes", name, SECRET_MAX_BYTES - 1);
     }
-    memcpy(text, value, length + 1);
-    return ST_OK;
+    strbuf_put(text, value);
+    return nats_secret_trim(text, err);
 }
 
 static enum fs_status fetch(const struct config_secret *secret, const char *config_path,
-                            int cancel_fd, bool quotes_errors, char *text, struct err *err)
+                            int cancel_fd, bool quotes_errors, struct strbuf *text, struct err *err)
 {
     char path[4096];
     switch (secret->source) {
@@ -186,8 +177,8 @@ static enum fs_status fetch(const struct config_secret *secret, const char *conf
     case SECRET_COMMAND:
         return fetch_command(secret->text, cancel_fd, quotes_errors, text, err);
     case SECRET_INLINE:
-        memcpy(text, secret->text, strlen(secret->text) + 1); /* short: the parser bounds it */
-        return ST_OK;
+        strbuf_put(text, secret->text);
+        return nats_secret_trim(text, err);
     case SECRET_NONE:
         break;
     }
@@ -223,26 +214,22 @@ static enum fs_status fetch_trimmed(const struct config_secret *secret, const ch
         return ST_OK;
     }
     secret_forbid_core();
-    char *room = calloc(1, SECRET_MAX_BYTES + 1);
-    if (room == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
-    }
-    enum fs_status status = fetch(secret, config_path, cancel_fd, quotes_errors, room, err);
+    struct strbuf value;
+    strbuf_init(&value, alloc_wiped());
+    enum fs_status status = fetch(secret, config_path, cancel_fd, quotes_errors, &value, err);
     if (status != ST_OK && secret->source != SECRET_COMMAND &&
         (secret->written != NULL || !secret_has_public_name(secret, config_path))) {
         report_unnamed(secret, status, err);
     }
-    size_t length = status == ST_OK ? nats_secret_trim(room) : 0;
-    if (status == ST_OK && length == 0) {
+    if (status == ST_OK && value.length == 0) {
         status = err_set(err, ST_INVALID, "the secret on line %u of the config is empty",
                          secret->place.line);
     }
     if (status == ST_OK) {
-        *text = strdup(room);
+        *text = strdup(value.text);
         status = *text != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    explicit_bzero(room, SECRET_MAX_BYTES);
-    free(room);
+    strbuf_destroy(&value);
     return status;
 }
 

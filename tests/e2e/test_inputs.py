@@ -84,8 +84,8 @@ class Inputs(unittest.TestCase):
 
     def test_a_bad_tls_file_is_explained(self) -> None:
         block = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----"
-        for content, size, cause in ((block.encode("utf-16"), 0, "UTF-16"), (b"\x30\x82\x01\x00", 0, "DER"),
-                                     (block.replace("\n", "\r").encode(), 0, "CR alone"),
+        for content, size, cause in ((block.encode("utf-16"), 0, "as UTF-8"), (b"\x30\x82\x01\x00", 0, "DER"),
+                                     (block.replace("\n", "\r").encode(), 0, "in PEM format"),
                                      (2 * block.encode(), 0, "share a line"), (b"", HUGE, "limit of 16 MiB")):
             path = self.write("a.pem", content, size)
             self.check(78, cause, LOGIN + f"tls: {{ca: {path}}}")

@@ -22,8 +22,8 @@
  */
 enum fs_status nats_secret_read(struct strbuf *out, const char *path, struct err *err);
 
-/* Remove a leading UTF-8 byte order mark and trailing line ends in place. Returns the length. */
-size_t nats_secret_trim(char *text);
+/* text_file_decode(), and then remove the trailing line ends. */
+enum fs_status nats_secret_trim(struct strbuf *text, struct err *err);
 
 /* Append decoded base64 or base64url, padded or not. False when the text is neither. */
 bool nats_secret_decode(struct strbuf *out, const char *text, size_t length);

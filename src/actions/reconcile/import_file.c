@@ -293,7 +293,7 @@ enum fs_status tail_imports_scan(struct tail_imports *imports, FILE *file, const
     struct numbering last = {0};
     size_t before = imports->count;
     enum fs_status status = ST_OK;
-    import_lines_begin(&cursor.lines, file, 0);
+    (void)import_lines_begin(&cursor.lines, file, 0);
     strbuf_init(&cursor.storage, alloc_heap());
     while (status == ST_OK && (status = read_head(&cursor, err)) == ST_OK) {
         const struct numbering next = numbering_of(cursor.json);
@@ -367,9 +367,9 @@ static enum fs_status open_cursor(struct cursor *cursor, const char *path, int64
     if (status != ST_OK) {
         return status;
     }
-    import_lines_begin(&cursor->lines, file, offset);
-    return fseeko(file, offset, SEEK_SET) == 0 ? ST_OK
-                                               : err_set_errno(err, ST_IO, errno, "cannot read it");
+    return import_lines_begin(&cursor->lines, file, offset)
+               ? ST_OK
+               : err_set_errno(err, ST_IO, errno, "cannot read it");
 }
 
 static void close_cursor(struct cursor *cursor)

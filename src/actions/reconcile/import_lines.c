@@ -1,9 +1,9 @@
 /*
  * import_lines.c - read the lines of an export as UTF-8, however a shell saved it, in bounded memory.
  *
- * Why:   `>` in Windows PowerShell writes UTF-16, and such a file may be joined with others.
- * How:   each line begins with an ASCII character, so the place of a zero byte in its first two bytes gives
- *        its encoding. A line can thus be read from its offset alone, and byte order marks are skipped.
+ * Why:   `>` in Windows PowerShell writes UTF-16, and a run reads each folder again from its offset.
+ * How:   a byte order mark at the file's start gives the encoding of all lines. They are split as they
+ *        are stored, and text_file_decode() converts each. The marks of joined files are skipped.
  * See:   tests/unit/actions/reconcile/test_import_file.c
  */
 #include "import_lines.h"
@@ -12,7 +12,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include <utf8proc.h>
+#include "farshore/base/text_file.h"
 
 /*
  * nats-server stores at most 32 MiB a message in a file (rlBadThresh in its filestore.go). A memory stream's
@@ -23,18 +23,8 @@
 #define BLANK_BYTES_MOST 65536
 #define CHARACTER_BYTES_MOST 4
 #define BLANKS " \t\r\n"
-
-enum encoding {
-    ENCODING_UTF8,
-    ENCODING_UTF16_LITTLE,
-    ENCODING_UTF16_BIG,
-};
-
-void import_lines_begin(struct import_lines *lines, FILE *file, int64_t offset)
-{
-    *lines = (struct import_lines){.file = file, .buffer_offset = offset};
-    strbuf_init(&lines->line, alloc_heap());
-}
+#define UTF8_MARK "\xef\xbb\xbf"
+#define UTF16_MARK 0xfeff
 
 void import_lines_end(struct import_lines *lines)
 {
@@ -57,42 +47,42 @@ static size_t fill(struct import_lines *lines)
     return lines->filled - lines->at;
 }
 
-static uint32_t unit_at(const unsigned char *bytes, enum encoding encoding)
+bool import_lines_begin(struct import_lines *lines, FILE *file, int64_t offset)
 {
-    return encoding == ENCODING_UTF8           ? bytes[0]
-           : encoding == ENCODING_UTF16_LITTLE ? (uint32_t)bytes[1] << 8 | bytes[0]
-                                               : (uint32_t)bytes[0] << 8 | bytes[1];
-}
-
-static size_t mark_length(const unsigned char *bytes, size_t count)
-{
-    if (count >= 3 && memcmp(bytes, "\xef\xbb\xbf", 3) == 0) {
-        return 3;
+    *lines = (struct import_lines){.file = file};
+    strbuf_init(&lines->line, alloc_heap());
+    lines->unit_bytes = text_file_is_utf16((const char *)lines->buffer, fill(lines)) ? 2 : 1;
+    memcpy(lines->mark, lines->buffer, sizeof(lines->mark));
+    if (offset == 0) {
+        return true;
     }
-    return count >= 2 && (memcmp(bytes, "\xff\xfe", 2) == 0 || memcmp(bytes, "\xfe\xff", 2) == 0)
-               ? 2
-               : 0;
+    lines->buffer_offset = offset;
+    lines->filled = 0;
+    return fseeko(file, offset, SEEK_SET) == 0;
 }
 
-/* Skip blanks and byte order marks, and find the encoding of what follows. Returns a problem or NULL. */
-static const char *skip_blanks(struct import_lines *lines, enum encoding *encoding)
+/* The code unit at a place in the buffer. */
+static unsigned unit_at(const struct import_lines *lines, size_t at)
 {
-    for (size_t skipped = 0, left = 0; (left = fill(lines)) > 0;) {
-        const unsigned char *bytes = lines->buffer + lines->at;
-        size_t length = mark_length(bytes, left);
-        *encoding = left >= 2 && bytes[0] == 0   ? ENCODING_UTF16_BIG
-                    : left >= 2 && bytes[1] == 0 ? ENCODING_UTF16_LITTLE
-                                                 : ENCODING_UTF8;
-        if (length == 0) {
-            uint32_t unit = unit_at(bytes, *encoding);
-            if (unit == 0 || unit > ' ' || strchr(BLANKS, (int)unit) == NULL) {
-                return unit == '{' ? NULL
-                                   : "it does not begin with {, so the file is damaged, compressed "
-                                     "or not from `farshore gate export`";
-            }
-            lines->line_ends += unit == '\n';
-            length = *encoding == ENCODING_UTF8 ? 1 : 2;
+    const unsigned char *bytes = lines->buffer + at;
+    size_t high = lines->mark[0] == '\xfe' ? 0 : 1;
+    return lines->unit_bytes == 1 ? bytes[0] : (unsigned)bytes[high] << 8 | bytes[1 - high];
+}
+
+/* Skip blanks and byte order marks. Returns a problem or NULL. */
+static const char *skip_blanks(struct import_lines *lines)
+{
+    for (size_t skipped = 0, left = 0; (left = fill(lines)) >= lines->unit_bytes;) {
+        unsigned unit = unit_at(lines, lines->at);
+        size_t length = lines->unit_bytes;
+        if (length == 1 && left >= 3 && memcmp(lines->buffer + lines->at, UTF8_MARK, 3) == 0) {
+            length = 3;
+        } else if (unit != UTF16_MARK && (unit == 0 || unit > ' ' || !strchr(BLANKS, (int)unit))) {
+            return unit == '{' ? NULL
+                               : "it does not begin with {, so the file is damaged, compressed, "
+                                 "in mixed encodings or not from `farshore gate export`";
         }
+        lines->line_ends += unit == '\n';
         lines->at += length;
         skipped += length;
         if (skipped > BLANK_BYTES_MOST) {
@@ -103,72 +93,57 @@ static const char *skip_blanks(struct import_lines *lines, enum encoding *encodi
     return NULL;
 }
 
-/* Append the buffer's part of the line. */
-static void take_utf8(struct import_lines *lines, bool *is_whole)
+/* The place of the next line feed in the buffer, or the buffer's end. */
+static size_t find_line_end(const struct import_lines *lines)
 {
-    const char *bytes = (const char *)lines->buffer + lines->at;
-    const char *end = memchr(bytes, '\n', lines->filled - lines->at);
-    size_t length = end != NULL ? (size_t)(end - bytes) : lines->filled - lines->at;
-    strbuf_put_bytes(&lines->line, bytes, length);
-    *is_whole = end != NULL;
-    lines->at += length + *is_whole;
-}
-
-/* The same; returns a problem or NULL. */
-static const char *take_utf16(struct import_lines *lines, enum encoding encoding, bool *is_whole)
-{
-    unsigned char text[sizeof(lines->buffer) / 2 * 3];
-    size_t length = 0;
-    do {
-        const unsigned char *bytes = lines->buffer + lines->at;
-        size_t left = lines->filled - lines->at;
-        uint32_t point = left >= 2 ? unit_at(bytes, encoding) : 0xd800;
-        uint32_t next = left >= 4 ? unit_at(bytes + 2, encoding) : 0;
-        if (point >> 10 == 0xd800 >> 10 && next >> 10 == 0xdc00 >> 10) {
-            point = 0x10000 + ((point & 0x3ff) << 10 | (next & 0x3ff));
-            lines->at += 2;
-        } else if (point >= 0xd800 && point <= 0xdfff) {
-            return "it is not valid UTF-16; the file may be cut";
+    if (lines->unit_bytes == 1) {
+        const unsigned char *end =
+            memchr(lines->buffer + lines->at, '\n', lines->filled - lines->at);
+        return end != NULL ? (size_t)(end - lines->buffer) : lines->filled;
+    }
+    for (size_t at = lines->at; at + 2 <= lines->filled; at += 2) {
+        if (unit_at(lines, at) == '\n') {
+            return at;
         }
-        lines->at += 2;
-        *is_whole = point == '\n';
-        length += *is_whole ? 0 : (size_t)utf8proc_encode_char((int32_t)point, text + length);
-    } while (!*is_whole && lines->filled - lines->at >= CHARACTER_BYTES_MOST);
-    strbuf_put_bytes(&lines->line, (const char *)text, length);
-    return NULL;
+    }
+    return lines->filled;
 }
 
-/* Check the bytes from `from` on, which were just appended. */
-static const char *check_part(const struct strbuf *line, size_t from)
+/* Append the buffer's part of the line. Returns a problem or NULL. */
+static const char *take_part(struct import_lines *lines, bool *is_whole)
 {
-    if (line->length > LINE_BYTES_MOST) {
+    const char *part = (const char *)lines->buffer + lines->at;
+    size_t end = find_line_end(lines), length = end - lines->at;
+    if (lines->unit_bytes == 2 && lines->line.length == 0) {
+        strbuf_put_bytes(&lines->line, lines->mark, sizeof(lines->mark));
+    }
+    strbuf_put_bytes(&lines->line, part, length);
+    *is_whole = end < lines->filled;
+    lines->at = *is_whole ? end + lines->unit_bytes : end;
+    if (lines->line.length > LINE_BYTES_MOST * lines->unit_bytes) {
         return "it is longer than 96 MiB, which no message needs, so the file is damaged or not "
                "from `farshore gate export`";
     }
-    return memchr(line->text + from, '\0', line->length - from) != NULL
-               ? "it has a zero byte, so the file is damaged"
+    return lines->unit_bytes == 1 && memchr(part, '\0', length) != NULL
+               ? "it has a zero byte, so the file is damaged or not UTF-8"
                : NULL;
 }
 
 enum fs_status import_lines_next(struct import_lines *lines, struct err *err)
 {
-    enum encoding encoding = ENCODING_UTF8;
     struct strbuf *line = &lines->line;
     bool is_whole = false;
-    const char *problem = skip_blanks(lines, &encoding);
+    const char *problem = skip_blanks(lines);
     if (problem != NULL || fill(lines) > 0) {
         lines->number = lines->line_ends + 1;
         lines->offset = lines->buffer_offset + (int64_t)lines->at;
     }
     strbuf_reset(line);
     while (problem == NULL && !is_whole && !line->has_failed && fill(lines) > 0) {
-        size_t from = line->length;
-        if (encoding == ENCODING_UTF8) {
-            take_utf8(lines, &is_whole);
-        } else {
-            problem = take_utf16(lines, encoding, &is_whole);
-        }
-        problem = problem != NULL ? problem : check_part(line, from);
+        problem = take_part(lines, &is_whole);
+    }
+    if (problem == NULL && lines->unit_bytes == 2 && text_file_decode(line, NULL) == ST_INVALID) {
+        problem = "it is not valid UTF-16; the file may be cut, or in mixed encodings";
     }
     lines->line_ends += is_whole;
     if (ferror(lines->file) != 0) {

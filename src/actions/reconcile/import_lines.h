@@ -16,14 +16,16 @@ struct import_lines {
     uint64_t number; /* of that line, from the offset at which reading began */
     int64_t offset;  /* of that line in the file; reading can begin there */
 
+    size_t unit_bytes; /* 1 in UTF-8, 2 in UTF-16 */
+    char mark[2];      /* the byte order mark of UTF-16 */
     uint64_t line_ends;
     int64_t buffer_offset;
     size_t at, filled;
     unsigned char buffer[16384];
 };
 
-/* The file's position must be `offset`. */
-void import_lines_begin(struct import_lines *lines, FILE *file, int64_t offset);
+/* The file must be at its start. False, with errno, if it cannot seek to the line at `offset`. */
+bool import_lines_begin(struct import_lines *lines, FILE *file, int64_t offset);
 void import_lines_end(struct import_lines *lines); /* a zeroed one is fine */
 
 /*

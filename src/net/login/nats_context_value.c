@@ -118,8 +118,7 @@ static enum fs_status put_secret(struct strbuf *out, const char *value, struct e
         strbuf_put(out, value);
         return ST_OK;
     }
-    out->length = out->length > 0 ? nats_secret_trim(out->text) : 0;
-    return ST_OK;
+    return nats_secret_trim(out, err);
 }
 
 enum fs_status context_value_put(struct strbuf *out, const char *value, enum context_kind kind,

@@ -15,7 +15,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/text_file.h"
 
-#define BOM "\xef\xbb\xbf"
 #define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define ALNUM UPPER "abcdefghijklmnopqrstuvwxyz0123456789"
 #define KEY_LIKE_CHARS 40   /* seeds and base64 have runs this long; file names rarely do */
@@ -30,21 +29,16 @@ enum fs_status nats_secret_read(struct strbuf *out, const char *path, struct err
         return err_set(err, status == ST_FULL ? ST_INVALID : status, "%s: %s",
                        nats_secret_name(path), cause.text);
     }
-    out->length = out->length > 0 ? nats_secret_trim(out->text) : 0;
-    return ST_OK;
+    return nats_secret_trim(out, err);
 }
 
-size_t nats_secret_trim(char *text)
+enum fs_status nats_secret_trim(struct strbuf *text, struct err *err)
 {
-    size_t whole = strlen(text);
-    size_t start = strncmp(text, BOM, strlen(BOM)) == 0 ? strlen(BOM) : 0;
-    size_t end = whole;
-    while (end > start && (text[end - 1] == '\r' || text[end - 1] == '\n')) {
-        end--;
+    enum fs_status status = text_file_decode(text, err);
+    while (text->length > 0 && strchr("\r\n", text->text[text->length - 1]) != NULL) {
+        text->text[--text->length] = '\0';
     }
-    memmove(text, text + start, end - start);
-    explicit_bzero(text + end - start, whole - (end - start));
-    return end - start;
+    return status;
 }
 
 bool nats_secret_decode(struct strbuf *out, const char *text, size_t length)

@@ -18,7 +18,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
-#include "farshore/base/text_file.h"
+#include "farshore/base/file.h"
 #include "farshore/net/nats_secret.h"
 
 #define PEM_LIMIT_MIB 16
@@ -37,12 +37,9 @@ static enum fs_status not_pem(struct err *err, const char *what, const char *pat
     struct strbuf file;
     strbuf_init(&file, alloc_wiped());
     (void)file_read(path, FILE_REGULAR, PEM_LIMIT_BYTES, &file, NULL);
-    if (text_file_is_utf16(file.text, file.length)) {
-        why = "the file is UTF-16; save it as UTF-8";
-    } else if (file.length >= 2 && file.text[0] == 0x30 && (unsigned char)file.text[1] >> 4 == 8) {
-        why = "the file looks like DER or PKCS #12; convert it to PEM format with openssl";
-    } else if (strstr(file.text, "-----\r") != NULL && strchr(file.text, '\n') == NULL) {
-        why = "the lines end with CR alone; save the file with LF or CRLF";
+    if (strlen(file.text) != file.length) {
+        why = "the file is not UTF-8 text; convert DER or PKCS #12 to PEM format with openssl, or "
+              "save the file as UTF-8";
     } else if (strstr(file.text, "----------BEGIN") != NULL) {
         why = "two PEM blocks share a line; start each -----BEGIN on a new line";
     }

@@ -15,7 +15,6 @@
 #include "farshore/base/array.h"
 
 #define BLANKS " \t\r\n"
-#define BOM "\xef\xbb\xbf"
 #define SECRET_MOST_BYTES (4 * TSIG_KEY_BYTES / 3 + 3)
 
 /* The first one is the default. */
@@ -181,7 +180,6 @@ static enum fs_status take_statement(struct tsig_key *out, const struct statemen
 enum fs_status tsig_key_read(struct tsig_key *out, const char *text,
                              const struct tsig_settings *wish, struct err *err)
 {
-    text += strncmp(text, BOM, strlen(BOM)) == 0 ? strlen(BOM) : 0;
     struct statement statement = {
         token_of(wish->name),
         token_of(wish->algorithm != NULL ? wish->algorithm : algorithms[0].name), token_of(text)};

@@ -267,9 +267,7 @@ static enum fs_status fetch_role(const struct provider *provider, struct strbuf 
     struct err why = {0};
     strbuf_put(url, ROLES_PATH);
     enum fs_status status = call_local(provider, "IMDS", "GET", url, &header, &answer, &why);
-    if (status == ST_OK && answer.body.length > 0) {
-        (void)nats_secret_trim(answer.body.text);
-    }
+    status = status == ST_OK ? nats_secret_trim(&answer.body, &why) : status;
     if (answer.status == 404 ||
         (status == ST_OK &&
          (answer.body.length == 0 || !consists_of(answer.body.text, ROLE_NAME_BYTES)))) {

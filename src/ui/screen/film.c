@@ -6,7 +6,6 @@
  */
 #include "farshore/ui/film.h"
 
-#include <langinfo.h>
 #include <locale.h>
 #include <string.h>
 
@@ -20,15 +19,6 @@ struct film {
     bool needs_full;
 };
 
-/* ncurses encodes characters according to the locale. */
-static void set_utf8_locale(void)
-{
-    (void)setlocale(LC_CTYPE, "");
-    if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
-        (void)setlocale(LC_CTYPE, "C.UTF-8");
-    }
-}
-
 enum fs_status film_create(const struct theme *theme, bool is_mono, struct film **out,
                            struct err *err)
 {
@@ -39,7 +29,7 @@ enum fs_status film_create(const struct theme *theme, bool is_mono, struct film 
     if (film == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory for a film");
     }
-    set_utf8_locale();
+    (void)setlocale(LC_CTYPE, "C.UTF-8"); /* ncurses encodes characters according to the locale */
     grid_init(&film->shown, alloc_heap());
     film->ncurses = term_ncurses_create(FILM_TERMINAL, theme, is_mono, 80, 24, &reason);
     if (film->ncurses == NULL) {

@@ -138,7 +138,7 @@ static void a_variable_gives_its_text(void **state)
     (void)state;
     char *text;
     struct err err;
-    setenv("FARSHORE_TEST_SECRET", "abc", 1);
+    setenv("FARSHORE_TEST_SECRET", "\ufeffabc\r\n", 1);
     assert_int_equal(fetch(SECRET_ENV, "FARSHORE_TEST_SECRET", &text, &err), ST_OK);
     assert_string_equal(text, "abc");
     secret_forget(text);
@@ -155,6 +155,11 @@ static void a_command_gives_its_output_or_its_failure(void **state)
                      ST_OK);
     assert_string_equal(text, "from-command");
     secret_forget(text);
+    assert_int_equal(fetch(SECRET_COMMAND, "printf '\\377\\376x\\0\\n\\0'", &text, &err), ST_OK);
+    assert_string_equal(text, "x");
+    secret_forget(text);
+    assert_int_equal(fetch(SECRET_COMMAND, "printf 'x\\0'", &text, &err), ST_INVALID);
+    assert_non_null(strstr(err.text, "command: contains a zero byte"));
     assert_int_equal(fetch(SECRET_COMMAND, "echo hunter2; exit 3", &text, &err), ST_REFUSED);
     assert_non_null(strstr(err.text, "status 3"));
     assert_null(strstr(err.text, "hunter2"));

@@ -198,17 +198,17 @@ static void put_encoded(struct strbuf *out, int encoding, bool has_mark, const c
     }
 }
 
-/* Two joined files, each in UTF-8, UTF-16LE or UTF-16BE, with and without byte order marks. */
-static void any_encoding_is_read_again_by_offset(void **state)
+/* Two joined files, both in UTF-8, UTF-16LE or UTF-16BE. The second may lack its byte order mark. */
+static void a_marked_encoding_is_read_again_by_offset(void **state)
 {
     (void)state;
-    for (int i = 0; i < 18; i++) {
+    for (int i = 0; i < 6; i++) {
         struct import_reader *reader = NULL;
         struct stream_message message;
         struct strbuf file;
         strbuf_init(&file, alloc_heap());
-        put_encoded(&file, i / 3 % 3, i < 9 || i % 3 == 2, HEAD MESSAGE(11, 1, "@") END(1) "\n");
-        put_encoded(&file, i % 3, i < 9 || i % 3 == 2, HEAD MESSAGE(12, 1, "@") END(1) " \n\n");
+        put_encoded(&file, i % 3, true, HEAD MESSAGE(11, 1, "@") END(1) "\n");
+        put_encoded(&file, i % 3, i < 3, HEAD MESSAGE(12, 1, "@") END(1) " \n\n");
         assert_int_equal(add_bytes(file.text, file.length), ST_OK);
         assert_int_equal(open_both(&reader), ST_OK);
         for (uint64_t seq = 11; seq <= 12; seq++) {
@@ -221,8 +221,27 @@ static void any_encoding_is_read_again_by_offset(void **state)
         import_reader_close(reader);
         strbuf_destroy(&file);
     }
-    assert_int_equal(add_bytes("{\0\x3d\xd8}\0", 6), ST_CORRUPT);
+}
+
+static void no_encoding_is_guessed(void **state)
+{
+    (void)state;
+    assert_int_equal(add_bytes("\xff\xfe{\0\x3d\xd8}\0", 8), ST_CORRUPT);
     assert_non_null(strstr(err.text, "line 1: it is not valid UTF-16"));
+    assert_int_equal(add_bytes("\xff\xfe{\0}", 5), ST_CORRUPT);
+    assert_non_null(strstr(err.text, "line 1: it is not valid UTF-16"));
+    assert_int_equal(add_bytes("{\0}\0", 4), ST_CORRUPT);
+    assert_non_null(strstr(err.text, "not UTF-8"));
+    for (int i = 0; i < 9; i++) {
+        struct strbuf file;
+        strbuf_init(&file, alloc_heap());
+        put_encoded(&file, i / 3, true, HEAD END(0));
+        put_encoded(&file, i % 3, true, HEAD END(0));
+        bool is_mixed = i / 3 != i % 3;
+        assert_int_equal(add_bytes(file.text, file.length), is_mixed ? ST_CORRUPT : ST_OK);
+        assert_int_equal(strstr(err.text, "mixed encodings") != NULL, is_mixed);
+        strbuf_destroy(&file);
+    }
 }
 
 /* A file that has `start`, and then `byte` without end. */
@@ -270,7 +289,8 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(replicas_are_merged_in_order, begin, end),
         cmocka_unit_test_setup_teardown(joined_exports_and_empty_files_are_accepted, begin, end),
-        cmocka_unit_test_setup_teardown(any_encoding_is_read_again_by_offset, begin, end),
+        cmocka_unit_test_setup_teardown(a_marked_encoding_is_read_again_by_offset, begin, end),
+        cmocka_unit_test_setup_teardown(no_encoding_is_guessed, begin, end),
         cmocka_unit_test_setup_teardown(an_endless_line_is_refused_early, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

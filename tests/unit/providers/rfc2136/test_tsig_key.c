@@ -23,7 +23,7 @@ static void each_form_gives_its_name_algorithm_and_secret(void **state)
         {SECRET, {"flip", "hmac-sha384"}, "flip", 48},
         {KEY("flip", "hmac-sha512"), {NULL, NULL}, "flip", 64},
         {KEY("other", "hmac-md5") KEY("Flip.", "HMAC-SHA224"), {"flip", NULL}, "Flip.", 28},
-        {"\xef\xbb\xbf# made by hand\r\n/* { */ key flip{secret \"" SECRET
+        {"# made by hand\r\n/* { */ key flip{secret \"" SECRET
          "\"; // old\r\nalgorithm \"hmac-sha256\";};",
          {NULL, "hmac-sha256"},
          "flip",
