@@ -1,86 +1,36 @@
 /*
- * monitor.c - the readiness checks of `lab up`, by plain HTTP/1.0 to /varz and /jsz.
+ * monitor.c - the readiness checks of `lab up`, by HTTP to /varz and /jsz.
  *
  * Why:   a lab that is reported as usable too early makes every test flaky.
  * Rules: these calls block, so the supervisor must not make them.
  */
 #include "monitor.h"
 
-#include <arpa/inet.h>
-#include <errno.h>
-#include <netinet/in.h>
-#include <poll.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <time.h>
-#include <unistd.h>
 
-#include "client.h"
-#include "farshore/base/clock.h"
-#include "farshore/base/system.h"
+#include "farshore/base/duration.h"
 #include "farshore/core/util/json_decode.h"
+#include "farshore/net/http_call.h"
 
 #define REQUEST_MS 1000
-#define BODY_BYTES_MAX (64 * 1024 * 1024)
-
-static int dial(int port, long long until_ms)
-{
-    struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons((uint16_t)port),
-                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    int cause = 0;
-    socklen_t length = sizeof(cause);
-    int fd = system_socket_nonblocking(AF_INET, SOCK_STREAM, 0);
-
-    if (fd < 0) {
-        return -1;
-    }
-    bool is_up = connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0;
-    if (!is_up && errno == EINPROGRESS && client_wait(fd, POLLOUT, until_ms)) {
-        is_up = getsockopt(fd, SOL_SOCKET, SO_ERROR, &cause, &length) == 0 && cause == 0;
-    }
-    if (!is_up) {
-        close(fd);
-        return -1;
-    }
-    return fd;
-}
+#define BODY_BYTES_MAX ((size_t)64 << 20)
 
 bool monitor_get(int port, const char *path, int timeout_ms, struct strbuf *out)
 {
-    long long until_ms = clock_mono_ms() + timeout_ms;
-    char part[16384];
-    bool is_whole = false;
-    int fd = dial(port, until_ms);
+    char url[1024];
+    struct http_call_answer answer = {0};
+    const struct http_call_request request = {.method = "GET",
+                                              .url = url,
+                                              .timeout_ns = timeout_ms * NS_PER_MS,
+                                              .most_bytes = BODY_BYTES_MAX};
 
+    (void)snprintf(url, sizeof(url), "http://127.0.0.1:%d%s", port, path);
+    bool is_ok = http_call(&request, &answer, NULL) == ST_OK && answer.outcome == HTTP_ANSWERED &&
+                 answer.status == 200;
     strbuf_reset(out);
-    if (fd < 0) {
-        return false;
-    }
-    int length = snprintf(part, sizeof(part), "GET %s HTTP/1.0\r\nHost: lab\r\n\r\n", path);
-    bool is_sent = send(fd, part, (size_t)length, MSG_NOSIGNAL) == length;
-    while (is_sent && !is_whole && out->length < BODY_BYTES_MAX &&
-           client_wait(fd, POLLIN, until_ms)) {
-        ssize_t count = recv(fd, part, sizeof(part), 0);
-        if (count > 0) {
-            strbuf_put_bytes(out, part, (size_t)count);
-        } else if (count == 0) {
-            is_whole = true;
-        } else if (errno != EAGAIN && errno != EINTR) {
-            break;
-        }
-    }
-    close(fd);
-    char *body = is_whole && !out->has_failed ? strstr(out->text, "\r\n\r\n") : NULL;
-    if (body == NULL || strncmp(out->text, "HTTP/1.", 7) != 0 ||
-        strncmp(out->text + 8, " 200", 4) != 0) {
-        return false;
-    }
-    body += 4;
-    out->length -= (size_t)(body - out->text);
-    memmove(out->text, body, out->length + 1);
-    return true;
+    strbuf_put_bytes(out, answer.body.text, is_ok ? answer.body.length : 0);
+    http_call_end(&answer);
+    return is_ok && !out->has_failed;
 }
 
 /* The response, which points into body; a missing value on failure. */

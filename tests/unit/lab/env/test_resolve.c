@@ -11,6 +11,7 @@
 #include "support/cmocka_all.h"
 
 #define HEADER_BYTES 12
+#define EDNS_BYTES 11 /* the record after the question, which this server drops */
 
 /* A server for one question. */
 struct server {
@@ -33,9 +34,11 @@ static void *serve(void *context)
     socklen_t peer_bytes = sizeof(peer);
     ssize_t length = recvfrom(server->fd, bytes, sizeof(bytes) - sizeof(rows), 0,
                               (struct sockaddr *)&peer, &peer_bytes);
-    if (length < HEADER_BYTES) {
+    if (length < HEADER_BYTES + EDNS_BYTES) {
         return NULL;
     }
+    length -= EDNS_BYTES;
+    bytes[11] = 0;
     bytes[1] = (unsigned char)(bytes[1] + server->id_shift);
     bytes[2] |= 0x80;
     bytes[3] = server->rcode;
@@ -55,7 +58,7 @@ static bool ask(struct server *server, const char *host, struct resolved *out)
     assert_int_equal(getsockname(server->fd, (struct sockaddr *)&address, &bytes), 0);
     server->port = ntohs(address.sin_port);
     assert_int_equal(pthread_create(&server->thread, NULL, serve, server), 0);
-    bool is_good = resolve_host(server->port, host, 10000, out);
+    bool is_good = resolve_host(server->port, host, server->id_shift != 0 ? 300 : 10000, out);
     pthread_join(server->thread, NULL);
     close(server->fd);
     return is_good;
