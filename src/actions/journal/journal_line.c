@@ -10,6 +10,7 @@
 #include <openssl/evp.h>
 
 #include "farshore/base/array.h"
+#include "farshore/base/hex.h"
 
 static const char *const outcomes[] = {"OK", "REFUSED", "UNKNOWN"};
 const struct name_table names_outcome = {outcomes, 3};
@@ -56,7 +57,6 @@ const size_t journal_step_member_count = ARRAY_COUNT(journal_step_members);
 
 bool journal_hash(const char *before, const char *line, size_t length, char out[JOURNAL_HASH_BYTES])
 {
-    static const char hex[] = "0123456789abcdef";
     unsigned char digest[EVP_MAX_MD_SIZE];
     unsigned int count = 0;
     EVP_MD_CTX *hash = EVP_MD_CTX_new();
@@ -65,11 +65,7 @@ bool journal_hash(const char *before, const char *line, size_t length, char out[
                    EVP_DigestUpdate(hash, line, length) == 1 &&
                    EVP_DigestFinal_ex(hash, digest, &count) == 1;
     EVP_MD_CTX_free(hash);
-    for (unsigned i = 0; is_good && i < 32; i++) {
-        out[2 * i] = hex[digest[i] >> 4];
-        out[2 * i + 1] = hex[digest[i] & 15];
-    }
-    out[is_good ? JOURNAL_HASH_BYTES - 1 : 0] = '\0';
+    hex_print(out, digest, is_good ? count : 0);
     return is_good;
 }
 

@@ -5,22 +5,13 @@
  */
 #include "farshore/actions/plan_hash.h"
 
-#include <openssl/evp.h>
+#include "farshore/net/digest.h"
 
 void plan_hash_text(const struct strbuf *text, char out[PLAN_HASH_BYTES])
 {
-    static const char digits[] = "0123456789abcdef";
-    unsigned char digest[EVP_MAX_MD_SIZE];
-    unsigned length = 0;
-    out[0] = '\0';
-    if (!text->has_failed &&
-        EVP_Digest(text->text, text->length, digest, &length, EVP_sha256(), NULL) == 1 &&
-        2 * (size_t)length < PLAN_HASH_BYTES) {
-        for (unsigned i = 0; i < length; i++) {
-            out[2 * i] = digits[digest[i] >> 4];
-            out[2 * i + 1] = digits[digest[i] & 15];
-        }
-        out[(size_t)2 * length] = '\0';
+    _Static_assert(PLAN_HASH_BYTES >= DIGEST_HEX_BYTES, "a plan's hash is a whole SHA-256");
+    if (text->has_failed || !digest_hex(text->text, text->length, out)) {
+        out[0] = '\0';
     }
 }
 

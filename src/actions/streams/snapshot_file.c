@@ -20,6 +20,7 @@
 #include <openssl/evp.h>
 
 #include "farshore/base/file.h"
+#include "farshore/base/hex.h"
 #include "farshore/base/text.h"
 
 struct snapshot_file {
@@ -120,9 +121,7 @@ static enum fs_status end_hash(struct snapshot_file *file, char out[SNAPSHOT_HAS
     if (EVP_DigestFinal_ex(file->hash, digest, &length) != 1 || length != 32) {
         return err_set(err, ST_NO_MEMORY, "%s: cannot compute the checksum", file->path);
     }
-    for (size_t i = 0; i < length; i++) {
-        (void)snprintf(out + 2 * i, 3, "%02x", digest[i]);
-    }
+    hex_print(out, digest, length);
     return ST_OK;
 }
 

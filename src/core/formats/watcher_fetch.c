@@ -7,13 +7,12 @@
 
 #include <string.h>
 
+#include "farshore/base/hex.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/home_marker.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
-
-static const char digits[] = "0123456789abcdef";
 
 const char *watcher_subject(const char *subject, const char *server,
                             char out[WATCHER_SUBJECT_BYTES])
@@ -27,8 +26,8 @@ const char *watcher_subject(const char *subject, const char *server,
             out[length++] = *server;
         } else {
             out[length++] = '%';
-            out[length++] = digits[byte >> 4];
-            out[length++] = digits[byte & 15];
+            hex_print(out + length, server, 1);
+            length += 2;
         }
     }
     out[length] = '\0';
@@ -37,25 +36,20 @@ const char *watcher_subject(const char *subject, const char *server,
 
 void watcher_key_print(const uint8_t key[WATCHER_KEY_BYTES], char out[2 * WATCHER_KEY_BYTES + 1])
 {
-    for (size_t i = 0; i < WATCHER_KEY_BYTES; i++) {
-        *out++ = digits[key[i] >> 4];
-        *out++ = digits[key[i] & 15];
-    }
-    *out = '\0';
+    hex_print(out, key, WATCHER_KEY_BYTES);
 }
 
 static bool read_key(struct json_span value, uint8_t key[WATCHER_KEY_BYTES])
 {
     char text[2 * WATCHER_KEY_BYTES + 1];
-    if (!json_get_text(value, "", text, sizeof(text)) || strlen(text) != sizeof(text) - 1) {
+    if (!json_get_text(value, "", text, sizeof(text)) ||
+        strspn(text, HEX_DIGITS) != sizeof(text) - 1) {
         return false;
     }
-    for (size_t i = 0; text[i] != '\0'; i++) {
-        const char *digit = strchr(digits, text[i]);
-        if (digit == NULL) {
-            return false;
-        }
-        key[i / 2] = (uint8_t)((i % 2 == 0 ? 0 : key[i / 2] << 4) | (int)(digit - digits));
+    for (size_t i = 0; i < WATCHER_KEY_BYTES; i++) {
+        uint64_t byte = 0;
+        (void)hex_parse(text + 2 * i, 2, &byte);
+        key[i] = (uint8_t)byte;
     }
     return true;
 }

@@ -5,6 +5,8 @@
  */
 #include "farshore/core/util/json_out.h"
 
+#include <inttypes.h>
+
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
@@ -102,14 +104,6 @@ void json_time(struct json_out *out, const char *key, int64_t at_ns)
     json_text(out, key, at_ns > 0 ? text : NULL);
 }
 
-static void put_escape(struct strbuf *out, uint32_t unit)
-{
-    strbuf_put(out, "\\u");
-    for (int shift = 12; shift >= 0; shift -= 4) {
-        strbuf_put_char(out, "0123456789abcdef"[(unit >> shift) & 0xf]);
-    }
-}
-
 /* Append one character of a string, and return its length. An invalid byte is copied. */
 static size_t put_character(struct strbuf *out, const char *text, size_t count)
 {
@@ -119,10 +113,10 @@ static size_t put_character(struct strbuf *out, const char *text, size_t count)
         length = length > 0 ? length : 1;
         strbuf_put_bytes(out, text, length);
     } else if (point > 0xffff) {
-        put_escape(out, 0xd800 + ((point - 0x10000) >> 10));
-        put_escape(out, 0xdc00 + (point & 0x3ff));
+        strbuf_printf(out, "\\u%04" PRIx32, 0xd800 + ((point - 0x10000) >> 10));
+        strbuf_printf(out, "\\u%04" PRIx32, 0xdc00 + (point & 0x3ff));
     } else {
-        put_escape(out, point);
+        strbuf_printf(out, "\\u%04" PRIx32, point);
     }
     return length;
 }

@@ -7,40 +7,15 @@
  */
 #include <string.h>
 
+#include "farshore/base/hex.h"
 #include "farshore/base/text.h"
 #include "farshore/core/util/json.h"
-
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
-static int hex_digit(char c)
-{
-    if (is_digit(c)) {
-        return c - '0';
-    }
-    if (c >= 'a' && c <= 'f') {
-        return c - 'a' + 10;
-    }
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
 
 /* Four hex digits at bytes; -1 when they are not. */
 static int32_t hex4(const char *bytes, size_t count)
 {
-    int32_t value = 0;
-    if (count < 4) {
-        return -1;
-    }
-    for (int i = 0; i < 4; i++) {
-        int digit = hex_digit(bytes[i]);
-        if (digit < 0) {
-            return -1;
-        }
-        value = value * 16 + digit;
-    }
-    return value;
+    uint64_t value = 0;
+    return count >= 4 && hex_parse(bytes, 4, &value) ? (int32_t)value : -1;
 }
 
 /* UTF-8 of a code point; lone surrogates come out as three bytes that text_clean() shows as \xNN.

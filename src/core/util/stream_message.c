@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "farshore/base/base64.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/util/json_out.h"
@@ -25,17 +26,8 @@ bool stream_message_next(const struct stream_message *message, size_t *at, const
 
 static void put_base64(struct strbuf *out, const char *bytes, size_t count)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     strbuf_put_char(out, '"');
-    for (size_t i = 0; i < count; i += 3) {
-        unsigned bits = (unsigned)(unsigned char)bytes[i] << 16;
-        bits |= i + 1 < count ? (unsigned)(unsigned char)bytes[i + 1] << 8 : 0;
-        bits |= i + 2 < count ? (unsigned)(unsigned char)bytes[i + 2] : 0;
-        const char four[4] = {digits[bits >> 18], digits[bits >> 12 & 63],
-                              i + 1 < count ? digits[bits >> 6 & 63] : '=',
-                              i + 2 < count ? digits[bits & 63] : '='};
-        strbuf_put_bytes(out, four, 4);
-    }
+    base64_put(out, bytes, count, BASE64_STANDARD);
     strbuf_put_char(out, '"');
 }
 

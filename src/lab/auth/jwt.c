@@ -13,6 +13,7 @@
 #include <openssl/rand.h>
 #include <openssl/sha.h>
 
+#include "farshore/base/base64.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/util/json_out.h"
@@ -39,18 +40,6 @@ bool jwt_key_create(struct jwt_key *out, enum jwt_kind kind)
     key_text_encode(out->seed, seed, sizeof(seed));
     explicit_bzero(seed, sizeof(seed));
     return is_made;
-}
-
-static void put_base64url(struct strbuf *out, const void *bytes, size_t count)
-{
-    for (size_t at = 0; at < count; at += 3) {
-        unsigned char group[5];
-        (void)EVP_EncodeBlock(group, (const unsigned char *)bytes + at,
-                              count - at < 3 ? (int)(count - at) : 3);
-        for (size_t i = 0; i < 4 && group[i] != '='; i++) {
-            strbuf_put_char(out, (char)(group[i] == '+' ? '-' : group[i] == '/' ? '_' : group[i]));
-        }
-    }
 }
 
 static bool sign(const struct jwt_key *key, const char *text, size_t length,
@@ -91,12 +80,12 @@ void jwt_put(struct strbuf *out, const struct jwt_key *issuer, const char *subje
     json_text(&json, "jti", id);
     json_close(&json, '}');
 
-    put_base64url(out, header, sizeof(header) - 1);
+    base64_put(out, header, sizeof(header) - 1, BASE64_URL_UNPADDED);
     strbuf_put_char(out, '.');
-    put_base64url(out, claims.text, claims.length);
+    base64_put(out, claims.text, claims.length, BASE64_URL_UNPADDED);
     is_made = is_made && sign(issuer, out->text + start, out->length - start, signature);
     strbuf_put_char(out, '.');
-    put_base64url(out, signature, sizeof(signature));
+    base64_put(out, signature, sizeof(signature), BASE64_URL_UNPADDED);
     out->has_failed = out->has_failed || !is_made || claims.has_failed || nats->has_failed;
     strbuf_destroy(&claims);
 }

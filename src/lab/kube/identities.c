@@ -15,6 +15,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
+#include "farshore/base/hex.h"
 #include "farshore/base/subprocess.h"
 #include "lab/auth/certificates.h"
 
@@ -115,9 +116,7 @@ static enum fs_status write_site(const struct lab_kube_site *site, struct kubeco
     for (size_t i = 0; i < IDENTITY_COUNT; i++) {
         const struct identity *identity = &identities[i];
         char token[2 * TOKEN_BYTES + 1];
-        for (size_t n = 0; n < TOKEN_BYTES; n++) {
-            (void)snprintf(token + 2 * n, 3, "%02x", random[i][n]);
-        }
+        hex_print(token, random[i], TOKEN_BYTES);
         strbuf_printf(&tokens, "%s,%s,%s%s\n", token, identity->user, identity->name,
                       identity->is_admin ? ",system:masters" : "");
         kubeconfig_add(shared, site, identity, token);

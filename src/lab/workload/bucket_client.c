@@ -12,10 +12,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <openssl/evp.h>
 #include <openssl/sha.h>
 
 #include "bucket_ledger.h"
+#include "farshore/base/base64.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
@@ -118,21 +118,12 @@ const struct bucket_client bucket_client_kv = {
 
 /* ---- objects ---- */
 
-/* With padding, as Go's URLEncoding. out has room for 4 bytes for every 3, and the NUL. */
-static void encode_base64url(char *out, const void *bytes, size_t count)
-{
-    int length = EVP_EncodeBlock((unsigned char *)out, bytes, (int)count);
-    for (int i = 0; i < length; i++) {
-        out[i] = (char)(out[i] == '+' ? '-' : out[i] == '/' ? '_' : out[i]);
-    }
-}
-
 static void print_digest(char out[OBJECT_DIGEST_BYTES], const char *content, size_t length)
 {
     unsigned char hash[SHA256_DIGEST_LENGTH];
     (void)SHA256((const unsigned char *)content, length, hash);
     text_copy(out, OBJECT_DIGEST_BYTES, "SHA-256=");
-    encode_base64url(out + strlen(out), hash, sizeof hash);
+    base64_print(out + strlen(out), hash, sizeof hash, BASE64_URL);
 }
 
 static void meta_subject(char out[SUBJECT_BYTES], unsigned entry)
@@ -140,7 +131,7 @@ static void meta_subject(char out[SUBJECT_BYTES], unsigned entry)
     char name[NAME_BYTES];
     (void)snprintf(name, sizeof name, "entry-%u", entry);
     text_copy(out, SUBJECT_BYTES, LAB_OBJECT_META_PREFIX);
-    encode_base64url(out + strlen(out), name, strlen(name));
+    base64_print(out + strlen(out), name, strlen(name), BASE64_URL);
 }
 
 /* A token that no other client uses. */

@@ -16,6 +16,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
+#include "farshore/base/base64.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/redact.h"
 #include "farshore/base/subprocess.h"
@@ -63,16 +64,6 @@ bool kube_credentials_copy(struct kube_credentials *out, const struct kube_crede
 }
 
 /* ---- checks ---- */
-
-static void put_base64(struct strbuf *out, const char *text, size_t length)
-{
-    for (size_t at = 0; at < length; at += 3) {
-        unsigned char group[5];
-        int count = length - at < 3 ? (int)(length - at) : 3;
-        (void)EVP_EncodeBlock(group, (const unsigned char *)text + at, count);
-        strbuf_put_bytes(out, (const char *)group, 4);
-    }
-}
 
 static enum fs_status set_token(struct kube_credentials *out, const char *token, struct err *err)
 {
@@ -183,7 +174,7 @@ static enum fs_status read_authorization(struct kube_credentials *out,
         strbuf_put_char(&text, ':');
         strbuf_put(&text, config->password != NULL ? config->password : "");
         strbuf_put(&out->authorization, "Basic ");
-        put_base64(&out->authorization, text.text, text.length);
+        base64_put(&out->authorization, text.text, text.length, BASE64_STANDARD);
     }
     strbuf_destroy(&text);
     return status;
@@ -270,7 +261,7 @@ static void put_cluster_info(struct json_out *json, const struct kubeconfig *con
     if (ca[0] != '\0') {
         struct strbuf *out = json_out_key(json, "certificate-authority-data");
         strbuf_put_char(out, '"');
-        put_base64(out, ca, strlen(ca));
+        base64_put(out, ca, strlen(ca), BASE64_STANDARD);
         strbuf_put_char(out, '"');
     }
     json_text_if_any(json, "proxy-url", config->proxy_url);

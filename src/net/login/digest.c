@@ -5,10 +5,11 @@
  */
 #include "farshore/net/digest.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include <openssl/evp.h>
+
+#include "farshore/base/hex.h"
 
 bool digest_short(const void *bytes, size_t count, uint32_t *out)
 {
@@ -23,9 +24,6 @@ bool digest_hex(const void *bytes, size_t count, char out[DIGEST_HEX_BYTES])
 {
     unsigned char all[EVP_MAX_MD_SIZE];
     bool is_done = EVP_Digest(bytes, count, all, NULL, EVP_sha256(), NULL) == 1;
-    out[0] = '\0';
-    for (size_t i = 0; is_done && i < DIGEST_HEX_BYTES / 2; i++) {
-        (void)snprintf(out + 2 * i, 3, "%02x", all[i]);
-    }
+    hex_print(out, all, is_done ? DIGEST_HEX_BYTES / 2 : 0);
     return is_done;
 }

@@ -16,6 +16,8 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/hex.h"
+#include "farshore/net/digest.h"
 
 #define HASH_BYTES 32
 #define HEX_BYTES (2 * HASH_BYTES + 1)
@@ -121,26 +123,6 @@ bool sigv4_read_date(const char *text, size_t length, int64_t *out_ns)
     return time_parse_rfc3339(iso, strlen(iso), out_ns);
 }
 
-static void print_hex(char out[HEX_BYTES], const unsigned char hash[HASH_BYTES])
-{
-    static const char hex[] = "0123456789abcdef";
-    for (size_t i = 0; i < HASH_BYTES; i++) {
-        out[2 * i] = hex[hash[i] >> 4];
-        out[2 * i + 1] = hex[hash[i] & 15];
-    }
-    out[HEX_BYTES - 1] = '\0';
-}
-
-static bool hash_hex(char out[HEX_BYTES], const char *bytes, size_t count)
-{
-    unsigned char hash[EVP_MAX_MD_SIZE];
-    if (EVP_Digest(bytes, count, hash, NULL, EVP_sha256(), NULL) != 1) {
-        return false;
-    }
-    print_hex(out, hash);
-    return true;
-}
-
 static bool put_canonical(struct strbuf *out, const struct sigv4_request *request,
                           const char *signed_names)
 {
@@ -154,7 +136,7 @@ static bool put_canonical(struct strbuf *out, const struct sigv4_request *reques
         strbuf_put_parts(out, (const char *const[]){request->headers[i].name, ":",
                                                     request->headers[i].value, "\n", NULL});
     }
-    if (!hash_hex(body, request->body != NULL ? request->body : "", request->body_bytes)) {
+    if (!digest_hex(request->body != NULL ? request->body : "", request->body_bytes, body)) {
         return false;
     }
     strbuf_put_parts(out, (const char *const[]){"\n", signed_names, "\n", body, NULL});
@@ -187,7 +169,7 @@ static bool sign_text(const struct sigv4_signer *signer, const char *text, size_
                      mac(hash, hash, HASH_BYTES, signer->service, strlen(signer->service)) &&
                      mac(hash, hash, HASH_BYTES, "aws4_request", strlen("aws4_request")) &&
                      mac(hash, hash, HASH_BYTES, text, text_bytes);
-    print_hex(out, hash);
+    hex_print(out, hash, HASH_BYTES);
     explicit_bzero(first, sizeof(first));
     explicit_bzero(hash, sizeof(hash));
     return is_signed;
@@ -198,7 +180,7 @@ static bool put_to_sign(struct strbuf *out, const struct sigv4_signer *signer, c
                         const struct strbuf *canonical)
 {
     char hash[HEX_BYTES];
-    if (!hash_hex(hash, canonical->text, canonical->length)) {
+    if (!digest_hex(canonical->text, canonical->length, hash)) {
         return false;
     }
     strbuf_put_parts(

@@ -14,6 +14,7 @@
 #include <zstd.h>
 
 #include "farshore/base/array.h"
+#include "farshore/base/hex.h"
 
 #define WINDOW_LOG 17
 #define CHAIN_LOG 17
@@ -129,23 +130,13 @@ bool compress_hash(struct compressor *compressor, const char *bytes, size_t coun
     return EVP_DigestUpdate(compressor->hash, bytes, count) == 1;
 }
 
-static void print_hex(const unsigned char *digest, char out[SHA256_TEXT_BYTES])
-{
-    static const char hex[] = "0123456789abcdef";
-    for (unsigned int i = 0; i < 32; i++) {
-        out[2 * i] = hex[digest[i] >> 4];
-        out[2 * i + 1] = hex[digest[i] & 15];
-    }
-    out[64] = '\0';
-}
-
 bool compress_hash_whole(const char *bytes, size_t count, char out[SHA256_TEXT_BYTES])
 {
     unsigned char digest[EVP_MAX_MD_SIZE];
     if (EVP_Digest(bytes, count, digest, NULL, EVP_sha256(), NULL) != 1) {
         return false;
     }
-    print_hex(digest, out);
+    hex_print(out, digest, SHA256_TEXT_BYTES / 2);
     return true;
 }
 
@@ -156,7 +147,7 @@ bool compress_hash_text(struct compressor *compressor, char out[SHA256_TEXT_BYTE
     if (EVP_DigestFinal_ex(compressor->hash, digest, &count) != 1) {
         return false;
     }
-    print_hex(digest, out);
+    hex_print(out, digest, SHA256_TEXT_BYTES / 2);
     if (compressor->out.capacity > KEPT_BYTES) {
         strbuf_destroy(&compressor->out);
     }

@@ -13,6 +13,7 @@
 #include <zstd.h>
 
 #include "farshore/base/file.h"
+#include "farshore/base/hex.h"
 #include "farshore/core/util/json_decode.h"
 #include "record/format/span.h"
 
@@ -167,22 +168,9 @@ static const struct json_field short_line_fields[] = {
     {0},
 };
 
-static int hex_digit(char c)
-{
-    return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 static bool read_digest(const char *text, uint64_t *digest)
 {
-    *digest = 0;
-    for (int i = 0; i < 16; i++) {
-        int value = hex_digit(text[i]);
-        if (value < 0) {
-            return false;
-        }
-        *digest = *digest << 4 | (uint64_t)value;
-    }
-    return text[16] == '\0';
+    return strspn(text, HEX_DIGITS) == 16 && text[16] == '\0' && hex_parse(text, 16, digest);
 }
 
 static enum fs_status take_state_end(struct frame_reader *reader, struct json_reader *in,

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "farshore/base/file.h"
+#include "farshore/base/hex.h"
 #include "recording_impl.h"
 
 #define CHUNK_BYTES ENTRY_MOST_BYTES
@@ -33,7 +34,6 @@ static enum fs_status hash_frame(const struct recording *recording,
                                  const struct recording_frame *frame, EVP_MD_CTX *hash,
                                  char out[SHA256_TEXT_BYTES])
 {
-    static const char hex[] = "0123456789abcdef";
     char *chunk = recording->entry_text;
     unsigned char digest[EVP_MAX_MD_SIZE];
     unsigned int length = 0;
@@ -50,11 +50,7 @@ static enum fs_status hash_frame(const struct recording *recording,
     if (EVP_DigestFinal_ex(hash, digest, &length) != 1) {
         return ST_UNSUPPORTED;
     }
-    for (unsigned int i = 0; i < 32; i++) {
-        out[2 * i] = hex[digest[i] >> 4];
-        out[2 * i + 1] = hex[digest[i] & 15];
-    }
-    out[64] = '\0';
+    hex_print(out, digest, length);
     return ST_OK;
 }
 

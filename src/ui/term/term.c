@@ -26,6 +26,7 @@
 #include <wchar.h>
 
 #include "farshore/base/array.h"
+#include "farshore/base/base64.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 
@@ -404,21 +405,6 @@ void term_restore_from_signal(void)
     term_restore_now();
 }
 
-static void put_base64(struct strbuf *out, const char *text, size_t count)
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-    for (size_t i = 0; i < count; i += 3) {
-        uint32_t bits = (uint32_t)(unsigned char)text[i] << 16;
-        bits |= i + 1 < count ? (uint32_t)(unsigned char)text[i + 1] << 8 : 0;
-        bits |= i + 2 < count ? (uint32_t)(unsigned char)text[i + 2] : 0;
-        strbuf_put_char(out, digits[bits >> 18 & 63]);
-        strbuf_put_char(out, digits[bits >> 12 & 63]);
-        strbuf_put_char(out, i + 1 < count ? digits[bits >> 6 & 63] : '=');
-        strbuf_put_char(out, i + 2 < count ? digits[bits & 63] : '=');
-    }
-}
-
 enum fs_status term_yank(struct term *term, const char *text, struct err *err)
 {
     size_t count = strlen(text);
@@ -431,11 +417,11 @@ enum fs_status term_yank(struct term *term, const char *text, struct err *err)
                        "cannot copy: the text is too long for the terminal's clipboard");
     }
     strbuf_put(&term->out.bytes, "\033]52;c;");
-    put_base64(&term->out.bytes, text, count);
+    base64_put(&term->out.bytes, text, count, BASE64_STANDARD);
     strbuf_put(&term->out.bytes, "\033\\");
     if (term->is_tmux) {
         strbuf_put(&term->out.bytes, "\033Ptmux;\033\033]52;c;");
-        put_base64(&term->out.bytes, text, count);
+        base64_put(&term->out.bytes, text, count, BASE64_STANDARD);
         strbuf_put(&term->out.bytes, "\033\033\\\033\\");
     }
     (void)term_out_flush(&term->out);

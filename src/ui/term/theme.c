@@ -11,6 +11,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
+#include "farshore/base/hex.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/ui/builtin.h"
@@ -135,37 +136,17 @@ static size_t find_name(const char *word, const char *const *names, size_t count
     return i;
 }
 
-static int hex_digit(char c)
-{
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    if (c >= 'a' && c <= 'f') {
-        return c - 'a' + 10;
-    }
-    if (c >= 'A' && c <= 'F') {
-        return c - 'A' + 10;
-    }
-    return -1;
-}
-
 static bool parse_rgb(const char *word, struct theme_color *out)
 {
-    uint8_t parts[3];
+    uint64_t rgb = 0;
 
-    if (strlen(word) != 7) {
+    if (strlen(word) != 7 || !hex_parse(word + 1, 6, &rgb)) {
         return false;
     }
-    for (size_t i = 0; i < 3; i++) {
-        int high = hex_digit(word[1 + 2 * i]);
-        int low = hex_digit(word[2 + 2 * i]);
-        if (high < 0 || low < 0) {
-            return false;
-        }
-        parts[i] = (uint8_t)(high * 16 + low);
-    }
-    *out = (struct theme_color){
-        .kind = COLOR_KIND_RGB, .red = parts[0], .green = parts[1], .blue = parts[2]};
+    *out = (struct theme_color){.kind = COLOR_KIND_RGB,
+                                .red = (uint8_t)(rgb >> 16),
+                                .green = (uint8_t)(rgb >> 8),
+                                .blue = (uint8_t)rgb};
     return true;
 }
 

@@ -16,9 +16,9 @@
 #include "actions/steps/step.h"
 #include "actions/streams/stored_message.h"
 #include "farshore/base/number.h"
+#include "farshore/net/nats_secret.h"
 
 #define HEADER "Nats-Stream-Source: "
-#define HEADERS_BYTES 16384
 
 static enum step_check check_copied(struct step_ctx *ctx)
 {
@@ -45,36 +45,10 @@ static enum step_check check_copied(struct step_ctx *ctx)
     return STEP_CHECK_YES;
 }
 
-static int value_of_digit(char c)
+static uint64_t find_source(const char *text)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    const char *at = c != '\0' ? strchr(digits, c) : NULL;
-    return at != NULL ? (int)(at - digits) : -1;
-}
-
-/* Decode base64 up to the first other character. The output is truncated to fit. */
-static void decode(const char *text, size_t length, char *out, size_t out_bytes)
-{
-    unsigned bits = 0;
-    int held = 0;
-    size_t count = 0;
-    for (size_t i = 0; i < length && value_of_digit(text[i]) >= 0 && count + 1 < out_bytes; i++) {
-        bits = bits << 6 | (unsigned)value_of_digit(text[i]);
-        held += 6;
-        if (held >= 8) {
-            held -= 8;
-            out[count++] = (char)(bits >> held & 0xff);
-        }
-    }
-    out[count] = '\0';
-}
-
-uint64_t step_source_of(const char *headers, size_t length)
-{
-    char text[HEADERS_BYTES];
     const char *last = NULL;
     uint64_t number = 0;
-    decode(headers, length, text, sizeof(text));
     for (const char *at = strstr(text, HEADER); at != NULL; at = strstr(at + 1, HEADER)) {
         last = at + strlen(HEADER); /* use the last: the message may have been sourced before */
     }
@@ -84,6 +58,15 @@ uint64_t step_source_of(const char *headers, size_t length)
     }
     last++;
     return number_parse_u64(last, strcspn(last, " \r\n"), &number) ? number : 0;
+}
+
+uint64_t step_source_of(const char *headers, size_t length)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    uint64_t source = nats_secret_decode(&text, headers, length) ? find_source(text.text) : 0;
+    strbuf_destroy(&text);
+    return source;
 }
 
 struct copied {

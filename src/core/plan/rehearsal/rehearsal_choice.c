@@ -5,6 +5,8 @@
  *        rehearsal stop one. Unknown space is no space.
  * See:   include/farshore/core/plan/rehearsal_plan.h; tests/unit/core/formats/test_rehearsal.c
  */
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "core/plan/plan_impl.h"
@@ -68,12 +70,8 @@ static const char *find_obstacle(const struct rehearsal_stream *stream)
 static void name_stream(struct plan *plan, struct rehearsal_stream *stream, uint32_t token,
                         size_t index)
 {
-    char run[9] = "", number[NUMBER_TEXT_BYTES];
-    for (size_t i = 0; i < 8; i++) {
-        run[i] = "0123456789abcdef"[(token >> (28 - 4 * i)) & 15];
-    }
-    number_print_u64(number, index + 1);
-    text_copy(stream->copy, sizeof(stream->copy), JOIN(plan, REHEARSAL_PREFIX, run, "_", number));
+    (void)snprintf(stream->copy, sizeof(stream->copy), REHEARSAL_PREFIX "%08" PRIx32 "_%zu", token,
+                   index + 1);
     text_copy(stream->stand_in, sizeof(stream->stand_in),
               JOIN(plan, stream->copy, REHEARSAL_SUFFIX));
 }
