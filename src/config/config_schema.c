@@ -880,7 +880,7 @@ static const struct config_map kubernetes_map = {
     "kubernetes", kubernetes_keys, ARRAY_COUNT(kubernetes_keys), sizeof(struct config_kubernetes)};
 
 static const char *const write_mode_words[] = {
-    [WRITE_UNLESS_SUBSCRIBED] = "auto", [WRITE_ALWAYS] = "always", [WRITE_NEVER] = "never"};
+    [WRITE_AUTO] = "auto", [WRITE_ALWAYS] = "always", [WRITE_NEVER] = "never"};
 static const struct name_table write_modes = {write_mode_words, ARRAY_COUNT(write_mode_words)};
 
 static const char *const webhook_words[] = {"json", "slack", "pagerduty"};
@@ -1039,7 +1039,7 @@ static const struct config_key top_keys[] = {
      .kind = KIND_WORD,
      .offset = AT(config, write_probes),
      .words = &write_modes,
-     .help = "auto: only where no client subscribes; always; or never (auto)"},
+     .help = "auto: unless an MQTT client could receive one; always; or never (auto)"},
     {.name = "no_system_account",
      .kind = KIND_BOOL,
      .offset = AT(config, has_no_system_account),

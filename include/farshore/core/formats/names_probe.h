@@ -68,7 +68,7 @@ extern const struct name_table names_confidence;
 
 /* When a write probe is published. Otherwise the stream's leader is queried. */
 enum write_mode {
-    WRITE_UNLESS_SUBSCRIBED,
+    WRITE_AUTO, /* unless an MQTT client could receive it */
     WRITE_ALWAYS,
     WRITE_NEVER,
 };
