@@ -1,7 +1,7 @@
 """A post-mortem as its reader sees it, and its comparison with what a test knows to have happened.
 
 Times are seconds since 1970. A test notes the clock before it causes something and after it has seen the effect, so no
-comparison depends on the machine's speed.
+comparison depends on the machine's speed. It also makes each period that it looks for in the chart long enough, with fill_column().
 """
 
 import csv
@@ -10,12 +10,14 @@ import pathlib
 import re
 import struct
 import subprocess
+import time
 
 import labs
 
 FIRST_PAGE_LINES, UNFOLDED_LINES = 60, 300
 SAMPLE_S = 3  # between two samples of a large deployment, plus the second that a printed time leaves out
 RATE_S = 4  # over which a rate is measured
+COLUMN_S = 8  # of the chart, for an incident of ten minutes
 LEDGER_ENTRY = struct.Struct("=QIHBB")  # struct worker_ledger_entry
 
 
@@ -23,6 +25,11 @@ def read_acks(folder):
     """When each message in a folder of the lab's ledger was acknowledged, in order."""
     return sorted((int(path.name.partition("-")[0], 16) + after_ms) / 1000 for path in pathlib.Path(folder).iterdir()
                   for _, after_ms, _, is_acked, _ in LEDGER_ENTRY.iter_unpack(path.read_bytes()) if is_acked)
+
+
+def fill_column(since, column_s=COLUMN_S):
+    """Waits until the period from this moment has a whole column in the chart. On a fast machine, a stage may be shorter than one."""
+    time.sleep(max(0, since + 2 * column_s + 1 - time.time()))
 
 
 def seconds_of(length):

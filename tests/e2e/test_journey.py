@@ -19,7 +19,7 @@ import incident
 import labs
 import manual
 from incident import TIME
-from post_mortem import RATE_S, SAMPLE_S, PostMortem, range_of, read_acks
+from post_mortem import RATE_S, SAMPLE_S, PostMortem, fill_column, range_of, read_acks
 from servers import server_version
 
 PAGE = "docs/start/tutorial.md"
@@ -219,11 +219,13 @@ class Journey(incident.Incident):
 
     def test_keys_alone(self):
         console, wall = self.console, self.wall
-        console.wait("both regions are OK for 00:(0[6-9]|[1-5])")  # enough samples for the loss
+        console.wait("both regions are OK")
+        fill_column(time.time())  # which also gives enough samples for the loss
         with self.timing("outage"):
             self.inject("crash")
             for screen in (console, wall):
                 screen.wait(rf"{TIME} of RTO {TIME} +detected {TIME} +\[failover\] +apps +return +reconcile +failback")
+        fill_column(self.during["outage"][0] + SAMPLE_S)  # without writes
         with self.timing("failover"):
             self.fail_over(words_most=101)
         self.open_next("repair rg1", "return rg1: READY")
@@ -232,6 +234,7 @@ class Journey(incident.Incident):
         console.wait(HEADLINE + STRANDED)
         wall.wait(STRANDED)
         console.press("Escape")
+        fill_column(self.during["outage"][1])  # in which rg1 is DOWN
         with self.timing("return"):
             self.inject("start")
             console.wait(rf"return {TIME} +\[reconcile\]", 120)
@@ -246,6 +249,7 @@ class Journey(incident.Incident):
         self.run_audit()
         console.press("Escape")
         self.assertNotRegex(console.wait(rf"reconcile {TIME} +\[failback\]").string, HEADLINE + STRANDED)
+        fill_column(self.during["return"][0])  # with writes
         with self.timing("failback"):
             early_loss = self.fail_back()
         console.press("Escape")

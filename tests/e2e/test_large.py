@@ -23,7 +23,7 @@ import unittest
 from incident import PROGRAM, Screen
 from checks import retry
 from operator_mode import write_private
-from post_mortem import SAMPLE_S, PostMortem, range_of
+from post_mortem import SAMPLE_S, PostMortem, fill_column, range_of
 from servers import server_version
 from testbed import Testbed
 
@@ -112,6 +112,7 @@ class Large(unittest.TestCase):
         self.assertLessEqual(len(phrase), PHRASE_MOST, phrase)
         console.type(phrase)
         console.wait("TAB, then ENTER")
+        fill_column(times[-1], column_s=2)  # in which no writes are accepted
         times.append(time.time())
         console.press("Tab", "Enter")
         self.assertEqual(console.wait_for_end("failover", 300), "DONE", console.text())
