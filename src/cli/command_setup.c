@@ -41,6 +41,7 @@
 #include "farshore/setup/setup_spread.h"
 #include "farshore/setup/setup_tail.h"
 #include "farshore/setup/setup_warnings.h"
+#include "setup_alarms.h"
 
 #define CONFIRMATION "yes"
 #define REASON "farshore setup"
@@ -59,7 +60,8 @@ struct setup_args {
 static const struct option_spec own_table[] = {
     {"--yes", NULL, "create what is missing without asking", OWN(yes)},
     {"--mirrors", NULL,
-     "also create a mirror for each stream, KV bucket and object store that has none",
+     "also create a mirror for each stream, KV bucket and object store that has none, and replace "
+     "outdated ones",
      OWN(mirrors)},
     {"--tail-mirrors", NULL,
      "also create a tail mirror beside each origin that has a mirror (failover.keep_names)",
@@ -354,7 +356,10 @@ static struct permit *confirm(struct setup_ctx *ctx)
         if (isatty(STDIN_FILENO) == 0 || isatty(STDOUT_FILENO) == 0) {
             return NULL;
         }
-        strbuf_put(&ctx->out, "\nType \"" CONFIRMATION "\" to create what is missing: ");
+        strbuf_put(&ctx->out, "\nType \"" CONFIRMATION "\" to create what is missing");
+        strbuf_put(&ctx->out, setup_missing_upgrades(&ctx->state) > 0
+                                  ? ", and to upgrade what is outdated: "
+                                  : ": ");
         if (!flush_text(&ctx->out) || fgets(typed, sizeof(typed), stdin) == NULL) {
             return NULL;
         }
@@ -403,6 +408,13 @@ static bool is_brief(const struct setup_ctx *ctx)
     return ctx->args->unattended || ctx->args->erase_replaced;
 }
 
+static void make_run(char run[JOURNAL_RUN_BYTES], const char *verb)
+{
+    unsigned random = 0;
+    (void)!getentropy(&random, sizeof(random));
+    journal_make_run(run, clock_wall_ns(), verb, random);
+}
+
 /* A terminal shows only the latest line. */
 static void print_progress(const char *text, bool is_first)
 {
@@ -442,6 +454,17 @@ static enum fs_status create_mirrors(struct setup_ctx *ctx, const struct permit 
                : ST_OK;
 }
 
+/* It is a run of its own, because each run has one journal. */
+static enum fs_status upgrade_mirrors(struct setup_ctx *ctx, const struct permit *permit)
+{
+    char run[JOURNAL_RUN_BYTES];
+    struct setup_creation creation = creation_of(ctx, permit, REASON);
+    make_run(run, "setup");
+    creation.head.run = run;
+    return setup_missing_upgrades(&ctx->state) > 0 ? setup_upgrades_run(&creation, &ctx->err)
+                                                   : ST_OK;
+}
+
 static enum fs_status create(struct setup_ctx *ctx, const struct permit *permit)
 {
     struct setup_state *state = &ctx->state;
@@ -455,7 +478,7 @@ static enum fs_status create(struct setup_ctx *ctx, const struct permit *permit)
         status = spread_own(ctx, permit);
         state->spread.state = status == ST_OK ? SETUP_MIRROR_CREATED : SETUP_MIRROR_FAILED;
     }
-    return status;
+    return status == ST_OK ? upgrade_mirrors(ctx, permit) : status;
 }
 
 /* False without memory. */
@@ -620,10 +643,23 @@ static int print_nack(struct setup_ctx *ctx)
                : SETUP_EXIT_DONE;
 }
 
+static enum fs_status find_upgrades(struct setup_ctx *ctx)
+{
+    struct setup_state *state = &ctx->state;
+    if (!setup_upgrades_find(&state->facts, &ctx->config->copies.archives, &state->patterns,
+                             &state->upgrades)) {
+        return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
+    }
+    setup_upgrades_query(ctx->api, &state->facts, &state->upgrades);
+    setup_skip_alarmed(ctx->config, &state->upgrades);
+    return ST_OK;
+}
+
 static int set_up(struct setup_ctx *ctx)
 {
     struct setup_state *state = &ctx->state;
     enum fs_status status = find_all(ctx);
+    status = status == ST_OK && state->wants_mirrors ? find_upgrades(ctx) : status;
     if (status != ST_OK) {
         return fail(ctx, status);
     }
@@ -632,7 +668,9 @@ static int set_up(struct setup_ctx *ctx)
         setup_report(state, &ctx->out);
     } else {
         setup_report_misfits(state, &ctx->out);
-        strbuf_put(&ctx->out, ctx->out.length > 0 ? "\nCreating what fits:\n" : "");
+        strbuf_put(&ctx->out, ctx->out.length == 0                ? ""
+                              : setup_missing_upgrades(state) > 0 ? "\nCreating and replacing:\n"
+                                                                  : "\nCreating what fits:\n");
         (void)flush_text(&ctx->out);
     }
     struct permit *permit = is_missing ? confirm(ctx) : NULL;
@@ -657,12 +695,10 @@ static int set_up(struct setup_ctx *ctx)
 static void name_run(struct setup_ctx *ctx)
 {
     char host[64] = "";
-    unsigned random = 0;
     (void)gethostname(host, sizeof(host) - 1);
     user_name_read(ctx->user, sizeof(ctx->user));
     (void)text_clean(ctx->host, sizeof(ctx->host), host, strlen(host));
-    (void)!getentropy(&random, sizeof(random));
-    journal_make_run(ctx->run, clock_wall_ns(), is_brief(ctx) ? LOCK_BRIEF_VERB : "setup", random);
+    make_run(ctx->run, is_brief(ctx) ? LOCK_BRIEF_VERB : "setup");
 }
 
 /* Each domain gets a state of its own. */
@@ -966,6 +1002,7 @@ static int take_patterns(const struct option_list *values, char *rows[OPTIONS_LI
 
 static void end_state(struct setup_state *state)
 {
+    free(state->upgrades.rows);
     setup_mirrors_end(&state->reservations);
     setup_mirrors_end(&state->tails);
     setup_mirrors_end(&state->mirrors);
@@ -1078,8 +1115,10 @@ const struct command cmd_setup = {
         "for each stream, KV bucket and\n"
         "object store; with --tail-mirrors, a small copy of each mirrored origin in its own "
         "region.\n"
-        "Creates it after --yes, or after \"yes\" is typed on a terminal. Existing streams\n"
-        "change only with --repair or --erase-replaced, so it is safe to run again.\n"
+        "Creates it after --yes, or after \"yes\" is typed on a terminal. It is safe to run "
+        "again.\n"
+        "--mirrors also lists and replaces the mirrors of an older farshore. Other existing\n"
+        "streams change only with --repair or --erase-replaced.\n"
         "Two subcommands write into farshore.d, beside farshore.yaml:\n"
         "  logins   farshore's own users; with --yes, create them with nsc, test them, put them\n"
         "           into the configuration, and write the folders\n"
@@ -1099,7 +1138,7 @@ const struct command cmd_setup = {
         "Name a PART, as in the parentheses, to get that file alone.\n"
         "docs/start/setup.md has the details. Exit codes:\n"
         "  0  nothing is missing, apart from the mirrors that are listed as skipped\n"
-        "  1  something is missing, and its creation was not confirmed\n"
+        "  1  something is missing or outdated, and its creation was not confirmed\n"
         "  2  something cannot be created\n"
         "  3  unknown: a server, a login or a stream did not respond\n"
         "--repair without --yes ends with the exit code of `plan repair`.\n",

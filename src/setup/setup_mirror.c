@@ -86,6 +86,18 @@ bool setup_wants_quiet(const struct setup_facts *facts, const struct ready_strea
            !setup_is_listed(&facts->read_from_mirrors, account, origin->name);
 }
 
+bool setup_lacks_import(const struct setup_facts *facts, const struct setup_account *account)
+{
+    for (size_t i = 0; account->has_quiet_import != TRI_YES && i < account->stream_count; i++) {
+        const struct ready_stream *stream = &account->streams[i];
+        if (stream->origin == NULL && !setup_is_own(stream->name) &&
+            setup_wants_quiet(facts, stream)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum fs_status setup_mirror_config(const struct setup_facts *facts,
                                    const struct ready_stream *origin, struct strbuf *out,
                                    struct err *err)
@@ -119,7 +131,7 @@ bool setup_put_limit(struct strbuf *config, int64_t max_bytes)
 bool setup_complete_config(const struct setup_mirror *row, struct strbuf *config)
 {
     bool is_whole = setup_put_limit(config, row->max_bytes);
-    if (is_whole && row->is_auto) {
+    if (is_whole) {
         struct strbuf before = *config;
         strbuf_init(config, before.alloc);
         is_whole = auto_mark_put(json_span_buf(&before), config, NULL) == ST_OK;
@@ -221,8 +233,6 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
             text_copy(row->why, sizeof(row->why),
                       "the counters go on counting after a failover only in files, and with "
                       "keep_names in a super-cluster");
-        } else if (setup_wants_quiet(facts, origin) && row->account->has_quiet_import != TRI_YES) {
-            text_copy(row->why, sizeof(row->why), SETUP_LACKS_IMPORT);
         } else if (setup_is_work_queue(origin)) {
             text_copy(
                 row->why, sizeof(row->why),

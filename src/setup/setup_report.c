@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/number.h"
+#include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/pair_notes.h"
 #include "farshore/core/formats/scaling.h"
@@ -35,6 +36,20 @@ static size_t count_in(const struct setup_mirrors *mirrors, enum setup_mirror_st
         count += mirrors->rows[i].state == wanted ? 1 : 0;
     }
     return count;
+}
+
+static size_t count_upgrades(const struct setup_state *state, enum setup_mirror_state wanted)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < state->upgrades.count; i++) {
+        count += state->upgrades.rows[i].state == wanted ? 1 : 0;
+    }
+    return count;
+}
+
+size_t setup_missing_upgrades(const struct setup_state *state)
+{
+    return count_upgrades(state, SETUP_MIRROR_MISSING);
 }
 
 /* Among the mirrors and tail mirrors that the options ask for. */
@@ -67,7 +82,8 @@ bool setup_is_spread_missing(const struct setup_state *state)
 bool setup_is_missing(const struct setup_state *state)
 {
     return setup_is_spread_missing(state) ||
-           setup_missing_own(state) + setup_missing_mirrors(state) > 0 ||
+           setup_missing_own(state) + setup_missing_mirrors(state) + setup_missing_upgrades(state) >
+               0 ||
            (state->far != NULL &&
             setup_missing_own(state->far) + setup_missing_mirrors(state->far) > 0);
 }
@@ -163,6 +179,56 @@ static void report_mirrors(const struct setup_state *state, struct strbuf *out)
     }
     for (size_t i = 0; state->wants_mirrors && i < mirrors->count; i++) {
         report_mirror(&mirrors->rows[i], out);
+    }
+    for (size_t i = 0; state->wants_mirrors && i < state->facts.account_count; i++) {
+        if (setup_lacks_import(&state->facts, &state->facts.accounts[i])) {
+            strbuf_printf(
+                out,
+                LINE
+                "account %s lacks the import " SHARE_MIRROR_API
+                ", so its mirrors answer direct gets or will stop; run \"farshore setup logins\"\n",
+                "warning", state->facts.accounts[i].name);
+        }
+    }
+}
+
+static void report_upgrade(const struct setup_upgrade *row, struct strbuf *out)
+{
+    static const char *const words[] = {[SETUP_MIRROR_MISSING] = "outdated",
+                                        [SETUP_MIRROR_SKIPPED] = "skipped",
+                                        [SETUP_MIRROR_FAILED] = "failed",
+                                        [SETUP_MIRROR_UNKNOWN] = "unknown",
+                                        [SETUP_MIRROR_CREATED] = "replaced"};
+    bool stays = row->state != SETUP_MIRROR_MISSING && row->state != SETUP_MIRROR_CREATED;
+    strbuf_printf(out, LINE "mirror %s/%s of %s (%s)%s: %s\n", words[row->state],
+                  row->account->name, row->name, row->origin->name, row->region,
+                  stays ? " is not upgraded" : "", row->why);
+}
+
+/* Those that only get the mark share a line. */
+static void report_upgrades(const struct setup_upgrades *upgrades, struct strbuf *out)
+{
+    size_t unmarked = 0, marked = 0;
+    for (size_t i = 0; i < upgrades->count; i++) {
+        const struct setup_upgrade *row = &upgrades->rows[i];
+        if (row->why[0] != '\0') {
+            report_upgrade(row, out);
+        } else if (row->state == SETUP_MIRROR_CREATED) {
+            marked++;
+        } else {
+            unmarked++;
+        }
+    }
+    if (unmarked > 0) {
+        strbuf_printf(
+            out,
+            LINE
+            "%zu %s farshore's mark, with which the observer erases what an origin has removed\n",
+            "outdated", unmarked, unmarked == 1 ? "mirror lacks" : "mirrors lack");
+    }
+    if (marked > 0) {
+        strbuf_printf(out, LINE "%zu %s as farshore's\n", "marked", marked,
+                      marked == 1 ? "mirror" : "mirrors");
     }
 }
 
@@ -273,6 +339,11 @@ void setup_report_misfits(const struct setup_state *state, struct strbuf *out)
         report_misfits(state->far, out);
     }
     report_misfits(state, out);
+    for (size_t i = 0; i < state->upgrades.count; i++) {
+        if (setup_upgrade_replaces(&state->upgrades.rows[i])) {
+            report_upgrade(&state->upgrades.rows[i], out);
+        }
+    }
 }
 
 static void report_accounts(const struct setup_state *state, struct strbuf *out)
@@ -341,6 +412,7 @@ static void report_region(const struct setup_state *state, struct strbuf *out)
     }
     report_spread(state, out);
     report_mirrors(state, out);
+    report_upgrades(&state->upgrades, out);
     report_reservations(&state->reservations, out);
     report_tails(state, out);
     report_shortages(state, out);
@@ -385,7 +457,9 @@ void setup_report(const struct setup_state *state, struct strbuf *out)
 static bool has_unknown(const struct setup_state *state, bool needs_lists)
 {
     bool is_unknown =
-        state->facts.login_error[0] != '\0' || count_mirrors(state, SETUP_MIRROR_UNKNOWN) > 0;
+        state->facts.login_error[0] != '\0' ||
+        count_mirrors(state, SETUP_MIRROR_UNKNOWN) + count_upgrades(state, SETUP_MIRROR_UNKNOWN) >
+            0;
     for (size_t i = 0; i < OWN_STREAM_COUNT; i++) {
         is_unknown = is_unknown || state->own[i].state == OWN_UNKNOWN;
     }
@@ -402,7 +476,9 @@ enum setup_exit setup_exit_code(const struct setup_state *state)
         if (has_unknown(one, needs_lists)) {
             return SETUP_EXIT_UNKNOWN;
         }
-        has_failed = has_failed || count_mirrors(one, SETUP_MIRROR_FAILED) > 0;
+        has_failed =
+            has_failed ||
+            count_mirrors(one, SETUP_MIRROR_FAILED) + count_upgrades(one, SETUP_MIRROR_FAILED) > 0;
     }
     return has_failed                ? SETUP_EXIT_FAILED
            : setup_is_missing(state) ? SETUP_EXIT_MISSING
@@ -484,7 +560,10 @@ static void put_creation(const struct setup_state *state, const char *config, st
         strbuf_put(&words, " --streams ");
         strbuf_put_shell(&words, ((const char *const *)state->patterns.rows)[i]);
     }
-    put_command(out, config, words.text, "create what is missing");
+    put_command(out, config, words.text,
+                setup_missing_upgrades(state) > 0
+                    ? "create what is missing, and upgrade what is outdated"
+                    : "create what is missing");
     strbuf_destroy(&words);
 }
 

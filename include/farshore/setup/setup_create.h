@@ -32,4 +32,9 @@ struct lock_options setup_lock_options(const struct setup_creation *creation);
  */
 enum fs_status setup_create_mirrors(const struct setup_creation *creation, struct err *err);
 
+/* Create one mirror under the caller's lock and journal, and set its state. Returns as api_change(). */
+enum fs_status setup_create_mirror(const struct setup_creation *creation,
+                                   const struct api_right *right, struct setup_mirror *mirror,
+                                   struct err *err);
+
 #endif

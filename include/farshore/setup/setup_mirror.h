@@ -13,9 +13,6 @@
 #include "farshore/setup/setup_origin.h"
 
 #define SETUP_MISFIT "it does not fit: " /* begins `why` with is_too_large */
-#define SETUP_LACKS_IMPORT                                                                         \
-    "it answers direct gets, also with old values, because its account lacks the import that "     \
-    "\"farshore setup logins\" adds"
 
 enum setup_mirror_state {
     SETUP_MIRROR_MISSING,
@@ -38,7 +35,7 @@ struct setup_mirror {
     const char *tail_of; /* of a tail mirror: the name of the origin's mirror; else NULL */
     const struct setup_mirror *planned; /* of a reservation: its mirror, if that is missing too */
     int64_t max_bytes;                  /* chosen by setup_fit(); 0: as in config */
-    bool is_auto;                       /* the observer creates it, so it gets AUTO_MARK_KEY */
+    bool is_replacement;                /* its config is that of the mirror that it replaces */
     bool is_too_large;                  /* setup_fit() found no space for it */
     bool needs_opt_in;                  /* the observer leaves out this work queue */
     bool lacks_mirror;                  /* of a tail mirror: setup_fit() has left out its mirror */
@@ -95,11 +92,14 @@ bool setup_is_concerned(const struct config_list *patterns, const struct setup_a
 /* Set max_bytes in a config; 0 changes nothing. False without memory. */
 bool setup_put_limit(struct strbuf *config, int64_t max_bytes);
 
-/* The same with the row's max_bytes. The observer's mirrors also get their mark. */
+/* The same with the row's max_bytes. It also gets farshore's mark. */
 bool setup_complete_config(const struct setup_mirror *row, struct strbuf *config);
 
 /* Should the origin's mirror answer no gets, provided that its account has the import for that? */
 bool setup_wants_quiet(const struct setup_facts *facts, const struct ready_stream *origin);
+
+/* Has the account such an origin, but not the import on every server? */
+bool setup_lacks_import(const struct setup_facts *facts, const struct setup_account *account);
 
 /* Append the config of the origin's mirror in the other region. facts and the result are as for
  * setup_mirrors_find() and edit_object(). */

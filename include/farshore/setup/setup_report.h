@@ -7,6 +7,7 @@
 #include "farshore/actions/own_streams.h"
 #include "farshore/core/views/accept.h"
 #include "farshore/setup/setup_mirror.h"
+#include "farshore/setup/setup_upgrade.h"
 
 enum setup_exit {
     SETUP_EXIT_DONE,
@@ -33,6 +34,7 @@ struct setup_state {
     struct setup_spread spread;
     struct setup_mirrors mirrors, tails;
     struct setup_mirrors reservations; /* across domains */
+    struct setup_upgrades upgrades;    /* with --mirrors, in a super-cluster */
     bool wants_mirrors;                /* --mirrors */
     bool wants_tails;                  /* --tail-mirrors */
     bool skips_optional_tails;         /* those that gates and watchers make unnecessary */
@@ -55,13 +57,14 @@ struct setup_state {
 /* Missing things that a confirmation would create. Tail mirrors and reservations count as mirrors. */
 size_t setup_missing_own(const struct setup_state *state);
 size_t setup_missing_mirrors(const struct setup_state *state);
+size_t setup_missing_upgrades(const struct setup_state *state);
 bool setup_is_spread_missing(const struct setup_state *state);
 bool setup_is_missing(const struct setup_state *state); /* any of those, here or in `far` */
 
 /* Append one line for each of farshore's streams, each missing mirror and each caveat. */
 void setup_report(const struct setup_state *state, struct strbuf *out);
 
-/* Append only the lines of what does not fit. */
+/* Append only the lines of what does not fit, and of the mirrors that are about to be replaced. */
 void setup_report_misfits(const struct setup_state *state, struct strbuf *out);
 
 /* Append only the lines about single streams that setup_report_warnings() does not sum up, and about what

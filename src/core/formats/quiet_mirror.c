@@ -17,7 +17,8 @@ bool quiet_mirror_suits(const struct stream_config *origin)
 bool quiet_mirror_is_or_was(struct json_span config)
 {
     const struct stream_config view = stream_config_of(config);
-    return view.is_mirror ? view.mirror.is_quiet : json_member(view.metadata, QUIET_KEY).length > 0;
+    return view.is_mirror ? view.mirror.is_quiet
+                          : json_member(view.metadata, QUIET_MIRROR_KEY).length > 0;
 }
 
 enum fs_status quiet_mirror_put(struct json_span config, struct strbuf *out, struct err *err)
@@ -33,7 +34,8 @@ enum fs_status quiet_mirror_put(struct json_span config, struct strbuf *out, str
         status = edit_object(config.text, config.length, edits, ARRAY_COUNT(edits), &edited, err);
     }
     if (status == ST_OK) {
-        status = edit_with_note(edited.text, edited.length, NULL, QUIET_KEY, "true", out, err);
+        status =
+            edit_with_note(edited.text, edited.length, NULL, QUIET_MIRROR_KEY, "true", out, err);
     }
     strbuf_destroy(&edited);
     strbuf_destroy(&mirror);

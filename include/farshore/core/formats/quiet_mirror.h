@@ -19,7 +19,7 @@
 #include "farshore/core/formats/stream_info.h"
 
 /* In the metadata. It outlasts a promotion, so that the pair's next mirror is of the same kind. */
-#define QUIET_KEY "farshore.quiet"
+#define QUIET_MIRROR_KEY "farshore.no_gets"
 #define QUIET_SINCE_MINOR 15 /* of SHARE_MIRROR_VERSION */
 
 /* Would a plain mirror answer this origin's gets, and can a quiet one copy it? That of a queue resets

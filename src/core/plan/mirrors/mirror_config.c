@@ -29,8 +29,10 @@
 /* Drop what only an origin may have, and name the origin. */
 static enum fs_status as_mirror(const struct mirror_spec *spec, struct strbuf *out, struct err *err)
 {
-    static const struct edit notes[] = {
-        {PROMOTED_KEY, NULL}, {AUTO_MARK_KEY, NULL}, {OVERRIDES_KEY, NULL}, {QUIET_KEY, NULL}};
+    static const struct edit notes[] = {{PROMOTED_KEY, NULL},
+                                        {AUTO_MARK_KEY, NULL},
+                                        {OVERRIDES_KEY, NULL},
+                                        {QUIET_MIRROR_KEY, NULL}};
     struct strbuf wanted, config;
     strbuf_init(&wanted, out->alloc);
     strbuf_init(&config, out->alloc);

@@ -44,10 +44,10 @@ static void a_mirror_is_made_quiet_and_keeps_its_other_members(void **state)
     assert_string_equal(out.text,
                         "{\"mirror\":{\"name\":\"A\",\"opt_start_seq\":7,\"external\":{\"api\":"
                         "\"$NRG.FARSHORE\"}},\"mirror_direct\":false,\"metadata\":{"
-                        "\"farshore.quiet\":\"true\"}}");
+                        "\"farshore.no_gets\":\"true\"}}");
     assert_true(quiet_mirror_is_or_was(json_span_buf(&out)));
     assert_true(
-        quiet_mirror_is_or_was(json_span_text("{\"metadata\":{\"farshore.quiet\":\"true\"}}")));
+        quiet_mirror_is_or_was(json_span_text("{\"metadata\":{\"farshore.no_gets\":\"true\"}}")));
     assert_int_equal(quiet_mirror_put(json_span_text("{}"), &out, NULL), ST_INVALID);
     strbuf_destroy(&out);
 }

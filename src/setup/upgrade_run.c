@@ -1,0 +1,428 @@
+/*
+ * upgrade_run.c - mark and replace the outdated mirrors, under the lock and with a journal.
+ *
+ * How:   a few mirrors at a time, so that their copies take little of the account and of the link. Each
+ *        round decides without the lock, and if there is something to send, again with it.
+ * Rules: the journal names no cluster, so that plans do not take it for a run that moved streams.
+ * See:   setup_upgrade.h; upgrade_step.h; tests/integration/setup/quiet_mirrors.py
+ */
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "farshore/actions/link_pace.h"
+#include "farshore/actions/mirror_link.h"
+#include "farshore/actions/move_store.h"
+#include "farshore/actions/run_copy.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/base/wait.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/core/formats/auto_mark.h"
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/setup/setup_create.h"
+#include "farshore/setup/setup_query.h"
+#include "upgrade_find.h"
+#include "upgrade_step.h"
+
+#define STEP "upgrade"
+#define BATCH_MOST 8
+#define ATTEMPTS_MOST 5 /* a deleted stream holds its name and its space for a moment */
+
+struct job {
+    struct setup_upgrade *row;
+    struct upgrade_reads reads;
+    struct upgrade_step step;
+    struct wait wait;             /* since its last progress */
+    uint64_t copied;              /* the sum of the last sequences of its two streams */
+    unsigned attempts;            /* of the same step */
+    char problem[ERR_TEXT_BYTES]; /* of the last attempt */
+};
+
+struct upgrader {
+    const struct setup_creation *creation;
+    struct setup_facts facts; /* queried after the missing mirrors were created */
+    struct api_right right;
+    struct link_pace *link;
+    struct link_ticket ticket;
+    int64_t reported_ns; /* 0 before the first report */
+    size_t count;
+    struct job jobs[BATCH_MOST];
+};
+
+static bool is_open(const struct job *job)
+{
+    return job->row->state == SETUP_MIRROR_MISSING;
+}
+
+static const char *name_of_step(const struct job *job)
+{
+    return job->step.is_of_copy ? job->row->copy : job->row->name;
+}
+
+/* ---- requests ---- */
+
+/* False, with the job's problem, unless the servers confirmed it. */
+static bool send_change(const struct upgrader *self, struct job *job, const char *subject,
+                        const char *body)
+{
+    const struct setup_upgrade *row = job->row;
+    const struct api_request request = {.region = row->region, .subject = subject, .body = body};
+    struct api_right right = self->right;
+    struct api_reply reply = {0};
+    struct err err = {0};
+    right.drop = (struct drop){DROP_COPY, row->origin->name, row->region};
+    enum fs_status status = api_change(api_in_account(self->creation->api, row->account->key),
+                                       &right, &request, &reply, &err);
+    bool is_done = status == ST_OK && reply.outcome == OUTCOME_OK;
+    text_copy(job->problem, sizeof(job->problem), status == ST_OK ? reply.text : err.text);
+    api_reply_end(&reply);
+    return is_done;
+}
+
+static void create(const struct upgrader *self, struct job *job)
+{
+    const struct setup_upgrade *row = job->row;
+    struct err err = {0};
+    struct setup_mirror mirror = {.facts = &self->creation->state->facts,
+                                  .account = row->account,
+                                  .origin = row->origin,
+                                  .region = row->region,
+                                  .is_replacement = true};
+    text_copy(mirror.name, sizeof(mirror.name), name_of_step(job));
+    strbuf_init(&mirror.config, alloc_heap());
+    enum fs_status status =
+        upgrade_put_config(row, &job->reads.now, job->step.is_of_copy, &mirror.config, &err);
+    if (status == ST_OK) {
+        status = setup_create_mirror(self->creation, &self->right, &mirror, &err);
+    }
+    text_copy(job->problem, sizeof(job->problem), status == ST_OK ? mirror.why : err.text);
+    strbuf_destroy(&mirror.config);
+}
+
+static void add_replicas(const struct upgrader *self, struct job *job)
+{
+    const struct upgrade_streams *now = &job->reads.now;
+    struct json_span config = (job->step.is_of_copy ? &now->copy : &now->mirror)->config.raw;
+    char count[NUMBER_TEXT_BYTES];
+    struct strbuf body;
+    number_print_u64(count,
+                     (job->step.is_of_copy ? &now->mirror : &now->copy)->config.num_replicas);
+    strbuf_init(&body, alloc_heap());
+    if (edit_object(config.text, config.length, &(struct edit){"num_replicas", count}, 1, &body,
+                    NULL) == ST_OK &&
+        send_change(self, job, JS_SUBJECT(JS_STREAM_UPDATE, name_of_step(job)), body.text)) {
+        (void)mirror_link_restore(api_in_account(self->creation->api, job->row->account->key),
+                                  &self->right, job->row->region, name_of_step(job), NULL);
+    }
+    strbuf_destroy(&body);
+}
+
+static void mark(void *context, size_t index)
+{
+    struct upgrader *self = context;
+    struct job *job = &self->jobs[index];
+    struct setup_upgrade *row = job->row;
+    const struct api_request request = {.region = row->region,
+                                        .subject = JS_SUBJECT(JS_STREAM_INFO, row->name)};
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    (void)api_read(api_in_account(self->creation->api, row->account->key), &request,
+                   &job->reads.mirror, NULL);
+    const struct stream_config config =
+        stream_info_of(json_span_buf(&job->reads.mirror.body)).config;
+    bool is_copy = stream_config_mirrors(&config, row->origin->name) ||
+                   tail_mirror_has_source(config.raw, row->origin->name);
+    text_copy(job->problem, sizeof(job->problem), "it has changed or does not respond");
+    bool is_marked = is_copy && auto_mark_put(config.raw, &body, NULL) == ST_OK &&
+                     send_change(self, job, JS_SUBJECT(JS_STREAM_UPDATE, row->name), body.text);
+    row->state = is_marked ? SETUP_MIRROR_CREATED : SETUP_MIRROR_UNKNOWN;
+    text_copy(row->why, sizeof(row->why), is_marked ? "" : job->problem);
+    strbuf_destroy(&body);
+}
+
+/* ---- one round ---- */
+
+static void give_up(struct job *job, enum setup_mirror_state state, const char *what)
+{
+    job->row->state = state;
+    (void)snprintf(job->row->why, sizeof(job->row->why), "%.150s %.300s; run setup again",
+                   name_of_step(job), what);
+}
+
+static void decide(void *context, size_t index)
+{
+    struct upgrader *self = context;
+    struct job *job = &self->jobs[index];
+    if (!is_open(job)) {
+        return;
+    }
+    const struct upgrade_step step = upgrade_query(self->creation->api, job->row, &job->reads);
+    const struct upgrade_streams *now = &job->reads.now;
+    uint64_t copied = (step.is_of_copy ? &now->copy : &now->mirror)->state.last_seq;
+    bool is_new = step.action != job->step.action || step.is_of_copy != job->step.is_of_copy;
+    if (is_new || copied > job->copied) {
+        wait_restart(&job->wait);
+    }
+    job->attempts = is_new ? 0 : job->attempts;
+    job->copied = copied;
+    job->step = step;
+    if (step.action == UPGRADE_DONE) {
+        job->row->state = SETUP_MIRROR_CREATED;
+    } else if (step.action == UPGRADE_STOP) {
+        setup_upgrade_skip(job->row, step.why);
+    } else if (step.action == UPGRADE_WAIT && wait_is_over(&job->wait)) {
+        give_up(job, SETUP_MIRROR_UNKNOWN, step.why);
+    } else if (job->attempts >= ATTEMPTS_MOST) {
+        char what[ERR_TEXT_BYTES];
+        (void)snprintf(what, sizeof(what), "could not be %s: %.250s",
+                       step.action == UPGRADE_DELETE ? "deleted" : "created", job->problem);
+        give_up(job, SETUP_MIRROR_FAILED, what);
+    }
+}
+
+/* Until a consumer is back, the old mirror takes its queue's jobs, and then has their only copy. */
+static bool may_have_taken_jobs(const struct upgrader *self, const struct job *job)
+{
+    struct ready_stream queue = *job->row->origin;
+    struct ready_facts texts;
+    int64_t created_ns = 0;
+    if (!setup_is_work_queue(&queue) || job->step.is_of_copy) {
+        return false;
+    }
+    ready_facts_begin(&texts, alloc_heap());
+    queue.consumer_list = NULL;
+    setup_query_consumers(api_in_account(self->creation->api, queue.account), &texts, &queue);
+    bool may_have =
+        queue.consumer_list == NULL || setup_mirror_obstacle(&self->facts, &queue) != NULL;
+    for (struct json_list list = json_list(json_span_text(queue.consumer_list), "");
+         json_list_object(&list);) {
+        may_have = may_have || (!json_is_true(list.item, "config.sourcing") &&
+                                json_get_time(list.item, "created", &created_ns) &&
+                                created_ns > self->creation->state->upgrades.found_ns);
+    }
+    ready_facts_end(&texts);
+    return may_have;
+}
+
+static bool has_request(const struct job *job)
+{
+    return is_open(job) && job->step.action != UPGRADE_WAIT;
+}
+
+static void act(void *context, size_t index)
+{
+    struct upgrader *self = context;
+    struct job *job = &self->jobs[index];
+    if (!has_request(job)) {
+        return;
+    }
+    decide(self, index);
+    if (!has_request(job)) {
+        return;
+    }
+    job->attempts++;
+    if (upgrade_is_in_run(&self->facts, job->row, job->row->why)) {
+        job->row->state = SETUP_MIRROR_SKIPPED;
+    } else if (job->step.action == UPGRADE_CREATE) {
+        create(self, job);
+    } else if (job->step.action == UPGRADE_ADD_REPLICAS) {
+        add_replicas(self, job);
+    } else if (may_have_taken_jobs(self, job)) {
+        give_up(job, SETUP_MIRROR_FAILED,
+                "may have taken jobs, because a consumer of its queue has changed; see \"farshore "
+                "status\"");
+    } else {
+        /* The other stream has the messages, and api_change() checks again that the origin has too. */
+        (void)send_change(self, job, JS_SUBJECT(JS_STREAM_DELETE, name_of_step(job)), NULL);
+    }
+}
+
+/* A run may have begun and stopped while the lock was free. */
+static enum fs_status work_locked(struct upgrader *self, void (*work)(void *context, size_t index),
+                                  struct err *err)
+{
+    const struct lock_options locking = setup_lock_options(self->creation);
+    struct strbuf moves;
+    strbuf_init(&moves, alloc_heap());
+    enum fs_status status = lock_take(&self->right.lock, &locking, err);
+    status = status == ST_OK ? move_store_read(locking.api, locking.region, &moves, err) : status;
+    if (status == ST_OK) {
+        self->facts.moves = moves.text;
+        api_together(locking.api, self->count, work, self);
+        self->facts.moves = NULL;
+    }
+    lock_give(self->right.lock);
+    self->right.lock = NULL;
+    strbuf_destroy(&moves);
+    return status;
+}
+
+static void report(struct upgrader *self, const struct job *job)
+{
+    const struct upgrade_streams *now = &job->reads.now;
+    char done[NUMBER_TEXT_BYTES], all[NUMBER_TEXT_BYTES], text[ERR_TEXT_BYTES];
+    if (self->creation->on_progress == NULL || job->row->origin->bytes <= LINK_FIRST_WINDOW_BYTES ||
+        clock_mono_ns() - self->reported_ns < 2 * NS_PER_S) {
+        return;
+    }
+    number_print_bytes(
+        done, wide_signed((job->step.is_of_copy ? &now->copy : &now->mirror)->state.bytes));
+    number_print_bytes(all, wide_signed(now->origin.state.bytes));
+    (void)snprintf(text, sizeof(text), "%s of %s into %.100s/%.255s", done, all,
+                   job->row->account->name, name_of_step(job));
+    self->creation->on_progress(text, self->reported_ns == 0);
+    self->reported_ns = clock_mono_ns();
+}
+
+/* ---- batches ---- */
+
+static enum fs_status replace_batch(struct upgrader *self, struct err *err)
+{
+    enum fs_status status = ST_OK;
+    for (struct wait wait = wait_begin(WAIT_LINK_TURN); status == ST_OK; wait_pause(&wait)) {
+        size_t open = 0, requests = 0, creates = 0;
+        api_together(self->creation->api, self->count, decide, self);
+        for (struct job *job = self->jobs; job < self->jobs + self->count; job++) {
+            open += is_open(job) ? 1 : 0;
+            requests += has_request(job) ? 1 : 0;
+            creates += has_request(job) && job->step.action == UPGRADE_CREATE ? 1 : 0;
+        }
+        if (open == 0) {
+            break;
+        }
+        /* The copy and the new mirror each cross the link, so each waits for a turn. */
+        if (creates == 0 && requests > 0) {
+            link_pace_leave(self->link, &self->ticket);
+        }
+        bool needs_turn = creates > 0 && self->ticket.bytes > LINK_NEGLIGIBLE_BYTES;
+        if (requests > 0 &&
+            (!needs_turn || link_pace_enter(self->link, &self->ticket, WAIT_LINK_TURN.limit_ns))) {
+            status = work_locked(self, act, err);
+        }
+        report(self, &self->jobs[0]);
+    }
+    link_pace_leave(self->link, &self->ticket);
+    return status;
+}
+
+static void add_job(struct upgrader *self, struct setup_upgrade *row)
+{
+    self->jobs[self->count++] = (struct job){.row = row, .wait = wait_begin(WAIT_MIRROR_RECONNECT)};
+}
+
+static void end_jobs(struct upgrader *self)
+{
+    while (self->count > 0) {
+        upgrade_reads_end(&self->jobs[--self->count].reads);
+    }
+}
+
+/* Take several small replacements to one region, or one large one. */
+static void choose_batch(struct upgrader *self, struct setup_room *room)
+{
+    const struct setup_upgrades *all = &self->creation->state->upgrades;
+    self->ticket = (struct link_ticket){0};
+    for (struct setup_upgrade *row = all->rows;
+         row < all->rows + all->count && self->count < BATCH_MOST; row++) {
+        char why[ERR_TEXT_BYTES] = "";
+        int64_t bytes = wide_add(self->ticket.bytes, wide_count(row->origin->bytes));
+        bool may_join = self->count == 0 || (bytes <= LINK_FIRST_WINDOW_BYTES &&
+                                             text_equal(row->region, self->ticket.to));
+        if (!setup_upgrade_replaces(row) || !may_join) {
+            continue;
+        }
+        if (upgrade_book_copy(room, &self->facts, row, why)) {
+            add_job(self, row);
+            self->ticket = (struct link_ticket){.to = row->region, .bytes = bytes};
+        } else if (self->count == 0) {
+            row->state = SETUP_MIRROR_FAILED;
+            (void)snprintf(row->why, sizeof(row->why), UPGRADE_MISFIT "%.400s", why);
+        }
+    }
+}
+
+static enum fs_status replace_all(struct upgrader *self, struct err *err)
+{
+    enum fs_status status = ST_OK;
+    for (bool has_more = true; status == ST_OK && has_more;) {
+        struct setup_room *room = setup_room_open(&self->facts);
+        if (room == NULL) {
+            return err_set(err, ST_NO_MEMORY, "out of memory");
+        }
+        choose_batch(self, room);
+        free(room);
+        has_more = self->count > 0;
+        status = replace_batch(self, err);
+        end_jobs(self);
+    }
+    return status;
+}
+
+static enum fs_status mark_all(struct upgrader *self, struct err *err)
+{
+    const struct setup_upgrades *all = &self->creation->state->upgrades;
+    enum fs_status status = ST_OK;
+    for (size_t i = 0; status == ST_OK && i < all->count; i++) {
+        if (all->rows[i].state == SETUP_MIRROR_MISSING && !setup_upgrade_replaces(&all->rows[i])) {
+            add_job(self, &all->rows[i]);
+        }
+        if (self->count == BATCH_MOST || (self->count > 0 && i + 1 == all->count)) {
+            status = work_locked(self, mark, err);
+            end_jobs(self);
+        }
+    }
+    return status;
+}
+
+static enum fs_status upgrade_all(struct upgrader *self, struct err *err)
+{
+    const struct setup_creation *creation = self->creation;
+    const struct setup_facts *earlier = &creation->state->facts;
+    const struct run_copy_options copying = {.api = creation->api,
+                                             .permit = creation->permit,
+                                             .region = earlier->lock_region,
+                                             .run = creation->head.run,
+                                             .path = journal_path(self->right.journal)};
+    struct run_copy *copy = NULL;
+    self->facts = (struct setup_facts){.primary = earlier->primary,
+                                       .standby = earlier->standby,
+                                       .lock_region = earlier->lock_region};
+    self->link = link_pace_open(creation->api, earlier->primary, earlier->standby);
+    (void)run_copy_begin(&copy, &copying, NULL); /* the local journal file is authoritative */
+    enum fs_status status = setup_query(creation->api, &self->facts, err);
+    status = status == ST_OK ? mark_all(self, err) : status;
+    status = status == ST_OK ? replace_all(self, err) : status;
+    bool is_done = status == ST_OK && setup_exit_code(creation->state) == SETUP_EXIT_DONE;
+    const struct journal_answer outcome = {.outcome = is_done ? OUTCOME_OK : OUTCOME_REFUSED,
+                                           .text = status == ST_OK ? "" : err->text};
+    (void)journal_outcome(self->right.journal, STEP, &outcome, NULL);
+    (void)journal_end(self->right.journal, is_done, outcome.text, NULL, NULL);
+    (void)run_copy_end(copy, NULL);
+    link_pace_close(self->link);
+    setup_facts_end(&self->facts);
+    return status;
+}
+
+enum fs_status setup_upgrades_run(const struct setup_creation *creation, struct err *err)
+{
+    struct upgrader self = {.creation = creation,
+                            .right = {.permit = creation->permit, .step = STEP}};
+    const struct plan_step step = {.kind = DO_SETUP,
+                                   .id = STEP,
+                                   .title = "mark and replace the outdated mirrors",
+                                   .region = creation->state->facts.lock_region,
+                                   .undo = "not needed: each origin keeps a complete mirror"};
+    char folder[PATH_MAX];
+    if (!state_folder("runs", folder, sizeof(folder))) {
+        return err_set(err, ST_IO, "no directory for the journal: set $HOME or $XDG_STATE_HOME");
+    }
+    enum fs_status status =
+        journal_begin(&self.right.journal, folder, &creation->head, &step, 1, err);
+    status = status == ST_OK ? upgrade_all(&self, err) : status;
+    journal_close(self.right.journal);
+    return status;
+}
