@@ -124,17 +124,18 @@ static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *starts_single, boo
     struct strbuf config;
     strbuf_init(&config, alloc_heap());
     setup_query_consumers(ctx->origin_api, &ctx->reads, &origin);
-    bool is_same = origin.config != NULL &&
-                   text_equal(origin.region, ctx->mirror->origin->region) &&
-                   text_equal(origin.retention, ctx->mirror->origin->retention) &&
-                   setup_mirror_obstacle(ctx->facts, &origin) == NULL &&
-                   setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
-                   setup_complete_config(ctx->mirror, &config) &&
-                   strcmp(config.text, ctx->mirror->config.text) == 0;
+    bool is_same =
+        origin.config != NULL && text_equal(origin.region, ctx->mirror->origin->region) &&
+        text_equal(origin.retention, ctx->mirror->origin->retention) &&
+        setup_mirror_obstacle(ctx->facts, &origin) == NULL &&
+        setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
+        setup_complete_config(ctx->mirror, &config) &&
+        (ctx->mirror->is_replacement || strcmp(config.text, ctx->mirror->config.text) == 0);
     *starts_single =
         !mirror_direct_fails_alone(json_span_text(origin.config)) &&
         (origin.first_seq > 1 ||
          (ctx->facts->far == NULL &&
+          !stream_config_of_text(ctx->mirror->config.text).mirror.is_quiet &&
           mirror_direct_copies_alone(json_span_text(origin.config), (uint64_t)origin.msgs)));
     *is_empty = origin.msgs == 0;
     strbuf_destroy(&config);
@@ -520,6 +521,16 @@ static enum fs_status create_one(const struct batch *batch, const struct step_te
     ready_facts_end(&ctx.reads);
     api_reply_end(&ctx.reply);
     return status;
+}
+
+enum fs_status setup_create_mirror(const struct setup_creation *creation,
+                                   const struct api_right *right, struct setup_mirror *mirror,
+                                   struct err *err)
+{
+    struct round round = {.creation = creation, .right = *right};
+    struct step_texts step = {.mirror = mirror};
+    text_copy(step.id, sizeof(step.id), right->step);
+    return create_one(&(struct batch){.round = &round, .texts = &step, .count = 1}, &step, err);
 }
 
 static bool lacks_mirror(const struct setup_state *state, const struct setup_mirror *tail)

@@ -342,7 +342,6 @@ static void book(const struct setup_state *state, const struct ledgers *ledgers,
         setup_is_queue(row->origin) || !account_tier_of(json_span_text(feeder->info), 1).is_missing;
     bool needs_copy = state->erases_origins && !is_tail;
     const struct setup_claim copy = second_copy_of(&state->facts, row->origin, claim);
-    row->is_auto = state->is_unattended;
     if (!can_follow) {
         (void)snprintf(why, sizeof(why),
                        "account %.100s has no tier R1, which the consumer of every mirror needs; "

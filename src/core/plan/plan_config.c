@@ -13,6 +13,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/counters.h"
+#include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/formats/tail_record.h"
 #include "farshore/core/plan/relocate.h"
 #include "farshore/core/util/edit.h"
@@ -147,6 +148,13 @@ static enum fs_status renew_marked(struct json_span reported, struct json_span c
     struct strbuf marked;
     strbuf_init(&marked, out->alloc);
     enum fs_status status = (has_mark ? auto_mark_put : auto_mark_remove)(reported, &marked, err);
+    if (status == ST_OK && stream_config_of(config).mirror.is_quiet) {
+        struct strbuf plain = marked;
+        strbuf_init(&marked, out->alloc);
+        status =
+            edit_with_note(plain.text, plain.length, NULL, QUIET_MIRROR_KEY, "true", &marked, err);
+        strbuf_destroy(&plain);
+    }
     if (status == ST_OK) {
         status = renew(marked.text, marked.length, config.text, config.length, edits, edit_count,
                        out, err);
