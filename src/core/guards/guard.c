@@ -256,13 +256,6 @@ void guard_set_remedy(struct guard_ctx *ctx, const char *console_remedy, const c
     last->console_remedy = console_remedy;
 }
 
-void guard_set_former_warning(struct guard_ctx *ctx)
-{
-    if (!ctx->report->has_failed) {
-        ctx->report->rows[ctx->report->count - 1].was_warning = true;
-    }
-}
-
 void guard_set_console_remedy(struct guard_ctx *ctx, const char *text)
 {
     if (!ctx->report->has_failed) {
@@ -512,63 +505,6 @@ size_t guard_waivable(const struct guard_report *report, struct plan_waiver *out
         count++;
     }
     return count;
-}
-
-static bool is_listed(const struct plan *plan, const struct plan_waiver *waivers, size_t count,
-                      const char *id)
-{
-    char other[GUARD_ID_BYTES];
-    for (size_t i = 0; i < count; i++) {
-        plan_waiver_id(plan, waivers[i].id, other, sizeof(other));
-        if (strcmp(other, id) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* True if a finding with this id is a note, and none needs a waiver. */
-static bool is_only_noted(const struct guard_report *report, const char *id)
-{
-    bool is_noted = false;
-    for (uint32_t i = 0; i < report->count; i++) {
-        const struct guard_finding *row = &report->rows[i];
-        if (strcmp(row->id, id) == 0 && row->state != GUARD_GO) {
-            return false;
-        }
-        is_noted = is_noted || (row->is_note && strcmp(row->id, id) == 0);
-    }
-    return is_noted;
-}
-
-size_t guard_align_waivers(const struct plan *plan, const struct plan_facts *facts,
-                           const struct guard_report *report, const struct plan_waiver *typed,
-                           size_t typed_count, struct plan_waiver *out, size_t most)
-{
-    char id[GUARD_ID_BYTES];
-    size_t count = 0;
-    for (size_t i = 0; i < facts->waiver_count && count < most; i++) {
-        plan_waiver_id(plan, facts->waivers[i].id, id, sizeof(id));
-        if (!is_only_noted(report, id) || is_listed(plan, typed, typed_count, id)) {
-            out[count++] = facts->waivers[i];
-        }
-    }
-    for (size_t i = 0; i < typed_count && count < most; i++) {
-        if (is_only_noted(report, typed[i].id) && !is_listed(plan, out, count, typed[i].id)) {
-            out[count++] = typed[i];
-        }
-    }
-    return count;
-}
-
-bool guard_refuses_phrase(const struct guard_report *report)
-{
-    for (uint32_t i = 0; i < report->count; i++) {
-        if (strcmp(report->rows[i].id, guard_phrase.id) == 0) {
-            return report->rows[i].state != GUARD_GO;
-        }
-    }
-    return false;
 }
 
 int guard_exit_code(const struct plan *plan, const struct guard_report *report)

@@ -201,9 +201,6 @@ void guard_set_scope(struct guard_ctx *ctx, struct guard_scope scope);
 /* Make the last finding, a GO, a note. `check` shows it too, unless its day.check is NULL. */
 void guard_set_note(struct guard_ctx *ctx);
 
-/* The last finding, a GO, was a WARN with the same reason in a release. */
-void guard_set_former_warning(struct guard_ctx *ctx);
-
 /* Add a finding that is waived separately for its stream, with an id such as "G23:JOBS". */
 void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind,
                               const struct plan_stream *stream, enum guard_state state,

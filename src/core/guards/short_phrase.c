@@ -164,30 +164,6 @@ static struct guard_finding *find_refusal(struct guard_report *report)
     return NULL;
 }
 
-static void set_former_warnings(struct guard_report *report, bool are_warnings)
-{
-    for (uint32_t i = 0; i < report->count; i++) {
-        if (report->rows[i].was_warning) {
-            report->rows[i].state = are_warnings ? GUARD_WARN : GUARD_GO;
-            report->rows[i].is_waivable = are_warnings;
-        }
-    }
-}
-
-/* A stored phrase keeps working when one of its warnings has become a GO. */
-static bool is_former_phrase(const struct plan *plan, struct guard_report *report,
-                             const char *typed)
-{
-    struct strbuf phrase;
-    strbuf_init(&phrase, report->alloc);
-    set_former_warnings(report, true);
-    short_phrase(plan, report, GUARD_WARN, &phrase);
-    set_former_warnings(report, false);
-    bool is_it = !phrase.has_failed && text_equal(typed, phrase.text);
-    strbuf_destroy(&phrase);
-    return is_it;
-}
-
 void short_phrase_confirm(const struct plan *plan, struct guard_report *report, const char *typed)
 {
     struct guard_finding *refusal = find_refusal(report);
@@ -197,8 +173,7 @@ void short_phrase_confirm(const struct plan *plan, struct guard_report *report, 
     }
     strbuf_init(&phrase, report->alloc);
     short_phrase(plan, report, GUARD_WARN, &phrase);
-    if ((!phrase.has_failed && text_equal(typed, phrase.text)) ||
-        is_former_phrase(plan, report, typed)) {
+    if (!phrase.has_failed && text_equal(typed, phrase.text)) {
         refusal->state = GUARD_GO;
         refusal->text = guard_store_parts(report, TEXT_PARTS("confirmed with: ", typed));
         refusal->remedy[0] = '\0';

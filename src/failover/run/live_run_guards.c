@@ -196,11 +196,6 @@ static void evaluate_plan(struct live_run *live, void *context)
     live_run_accept(live, live->plan, GUARD_ALL);
     (live->order.canary != NULL ? evaluate_canary : guard_evaluate)(
         model, &live->facts, live->plan, GUARD_ALL, alloc_heap(), &report);
-    if (guard_refuses_phrase(&report)) {
-        live_run_follow_phrase(live, &report);
-        guard_report_end(&report);
-        guard_evaluate(model, &live->facts, live->plan, GUARD_ALL, alloc_heap(), &report);
-    }
     live_run_accept_phrase(live, &report);
     report_obstacle(live, guard_ctx, &report);
     if (report.worst == GUARD_GO) {

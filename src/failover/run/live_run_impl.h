@@ -167,8 +167,6 @@ enum fs_status live_run_settle(const struct live_run *live, struct journal *jour
 /* Load the waivers and accepted findings from the form, or from the resumed run's journal. */
 void live_run_take_waivers(struct live_run *live);
 
-/* Set the run's waivers to those of guard_align_waivers(). */
-void live_run_follow_phrase(struct live_run *live, const struct guard_report *report);
 /* Call before each guard evaluation. At the start or resume of a run, it records the current
  * findings that --waive covers as accepted. */
 void live_run_accept(struct live_run *live, const struct plan *plan, size_t step);

@@ -45,24 +45,6 @@ void live_run_take_waivers(struct live_run *live)
     }
 }
 
-void live_run_follow_phrase(struct live_run *live, const struct guard_report *report)
-{
-    const char *waived = phrase_waivers(live->facts.typed);
-    struct plan_waiver typed[OPTIONS_LIST];
-    size_t count = 0;
-    live->waived = waived != NULL ? strdup(waived) : NULL;
-    for (char *rest = live->waived; rest != NULL && rest[0] != '\0' && count < OPTIONS_LIST;) {
-        typed[count++].id = rest;
-        rest += phrase_waiver_bytes(rest);
-        if (rest[0] == ',') {
-            *rest++ = '\0';
-        }
-    }
-    live->facts.waiver_count = guard_align_waivers(live->plan, &live->facts, report, typed, count,
-                                                   live->waivers, OPTIONS_LIST);
-    live->facts.waivers = live->waivers;
-}
-
 static void notify(struct live_run *live, const char *prefix, const struct guard_finding *row)
 {
     struct strbuf line;

@@ -216,22 +216,12 @@ def own_streams(farshore, stop_at):
         refused(site)
 
 
-def phrase(farshore, stop_at):
-    """The command that 0.4.0 printed for a plan with waivers."""
-    with Incident(farshore, stop_at, servers=1, origins=ORIGINS, has_tails=False) as site:
-        fill(site)
-        site.lose_primary()
-        released = load("phrase.json")
-        check("the plan's JSON has the same phrase", site.plan("failover", retry_on=AFTER_LOSS)["confirm"] == released["confirm"])
-        check("the released command fails over", (result := site.json(*released["words"])).get("result") == "DONE", result)
-
-
 def main():
     # A promotion here is that of the new stream.
     kills = [("fence.JOBS_MIRROR", by_resume), ("fence.JOBS_MIRROR", by_plan), ("promote.JOBS_MIRROR", by_plan),
              ("promote.ORDERS_MIRROR", by_resume)]
     chosen = parts.select([*((killed, *kill) for kill in kills),
-                           *((play,) for play in (exported, across_domains, pairs, own_streams, phrase))])
+                           *((play,) for play in (exported, across_domains, pairs, own_streams))])
     if server_version() < (2, 15):
         print("the release sent these requests to nats-server 2.15: skipped")
         sys.exit(77)

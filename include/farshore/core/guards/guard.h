@@ -91,7 +91,6 @@ struct guard_finding {
     bool awaits_hold;         /* a STOP that ends with the hold, unless the region responds */
     bool is_uncheckable;      /* NOT_CHECKED, and no plan could: only --verbose and JSON list it */
     bool is_note;             /* a GO that people should read, with a remedy; it needs no waiver */
-    bool was_warning;         /* a GO that was a WARN in a release, whose phrase still confirms */
     bool is_waivable;         /* not GO, and the operator may waive it */
     bool is_waived;           /* the operator waived it (plan_facts.waivers, short_phrase.h) */
     bool is_waived_by_phrase; /* with is_waived: only the short phrase did, as a WARN */
@@ -161,14 +160,6 @@ const struct guard_finding *guard_first_obstacle(const struct guard_report *repo
 
 /* List the ids of all waivable WARNs, and return their number. `out` borrows from report. */
 size_t guard_waivable(const struct guard_report *report, struct plan_waiver *out, size_t most);
-
-bool guard_refuses_phrase(const struct guard_report *report);
-
-/* A note needs no waiver, but an earlier release may have asked for one. So list the facts' waivers, with
- * that of a note exactly if the typed phrase has it, and return their number. */
-size_t guard_align_waivers(const struct plan *plan, const struct plan_facts *facts,
-                           const struct guard_report *report, const struct plan_waiver *typed,
-                           size_t typed_count, struct plan_waiver *out, size_t most);
 
 /* The exit code of `plan`: 0 would run, 1 needs waivers, 2 a STOP, 3 cannot be planned. */
 int guard_exit_code(const struct plan *plan, const struct guard_report *report);

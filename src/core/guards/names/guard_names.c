@@ -383,7 +383,6 @@ static void find_unknown_limits(struct guard_ctx *ctx, bool is_deferred)
         guard_day(ctx)->outlook = OUTLOOK_UNOBSERVED;
         if (is_deferred) {
             guard_set_uncheckable(ctx);
-            guard_set_former_warning(ctx);
         }
     }
 }
@@ -439,9 +438,6 @@ static void check_second_copy(struct guard_ctx *ctx)
          ", and the servers and accounts have enough space",
          reduces_mirrors(plan) ? "; mirrors get a lower max_bytes until the failback" : "",
          plan->awaits_rescue ? "; the run checks the saved limits again after its rescue" : "");
-    if (is_deferred) {
-        guard_set_former_warning(ctx);
-    }
 }
 
 const struct guard guard_second_copy = {

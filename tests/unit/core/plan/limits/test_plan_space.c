@@ -8,7 +8,6 @@
 
 #include "farshore/core/formats/reduced_mirror.h"
 #include "farshore/core/guards/guard.h"
-#include "farshore/core/guards/short_phrase.h"
 #include "support/core/plan_world.h"
 #include "support/core/stores.h"
 
@@ -145,30 +144,6 @@ static void expect_before_fence(const char *info, enum guard_state state, const 
     expect_space(state, words);
 }
 
-/* In 0.5.0 the unknown limits were a WARN, so its phrase has that guard's word. */
-static void expect_former_phrase(void)
-{
-    struct strbuf phrase;
-    strbuf_init(&phrase, alloc_heap());
-    for (uint32_t i = 0; i < report.count; i++) {
-        if (strcmp(report.rows[i].id, "G34") == 0) {
-            report.rows[i].state = GUARD_WARN;
-            report.rows[i].is_waivable = true;
-        }
-    }
-    short_phrase(plan, &report, GUARD_WARN, &phrase);
-    facts.is_dry = false;
-    facts.typed = phrase.text;
-    guard_report_end(&report);
-    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
-    for (uint32_t i = 0; i < report.count; i++) {
-        assert_true(strcmp(report.rows[i].id, "G11") != 0 || report.rows[i].state == GUARD_GO);
-    }
-    facts.is_dry = true;
-    facts.typed = NULL;
-    strbuf_destroy(&phrase);
-}
-
 static void account_limits_are_checked_after_the_rescue(void **state)
 {
     (void)state;
@@ -177,7 +152,6 @@ static void account_limits_are_checked_after_the_rescue(void **state)
     facts.room.usage_count = 0;
     fail_over(GUARD_GO, "after its rescue");
     assert_true(plan->awaits_rescue);
-    expect_former_phrase();
     expect_before_fence("{}", GUARD_GO, "fit the accounts' limits");
     expect_before_fence(NULL, GUARD_GO, "unknown");
     expect_before_fence("{\"limits\":{\"max_storage\":1000}}", GUARD_STOP, "account APP has");

@@ -263,14 +263,17 @@ static void a_listed_stream_has_its_name_before_buckets_of_a_lower_rank(void **s
     assert_true(plan_world_step(plan, "erase.KV_X") < plan_world_step(plan, "erase.A"));
 }
 
-/* The number of a run's waivers, with this one in --waive and that one in the phrase. */
-static size_t count_aligned(const char *given, const char *typed)
+/* The state of the phrase's guard in a run with this --waive, which may be NULL, and this phrase. */
+static enum guard_state confirm(const char *waiver, const char *typed)
 {
-    const struct plan_facts waived = {.waivers = &(struct plan_waiver){given},
-                                      .waiver_count = given != NULL};
-    struct plan_waiver out[2];
-    return guard_align_waivers(plan, &waived, &report, &(struct plan_waiver){typed}, typed != NULL,
-                               out, 2);
+    struct plan_facts run = facts;
+    run.is_dry = false;
+    run.typed = typed;
+    run.waivers = &(struct plan_waiver){waiver};
+    run.waiver_count = waiver != NULL;
+    guard_report_end(&report);
+    guard_evaluate(world.model, &run, plan, GUARD_ALL, alloc_heap(), &report);
+    return finding("G11")->state;
 }
 
 static void a_work_queue_copies_only_its_open_jobs(void **state)
@@ -284,9 +287,6 @@ static void a_work_queue_copies_only_its_open_jobs(void **state)
     assert_string_equal(value_of("mirror.X", PLAN_FIRST_SEQ), "81");
     expect("G23:X", GUARD_GO, "up to 6 messages");
     assert_string_equal(guard_result_name(finding("G23:X")), "NOTE");
-    assert_int_equal(count_aligned(NULL, "G23:X"), 1);
-    assert_int_equal(count_aligned("G23:APP/X", "G23:X"), 1);
-    assert_int_equal(count_aligned("G23:APP/X", NULL), 0);
 }
 
 static void jobs_that_finished_behind_a_stuck_one_need_a_waiver(void **state)
@@ -302,8 +302,23 @@ static void jobs_that_finished_behind_a_stuck_one_need_a_waiver(void **state)
     kill_primary();
     make(VERB_FAILOVER, true);
     expect("G23:X", GUARD_WARN, "may be delivered again");
-    assert_int_equal(count_aligned(NULL, "G23:X"), 0);
-    assert_int_equal(count_aligned("G23:X", NULL), 1);
+}
+
+static void a_waiver_still_confirms_when_its_warning_has_become_a_note(void **state)
+{
+    struct strbuf typed;
+    strbuf_init(&typed, alloc_heap());
+    jobs_that_finished_behind_a_stuck_one_need_a_waiver(state);
+    plan_phrase(plan, &(struct plan_waiver){"G23:X"}, 1, &typed);
+    assert_int_equal(confirm("G23:X", typed.text), GUARD_GO);
+
+    struct stream_row *origin = &world.model->streams[model_find_stream(world.model, "APP", "X")];
+    origin->msgs = (int64_t)(origin->last_seq - origin->first_seq + 1);
+    make(VERB_FAILOVER, true);
+    assert_string_equal(guard_result_name(finding("G23:X")), "NOTE");
+    assert_int_equal(confirm("G23:X", typed.text), GUARD_GO);
+    assert_int_equal(confirm(NULL, typed.text), GUARD_STOP);
+    strbuf_destroy(&typed);
 }
 
 static void a_deleted_queue_needs_no_waiver_for_redelivery(void **state)
@@ -1452,6 +1467,7 @@ int main(void)
         TEST(a_name_is_never_left_without_a_stream_and_buckets_come_first),
         TEST(a_listed_stream_has_its_name_before_buckets_of_a_lower_rank),
         TEST(a_work_queue_copies_only_its_open_jobs),
+        TEST(a_waiver_still_confirms_when_its_warning_has_become_a_note),
         TEST(a_deleted_queue_needs_no_waiver_for_redelivery),
         TEST(jobs_that_finished_behind_a_stuck_one_need_a_waiver),
         TEST(a_work_queue_without_open_jobs_needs_no_waiver),
