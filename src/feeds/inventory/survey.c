@@ -376,7 +376,7 @@ static void request_rehearsal(struct survey *survey, enum survey_use use)
     }
 }
 
-/* Every observe login may read the state bucket. Older operator logins may not read these keys. */
+/* Every observe login may read the state bucket. A machine without one uses the operator's. */
 static void read_rehearsal(struct survey *survey)
 {
     struct ready_facts *facts = survey->facts;

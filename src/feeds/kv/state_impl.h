@@ -89,7 +89,6 @@ struct state_heartbeat {
     uint64_t seq;
     int64_t seen_ns;  /* when that value was seen first */
     int64_t age_ns;   /* how old it was then */
-    int64_t at_ns;    /* by the writer's clock */
     int64_t asked_ns; /* when the key was last read; 0 never */
 };
 

@@ -32,8 +32,6 @@
 #define INBOX_MSGS 4096
 #define INBOX_BYTES (64 << 20) /* what ten thousand origins may need */
 #define NOT_FOUND 404
-/* An observer of 0.5.0 or older leaves the positions alone, and they would bring deleted consumers back. */
-#define ABANDONED_NS (5 * NS_PER_MINUTE)
 #define AHEAD_NS NS_PER_S
 #define HEARTBEAT_NS NS_PER_S /* a frozen region is noticed by this small value */
 #define TOO_LARGE 10054       /* message size exceeds maximum allowed */
@@ -251,15 +249,8 @@ static void read_value(struct state_store *store, const struct nats_message *mes
     key_filter.is_ahead = passed_ns < -AHEAD_NS && store->word.asked_ns == 0;
     if (answer->request.key == STATE_OBSERVER) {
         passed_ns = heartbeat_age(&store->word, message->stored_seq, passed_ns > 0 ? passed_ns : 0);
-        store->word.at_ns = head.at_ns;
     }
-    bool is_abandoned = answer->request.key == STATE_POSITIONS &&
-                        wide_add(head.at_ns, ABANDONED_NS) < store->word.at_ns;
     pthread_mutex_unlock(&store->mutex);
-    if (is_abandoned) {
-        answer->result = STATE_ABSENT;
-        return;
-    }
     size_t length = message->length - (size_t)(body - message->data);
     answer->result = STATE_DONE;
     memcpy(answer->writer, head.writer, sizeof(answer->writer));

@@ -59,6 +59,7 @@ void plan_world_consumer(const char *name, uint64_t ack_seq, uint64_t delivered_
                                          .ack_seq = ack_seq,
                                          .delivered_seq = delivered_seq,
                                          .unacked = ack_seq > 0 && delivered_seq > ack_seq,
+                                         .open_deliveries = ack_seq > 0 && delivered_seq > ack_seq,
                                          .raw = raw}};
     world_post(&world, &event);
 }

@@ -32,7 +32,7 @@ static struct finished count_stream(const struct model *model, const struct stre
     int64_t ordinary = wide_add(wide_scale(stream->peak_per_s, ORDINARY_S, 1), ORDINARY_LEAST);
     for (uint32_t at = stream->first_consumer; at != ROW_NONE; at = model->consumers[at].next) {
         const struct consumer_row *row = &model->consumers[at];
-        int64_t count = consumer_count_finished(row, ordinary);
+        int64_t count = consumer_count_finished(row);
         out.count = wide_add(out.count, wide_count(count));
         out.unknown += count < 0 ? 1 : 0;
         if (count > wide_add(ordinary, row->unacked) && count > out.most) {

@@ -484,12 +484,7 @@ static void report_controllers(struct ready_ctx *ctx, const struct kube_view *vi
         EVIDENCE(ctx, separator[0] == '\0' ? "none found" : "");
     } else {
         EVIDENCE(ctx, separator[0] == '\0' ? "unknown" : ", others unknown");
-        /* A role that an earlier release printed lacks the newer kinds, and `check` passed with it. */
-        bool has_old_role = list.state == KUBE_LIST_FORBIDDEN && kind >= KUBE_ROLLOUT;
-        ctx->check->is_unchecked |= has_old_role;
-        EVIDENCE(ctx, has_old_role ? " (apply `farshore config rbac` again)" : "");
-        ITEM(ctx, has_old_role ? READY_GO : READY_UNKNOWN, view->region,
-             name_of(&names_kube_kind, kind),
+        ITEM(ctx, READY_UNKNOWN, view->region, name_of(&names_kube_kind, kind),
              " objects could not be listed; see `farshore config rbac`");
     }
 }

@@ -1,5 +1,5 @@
 /*
- * check_fencing.c - could a watcher kill a healthy server, or overlook the record of a failover?
+ * check_fencing.c - can the watchers fence as configured, and do they see the record of a failover?
  *
  * See:   check_fencing.h; include/farshore/gate/gate_record.h; tests/unit/core/guards/names/test_readiness_names.c
  */
@@ -20,26 +20,16 @@ int64_t ready_lease_ns(const struct ready_ctx *ctx)
 void ready_judge_self_fence(struct ready_ctx *ctx)
 {
     const struct ready_facts *facts = ctx->facts;
-    const char *fencing = NULL; /* a server whose watcher is of an earlier release */
-    for (uint32_t i = 0; i < facts->server_count && fencing == NULL; i++) {
-        fencing = facts->servers[i].watcher.self_fence_ns > 0 ? facts->servers[i].name : NULL;
-    }
     if (facts->region_count == 0 || self_fence_is_possible(facts->region_count) ||
-        (facts->self_fence_ns == 0 && fencing == NULL)) {
+        facts->self_fence_ns == 0) {
         return;
     }
     ctx->cause = (struct ready_cause){
-        .consequence = fencing != NULL
-                           ? "If one region fails, self-fencing may kill the other region's "
-                             "healthy servers."
-                           : "Self-fencing is configured, but it will not stop a region that is "
-                             "cut off.",
+        .consequence = "Self-fencing is configured, but it will not stop a region that is cut off.",
         .fix = NO_ARBITER_FIX};
     ITEM(ctx, READY_STOP, "gate.self_fence",
          "needs an arbiter, because with two regions the other's failure looks like a lost "
-         "network; ",
-         fencing != NULL ? "it is in force all the same on " : "no watcher will fence its server",
-         fencing != NULL ? fencing : "");
+         "network; no watcher will fence its server");
     ready_add_remedy_once(ctx, NO_ARBITER_FIX);
 }
 

@@ -11,25 +11,14 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/util/wide.h"
 
-static bool has_filter(const struct consumer_row *row)
-{
-    struct json_span config = json_span_text(row->raw);
-    return json_get(config, "filter_subject").length > sizeof("\"\"") - 1 ||
-           json_get(config, "filter_subjects").length > sizeof("null") - 1;
-}
-
-int64_t consumer_count_finished(const struct consumer_row *row, int64_t ordinary)
+int64_t consumer_count_finished(const struct consumer_row *row)
 {
     int64_t span = wide_signed(row->delivered_seq) - wide_signed(row->ack_seq);
     int64_t deliveries = wide_later(row->open_deliveries, row->deliveries);
     if (row->unacked == 0 || span <= row->unacked) {
         return 0;
     }
-    if (deliveries == 0) { /* an older observer's sample serves only to warn */
-        bool is_bounded = !has_filter(row) && row->ack_seq > 0;
-        return span - row->unacked <= ordinary ? 0 : is_bounded ? span - row->unacked : -1;
-    }
-    return wide_count(wide_least(span, deliveries) - row->unacked);
+    return deliveries > 0 ? wide_count(wide_least(span, deliveries) - row->unacked) : -1;
 }
 
 static int64_t count_above_floors(const struct model *model, const struct stream_row *origin,
@@ -40,7 +29,7 @@ static int64_t count_above_floors(const struct model *model, const struct stream
         const struct consumer_row *row = &model->consumers[at];
         int64_t span =
             wide_least(wide_signed(row->delivered_seq), last_seq) - wide_signed(row->ack_seq);
-        int64_t finished = consumer_count_finished(row, 0);
+        int64_t finished = consumer_count_finished(row);
         count = wide_add(count, wide_count(finished < 0 ? span : wide_least(finished, span)));
     }
     return count;

@@ -8,10 +8,9 @@
 
 /*
  * At most so many acknowledged messages are above the ack floor; -1 if unknown. The sequences also count
- * messages that the filter excludes, and the deliveries also count redeliveries. An older observer's
- * sample gives 0 up to `ordinary`.
+ * messages that the filter excludes, and the deliveries also count redeliveries.
  */
-int64_t consumer_count_finished(const struct consumer_row *row, int64_t ordinary);
+int64_t consumer_count_finished(const struct consumer_row *row);
 
 /* Add the stream's estimate to plan->repeats. age_ns is from its positions to the outage; -1 if unknown. */
 void plan_add_repeats(struct plan_ctx *ctx, const struct plan_stream *stream,

@@ -126,10 +126,9 @@ const struct evt_kube_app *kube_undoer_of(const struct kube_ctx *ctx,
     return is_scaled(ctx, workload) || text_equal(app->sync, "OutOfSync") ? app : NULL;
 }
 
-/* An observer of 0.3.0 reports only is_pinned. */
 static bool is_keda_paused(const struct evt_kube_managed *scaler)
 {
-    return scaler != NULL && (scaler->has_keda_pause || scaler->is_pinned);
+    return scaler != NULL && scaler->has_keda_pause;
 }
 
 /* A pause in the target alone is what keeps a standby idle, so it goes even if the other region's

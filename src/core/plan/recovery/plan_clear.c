@@ -216,7 +216,7 @@ static void add_steps(struct plan_ctx *ctx)
     }
 }
 
-/* A login that an earlier release printed still fails back, and leaves the folders. */
+/* A login that may not delete the folders still fails back, and leaves them. */
 void plan_add_clearing(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;

@@ -532,7 +532,7 @@ static void an_autoscaler_that_allows_too_few_replicas_is_a_warning(void **state
     SCALER(KUBE_SCALED_OBJECT, .most = 2);
     make(VERB_SWITCHOVER);
     assert_result("G44", "WARN", "shop/api (at most 2 once the hold has ended)");
-    SCALER(KUBE_SCALED_OBJECT, .is_pinned = true, .unpinned_most = 1);
+    SCALER(KUBE_SCALED_OBJECT, .is_pinned = true, .has_keda_pause = true, .unpinned_most = 1);
     make(VERB_SWITCHOVER);
     assert_result("G44", "WARN", "shop/api (at most 1 once the hold has ended)");
 }
@@ -545,7 +545,8 @@ static void kedas_pause_is_lifted_unless_both_regions_have_one_that_suffices(voi
     static const char id[] = "kube-hold.rg2/shop/scaledobject/api";
     (void)state;
     API("rg2", 0, .deployer = "Application/shop", .omits_replicas = true);
-    SCALER(KUBE_SCALED_OBJECT, .least = 5, .is_pinned = true, .deployer = "Application/shop");
+    SCALER(KUBE_SCALED_OBJECT, .least = 5, .is_pinned = true, .has_keda_pause = true,
+           .deployer = "Application/shop");
     make(VERB_SWITCHOVER);
     assert_true(decoded(id).lifts_pause);
     assert_has(plan_world_step(plan, id)->title, "lift KEDA's pause");
@@ -632,7 +633,7 @@ static void an_unknown_controller_or_list_is_never_taken_as_none(void **state)
     POST(EVT_KUBE_LIST, kube_list, "rg2", KUBE_SCALED_OBJECT, .state = KUBE_LIST_FORBIDDEN);
     make(VERB_SWITCHOVER);
     assert_result("G44", "NOT CHECKED", "the ScaledObject objects of rg2 cannot be listed");
-    assert_check("NOT CHECKED", "rg2: unknown (apply");
+    assert_check("UNKNOWN", "rg2: unknown");
     POST(EVT_KUBE_LIST, kube_list, "rg2", KUBE_SCALED_OBJECT, .state = KUBE_LIST_NOT_INSTALLED);
     make(VERB_SWITCHOVER);
     assert_only_go("G44");

@@ -84,7 +84,7 @@ static void messages_outside_the_filter_are_not_counted(void **state)
     assert_true(text_equal(result_of("up to 3 finished messages"), "NOTE"));
 }
 
-static void a_count_that_an_older_observer_lacks_is_not_checked(void **state)
+static void a_count_that_was_not_reported_is_not_checked(void **state)
 {
     (void)state;
     plan_with_consumer(0);
@@ -115,7 +115,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(many_finished_messages_are_a_warning),
         TEST(messages_outside_the_filter_are_not_counted),
-        TEST(a_count_that_an_older_observer_lacks_is_not_checked),
+        TEST(a_count_that_was_not_reported_is_not_checked),
         TEST(schedules_are_started_after_the_promotion),
         TEST(schedules_on_older_servers_are_a_warning),
     };

@@ -156,11 +156,11 @@ static void the_repeats_include_what_a_held_floor_brings_back(void **state)
     (void)state;
     plan_failover();
     int64_t before = plan->repeats;
-    assert_true(before >
-                19); /* 19 are finished above the floor of "tasks", and more since the sample */
+    assert_true(before > 0); /* what was delivered since the sample */
     for (uint32_t i = 0; i < world.model->consumer_count; i++) {
         struct consumer_row *row = &world.model->consumers[i];
         row->ack_seq -= text_equal(row->name, "tasks") ? 500 : 0;
+        row->open_deliveries += text_equal(row->name, "tasks") ? 500 : 0;
     }
     plan_destroy(plan);
     plan = plan_world_make(VERB_FAILOVER, &(const struct plan_facts){0});
