@@ -1,8 +1,7 @@
 /*
  * verb_options.c - the table of the options that only some verbs use.
  *
- * Rules: an option without a row belongs to every verb but `return`. A row that is not strict must
- *        stay so, because scripts may pass its option to a verb that has always ignored it.
+ * Rules: an option without a row belongs to every verb but `return`.
  * See:   plan_table in command_plan.c, run_table in command_run.c; tests/e2e/test_words.py
  */
 #include "verb_options.h"
@@ -23,34 +22,33 @@ struct verb_option {
     unsigned with;    /* it belongs to the verbs with any of these traits, */
     unsigned without; /* but to none with any of these */
     bool is_for_all;  /* instead of `with`: all verbs except `return` */
-    bool is_strict;   /* verb_check_options() refuses it for the other verbs */
 };
 
 static const struct verb_option table[] = {
-    {"--region", .verb = "return", .is_strict = true},
+    {"--region", .verb = "return"},
     {"--streams", .is_for_all = true,
      .without = VERB_ONLY_KUBERNETES | VERB_ONLY_DNS | VERB_ONLY_FLAGS | VERB_ONLY_RESCUES |
                 VERB_ONLY_ELECTS | VERB_RETIRES,
      .verb = "nudge"},
-    {"--except", .with = VERB_MOVES_LIVE | VERB_DEMOTES, .verb = "failover", .is_strict = true},
-    {"--mirror", .with = VERB_PROMOTES, .is_strict = true},
-    {"--create-empty", .verb = "failover", .is_strict = true},
-    {"--remove-server", .with = VERB_RESCUES_QUORUM, .is_strict = true},
+    {"--except", .with = VERB_MOVES_LIVE | VERB_DEMOTES, .verb = "failover"},
+    {"--mirror", .with = VERB_PROMOTES},
+    {"--create-empty", .verb = "failover"},
+    {"--remove-server", .with = VERB_RESCUES_QUORUM},
     {"--recipe", .with = VERB_PROMOTES | VERB_MOVES_LIVE},
     {"--assert-death", .with = VERB_NEEDS_DEATH},
-    {"--stream-config", .with = VERB_TAKES_STREAM_CONFIG, .is_strict = true},
-    {"--import", .with = VERB_AFTER_FAILOVER, .is_strict = true},
-    {"--append-conflicts", .with = VERB_AFTER_FAILOVER, .is_strict = true},
-    {"--skip-finished", .with = VERB_AFTER_FAILOVER, .is_strict = true},
-    {"--unknown-floors", .with = VERB_RECREATES_CONSUMERS, .is_strict = true},
-    {"--without-dns", .with = VERB_CHANGES_DNS, .without = VERB_ONLY_DNS, .is_strict = true},
-    {"--without-kubernetes", .with = VERB_MOVES_WORKLOADS, .is_strict = true},
-    {"--without-workloads", .verb = "failover", .is_strict = true},
-    {"--without-steps", .with = VERB_MOVES_WORKLOADS, .is_strict = true},
-    {"--backup", .with = VERB_MOVES_WORKLOADS, .verb = "restore", .is_strict = true},
-    {"--max-erase", .with = VERB_REPAIRS, .is_strict = true},
-    {"--keep-names", .with = VERB_TAKES_KEEP_NAMES, .is_strict = true},
-    {"--no-keep-names", .with = VERB_TAKES_KEEP_NAMES, .is_strict = true},
+    {"--stream-config", .with = VERB_TAKES_STREAM_CONFIG},
+    {"--import", .with = VERB_AFTER_FAILOVER},
+    {"--append-conflicts", .with = VERB_AFTER_FAILOVER},
+    {"--skip-finished", .with = VERB_AFTER_FAILOVER},
+    {"--unknown-floors", .with = VERB_RECREATES_CONSUMERS},
+    {"--without-dns", .with = VERB_CHANGES_DNS, .without = VERB_ONLY_DNS},
+    {"--without-kubernetes", .with = VERB_MOVES_WORKLOADS},
+    {"--without-workloads", .verb = "failover"},
+    {"--without-steps", .with = VERB_MOVES_WORKLOADS},
+    {"--backup", .with = VERB_MOVES_WORKLOADS, .verb = "restore"},
+    {"--max-erase", .with = VERB_REPAIRS},
+    {"--keep-names", .with = VERB_TAKES_KEEP_NAMES},
+    {"--no-keep-names", .with = VERB_TAKES_KEEP_NAMES},
     {"--parallel-moves", .with = VERB_MOVES_LIVE | VERB_DEMOTES},
     {"--json", .is_for_all = true, .verb = "return"},
     {"--for", .is_for_all = true, .verb = "return"},
@@ -113,7 +111,7 @@ int verb_check_options(const struct options *options)
         return 0;
     }
     for (const struct verb_option *row = table; row < table + ARRAY_COUNT(table); row++) {
-        if (row->is_strict && !verb_uses_option(verb, row->name) &&
+        if (!verb_uses_option(verb, row->name) &&
             option_first_given(plan_options.table, options, TEXT_PARTS(row->name)) != NULL) {
             struct strbuf verbs;
             strbuf_init(&verbs, alloc_heap());

@@ -73,7 +73,7 @@ class Words(unittest.TestCase):
                 self.assertEqual(done.returncode, 78, (example, done.stderr))
 
     def test_a_verb_takes_the_options_of_its_help(self):
-        """An option is refused for exactly the verbs whose help omits it, unless released versions ignored it there."""
+        """An option is refused for exactly the verbs whose help omits it."""
         moves, names = "failover, switchover and failback", "failover, switchover, reconcile, demote and failback"
         owners = {"--region": "return", "--mirror": "promote, failover, switchover and reclaim", "--create-empty": "failover",
                   "--stream-config": "fence, unfence, reopen, promote, consumers, failover and reclaim",
@@ -101,7 +101,8 @@ class Words(unittest.TestCase):
             self.assertEqual(done.returncode, 64, option)
             self.assertIn(f"{option} is only for {verbs};", done.stderr)
         self.assertEqual(parse("run", "switchover", "--confirm=x", "--reason=x", *words("--unknown-floors")).returncode, 64)
-        self.assertEqual(parse("plan", "leader", *words("--recipe", "--parallel-moves", "--assert-death", "--streams")).returncode, 78)
+        for option in ("--recipe", "--parallel-moves", "--assert-death", "--streams"):
+            self.assertEqual(parse("plan", "leader", *words(option)).returncode, 64, option)
         self.assertEqual(list(listed["return"]), ["--region", "--json", "--for"])
 
     def test_an_installed_tree_may_lie_anywhere(self):
@@ -118,7 +119,7 @@ class Words(unittest.TestCase):
 
     def test_plan_names_the_nearest_word(self):
         """Before anything is asked, and without a configuration."""
-        for words, near in ((("fenec",), "did you mean fence?"), (("fence", "--recipe", "restor"), "did you mean restore?"),
+        for words, near in ((("fenec",), "did you mean fence?"), (("promote", "--recipe", "restor"), "did you mean restore?"),
                             ((), "needs one verb"), (("fence", "--stream", "A"), "did you mean --streams?"),
                             (("fence", "--streams", "A,,B"), "separated by commas"),
                             (("fence", "--region", "rg1"), "--region is only for return"),
