@@ -102,6 +102,7 @@ int replay_plain(const struct replay_options *options)
     }
     while (status == ST_OK && print_here(replay->player, &lines, &out)) {
         status = next_event(replay->player, options->is_followed, &err);
+        lines.printed = player_lines_before(replay->player);
     }
     strbuf_destroy(&out);
     print_problems(player_recording(replay->player));

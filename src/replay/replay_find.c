@@ -23,7 +23,6 @@ struct replay_find {
     struct player *player;
     char text[TEXT_BYTES];
     uint64_t begin_seq; /* where it began; it ends there */
-    uint64_t lines;     /* of the log that were compared */
     bool has_wrapped;   /* it has wrapped around */
 };
 
@@ -53,7 +52,6 @@ enum fs_status replay_find_begin(struct replay *replay, const char *text, struct
         return status;
     }
     text_copy(find->text, sizeof(find->text), text);
-    find->lines = model_lines(player_model(find->player));
     replay->find = find;
     replay_list_clear(&replay->list);
     (void)snprintf(replay->list.title, sizeof(replay->list.title), "FOUND \"%.80s\"", find->text);
@@ -71,12 +69,11 @@ void replay_find_end(struct replay *replay)
     }
 }
 
-/* Compare the log lines added since the last call. False when the list is full. */
+/* Compare the log lines of the last event. False when the list is full. */
 static bool take_lines(struct replay *replay, struct replay_find *find)
 {
     const struct model *model = player_model(find->player);
-    uint64_t lines = model_lines(model);
-    uint64_t fresh = view_changes_after(model, find->lines);
+    uint64_t fresh = view_changes_after(model, player_lines_before(find->player));
     bool has_room = true;
     struct change_view change;
 
@@ -87,7 +84,6 @@ static bool take_lines(struct replay *replay, struct replay_find *find)
                                        change.severity, "%s", change.text);
         }
     }
-    find->lines = lines;
     return has_room;
 }
 
@@ -105,7 +101,6 @@ static bool advance_search(struct replay_find *find)
         return false;
     }
     find->has_wrapped = true;
-    find->lines = model_lines(player_model(find->player));
     return true;
 }
 
@@ -118,9 +113,7 @@ bool replay_find_run(struct replay *replay)
 
     while (is_going && clock_mono_ns() < until_ns) {
         for (int i = 0; i < 256 && is_going; i++) {
-            is_going =
-                advance_search(find) && (model_lines(player_model(find->player)) == find->lines ||
-                                         take_lines(replay, find));
+            is_going = advance_search(find) && take_lines(replay, find);
         }
     }
     if (!is_going) {

@@ -72,6 +72,11 @@ class Recording(Case):
         (incident,) = self.assert_same_figures(RECORDING, evaluated)["incidents"]
         self.assertEqual([(row["high"], row["rpo_ms"]) for row in incident["loss"]["streams"]], [(4, 363), (3, 272)])
 
+    def test_its_snapshot_does_not_repeat_log_lines(self):
+        """The snapshot has more lines than today's model has logged until then, and in other words."""
+        for words in (("export", "--format", "json"), ("replay", "--plain")):
+            self.assertNotIn("are taken by", output_of(FARSHORE, *words, RECORDING))
+
     def test_its_post_mortem_says_that_the_net_loss_is_unknown(self):
         """It ends before a reconcile, and the old streams accepted 101 writes after their return."""
         page = output_of(FARSHORE, "export", RECORDING, "--format", "markdown").partition("\n---\n")[0]

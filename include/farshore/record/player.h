@@ -46,6 +46,10 @@ const struct model *player_model(const struct player *player);
 /* The event of the place, never NULL; it lives with its texts until the next call that moves. */
 const struct event *player_event(const struct player *player);
 
+/* model_lines() just before that event. It may differ from the number after the event before, because a
+ * snapshot brings the log of the program that wrote it. */
+uint64_t player_lines_before(const struct player *player);
+
 /* Frames, incidents, head and problems. Damage found while playing is added to the problems. */
 const struct recording *player_recording(const struct player *player);
 

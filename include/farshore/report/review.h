@@ -156,6 +156,8 @@ struct review {
 
 /* `model` is the state before the first event of the time range. May return ST_NO_MEMORY. */
 enum fs_status review_begin(struct review *review, const struct model *model);
+/* The next event's log lines are those after this number. A snapshot of another version changes it. */
+void review_set_lines(struct review *review, uint64_t lines);
 void review_take(struct review *review, const struct model *model, const struct event *event);
 
 /* Add a mark from the marks file at the current position. Such marks have no event. */

@@ -232,6 +232,11 @@ const struct recording *player_recording(const struct player *player)
     return player->recording;
 }
 
+uint64_t player_lines_before(const struct player *player)
+{
+    return player->lines_before;
+}
+
 bool player_is_foreign(const struct player *player)
 {
     return player->is_foreign;

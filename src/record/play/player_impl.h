@@ -51,7 +51,8 @@ struct player {
     struct player_place first;
     uint64_t missing;
     bool is_foreign;
-    int64_t text_left; /* the remaining decoding budget of this call */
+    uint64_t lines_before; /* player_lines_before() */
+    int64_t text_left;     /* the remaining decoding budget of this call */
 };
 
 #define PLAYER_TEXT_BYTES (INT64_C(1) << 30) /* decoding budget per call */
@@ -59,6 +60,7 @@ struct player {
 /* Apply the tape's next event to the model. */
 static inline void player_apply(struct player *player)
 {
+    player->lines_before = model_lines(player->model);
     model_apply(player->model, &player->tape->events[player->at++]);
 }
 

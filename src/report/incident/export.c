@@ -181,6 +181,7 @@ static enum fs_status take(struct export_job *job, const struct event *event, st
 {
     const struct model *model = player_model(job->player);
     if (job->format->print != NULL) {
+        review_set_lines(job->state, player_lines_before(job->player));
         review_take(job->state, model, event);
         return ST_OK;
     }

@@ -185,9 +185,10 @@ static void refold_lines(struct review_incident *incident, struct review_line *l
         while (line->number != 0 && change.number > line->number && index < view_changes(model)) {
             view_change(model, index++, &change);
         }
-        /* An older snapshot lacks some effects, and those lines keep what was found before it. */
-        if (change.number != line->number || change.is_intended == line->is_intended ||
-            (!change.is_intended && !change.is_news)) {
+        /* An older snapshot numbers its lines differently, and lacks some effects. Those lines keep what
+         * was found before it. */
+        if (change.number != line->number || change.at_ns != line->when.at_ns ||
+            change.is_intended == line->is_intended || (!change.is_intended && !change.is_news)) {
             continue;
         }
         if (incident != NULL) {
@@ -508,6 +509,11 @@ enum fs_status review_begin(struct review *review, const struct model *model)
         review->watch->open->is_older = true;
     }
     return ST_OK;
+}
+
+void review_set_lines(struct review *review, uint64_t lines)
+{
+    review->watch->lines = lines;
 }
 
 void review_take(struct review *review, const struct model *model, const struct event *event)
