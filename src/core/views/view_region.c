@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/health/congestion.h"
+#include "core/health/consumers/applications.h"
 #include "core/health/regions/witness_impl.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
@@ -61,6 +62,27 @@ size_t view_regions(const struct model *model)
     return model->region_count;
 }
 
+/* A command such as `status` lists no clients, and has the observer's list. An old one serves only for a
+ * region that is down. */
+static struct value count_applications(const struct model *model, const struct region_row *row,
+                                       bool is_up)
+{
+    if (row->census.count > 0) {
+        return value_of(model, row->census.values[SERIES - 1], row->census_mono_ns, SLOW_SAMPLE_NS,
+                        is_up);
+    }
+    const struct application_list_row *list =
+        application_list_find(model, row->name, APPLICATION_CLIENT);
+    bool is_whole = list != NULL && list->at_ns > 0 && !list->is_partial;
+    int64_t age_ns = is_whole ? wide_count(wide_minus(model->at_ns, list->at_ns)) : -1;
+    if (!is_whole || (is_up && age_ns > SLOW_SAMPLE_NS)) {
+        return (struct value){.trust = TRUST_UNKNOWN};
+    }
+    return (struct value){.number = applications_count_clients(model, row),
+                          .age_ns = age_ns,
+                          .trust = is_up ? TRUST_OK : TRUST_LAST_KNOWN};
+}
+
 static void view_clients(const struct model *model, size_t index, struct region_view *out)
 {
     int64_t newest = NEVER;
@@ -80,10 +102,9 @@ static void view_clients(const struct model *model, size_t index, struct region_
         total = row->clients.values[SERIES - 1]; /* of those that answer */
     }
     out->clients = value_of(model, total, newest, SLOW_SAMPLE_NS, is_up);
-    bool has_census = row->census.count > 0;
-    out->shown_clients = has_census ? value_of(model, row->census.values[SERIES - 1],
-                                               row->census_mono_ns, SLOW_SAMPLE_NS, is_up)
-                                    : out->clients;
+    struct value census = count_applications(model, row, is_up);
+    bool has_census = census.trust != TRUST_UNKNOWN;
+    out->shown_clients = has_census ? census : out->clients;
     out->shown_delta_60s = series_delta(has_census ? &row->census : &row->clients);
     out->shows_own_clients = !has_census && model->applications.move_count > 0;
 }

@@ -49,9 +49,6 @@ static void json_next_step(const struct status_input *in, struct json_out *out)
     json_age(out, "left_ms", step.left_ns);
     json_text(out, "severity", name_of(&names_severity, step.severity));
     strbuf_reset(&text);
-    if (step.kind == STEP_RESCUE && step.verb != NULL) {
-        step.verb = "rescue"; /* a script that follows this step must not start a failover */
-    }
     json_text(out, "command", put_command(in, &step, &text) ? text.text : NULL);
     json_close(out, '}');
     strbuf_destroy(&text);

@@ -318,7 +318,8 @@ static void json_regions(const struct status_input *in, struct json_out *out)
         json_text(out, "reason", row.reason);
         json_int_or_null(out, "servers_up", view_has_system_account(model), row.servers_up);
         json_int_or_null(out, "servers", view_has_system_account(model), row.servers);
-        json_value(out, "clients", row.clients);
+        json_value(out, "clients", row.shown_clients);
+        json_bool(out, "clients_include_own", row.shows_own_clients);
         json_text(out, "connection", name_of(&names_conn_state, row.conn));
         json_text(out, "connection_reason", row.conn_reason);
         json_text(out, "via", row.via);
@@ -349,7 +350,7 @@ static void print_regions(const struct model *model, struct strbuf *out)
         } else {
             table_cell(&table, "n/a");
         }
-        cell_value(&table, row.clients, number_print_grouped);
+        cell_value(&table, row.shown_clients, number_print_grouped);
         table_cell(&table, row.reason);
     }
     table_end(&table, out);
@@ -375,7 +376,8 @@ static const struct metric region_metrics[] = {
     {"farshore_region_verdict_for_seconds", "Time since the region's verdict last changed", NULL},
     {"farshore_region_servers_up", "Servers of the region that respond", NULL},
     {"farshore_region_servers", "Known servers of the region", NULL},
-    {"farshore_region_clients", "Client connections in the region", NULL},
+    {"farshore_region_clients", "Client connections in the region, without those of farshore",
+     NULL},
     {"farshore_region_connection_up", "State of farshore's connection to the region", NULL},
     {0},
 };
@@ -390,7 +392,7 @@ static struct metric_row read_region(const struct model *model, size_t i)
                     prom_age(row.for_ns),
                     {view_has_system_account(model), false, row.servers_up},
                     {view_has_system_account(model), false, row.servers},
-                    prom_value(row.clients, false),
+                    prom_value(row.shown_clients, false),
                     {row.is_configured, false, row.conn == CONN_UP}},
     };
 }

@@ -58,14 +58,6 @@ class Pause(Hold):
         self.env = {"LD_PRELOAD": site.stop_at, "FS_PAUSE_TEXT": self.env["FS_STOP_TEXT"], "FS_PAUSE_HOLD": self.fifo}
 
 
-def open_as_console(responder, step, line):
-    """For scripts, the JSON names only the rescue. The text names the plan that the console opens, which may be the whole failover."""
-    if step["step"] != "rescue" or not line:
-        return line
-    match = re.search(r"^how: `(farshore plan (?:failover|rescue)[^`]*)`", responder.machine.farshore("status").text, re.MULTILINE)
-    return match and match[1]
-
-
 def import_exports(responder, step, line):
     """With watchers, the operator has no shell on the servers."""
     if "gate export" in f"{step['text']} {step['cost']}" and line and not responder.site.has_watchers:
@@ -136,7 +128,7 @@ def move_stranded(responder, step, line):
 
 
 # Each gets NEXT and its command, and returns the command to paste.
-CHORES = (open_as_console, import_exports, restart_server, restart_outsider, leave_to_observer, acknowledge_harm, delete_mirror_of_run,
+CHORES = (import_exports, restart_server, restart_outsider, leave_to_observer, acknowledge_harm, delete_mirror_of_run,
           move_stranded)
 
 

@@ -82,7 +82,7 @@ def round_trip(farshore):
         plan = site.plan("failover", "--waive", "G4", retry_on=AFTER_LOSS)
         check("the plan removes the server that has nothing of its own", free in removal(plan)["title"], finding(plan, "G71"))
         retry("NEXT offers that plan, and no rescue of its own", lambda: "how: `farshore plan failover" in site.farshore("status").stdout)
-        retry("a script is still given only the rescue", lambda: " plan rescue" in (site.json("status")["next"]["command"] or ""))
+        retry("the JSON names the same plan", lambda: " plan failover" in (site.json("status")["next"]["command"] or ""))
         check("its summary says so", "remove 1 dead server" in site.farshore("plan", "failover").stdout)
         result = site.finish("failover", "--waive", "G4", waive=["G4", "G33:*"], retry_on=AFTER_LOSS)
         check("the meta group has the five others", site.members() == set(site.ports) - {free}, result["text"])

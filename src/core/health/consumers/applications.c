@@ -291,21 +291,26 @@ static void age_rows(struct model *model, uint32_t region, enum application_kind
     }
 }
 
-/* Add the region's connections, which a whole list has just counted, to its series. */
-static void sum_clients(struct model *model, struct region_row *home, bool is_partial)
+int64_t applications_count_clients(const struct model *model, const struct region_row *home)
 {
     int64_t total = 0;
-    if (is_partial) {
-        home->census = (struct series){0};
-        return;
-    }
     for (uint32_t i = 0; i < model->applications.count; i++) {
         const struct application_row *row = &model->applications.rows[i];
         if (application_kind_of(row) == APPLICATION_CLIENT && text_equal(row->region, home->name)) {
             total += row->count;
         }
     }
-    series_add(&home->census, model->mono_ns, total);
+    return total;
+}
+
+/* Add the region's connections, which a whole list has just counted, to its series. */
+static void sum_clients(struct model *model, struct region_row *home, bool is_partial)
+{
+    if (is_partial) {
+        home->census = (struct series){0};
+        return;
+    }
+    series_add(&home->census, model->mono_ns, applications_count_clients(model, home));
     home->census_mono_ns = model->mono_ns;
 }
 

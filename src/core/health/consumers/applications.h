@@ -24,6 +24,9 @@ void applications_note_server(struct model *model, const char *server);
 void applications_note_list(struct model *model, uint32_t region, enum application_kind kind,
                             bool is_partial);
 
+/* The applications' connections in the region's last list, which may be the observer's. */
+int64_t applications_count_clients(const struct model *model, const struct region_row *home);
+
 /* The row is in use now; `settled` of its count may raise the usual one. */
 void applications_note_use(struct model *model, struct application_row *row, int64_t count,
                            int64_t settled);

@@ -344,6 +344,22 @@ static void the_screens_count_only_the_applications_connections(void **state)
     assert_true(world_region(&world, "rg2").shows_own_clients);
 }
 
+static void a_process_that_lists_no_clients_counts_those_of_the_observer(void **state)
+{
+    (void)state;
+    restart_with_handover();
+    pass(2);
+    world_post(&world, &(struct event){.type = EVT_STATS,
+                                       .u.stats = {.server = world_server_name(0),
+                                                   .cluster = "rg1",
+                                                   .connections = 30}});
+    assert_int_equal(world_region(&world, "rg1").shown_clients.number, 4);
+    assert_false(world_region(&world, "rg1").shows_own_clients);
+    pass(40); /* the observer has died */
+    assert_int_equal(world_region(&world, "rg1").shown_clients.number, 30);
+    assert_true(world_region(&world, "rg1").shows_own_clients);
+}
+
 static void a_partial_list_proves_no_absence(void **state)
 {
     (void)state;
@@ -548,6 +564,7 @@ int main(void)
         TEST(a_switchover_and_a_failback_each_have_their_own_baseline),
         TEST(a_stream_that_stayed_is_not_compared),
         TEST(the_screens_count_only_the_applications_connections),
+        TEST(a_process_that_lists_no_clients_counts_those_of_the_observer),
         TEST(a_partial_list_proves_no_absence),
         TEST(ordered_consumers_are_counted_over_all_servers_of_a_region),
         TEST(fewer_ordered_consumers_are_not_missing_for_ever),
