@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """links.py - every link and source path in the manual leads somewhere.
 
-That includes the right-hand column of docs/moved.md, from which the installation forwards the links of released programs.
-
 Usage: links.py ROOT    prints file:line: message for each finding; exit 1 when there is one
 """
 import pathlib
@@ -10,20 +8,14 @@ import re
 import sys
 from collections.abc import Iterator
 
-MOVED = "docs/moved.md"
-ROW = re.compile(r"^\| `(docs/[^`#]+)#?([^`]*)` \| (\[.+\)) \|$", flags=re.M)
 LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)")
 PATH = re.compile(r"(?<![\w/.$-])((?:src|include|tests|scripts)/[\w./-]*\w)(?![\w/.-]*[A-Z])")
 
 
-def sections(page: pathlib.Path) -> dict[str, str]:
-    """The text below each heading, without code blocks, by the anchor that GitHub gives the heading."""
+def anchors(page: pathlib.Path) -> set[str]:
+    """The anchors that GitHub gives the headings outside code blocks."""
     prose = re.sub(r"^```.*?^```", "", page.read_text(encoding="utf-8"), flags=re.M | re.S)
-    parts = re.split(r"^#+ (.*)$", prose, flags=re.M)
-    found: dict[str, str] = {}
-    for heading, text in zip(parts[1::2], parts[2::2], strict=True):
-        found.setdefault(re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-"), text)
-    return found
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in re.findall(r"^#+ (.*)$", prose, flags=re.M)}
 
 
 def check_links(page: pathlib.Path, text: str) -> Iterator[str]:
@@ -31,14 +23,12 @@ def check_links(page: pathlib.Path, text: str) -> Iterator[str]:
         target = page.parent / name if name else page
         if not target.is_file():
             yield f"{name} does not exist"
-        elif anchor and anchor not in sections(target):
+        elif anchor and anchor not in anchors(target):
             yield f"{target.name} has no heading #{anchor}"
 
 
 def check_line(root: pathlib.Path, page: pathlib.Path, line: str) -> Iterator[str]:
     yield from check_links(page, line)
-    if page == root / MOVED and line.startswith("| `") and not ROW.match(line):
-        yield "a row needs an old link, and links to its new places"
     for name in PATH.findall(line):
         if not re.search("[A-Z]{4}", name) and not (root / name).exists():  # capitals are placeholders
             yield f"{name} does not exist"

@@ -18,7 +18,6 @@ SHIPPED = (
     "lib/systemd/system/farshore-wall@.service",
     "lib/sysusers.d/farshore.conf",
     "share/bash-completion/completions/farshore",
-    "share/doc/farshore/docs/RUNBOOK.md",
     "share/doc/farshore/docs/on-call/runbook.md",
     "share/farshore/examples/dns/farshore_exec.py",
     "share/farshore/farshore.schema.json",

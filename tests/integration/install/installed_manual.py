@@ -1,4 +1,4 @@
-"""Every link of the installed manual leads somewhere, and so does every link of a release, which docs/moved.md lists.
+"""Every link of the installed manual leads somewhere.
 
 Usage: installed_manual.py
 
@@ -24,10 +24,6 @@ include(cmake/Install.cmake)
 """
 
 
-def places(page, text):
-    return [((page.parent / name).resolve(), anchor) for name, anchor in links.LINK.findall(text)]
-
-
 class InstalledManual(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="farshore manual-"))).resolve()
@@ -49,15 +45,6 @@ class InstalledManual(unittest.TestCase):
     def assert_links_work(self, manual):
         self.assertEqual([f"{page.relative_to(manual)}: {message}" for page in manual.rglob("*.md")
                           for message in links.check_links(page, page.read_text())], [])
-        table = manual / links.MOVED
-        rows = links.ROW.findall(table.read_text())
-        self.assertTrue(rows)
-        for name, anchor, targets in rows:
-            with self.subTest(f"{name}#{anchor}"):
-                page, wanted = manual / name, places(table, targets)
-                text = links.sections(page)[anchor] if anchor else page.read_text()
-                if (page, anchor) not in wanted:
-                    self.assertLessEqual(set(wanted), set(places(page, text)))
 
     def test_every_link_works(self):
         self.assert_links_work(self.install())
@@ -65,21 +52,17 @@ class InstalledManual(unittest.TestCase):
     def test_every_link_works_with_the_manual_outside_the_prefix(self):
         self.assert_links_work(self.install(f"-DCMAKE_INSTALL_DOCDIR={self.folder}/elsewhere"))
 
-    def test_pages_and_sections_forward_to_a_new_folder_once(self):
+    def test_installing_twice_leaves_a_page_as_it_is(self):
         text = "# Page\n\nCMake must keep ; and [ and \\1 and ${this} and ….\n\n## Stays\n"
         page = pathlib.Path("docs", "new", "page.md")
         (self.source / page).parent.mkdir()
         (self.source / page).write_text(text)
-        rows = {"old/gone.md": "[a](new/page.md), [b](README.md)", "old/gone.md#1-a-part": "[a](new/page.md#stays)",
-                "new/page.md#stays": "[a](new/page.md#stays)", "new/page.md#has-left": "[b](README.md)"}
-        with (self.source / links.MOVED).open("a") as table:
-            table.writelines(f"| `docs/{old}` | {new} |\n" for old, new in rows.items())
         self.install()
         manual = self.install()
         self.assert_links_work(manual)
-        self.assertEqual((manual / page).read_text(), f"{text}\n## Has left\n\nThis section is now in [b](../README.md).\n")
+        self.assertEqual((manual / page).read_text(), text)
 
-    def test_forwarding_pages_are_readable_and_in_the_manifest(self):
+    def test_the_pages_are_readable_and_in_the_manifest(self):
         self.assertEqual({page.stat().st_mode & 0o777 for page in self.install().rglob("*.md")}, {0o644})
         self.assertCountEqual((self.folder / "build/install_manifest.txt").read_text().splitlines(),
                               [f"/{path.relative_to(self.stage)}" for path in self.stage.rglob("*") if path.is_file()])
