@@ -85,7 +85,7 @@ class FarOutage(Outage):
         text, path = Path(self.lab.config).read_text(encoding="utf-8"), Path(self.lab.dir, "observer.yaml")
         for node in map(self.lab.nodes.get, self.lab.names("rg2")):
             text = text.replace(f":{node['wan_client_port']}", f":{node['client_port']}")
-        path.write_text(text + "failover: {keep_names: true}\n", encoding="utf-8")  # so that it listens to pull requests
+        path.write_text(text.replace("keep_names: false", "keep_names: true"), encoding="utf-8")  # so that it listens to pull requests
         return str(path)
 
     def lose_primary(self) -> None:

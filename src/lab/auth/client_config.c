@@ -111,12 +111,10 @@ static void put_region(struct strbuf *out, const struct lab_layout *layout, int 
 /* A lab without an arbiter has none on purpose, so it is calm until a fault. */
 static void put_failover(struct strbuf *out, const struct lab_layout *layout)
 {
-    if (layout->topology == LAB_TOPOLOGY_3_3) {
-        strbuf_printf(out, "failover: {%saccept_two_regions: this lab has no third site}\n",
-                      layout->keeps_names ? "keep_names: true, " : "");
-    } else if (layout->keeps_names) {
-        strbuf_put(out, "failover: {keep_names: true}\n");
-    }
+    strbuf_printf(out, "failover: {keep_names: %s%s}\n", layout->keeps_names ? "true" : "false",
+                  layout->topology == LAB_TOPOLOGY_3_3
+                      ? ", accept_two_regions: this lab has no third site"
+                      : "");
 }
 
 static enum fs_status write_gate_config(const struct lab_layout *layout, int own, struct err *err)

@@ -105,7 +105,7 @@ def check_outage(lab: Lab, observer: subprocess.Popen) -> None:
 def check_run(lab: Lab, observer: subprocess.Popen) -> None:
     config = os.path.join(lab.dir, "priority.yaml")
     with open(lab.config, encoding="utf-8") as source, open(config, "w", encoding="utf-8") as file:
-        file.write(source.read() + "failover: {priority: [APP/EVENTS, APP/TYPO]}\n")
+        file.write(source.read().replace("failover: {", "failover: {priority: [APP/EVENTS, APP/TYPO], "))
     plan = until(lab, EARLY, "plan", "failover", config=config).last
     say.check([row["stream"] for row in plan["streams"]] == ["EVENTS", "AGENTESE"], "the listed stream is first")
     say.check(plan["priority_unmatched"] == "APP/TYPO", "the entry without a stream is named")

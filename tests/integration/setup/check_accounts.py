@@ -38,7 +38,8 @@ class Deployment:
                   "observe": logins(observe or app),
                   "operator": {"sys": {"creds_file": self.system.creds}, "app": logins(app)}}
         return write_private(os.path.join(self.nats.dir, name + ".yaml"),
-                             json.dumps({"version": 1, "name": name, "nats": shared, "regions": regions}))
+                             json.dumps({"version": 1, "name": name, "nats": shared, "regions": regions,
+                                         "failover": {"keep_names": False}}))
 
     def run(self, config, *words):
         return self.nats.farshore(*words, config=config)

@@ -450,7 +450,7 @@ class Testbed:
 
     def default_settings(self, roles=None, nats=None):
         """farshore's configuration. roles maps regions to roles; nats replaces keys of each region (None removes one)."""
-        settings, logins = {"version": 1, "verdict": {"hold": "4s", "clear": "4s"}}, {}
+        settings, logins = {"version": 1, "verdict": {"hold": "4s", "clear": "4s"}, "failover": {"keep_names": False}}, {}
         if self.operator:
             system, *apps = ({"creds_file": account.creds} for account in (self.operator.system, *self.app_accounts))
             apps = apps[0] if len(apps) == 1 else apps

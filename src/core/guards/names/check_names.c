@@ -1,8 +1,9 @@
 /*
  * check_names.c - would applications that name their streams work after a failover?
  *
- * Rules: without keep_names, only a KV bucket or an object store is a warning. Whether a consumer's
- *        client names its stream or finds it by subject cannot be seen from the servers.
+ * Rules: with `keep_names: false`, only a KV bucket or an object store is a warning. Whether a consumer's
+ *        client names its stream or finds it by subject cannot be seen from the servers, so a
+ *        configuration that has not chosen is a warning too.
  * See:   docs/reference/checks.md "Checks"; tests/unit/core/guards/names/test_readiness_names.c
  */
 #include "core/guards/consumers/check_consumers.h"
@@ -248,9 +249,17 @@ static void report_without(struct ready_ctx *ctx, const struct name_counts *coun
         EVIDENCE(ctx, "; KV buckets and object stores stay down (",
                  ready_print(&buckets, counts->buckets), ")");
     }
-    if (counts->consumers + counts->buckets > 0) {
+    if (ctx->facts->lacks_keep_names) {
+        ctx->cause = (struct ready_cause){
+            .consequence = "After a failover, applications that use a stream's name may fail."};
+        ITEM(ctx, READY_WARN, "failover.keep_names",
+             "is not set, so a failover leaves each stream under its mirror's name");
+    }
+    if (counts->consumers + counts->buckets > 0 || ctx->facts->lacks_keep_names) {
         REMEDY(ctx, ready_is_before(ctx, 2, 10) ? "upgrade all servers to 2.10 or newer, " : "",
-               "set `failover: {keep_names: true}`", ctx->strategy->words->needs_tails);
+               "set `failover: {keep_names: true}`", ctx->strategy->words->needs_tails,
+               ctx->facts->lacks_keep_names ? ", or set it to false to accept the mirrors' names"
+                                            : "");
     }
 }
 

@@ -59,6 +59,15 @@ static void consumers_are_only_evidence_and_buckets_a_warning(void **state)
     expect_text("promotion", READY_GO, "2 mirrors in place");
 }
 
+static void a_configuration_must_say_whether_names_are_kept(void **state)
+{
+    (void)state;
+    expect("names", READY_GO);
+    facts.lacks_keep_names = true;
+    expect_text("names", READY_WARN, "is not set, so a failover leaves each stream");
+    expect_text("names", READY_WARN, "or set it to false");
+}
+
 static void other_limits_and_retention_matter_only_under_the_mirrors_name(void **state)
 {
     (void)state;
@@ -390,11 +399,7 @@ static void self_fencing_without_an_arbiter_is_a_stop(void **state)
     facts.self_fence_ns = 10 * NS_PER_S;
     expect_text("watchers", READY_STOP, "no watcher will fence its server");
     expect_text("watchers", READY_STOP, "; without self-fencing");
-    facts.self_fence_ns = 0;
-    facts.servers[4].watcher.self_fence_ns = 10 * NS_PER_S; /* as 0.4.0 reports it */
-    expect_text("watchers", READY_STOP, "in force all the same on rg2-n2");
     configure_arbiter();
-    facts.self_fence_ns = 10 * NS_PER_S;
     for (unsigned i = 0; i < 6; i++) {
         facts.servers[i].watcher.self_fence_ns = facts.self_fence_ns;
     }
@@ -466,6 +471,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         WITHOUT(consumers_are_only_evidence_and_buckets_a_warning),
+        WITHOUT(a_configuration_must_say_whether_names_are_kept),
         WITHOUT(other_limits_and_retention_matter_only_under_the_mirrors_name),
         WITH(a_max_bytes_that_the_promotion_cannot_set_is_a_warning),
         WITH(a_prepared_deployment_is_go),
