@@ -363,6 +363,7 @@ static const struct config_key failover_keys[] = {
      .kind = KIND_BOOL,
      .is_always_shown = true,
      .offset = AT(config_failover, keeps_names),
+     .place_offset = AT(config_failover, keep_names_place),
      .help = "true: streams keep their names in the other region (false)"},
     {.name = "max_sequence_gap",
      .kind = KIND_INT,

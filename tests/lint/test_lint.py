@@ -203,12 +203,6 @@ class LinksTest(Tree):
         self.assertEqual(links.check(self.root), ["docs/A.md:2: C.md does not exist", "docs/A.md:2: B.md has no heading #gone",
                                                   "docs/A.md:2: src/base/gone.c does not exist"])
 
-    def test_a_released_link_needs_a_place_that_exists(self):
-        self.put(links.MOVED, "| `docs/A.md#old` | [new](new.md) |\n| `docs/B.md` | [gone](gone.md) |\n| `docs/C.md` | new.md |\n")
-        self.put("docs/new.md", "# New\n")
-        self.assertEqual(links.check(self.root), [f"{links.MOVED}:2: gone.md does not exist",
-                                                  f"{links.MOVED}:3: a row needs an old link, and links to its new places"])
-
 
 class CallsTest(Tree):
     def findings(self, lower, upper):

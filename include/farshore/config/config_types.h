@@ -172,6 +172,7 @@ struct config_accept {
 struct config_failover {
     struct config_place place;
     bool keeps_names;
+    struct config_place keep_names_place; /* line 0: not given */
     int64_t max_sequence_gap;
     struct config_list priority;    /* const char *: account/stream */
     struct config_list accept;      /* struct config_accept */

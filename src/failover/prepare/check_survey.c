@@ -198,6 +198,7 @@ static void check_take_config(const struct config *config, struct ready_facts *f
 {
     facts->lock_region = config->lock.region;
     facts->keeps_names = config->failover.keeps_names;
+    facts->lacks_keep_names = config->failover.keep_names_place.line == 0;
     facts->priority = plan_priority_of(config);
     facts->archives =
         (struct stream_priority){config->copies.archives.rows, config->copies.archives.count};

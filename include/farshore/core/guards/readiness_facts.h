@@ -218,6 +218,7 @@ struct ready_facts {
     enum ready_rehearsal streams_rehearsal;
     struct rehearsal_result last_streams_rehearsal;
     bool keeps_names;           /* from the configuration */
+    bool lacks_keep_names;      /* the configuration does not have the key */
     bool is_scheduled;          /* an observer checks, on a machine that runs no failover */
     bool has_rehearsal_streams; /* the rows leave them out */
     /* Rows; streams are sorted by account and name once ready_facts_settle() was called. */
