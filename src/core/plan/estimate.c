@@ -16,6 +16,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/plan/get_bridge.h"
 #include "farshore/core/plan/plan_kube.h"
 #include "farshore/core/util/wide.h"
 #include "plan_sizes.h"
@@ -342,7 +343,7 @@ static void take_outcome(struct estimate_ctx *ctx, const struct plan_step *step,
         out->writes = later(out->writes, end);
         stream->writes = end;
     }
-    if (class.phase == PHASE_BRIDGE) {
+    if (class.phase == PHASE_BRIDGE && plan_step_value(step, GET_BRIDGE_IS_BRIEF) == NULL) {
         stream->bridged = end;
         stream->bridges_gets = stream->bridges_gets || step->kind == DO_BRIDGE_GETS;
         for (struct json_list rows =

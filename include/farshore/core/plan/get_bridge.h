@@ -15,6 +15,9 @@
 
 #include "farshore/core/util/json_decode.h"
 
+/* A flag of the step: its bucket is small, and has its name back within seconds. */
+#define GET_BRIDGE_IS_BRIEF "brief"
+
 /* Zero it first. */
 struct get_bridge {
     int64_t waits_until_ns; /* if set: for the first STREAM.INFO, which a dead origin never sends */

@@ -17,6 +17,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/plan/get_bridge.h"
 #include "farshore/core/plan/plan_permissions.h"
 #include "farshore/core/plan/pull_bridge.h"
 #include "farshore/core/util/wide.h"
@@ -281,9 +282,12 @@ DEFINE_STEP_KIND(bridge_gets, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .t
 void plan_add_bridge_of_gets(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     if (bridges_gets(stream)) {
-        (void)add_step(ctx, stream, DO_BRIDGE_GETS, "bridge-gets",
-                       JOIN(ctx->plan, "serve the direct gets of ", stream->origin, " from ",
-                            stream->mirror, " until it has its name back"));
+        struct plan_step *step =
+            add_step(ctx, stream, DO_BRIDGE_GETS, "bridge-gets",
+                     JOIN(ctx->plan, "serve the direct gets of ", stream->origin, " from ",
+                          stream->mirror, " until it has its name back"));
+        step_add_flag(ctx->plan, step, GET_BRIDGE_IS_BRIEF,
+                      json_is_true(json_span_text(stream->record), GETS_ONLY));
     }
 }
 

@@ -102,6 +102,19 @@ static void the_bridge_spans_the_time_without_the_name(void **state)
     assert_true(mentions("mirror.X", PLAN_PRESETS, "\"name\":\"w\""));
 }
 
+static void a_quiet_mirror_comes_back_quiet_and_the_copy_needs_no_import(void **state)
+{
+    (void)state;
+    put_pair("2.15.3", ORIGIN(""), LARGE);
+    plan_world_config(
+        "X_M", "rg2-n1", "X", NULL,
+        "{\"name\":\"X_M\",\"mirror\":{\"name\":\"X\",\"external\":{\"api\":\"$NRG.FARSHORE\"}}}");
+    fail_over();
+    assert_true(has("bridge-gets.X"));
+    assert_null(strstr(plan_world_step(plan, "mirror.X")->body, "$NRG"));
+    assert_non_null(strstr(plan_world_step(plan, "mirror.X_M")->body, "$NRG.FARSHORE"));
+}
+
 static void a_small_stream_has_no_bridge(void **state)
 {
     (void)state;
@@ -183,6 +196,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_bridge_spans_the_time_without_the_name),
+        TEST(a_quiet_mirror_comes_back_quiet_and_the_copy_needs_no_import),
         TEST(a_small_stream_has_no_bridge),
         TEST(an_untested_server_has_no_bridge),
         TEST(a_consumer_that_could_skip_messages_waits),
