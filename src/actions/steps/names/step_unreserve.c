@@ -92,6 +92,17 @@ static uint64_t last_seen_mirrored(const struct step_ctx *ctx)
     return last;
 }
 
+/* Does the successor still reach `seq`, and begin with the interim stream's message? It does not if its
+ * servers have restarted it empty, or if a client has deleted it and created it again. */
+static enum step_check is_still_copy(struct step_ctx *ctx, const struct stream_state *interim,
+                                     const struct stream_state *successor, uint64_t seq)
+{
+    enum step_check checked = step_has_copied(ctx, ctx->step->stream, successor->last_seq, seq);
+    bool has_first = interim->messages > 0 && interim->first_seq <= seq;
+    return checked == STEP_CHECK_YES && has_first ? step_is_copied(ctx, interim->first_seq)
+                                                  : checked;
+}
+
 /* The sequence up to which the promoted copy has received the interim stream's messages. */
 static enum fs_status find_mirrored(struct step_ctx *ctx, const struct stream_info *interim,
                                     const struct stream_info *successor, uint64_t *out,
@@ -104,16 +115,24 @@ static enum fs_status find_mirrored(struct step_ctx *ctx, const struct stream_in
         return ST_OK;
     }
     enum fs_status status = step_find_boundary(ctx, false, out, err);
-    if (step_has_planned(ctx, PLAN_SUCCESSOR_SEQ)) {
-        *out = last_seen_mirrored(ctx) > *out ? last_seen_mirrored(ctx) : *out;
-    } else if (status == ST_OK && *out == 0 && interim->state.messages > 0) {
-        /* A promotion by restore frees the name for a moment. */
-        return err_set(err, ST_REFUSED,
-                       "another client has created a stream %.150s without the messages of %.150s: "
-                       "save what it holds, delete it, and plan again",
-                       step->expect, step->stream);
+    if (status != ST_OK) {
+        return status;
     }
-    return status;
+    enum step_check is_copy = STEP_CHECK_YES;
+    if (!step_has_planned(ctx, PLAN_SUCCESSOR_SEQ)) {
+        /* A promotion by restore frees the name for a moment. */
+        is_copy = step_check_of(*out > 0 || interim->state.messages == 0);
+    } else if (last_seen_mirrored(ctx) > *out) {
+        *out = last_seen_mirrored(ctx);
+        is_copy = is_still_copy(ctx, &interim->state, &successor->state, *out);
+    }
+    return is_copy != STEP_CHECK_NO
+               ? step_require(ctx, is_copy, err)
+               : err_set(
+                     err, ST_REFUSED,
+                     "%.120s lacks the messages of %.120s, because another client has created it "
+                     "or it has restarted empty: save what it holds, delete it, and plan again",
+                     step->expect, step->stream);
 }
 
 static enum fs_status copy_rest(struct step_ctx *ctx, const struct stream_info *interim,
