@@ -1,6 +1,8 @@
 #!/bin/sh
 # A push replaces an account's whole JWT, so an outdated nsc store would undo revocations and other
 # changes. compare_account stops this script unless the servers have what the store has.
+# A resolver also saves a JWT whoever signed it, and its server then refuses the account after a restart.
+# check_signer prevents that.
 refuse() {
     echo "users.sh: $*" >&2
     exit 1
@@ -66,7 +68,61 @@ pull_accounts() {
             scratch edit operator --system-account "$system" &&
             { [ -z "$user" ] || scratch import user --file "$pulled/user.jwt"; } &&
             pull_from_any "$@" ${user:+--system-user "$user"}
-    } || cannot_compare "$(grep -E '\[ERR|^Error' "$pulled/log" | sed -n '1,2p' | tr -s '\n ' ' ' | cut -c 1-300)"
+    } || cannot_compare "$(first_errors)"
+    printf '%s\n' --nats "$one" "$@" >"$pulled/options"
+    log_in || cannot_compare "no server reports its operator to the system account. $(first_errors)"
+}
+
+first_errors() {
+    grep -E '\[ERR|^Error' "$pulled/log" | sed -n '1,2p' | tr -s '\n ' ' ' | cut -c 1-300
+}
+
+# request SUBJECT: print the reply of the server that was pulled from.
+request() {
+    while read -r word; do set -- "$@" "$word"; done <"$pulled/options"
+    nsc --all-dirs "$pulled" tool req --account "$system" --user "${user:-farshore-query}" "$@" 2>>"$pulled/log" |
+        sed -n "s/^received reply: [^ ]* : '\(.*\)'\$/\1/p"
+}
+
+# Finds the keys that the server trusts. With strict usage, the operator's identity key is not one.
+read_trusted_keys() {
+    varz=$(request '$SYS.REQ.SERVER.PING.VARZ' | sed -n 's/.*"trusted_operators_claim"://p')
+    case $varz in
+    *'"strict_signing_key_usage":true'*) varz=$(printf '%s\n' "$varz" | grep -o '"signing_keys":[^]]*') ;;
+    esac
+    trusted=$(printf '%s\n' "$varz" | grep -oE '"O[A-Z2-7]{55,}"')
+}
+
+# "nsc tool" needs creds. Unless a user is named, it gets one that lasts for minutes, in the temporary store.
+log_in() {
+    creds=$pulled/creds/farshore-scratch/$system/${user:-farshore-query}.creds
+    # The pull may have replaced the system account with an abandoned one of its name.
+    tr -d '\n' <"$pulled/system.jwt" >"$pulled/farshore-scratch/accounts/$system/$system.jwt"
+    mkdir -p "${creds%/*}"
+    if [ -n "$user" ]; then
+        nsc generate creds --account "$system" --name "$user" >"$creds" && read_trusted_keys
+        return
+    fi
+    scratch edit operator --require-signing-keys=false
+    identity=$(nsc --all-dirs "$pulled" generate nkey --user --store 2>&1 | grep '^U')
+    # Scoped signing keys are left out: those lines begin with "key".
+    for signer in $(nsc describe account --name "$system" --json | sed -n 's/^ *\("sub": \)\{0,1\}"\(A[A-Z2-7]*\)",\{0,1\}$/\2/p'); do
+        scratch delete user --account "$system" --name farshore-query
+        nsc --config-dir "$pulled" --data-dir "$pulled" add user --account "$system" --name farshore-query --public-key "$identity" \
+            --private-key "$signer" --expiry 30m >"$pulled/log" 2>&1 &&
+            nsc --all-dirs "$pulled" generate creds --account "$system" --name farshore-query >"$creds" 2>>"$pulled/log" &&
+            read_trusted_keys && return
+    done
+    return 1
+}
+
+# check_signer NAME
+check_signer() {
+    [ "${FARSHORE_ACCOUNTS_COMPARED:-}" != yes ] || return 0
+    signer=$(nsc describe account --name "$1" --field iss)
+    printf '%s\n' "$trusted" | grep -qFx "$signer" ||
+        refuse "the account $1 is signed with the key $signer, which the servers do not trust, so nothing was pushed." \
+            "Get your team's current nsc store and the operator's current signing key, and repeat this."
 }
 
 # Each server is tried with a signing key of the system account, and then with its identity key.
@@ -122,7 +178,15 @@ compare_account() {
     [ -n "$theirs" ] || [ -d "$pulled/farshore-scratch/accounts/$account" ] || return 0
     [ -n "$key" ] || refuse "the servers have an account $account that your nsc store lacks, so nothing was changed." \
         "Get the current store and its keys, and repeat this."
-    nsc --all-dirs "$pulled" describe account --name "${theirs:-$account}" --json >"$pulled/servers.json"
+    check_signer "$account"
+    # A pull keeps one account of each name, and that may be an abandoned one.
+    if request "\$SYS.REQ.ACCOUNT.$key.CLAIMS.LOOKUP" | grep '^ey' >"$pulled/servers.jwt"; then
+        nsc describe jwt --file "$pulled/servers.jwt" --json
+    elif [ "$account" = "$system" ]; then
+        cannot_compare "the resolver does not return the system account"
+    else
+        nsc --all-dirs "$pulled" describe account --name "${theirs:-$account}" --json
+    fi >"$pulled/servers.json"
     nsc describe account --name "$account" --json >"$pulled/store.json"
     settings_of "$@" <"$pulled/servers.json" >"$pulled/servers"
     settings_of "$@" <"$pulled/store.json" >"$pulled/store"

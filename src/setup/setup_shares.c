@@ -73,17 +73,17 @@ void setup_put_nsc_comparison(const struct share_names *names,
         STRBUF_PUT(out, after_first_line, "\n");
     }
     strbuf_put(out, "pull_accounts \"$@\"\n");
-    for (size_t i = 0; i < applications->count; i++) {
-        if (!text_equal(applications->names[i], names->of[SHARE_HOME])) {
-            put_call("compare_account", applications->names[i], out);
-            strbuf_put(out, OWN_IMPORT "\n");
-        }
-    }
     for (enum share_account account = 0; account < SHARE_ACCOUNTS; account++) {
         if (names->of[account] != NULL) {
             put_call("compare_account", names->of[account], out);
             put_additions(names, account, out);
             strbuf_put_char(out, '\n');
+        }
+    }
+    for (size_t i = 0; i < applications->count; i++) {
+        if (!text_equal(applications->names[i], names->of[SHARE_HOME])) {
+            put_call("compare_account", applications->names[i], out);
+            strbuf_put(out, OWN_IMPORT "\n");
         }
     }
     strbuf_put_char(out, '\n');
@@ -102,10 +102,19 @@ static void put_mirror_imports(const struct share_names *names,
     }
 }
 
-static void put_push(const char *account, struct strbuf *out)
+/* The system account is last, because the servers at once load the accounts that it imports from. */
+static void put_for_each(const char *command, const char *arguments,
+                         const struct share_names *names,
+                         const struct share_applications *applications, struct strbuf *out)
 {
-    put_call("nsc push --account", account, out);
-    strbuf_put(out, " \"$@\"\n");
+    for (size_t i = 0; i < applications->count + SHARE_ACCOUNTS; i++) {
+        bool is_own = i >= applications->count;
+        const char *account = is_own ? names->of[i - applications->count] : applications->names[i];
+        if (account != NULL && (is_own || !text_equal(account, names->of[SHARE_HOME]))) {
+            put_call(command, account, out);
+            STRBUF_PUT(out, arguments, "\n");
+        }
+    }
 }
 
 static void put_nsc_share(const struct share_names *names, const struct account_share *share,
@@ -151,16 +160,7 @@ void setup_put_nsc_shares(const struct share_names *names,
     if (names->has_mirror_api) {
         put_mirror_imports(names, applications, out);
     }
-    for (size_t i = 0; i < applications->count; i++) {
-        if (!text_equal(applications->names[i], names->of[SHARE_HOME])) {
-            put_push(applications->names[i], out);
-        }
-    }
-    /* The system account is last, because the servers at once load the accounts that it imports from. */
-    for (size_t i = 0; i < SHARE_ACCOUNTS; i++) {
-        if (names->of[i] != NULL) {
-            put_push(names->of[i], out);
-        }
-    }
+    put_for_each("check_signer", "", names, applications, out);
+    put_for_each("nsc push --account", " \"$@\"", names, applications, out);
     strbuf_put_char(out, '\n');
 }

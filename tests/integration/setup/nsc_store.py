@@ -2,6 +2,7 @@
 
 Usage: nsc_store.py FARSHORE
 """
+import base64
 import json
 import os
 import pathlib
@@ -9,7 +10,8 @@ import shutil
 import subprocess
 import sys
 
-from checks import check, finish
+import nkeys
+from checks import check, finish, retry
 from manual_steps import Site
 
 SET_UP = "farshore setup logins --yes"
@@ -56,6 +58,17 @@ class SmallSite(Site):
         check(what + " is refused", done.returncode != 0 and all(text in done.stdout for text in texts), done.stdout)
         check("and no JWT has changed", self.jwts() == before)
 
+    def abandon_namesake(self, name):
+        """Gives the resolvers another account of that name, whose key comes last in a pull."""
+        key = nkeys.base32(base64.b32decode(("ADZZZZZZZZ" + name).ljust(56, "Z"))[:33])
+        self.succeeds("an abandoned account", f"""cp -r {self.store()} copy; rm -r copy/acme/accounts/{name}
+            nsc --config-dir copy --data-dir copy add account --name {name} --public-key {key}
+            mv copy/acme/accounts/{name}/{name}.jwt abandoned; rm -r copy""")
+        token = pathlib.Path(self.dir, "abandoned").read_text(encoding="ascii").strip()
+        with self.client("sys", "rg1") as client:
+            client.send(f"PUB $SYS.REQ.CLAIMS.UPDATE {client.inbox}.0 {len(token)}\r\n{token}\r\n")
+            retry("the resolvers' copies", lambda: len(list(pathlib.Path(self.dir).glob(f"*.jwt/{key}.jwt"))) == len(self.regions))
+
     def miss(self, account, change):
         """Leaves a store that lacks a change which the servers have."""
         self.save()
@@ -87,6 +100,24 @@ def check_stores(site):
     site.exchange()
     site.miss("FARSHORE", "add mapping --from theirs --to other")
     site.refuses("a store without another team's mapping", "only on the servers: mappings")
+    site.exchange()
+
+    site.miss("SHOP", "add mapping --from theirs --to other")
+    site.refuses("a store without a change of an application's account", "account SHOP differs", "only on the servers: mappings")
+    site.exchange()
+
+    site.save()
+    site.succeeds("an account is signed with a key that the servers do not know", """nsc edit operator --sk generate
+        key=$(nsc describe operator --json | grep -o 'O[A-Z2-7]\\{55\\}' | grep -vF $(nsc describe operator --field sub | tr -d '"'))
+        nsc edit account --name FARSHORE_VIEW --conns -1 --private-key $key""")
+    site.refuses("a signer that the servers do not trust", "account FARSHORE_VIEW is signed with", "do not trust")
+    site.exchange()
+
+    for name in ("SHOP", "SYS"):
+        site.abandon_namesake(name)
+    site.succeeds("abandoned accounts of the same names are no obstacle", SET_UP)
+    site.miss("SHOP", "add mapping --from more --to other")
+    site.refuses("the live one of two namesakes is compared, and a difference", "only on the servers: mappings")
     site.exchange()
 
     site.refuses("a script that reaches no resolver", "cannot read the servers' accounts", command="sh edits.sh")
