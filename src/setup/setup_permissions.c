@@ -45,9 +45,12 @@
 #define OBSERVING                                                                                  \
     "$KV.FARSHORE_STATE.>\n" JS_DIRECT_GET "KV_FARSHORE_STATE.>\n"                                 \
     JS_DIRECT_GET "KV_FARSHORE_LOCK.>\n" JS_DIRECT_GET "*.$KV.FARSHORE_STATE.>\n"
-#define HOLD_RESET JS_CONSUMER_RESET "*.FARSHORE_HOLD\n"
+/* The hold of a queue: nothing here returns a message, or changes another consumer. */
+#define HOLDING                                                                                    \
+    JS_CONSUMER_RESET "*.FARSHORE_HOLD\n$JS.ACK.*.FARSHORE_HOLD.>\n"
 #define CONSUMER_EVENTS                                                                            \
-    "$JS.EVENT.ADVISORY.CONSUMER.CREATED.>\n$JS.EVENT.ADVISORY.CONSUMER.DELETED.>\n"
+    "$JS.EVENT.ADVISORY.CONSUMER.CREATED.*.*\n$JS.EVENT.ADVISORY.CONSUMER.DELETED.*.*\n"           \
+    JS_API_CONSUMER "DELETE.*.*\n"
 /* clang-format on */
 #define REHEARSING                                                                                 \
     CANARY_RESULT_SUBJECT "\n" CANARY_RESULT_GET "\n" REHEARSAL_LOCK_SUBJECT                       \
@@ -59,13 +62,13 @@ static const struct {
     const char *home; /* only in the account that stores farshore's own streams */
 } publishes[] = {
     [SETUP_ACCOUNT_VIEW] = {POLLING READING_RUNS, ""},
-    [SETUP_ACCOUNT_OBSERVE] = {POLLING PROBING, OBSERVING},
+    [SETUP_ACCOUNT_OBSERVE] = {POLLING PROBING HOLDING, OBSERVING},
     [SETUP_VIEW] = {VIEWING READING_RUNS WATCHER_STATUS_SUBJECT "\n", ""},
     [SETUP_GATE] = {GATING SHARE_REPLY_SUBJECTS "\n", ""},
     [SETUP_DOMAIN_WATCHER] = {SETUP_DOMAIN_WATCHER_SUBJECTS(""), ""},
     [SETUP_OPERATOR_SYS] = {MONITORING DEAD_CONNECTIONS_PREFIX "*" DEAD_CONNECTIONS_SUFFIX "\n",
                             ""},
-    [SETUP_OBSERVE] = {PROBING, OBSERVING},
+    [SETUP_OBSERVE] = {PROBING HOLDING JS_CONSUMER_LIST "*\n", OBSERVING},
     [SETUP_OPERATOR_APP] = {CANARY_SUBJECT "\n", REHEARSING},
 };
 
@@ -165,6 +168,9 @@ void setup_subscribe_subjects(enum setup_role role, struct strbuf *out)
     if (role == SETUP_OBSERVE || role == SETUP_ACCOUNT_OBSERVE || role == SETUP_OPERATOR_APP) {
         strbuf_put(out, JS_CONSUMER_NEXT "*.*\n");
     }
+    if (role == SETUP_OBSERVE || role == SETUP_ACCOUNT_OBSERVE) {
+        strbuf_put(out, CONSUMER_EVENTS);
+    }
     if (role == SETUP_OPERATOR_APP) {
         strbuf_put(out, JS_DIRECT_GET ">\n");
     }
@@ -188,12 +194,12 @@ static bool has_stream(const struct setup_account *account, const char *name)
     return false;
 }
 
-/* The copies that the origin lacks. Any of their names may belong to a stream that did not respond. */
-static void put_future_copies(const struct config *config, const struct setup_account *account,
+/* The mirror that `setup` would create. Its name may belong to a stream that did not respond. */
+static void put_future_mirror(const struct config *config, const struct setup_account *account,
                               const struct ready_stream *origin, struct strbuf *publish,
                               struct strbuf *withdrawn)
 {
-    char name[SETUP_NAME_BYTES + sizeof(TAIL_MIRROR_PREFIX)];
+    char name[SETUP_NAME_BYTES + sizeof(MIRROR_SUFFIX)];
     const struct ready_stream *mirror = setup_find_mirror(account, origin);
     bool gets_mirror = (mirror == NULL || text_equal(mirror->region, origin->region)) &&
                        !setup_is_listed(&config->objectives.accept_loss, account, origin->name);
@@ -202,47 +208,23 @@ static void put_future_copies(const struct config *config, const struct setup_ac
         put_erasing(name,
                     setup_is_listed(&config->copies.archives, account, name) ? withdrawn : publish);
     }
-    (void)snprintf(name, sizeof(name), TAIL_MIRROR_PREFIX "%s", origin->name);
-    if ((gets_mirror || mirror != NULL) && !has_stream(account, name)) {
-        put_erasing(name, publish);
-    }
-}
-
-static bool is_erasable(const struct config *config, const struct setup_account *account,
-                        const struct ready_stream *stream)
-{
-    char name[SETUP_NAME_BYTES + sizeof(MIRROR_SUFFIX)];
-    const char *tail_of = tail_mirror_origin(stream->name);
-    if (tail_of != NULL) {
-        return tail_mirror_has_source(json_span_text(stream->config), tail_of);
-    }
-    (void)snprintf(name, sizeof(name), "%s" MIRROR_SUFFIX,
-                   stream->origin != NULL ? stream->origin : "");
-    return stream->origin != NULL && strcmp(name, stream->name) == 0 &&
-           setup_is_mirror_of(stream, stream->origin) &&
-           !setup_is_listed(&config->copies.archives, account, stream->name);
-}
-
-static bool has_name_of_copy(const char *stream)
-{
-    size_t length = strlen(stream), suffix = strlen(MIRROR_SUFFIX);
-    return tail_mirror_origin(stream) != NULL ||
-           (length > suffix && strcmp(stream + length - suffix, MIRROR_SUFFIX) == 0);
 }
 
 void setup_mirror_subjects(const struct config *config, const struct setup_account *account,
-                           struct strbuf *publish, struct strbuf *subscribe,
-                           struct strbuf *withdrawn)
+                           struct strbuf *publish, struct strbuf *withdrawn)
 {
-    strbuf_put(publish, HOLD_RESET);
-    strbuf_put(subscribe, CONSUMER_EVENTS);
+    char origin[SETUP_NAME_BYTES];
     for (size_t i = 0; i < account->stream_count; i++) {
         const struct ready_stream *stream = &account->streams[i];
-        if (has_name_of_copy(stream->name)) {
-            put_erasing(stream->name, is_erasable(config, account, stream) ? publish : withdrawn);
+        int length = (int)strlen(stream->name) - (int)strlen(MIRROR_SUFFIX);
+        if (length > 0 && strcmp(stream->name + length, MIRROR_SUFFIX) == 0) {
+            (void)snprintf(origin, sizeof(origin), "%.*s", length, stream->name);
+            bool is_erasable = setup_is_mirror_of(stream, origin) &&
+                               !setup_is_listed(&config->copies.archives, account, stream->name);
+            put_erasing(stream->name, is_erasable ? publish : withdrawn);
         }
         if (setup_is_origin(stream) && !setup_is_own(stream->name)) {
-            put_future_copies(config, account, stream, publish, withdrawn);
+            put_future_mirror(config, account, stream, publish, withdrawn);
         }
     }
 }

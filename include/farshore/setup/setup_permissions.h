@@ -44,15 +44,14 @@ void setup_stream_subjects(enum setup_role role, const struct setup_account *acc
                            struct strbuf *out);
 void setup_subscribe_subjects(enum setup_role role, struct strbuf *out);
 /*
- * What the observer needs in an application's account of a super-cluster: to reset the holds of queues, and
- * to erase from the mirrors and tail mirrors that `setup` has created or would create.
+ * What the observer needs in an application's account of a super-cluster, to erase from the mirrors that
+ * `setup` has created or would create.
  *
  * withdrawn  gets the subjects of streams that have a mirror's name but must not be erased, such as a
  *            promoted mirror. An earlier output may have allowed them.
  */
 void setup_mirror_subjects(const struct config *config, const struct setup_account *account,
-                           struct strbuf *publish, struct strbuf *subscribe,
-                           struct strbuf *withdrawn);
+                           struct strbuf *publish, struct strbuf *withdrawn);
 /* Across domains: what `check` needs of operator.app to test the link, and to store the result. */
 void setup_link_test_subjects(bool is_home, struct strbuf *publish, struct strbuf *subscribe);
 /* Those that change farshore's own streams, which an application in their account must be denied. */

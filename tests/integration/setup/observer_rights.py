@@ -62,7 +62,7 @@ def check_rights(site):
     site.add_stream("shop", "rg2", "ORDERS_MIRROR", mirror={"name": "ORDERS"})
     site.api("observer", "rg2", "STREAM.PURGE.ORDERS_MIRROR")
     for subject in ("STREAM.MSG.DELETE.ORDERS_MIRROR", f"STREAM.PURGE.EVENTS_OF_TENANT_{STREAMS - 1}_MIRROR",
-                    "STREAM.PURGE.FARSHORE_TAIL_KV_SESSIONS", "CONSUMER.RESET.ORDERS.FARSHORE_HOLD"):
+                    "CONSUMER.RESET.ORDERS.FARSHORE_HOLD"):
         check("the observer may send " + subject, not is_refused(site, "observer", API + subject))
     for subject in ("STREAM.PURGE.ORDERS", "STREAM.MSG.DELETE.ORDERS", "STREAM.DELETE.ORDERS_MIRROR", "STREAM.MSG.GET.ORDERS_MIRROR",
                     "STREAM.CREATE.NEW", "CONSUMER.CREATE.ORDERS", "CONSUMER.RESET.ORDERS.billing", "STREAM.PURGE.LATE_MIRROR"):

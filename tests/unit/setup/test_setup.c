@@ -773,7 +773,7 @@ static void the_observer_may_erase_only_from_mirrors_that_setup_makes(void **sta
     const struct config config = {.copies.archives = {archives, 2},
                                   .objectives.accept_loss = {accepted, 1}};
     const char *const origins[] = {"NEW",   "OLD",   "TAKEN",  "TAKEN_MIRROR", "AUDIT",
-                                   "LATER", "CACHE", "THEIRS", "HELD",         "{{x}}"};
+                                   "LATER", "CACHE", "THEIRS", "{{x}}"};
     take_system(SYSTEM_KEY, "2.15.3");
     for (size_t i = 0; i < sizeof(origins) / sizeof(origins[0]); i++) {
         char members[64];
@@ -783,21 +783,22 @@ static void the_observer_may_erase_only_from_mirrors_that_setup_makes(void **sta
     }
     add_stream("west", "`name`:`OLD_MIRROR`,`mirror`:{`name`:`OLD`}");
     add_stream("east", "`name`:`FARSHORE_TAIL_OLD`,`sources`:[{`name`:`OLD`}]");
-    add_stream("east", "`name`:`FARSHORE_TAIL_HELD`,`subjects`:[`_HELD.FARSHORE_TAIL_HELD.7`]");
     add_stream("west", "`name`:`AUDIT_MIRROR`,`mirror`:{`name`:`AUDIT`}");
     add_stream("west", "`name`:`THEIRS_DR`,`mirror`:{`name`:`THEIRS`}");
     add_stream("west", "`name`:`PROMOTED_MIRROR`,`subjects`:[`p`]");
     add_stream("west", "`name`:`FAR_MIRROR`,`mirror`:{`name`:`FAR`,`external`:{`api`:`other`}}");
     setup_advise_users(&config, &setup.facts, &out);
 
-    const char *const allowed[] = {"NEW_MIRROR", "FARSHORE_TAIL_NEW", "OLD_MIRROR",
-                                   "FARSHORE_TAIL_OLD"};
-    const char *const withdrawn[] = {"TAKEN_MIRROR",    "AUDIT_MIRROR",       "LATER_MIRROR",
-                                     "PROMOTED_MIRROR", "FARSHORE_TAIL_HELD", "FAR_MIRROR"};
-    const char *const others[] = {"NEW", "CACHE_MIRROR", "THEIRS_MIRROR", "THEIRS_DR"};
+    const char *const allowed[] = {"NEW_MIRROR", "OLD_MIRROR"};
+    const char *const withdrawn[] = {"TAKEN_MIRROR", "AUDIT_MIRROR", "LATER_MIRROR",
+                                     "PROMOTED_MIRROR", "FAR_MIRROR"};
+    const char *const others[] = {"NEW", "CACHE_MIRROR", "THEIRS_MIRROR", "THEIRS_DR",
+                                  "FARSHORE_TAIL_OLD"};
     for (size_t i = 0; i < sizeof(allowed) / sizeof(allowed[0]); i++) {
         expect_erasing("--allow-pub", allowed[i], true);
         expect_erasing("--rm", allowed[i], false);
+    }
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
         expect_erasing("--allow-pub", others[i], false);
     }
     for (size_t i = 0; i < sizeof(withdrawn) / sizeof(withdrawn[0]); i++) {
@@ -806,7 +807,7 @@ static void the_observer_may_erase_only_from_mirrors_that_setup_makes(void **sta
     }
     assert_null(strstr(out.text, "{{x}}"));
     expect_text("--allow-pub '$JS.API.CONSUMER.RESET.*.FARSHORE_HOLD'");
-    expect_text("--allow-sub '$JS.EVENT.ADVISORY.CONSUMER.DELETED.>'");
+    expect_text("--allow-sub '$JS.EVENT.ADVISORY.CONSUMER.DELETED.*.*'");
 
     /* A stream that did not respond may have the name of a missing mirror. */
     strbuf_reset(&out);
