@@ -68,14 +68,12 @@ static int64_t weight_of(const struct account_tier *tier, int64_t replicas)
 int64_t account_tier_reserved(const struct account_tier *tier, const struct reservations *streams,
                               bool is_in_memory)
 {
-    int64_t reserved = 0, unlisted = tier->reported_bytes[is_in_memory];
+    int64_t reserved = 0;
     for (int64_t replicas = 1; replicas <= ACCOUNT_TIERS; replicas++) {
         int64_t bytes = streams->bytes[replicas - 1][is_in_memory];
-        if (weight_of(tier, replicas) > 0) {
-            reserved = wide_add(reserved, wide_scale(bytes, weight_of(tier, replicas), 1));
-            unlisted = wide_minus(unlisted, bytes);
-        }
+        reserved = wide_add(reserved, wide_scale(bytes, weight_of(tier, replicas), 1));
     }
+    int64_t unlisted = wide_minus(tier->reported_bytes[is_in_memory], reserved);
     return wide_add(reserved, wide_scale(unlisted, weight_of(tier, tier->replicas), 1));
 }
 

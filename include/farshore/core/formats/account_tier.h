@@ -24,7 +24,7 @@ struct account_tier {
     int64_t max_stream_bytes[2], max_streams; /* 0 no limit */
     int64_t max_consumers;                    /* of each stream; 0 no limit */
     int64_t streams;
-    int64_t reported_bytes[2]; /* reserved for one replica of each stream; 0 if unknown */
+    int64_t reported_bytes[2]; /* reserved, as the account reports it; 0 if unknown */
 };
 
 /* The max_bytes of an account's streams, by their replicas less one, on disk and in memory. */
@@ -42,8 +42,9 @@ struct account_tier account_tier_of(struct json_span info, int64_t replicas);
 /*
  * The reservations that a server counts against the tier's limit_bytes.
  *
- * The account reports them without their replicas, so this needs its streams. Whatever it reports
- * beyond those is taken to have the tier's replicas, as servers before 2.12.5 count all streams.
+ * An account without tiers reports them with their replicas only from 2.14.11 and 2.15.4 on, so this
+ * sums its streams. Whatever it reports beyond that sum is taken to have the tier's replicas, as
+ * servers before 2.12.5 count all streams.
  */
 int64_t account_tier_reserved(const struct account_tier *tier, const struct reservations *streams,
                               bool is_in_memory);

@@ -54,6 +54,12 @@ static void room_for_the_recipe_sources_matters_where_it_is_advised(void **state
     stream("AGENTESE")->replicas = 1;
     facts.accounts[0].info = "{\"reserved_storage\":200,\"limits\":{\"max_storage\":699}}";
     expect_text("limits", READY_GO, "--recipe sources would reserve 700");
+    /* The same account on 2.15.4, which includes the replicas. */
+    facts.accounts[0].info = "{\"reserved_storage\":400,\"limits\":{\"max_storage\":699}}";
+    expect_text("limits", READY_GO, "--recipe sources would reserve 700");
+    stream("AGENTESE")->replicas = 3;
+    facts.accounts[0].info = "{\"reserved_storage\":600,\"limits\":{\"max_storage\":899}}";
+    expect_text("limits", READY_GO, "--recipe sources would reserve 900");
     facts.accounts[0].info = "{\"streams\":5,\"limits\":{\"max_streams\":5}}";
     expect_text("limits", READY_GO, "--recipe sources would need 6 streams");
     stream("AGENTESE_MIRROR")->storage = "memory";
