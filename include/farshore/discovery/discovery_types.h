@@ -17,7 +17,7 @@
 #define DISCOVERY_URLS 16
 #define DISCOVERY_URL_BYTES 288
 #define DISCOVERY_NAME_BYTES 65
-#define DISCOVERY_ID_BYTES 64
+#define DISCOVERY_ID_BYTES 128 /* a post-quantum server id has up to 111 characters */
 #define DISCOVERY_PATH_BYTES 1025
 #define DISCOVERY_SERVERS 256
 #define DISCOVERY_EDGES 10

@@ -12,7 +12,7 @@
 
 /* A server's one outbound connection. Each time is monotonic, and 0 before the first reply. */
 struct link_sender {
-    char id[64];
+    char id[128];                         /* 56 characters, or up to 111 with a post-quantum key */
     int64_t pending_bytes[2], pending_ns; /* as the sender has reported last, and before that */
     int64_t arrived_bytes, arrived_ns;    /* as the receiver has counted */
     int64_t counted_at_ns;                /* the time of that count, by the receiver's clock */

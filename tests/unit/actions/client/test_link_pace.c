@@ -200,7 +200,7 @@ static void the_bandwidth_is_what_arrives_behind_a_backlog(void **state)
 static void reply(struct link_gauge *gauge, size_t region, const char *id, const char *peer,
                   int second, long long pending_bytes, long long in_bytes)
 {
-    char text[512];
+    char text[1024];
     const char *other = gauge->regions[1 - region];
     (void)snprintf(text, sizeof(text),
                    "{\"server\":{\"cluster\":\"%s\"},\"data\":{\"server_id\":\"%s\","
@@ -232,6 +232,20 @@ static void the_backlog_is_the_worst_connections_by_what_its_receiver_counts(voi
     assert_false(link_gauge_has_both(&gauge, 10 * NS_PER_S));
 }
 
+static void a_post_quantum_server_id_is_measured(void **state)
+{
+    (void)state;
+    struct link_gauge gauge = {.regions = {"east", "west"}};
+    char east[112], west[112];
+    (void)snprintf(east, sizeof(east), "E%0110d", 1);
+    (void)snprintf(west, sizeof(west), "W%0110d", 1);
+    for (int second = 1; second <= 2; second++) {
+        reply(&gauge, 0, east, west, second, 0, 0);
+        reply(&gauge, 1, west, east, second, 0, 10 * MB * second);
+    }
+    assert_int_equal(link_gauge_load(&gauge, 1, 2 * NS_PER_S).bytes_per_s, 10 * MB);
+}
+
 static void a_burst_that_has_just_begun_is_no_backlog(void **state)
 {
     (void)state;
@@ -260,6 +274,7 @@ int main(void)
         PACE_TEST(a_backlog_explains_a_minute_of_elections_unless_the_link_is_cut),
         PACE_TEST(the_bandwidth_is_what_arrives_behind_a_backlog),
         cmocka_unit_test(the_backlog_is_the_worst_connections_by_what_its_receiver_counts),
+        cmocka_unit_test(a_post_quantum_server_id_is_measured),
         cmocka_unit_test(a_burst_that_has_just_begun_is_no_backlog),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
