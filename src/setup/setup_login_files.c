@@ -10,6 +10,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/file.h"
+#include "farshore/net/nats_address.h"
 
 #define MOST_FILE_BYTES (4 << 20)
 
@@ -156,21 +157,13 @@ void login_files_put_urls(const struct login *login, struct strbuf *out)
     strbuf_put(out, "]");
 }
 
-const char *login_files_address(const char *url)
-{
-    const char *login_end = strrchr(url, '@'), *scheme_end = strstr(url, "://");
-    return login_end != NULL    ? login_end + 1
-           : scheme_end != NULL ? scheme_end + strlen("://")
-                                : url;
-}
-
 bool login_files_has_loopback(const struct login *login)
 {
     static const char *const patterns[] = {"127.*.*.[0-9]*", "0.0.0.0*", "\\[::1]*", "localhost",
                                            "localhost:*"};
     for (size_t i = 0; i < login->url_count; i++) {
         for (size_t k = 0; k < ARRAY_COUNT(patterns); k++) {
-            if (fnmatch(patterns[k], login_files_address(login->urls[i]), FNM_CASEFOLD) == 0) {
+            if (fnmatch(patterns[k], nats_url_address(login->urls[i]), FNM_CASEFOLD) == 0) {
                 return true;
             }
         }

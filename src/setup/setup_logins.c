@@ -20,6 +20,7 @@
 #include "farshore/base/wait.h"
 #include "farshore/config/config_edit.h"
 #include "farshore/config/secret.h"
+#include "farshore/net/nats_address.h"
 #include "farshore/setup/setup_advice.h"
 #include "farshore/setup/setup_login_files.h"
 
@@ -168,7 +169,7 @@ static enum fs_status run_script(const struct logins_ctx *ctx)
     struct strbuf urls;
     strbuf_init(&urls, alloc_heap());
     for (size_t i = 0; i < ctx->present.url_count; i++) {
-        STRBUF_PUT(&urls, i > 0 ? "," : "", "nats://", login_files_address(ctx->present.urls[i]));
+        STRBUF_PUT(&urls, i > 0 ? "," : "", "nats://", nats_url_address(ctx->present.urls[i]));
     }
     const char *argv[12] = {"sh", "users.sh", "-u", urls.text};
     size_t count = 4;

@@ -32,9 +32,6 @@ void login_files_put_tls(const struct login *logins, size_t region, const char *
                          struct strbuf *out);
 void login_files_put_urls(const struct login *login, struct strbuf *out);
 
-/* The part of a URL after its scheme and its login. */
-const char *login_files_address(const char *url);
-
 /* Does one of the login's URLs lead to the host that uses it? */
 bool login_files_has_loopback(const struct login *login);
 

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "farshore/base/text.h"
+#include "farshore/net/nats_address.h"
 
 #define SCHEME_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
@@ -27,6 +28,11 @@ struct nats_url nats_url_split(const char *url)
         parts.host = end + 1;
     }
     return parts;
+}
+
+const char *nats_url_address(const char *url)
+{
+    return url + nats_url_split(url).host;
 }
 
 void nats_url_decode(struct strbuf *out, const char *text, size_t length)
@@ -53,7 +59,7 @@ void nats_url_strip(char *out, size_t out_bytes, const char *url)
 
 const char *nats_url_problem(const char *url)
 {
-    const char *host = url + nats_url_split(url).host;
+    const char *host = nats_url_address(url);
     const char *bracket = strrchr(host, ']');
     const char *colon = strrchr(bracket != NULL ? bracket : host, ':');
     if (strncasecmp(url, "ws://", 5) == 0 || strncasecmp(url, "wss://", 6) == 0) {
