@@ -20,6 +20,7 @@
 #include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/formats/step_subjects.h"
 #include "farshore/core/formats/watcher_report.h"
+#include "farshore/core/formats/write_probe_header.h"
 #include "farshore/core/guards/leaf_link.h"
 #include "farshore/core/health/view_coverage.h"
 #include "farshore/core/health/view_subjects.h"
@@ -39,7 +40,7 @@
 #define EVENTS                                                                                     \
     SYS_SERVER_EVENT "*.STATSZ\n" SYS_SERVER_EVENT "*.SHUTDOWN\n" SYS_SERVER_EVENT "*.LAMEDUCK\n"  \
     JS_STREAM_ADVISORY "LEADER_ELECTED.>\n" JS_STREAM_ADVISORY "QUORUM_LOST.>\n"
-#define PROBING SYS_PING_CONNZ "\n" JS_STREAM_NAMES "\n" JS_STREAM_INFO "*\n" JS_ACCOUNT_INFO "\n"
+#define PROBING WRITE_PROBE_TRACE_SUBJECT "\n" JS_STREAM_NAMES "\n" JS_STREAM_INFO "*\n" JS_ACCOUNT_INFO "\n"
 #define POLLING JS_STREAM_NAMES "\n" JS_STREAM_INFO "*\n" JS_CONSUMER_LIST "*\n"
 #define READING_RUNS "farshore.told.run\nfarshore.told.lock\nfarshore.told.state.>\n"
 #define OBSERVING                                                                                  \
@@ -69,7 +70,7 @@ static const struct {
     [SETUP_OPERATOR_SYS] = {MONITORING DEAD_CONNECTIONS_PREFIX "*" DEAD_CONNECTIONS_SUFFIX "\n",
                             ""},
     [SETUP_OBSERVE] = {PROBING HOLDING JS_CONSUMER_LIST "*\n", OBSERVING},
-    [SETUP_OPERATOR_APP] = {CANARY_SUBJECT "\n", REHEARSING},
+    [SETUP_OPERATOR_APP] = {CANARY_SUBJECT "\n" WRITE_PROBE_TRACE_SUBJECT "\n", REHEARSING},
 };
 
 /* Unless an earlier line covers it. */

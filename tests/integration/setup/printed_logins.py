@@ -259,6 +259,22 @@ def check_warnings(site):
     watcher.wait()
 
 
+def check_mirror_import(site):
+    """Only nats-server 2.15 gets it. A reload creates the accounts anew."""
+    has_import = "$NRG.FARSHORE" in site.printed["west"]
+    version = tuple(int(part) for part in site.monitor("west-n1", "varz")["version"].split(".")[:2])
+    expect("the users come with the mirrors' import from 2.15 on", has_import == (version >= (2, 15)), version)
+    if has_import:
+        for name, process in site.running.items():
+            process.send_signal(signal.SIGHUP)
+            retry(f"the reload of {name}", lambda name=name: "Reloaded server configuration" in read(f"{site.dir}/{name}.log"))
+        site.add_stream("app", "east", "PRICES", subjects=["prices"], allow_direct=True)
+        site.put("east", "prices", "1")
+        site.add_stream("app", "west", "PRICES_MIRROR", mirror={"name": "PRICES", "external": {"api": "$NRG.FARSHORE"}})
+        with site.client("app", "west") as client:
+            client.wait_for_sequence("PRICES_MIRROR", 1)
+
+
 def server_configuration():
     with Site() as site:
         site.add_stream("app", "east", "ORDERS", subjects=["orders.>"])
@@ -270,6 +286,7 @@ def server_configuration():
         check_monitoring(site)
         site.expect_no_violation()
         check_reply_subjects(site)
+        check_mirror_import(site)
 
 
 def written_passwords():
