@@ -607,7 +607,10 @@ static bool is_listed(const struct discovery_urls *const *lists, size_t count,
     return false;
 }
 
-/* The user's own URLs come first: servers often advertise addresses of a private network. */
+/*
+ * The user's own URLs come first: servers often advertise addresses of a private network. Those are tried
+ * for a region with fewer URLs than servers, where one server's restart could look like an outage.
+ */
 static enum fs_status find_urls(struct discovery_ctx *ctx, struct err *err)
 {
     struct discovery *found = ctx->found;
@@ -622,7 +625,8 @@ static enum fs_status find_urls(struct discovery_ctx *ctx, struct err *err)
     verify_urls(ctx, lists, count);
     count = 0;
     for (size_t i = 0; i < found->region_count; i++) {
-        if (found->regions[i].urls.count == 0) {
+        const struct discovery_region *region = &found->regions[i];
+        if (region->urls.count == 0 || region->urls.count < region->servers) {
             discovery_keep_tls(&found->regions[i].advertised, &found->logins[ctx->system].urls);
             lists[count++] = &found->regions[i].advertised;
         }

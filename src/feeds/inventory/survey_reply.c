@@ -12,6 +12,7 @@
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/login_refusal.h"
 #include "farshore/core/formats/permission.h"
+#include "farshore/net/nats_address.h"
 #include "farshore/net/nats_expiry.h"
 #include "feeds/decode/jsz_size.h"
 #include "survey_impl.h"
@@ -73,6 +74,32 @@ static void take_leaf_listener(struct ready_facts *facts, struct json_span body)
             row->has_varz = true;
             row->accepts_leaf_nodes = json_u64(reply.data, "leaf.port") > 0;
         }
+    }
+}
+
+/* Servers that share a load balancer advertise one address, or others than the balancer's. */
+static bool is_url_of_one_server(const char *url, const struct jsz_reply *varz)
+{
+    const char *address = nats_url_address(url);
+    size_t label = strcspn(address, ".:"), count = 0;
+    bool is_advertised = false;
+    for (struct json_list urls = json_list(varz->data, "connect_urls"); json_list_string(&urls);) {
+        is_advertised |= json_is_text(urls.item, "", address);
+        count++;
+    }
+    return (is_advertised && count > 1) ||
+           (label == strlen(varz->server.name) && strncmp(address, varz->server.name, label) == 0);
+}
+
+static void take_only_url(const struct survey_link *link, struct json_span body)
+{
+    struct ready_facts *facts = link->survey->facts;
+    struct ready_region *region = &facts->regions[link->login->region];
+    struct jsz_reply reply;
+    if (link->login->url_count == 1 && jsz_decode_reply(body, &reply) &&
+        text_equal(ready_region_of_server(facts, reply.server.cluster, reply.server.domain),
+                   region->name)) {
+        region->has_server_url |= is_url_of_one_server(link->login->urls[0], &reply);
     }
 }
 
@@ -208,6 +235,7 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
     case SURVEY_VARZ:
         take_leaf_listener(link->survey->facts, body);
         take_system_account(link, body);
+        take_only_url(link, body);
         take_certificates(link->survey, body);
         take_sizes(link->survey, &tag, body);
         return;

@@ -86,6 +86,11 @@ def healthy(nats, all_three):
     written = ["--config", os.path.join(nats.dir, "written.yaml")]
     expect("the file passes config check", run(nats, *written, "config", "check")[0] == 0)
     check_verdicts(nats, "the file works unedited", dict.fromkeys(ROLES, "OK"), *written)
+    for url, result in ((nats.urls("east")[0], "WARN"), (nats.urls("east")[0].replace("127.0.0.1", "localhost"), "GO")):
+        with open(written[1], "w", encoding="utf-8") as file:
+            file.write(re.sub(r'(name: "east"\n.*\n    nats: {urls: ).*', rf'\1["{url}"]}}', text))
+        regions = next(row for row in json.loads(run(nats, *written, "check", "--json")[1])["checks"] if row["id"] == "regions")
+        expect(f"with only {url}, a region of two servers is {result}", regions["result"] == result, regions)
     again = init(nats, *contexts("orders-east", "sys-east", "billing-east", "orders-west", "sys-east"))
     expect("order, repeats and a second context of an account change nothing", again[2] == text, again)
     code, said, _ = init(nats, *contexts("sys-east", "orders-east"))
@@ -103,8 +108,8 @@ def unusual_contexts(nats):
     code, said, text = init(nats, *contexts("sys-all", odd, "orders-west"))
     expect("a user who is denied USER.INFO is looked up", code == 0 and f"{odd}: account BILLING" in said, said)
     expect("the lock's account is first", listed(text) == ["orders-west", json.dumps(odd)[1:-1]], text)
-    want = {"west": nats.urls("west"), "east": nats.urls("east")[:1], "arbiter": nats.urls("arbiter")}
-    expect("each URL of a context goes to the region that it reaches", urls(text) == want, text)
+    want = {name: sorted(nats.urls(name)) for name in ROLES}
+    expect("each URL of a context goes to the region that it reaches, with the other servers' URLs", urls(text) == want, text)
     code, said, text = init(nats, "-s", ",".join(nats.urls("east")), "--tlsca", "ca.pem",
                             "--creds", os.path.relpath(nats.accounts["SYS"].creds, nats.dir))
     expect("--creds and --tlsca are written as absolute paths",

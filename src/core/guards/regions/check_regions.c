@@ -67,6 +67,16 @@ static bool lacks_connection(const struct ready_ctx *ctx, const struct region_vi
                                    : login_refusal_of(region->conn_reason) == LOGIN_NOT_REFUSED;
 }
 
+static bool has_server_url(const struct ready_ctx *ctx, const char *name)
+{
+    for (uint32_t i = 0; i < ctx->facts->region_count; i++) {
+        if (text_equal(ctx->facts->regions[i].name, name)) {
+            return ctx->facts->regions[i].has_server_url;
+        }
+    }
+    return false;
+}
+
 static void judge_region(struct ready_ctx *ctx, const struct region_view *region)
 {
     struct ready_number up;
@@ -96,6 +106,15 @@ static void judge_region(struct ready_ctx *ctx, const struct region_view *region
     if (result == READY_GO && region->conn != CONN_UP) {
         ITEM(ctx, READY_WARN, region->name, "responds only through another region: ",
              region->conn_reason != NULL ? region->conn_reason : "no direct connection");
+        return;
+    }
+    if (result == READY_GO && region->servers > 1 && has_server_url(ctx, region->name)) {
+        ctx->cause = (struct ready_cause){
+            .consequence = "One server's restart can make {regions} look unreachable, and can keep "
+                           "farshore from running a failover there.",
+            .fix = "list every server of the region under its nats.urls"};
+        ITEM(ctx, READY_WARN, region->name, "has one URL, which reaches only one of its ",
+             ready_print(&all, region->servers), " servers");
         return;
     }
     if (result == READY_STOP && text_equal(region->name, ctx->primary)) {
