@@ -162,6 +162,7 @@ struct ready_region {
     int64_t servers;     /* with JetStream that answered anything */
     int64_t listed;      /* of those that listed all their streams */
     bool has_no_urls;    /* by the configuration: it gets no connection of its own */
+    bool has_server_url; /* its only URL is that of one particular server, not of a load balancer */
     bool is_own_link_up; /* it answered over its own connection; else over another's, or not */
 };
 
