@@ -35,10 +35,6 @@
 struct ev_loop;
 struct write_probe;
 
-/* As write_target_of(). */
-typedef struct write_target write_describe_fn(void *context, const char *region,
-                                              const char *account, const char *stream);
-
 struct write_probe_options {
     struct ev_loop *loop;
     struct event_sink sink;
@@ -51,7 +47,9 @@ struct write_probe_options {
     size_t connections; /* the maximum, views included */
     /* Called once, when only write_probe_connect_view() can establish an account. NULL: never. */
     void (*want_view)(void *context);
-    write_describe_fn *describe; /* called for each probe and each reply */
+    /* As write_target_of(); called for each probe and each reply. */
+    struct write_target (*describe)(void *context, const char *region, const char *account,
+                                    const char *stream);
     void *context;
 };
 

@@ -104,7 +104,8 @@ struct write_probe {
         failed_ns; /* when all subjects were last probed, and when a probe last failed */
     enum write_mode mode;
     void (*want_view)(void *context);
-    write_describe_fn *describe;
+    struct write_target (*describe)(void *context, const char *region, const char *account,
+                                    const char *stream);
     void *context;
     bool has_wanted_view;
     uint64_t logins_revision;
