@@ -12,6 +12,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/step_subjects.h"
+#include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/small_json.h"
 #include "support/cmocka_all.h"
@@ -117,7 +118,7 @@ static bool create_copy(struct step_ctx *ctx, const struct sim_stream *found)
         return false;
     }
     struct sim_stream *copy = sim_find(step->stream);
-    if (step_has_planned(ctx, PLAN_CATCH_UP)) {
+    if (step_has_planned(ctx, PLAN_CATCH_UP) || step->kind == DO_MIRROR) {
         sim_replicate(copy, SIM_MESSAGES);
     }
     return stream_config_mirrors(&copy->view, step->expect);
@@ -187,15 +188,19 @@ static bool create_consumers(struct step_ctx *ctx, struct sim_stream *stream)
     return stream != NULL;
 }
 
-static bool copy_tail(struct step_ctx *ctx, const struct sim_stream *tail, struct sim_stream *to)
+/* From a tail mirror, which is then purged, or from an old origin. */
+static bool reconcile(struct step_ctx *ctx, const struct sim_stream *from, struct sim_stream *to)
 {
     struct api_reply reply = {0};
-    if (tail == NULL || to == NULL) {
-        return tail == NULL;
+    if (from == NULL || to == NULL) {
+        return from == NULL;
     }
-    sim_reconcile(tail, 0, to);
-    bool is_done = step_keep_drained(ctx, &(struct stream_state){0}, to->last_seq, NULL) == ST_OK &&
-                   step_empty_tail(ctx, tail->name, tail->last_seq, &reply, NULL) == ST_OK;
+    bool is_tail = tail_mirror_origin(from->name) != NULL;
+    const struct stream_state state = {.messages = from->count, .last_seq = from->last_seq};
+    sim_reconcile(from, is_tail ? 0 : step_planned_u64(ctx, PLAN_SUCCESSOR_SEQ), to);
+    bool is_done =
+        step_keep_drained(ctx, &state, to->last_seq, NULL) == ST_OK &&
+        (!is_tail || step_empty_tail(ctx, from->name, from->last_seq, &reply, NULL) == ST_OK);
     api_reply_end(&reply);
     return is_done;
 }
@@ -217,14 +222,14 @@ static bool simulate(struct step_ctx *ctx)
     if (kind == DO_ADOPT || kind == DO_CONSUMER) {
         return create_consumers(ctx, stream);
     }
-    if (kind == DO_CLONE) {
+    if (kind == DO_CLONE || kind == DO_MIRROR) {
         return create_copy(ctx, stream);
     }
     if (kind == DO_ALIGN) {
         return align(stream, sim_find(step->expect));
     }
     if (kind == DO_COPY) {
-        return copy_tail(ctx, stream, sim_find(step->expect));
+        return reconcile(ctx, stream, sim_find(step->expect));
     }
     if (kind == DO_DELETE || kind == DO_RESTORE) {
         return kind == DO_DELETE ? delete_saved(ctx, stream) : restore(ctx);

@@ -237,6 +237,13 @@ void sim_consume(struct sim_stream *queue)
     }
 }
 
+void sim_remove(struct sim_stream *stream, unsigned index)
+{
+    bool is_stored[SIM_MESSAGES];
+    find_stored(sim_owner(stream->name), stream, is_stored);
+    drop(stream, index, !is_stored[stream->messages[index].id]);
+}
+
 void sim_replicate(struct sim_stream *copy, unsigned most)
 {
     char name[SIM_NAME_BYTES] = "";
@@ -331,13 +338,20 @@ static void stay_silent(struct api_reply *reply)
 static void put_info(const struct sim_stream *stream, struct strbuf *out)
 {
     const char *region = sim_region(stream->place);
+    unsigned keys = 0;
+    for (unsigned i = 0; i < stream->count; i++) {
+        keys |= 1U << stream->messages[i].id % KEYS;
+    }
     strbuf_printf(out,
                   "{\"config\":%s,\"state\":{\"messages\":%u,\"bytes\":%u,\"first_seq\":%" PRIu64
-                  ",\"last_seq\":%" PRIu64 ",\"consumer_count\":%d},\"mirror\":{\"active\":1000},"
-                  "\"cluster\":{\"name\":\"%s\",\"leader\":\"%s-n1\",\"replicas\":["
-                  "{\"name\":\"%s-n2\",\"current\":true},{\"name\":\"%s-n3\",\"current\":true}]}}",
+                  ",\"last_seq\":%" PRIu64 ",\"num_subjects\":%d,\"consumer_count\":%d},",
                   stream->config, stream->count, stream->count * SIM_MESSAGE_BYTES,
-                  sim_first_seq(stream), stream->last_seq, __builtin_popcount(stream->consumers),
+                  sim_first_seq(stream), stream->last_seq, __builtin_popcount(keys),
+                  __builtin_popcount(stream->consumers));
+    strbuf_printf(out,
+                  "\"mirror\":{\"active\":1000},\"cluster\":{\"name\":\"%s\",\"leader\":\"%s-n1\","
+                  "\"replicas\":[{\"name\":\"%s-n2\",\"current\":true},"
+                  "{\"name\":\"%s-n3\",\"current\":true}]}}",
                   region, region, region, region);
 }
 
@@ -543,6 +557,7 @@ __typeof__(api_route_to) __wrap_api_route_to;
 __typeof__(stream_reader_open) __wrap_stream_reader_open;
 __typeof__(stream_reader_next) __wrap_stream_reader_next;
 __typeof__(stream_reader_close) __wrap_stream_reader_close;
+__typeof__(stream_reader_count) __wrap_stream_reader_count;
 __typeof__(nanosleep) __wrap_nanosleep;
 int64_t __wrap_clock_mono_ns(void);
 
@@ -624,6 +639,18 @@ enum fs_status __wrap_stream_reader_next(struct stream_reader *reader, struct st
 void __wrap_stream_reader_close(struct stream_reader *reader)
 {
     (void)reader;
+}
+
+enum fs_status __wrap_stream_reader_count(struct api *api, const struct stream_range *range,
+                                          uint64_t *out, struct err *err)
+{
+    const struct sim_stream *stream = sim_find(range->stream);
+    (void)api;
+    if (stream == NULL) {
+        return err_set(err, ST_REFUSED, "stream not found");
+    }
+    *out = stream->count - index_of(stream, range->first);
+    return ST_OK;
 }
 
 int __wrap_nanosleep(const struct timespec *time, struct timespec *left)

@@ -101,6 +101,8 @@ struct sim_stream *sim_create(const char *name, enum sim_place place, const char
 void sim_configure(struct sim_stream *stream, const char *config);
 void sim_publish(struct sim_stream *stream);
 void sim_consume(struct sim_stream *queue);
+/* The stream loses one message through no fault of farshore's. */
+void sim_remove(struct sim_stream *stream, unsigned index);
 /* A mirror or a tail mirror copies up to so many messages, if it reaches its origin. */
 void sim_replicate(struct sim_stream *copy, unsigned most);
 /* Append the messages after this sequence that `to` lacks, as a reconcile does. */

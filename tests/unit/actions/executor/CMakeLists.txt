@@ -17,5 +17,5 @@ fs_test(run_slow WRAP api_read api_change api_stretch journal_outcome journal_en
         nanosleep clock_mono_ns)
 fs_test(killed_plans SUPPORT actions/sim_run actions/sim_servers core/world ONE_THREAD
         WRAP api_read api_send api_change api_replace_stream api_route_to stream_reader_open stream_reader_next stream_reader_close
-        nanosleep clock_mono_ns step_copy_all step_save_conflicts step_purge_urgent_names
+        stream_reader_count nanosleep clock_mono_ns step_copy_all step_save_conflicts step_purge_urgent_names
         copying_new copying_free copying_state journal_value)

@@ -2,7 +2,7 @@
  * test_killed_plans.c - whatever step a run dies at, new plans lead to working streams, and no step
  * deletes a message's only copy unless its plan said so.
  *
- * A seed generates streams, and takes them through a failover and a failback, or through two
+ * A seed generates streams, and takes them through a failover and the way back, or through
  * switchovers. Runs die at random requests. Applications write all the time, mirrors lag, and the
  * dead region returns. Some applications also disturb their streams, which may stop a run for them,
  * but must lose nothing. sim_servers.c keeps the ledger, and a failure prints the seed's story.
@@ -26,7 +26,9 @@
 #include "support/actions/sim_run.h"
 #include "support/core/world.h"
 
-#define KILLS_MOST 6 /* for each verb */
+#define KILLS_MOST 6  /* for each verb */
+#define PLAIN_KINDS 3 /* the first ones, which keep all their messages */
+#define CONSUMER "{\"durable_name\":\"c0\"}"
 #define LIMITS "\"retention\":\"limits\""
 #define WINDOW ",\"duplicate_window\":120000000000"
 
@@ -38,10 +40,10 @@ static const struct kind {
 } kinds[] = {
     {"", "s.", LIMITS, LIMITS},
     {"", "s.", LIMITS ",\"storage\":\"memory\"", LIMITS},
-    {"", "s.", LIMITS ",\"max_msgs\":9", LIMITS ",\"max_msgs\":9"},
-    {"", "s.", LIMITS ",\"max_msgs\":9", LIMITS},
-    {"", "s.", LIMITS ",\"max_msgs_per_subject\":2", LIMITS ",\"max_msgs_per_subject\":2"},
     {"", "s.", LIMITS ",\"deny_delete\":true,\"deny_purge\":true", LIMITS},
+    {"", "s.", LIMITS ",\"max_msgs\":9", LIMITS ",\"max_msgs\":9"},
+    {"", "s.", LIMITS ",\"max_msgs_per_subject\":2", LIMITS ",\"max_msgs_per_subject\":2"},
+    {"", "s.", LIMITS ",\"max_msgs\":9", LIMITS},
     {"", "s.", LIMITS ",\"allow_msg_counter\":true", LIMITS},
     {"", "s.", "\"retention\":\"workqueue\"", LIMITS},
     {"", "s.", "\"retention\":\"interest\"", LIMITS},
@@ -51,9 +53,9 @@ static const struct kind {
 };
 
 /* DO_SETUP is in no plan here, so its applications never disturb. */
-static const enum plan_kind moments[] = {DO_SETUP,  DO_SETUP,      DO_SETUP,         DO_ERASE,
-                                         DO_DRAIN,  DO_PROMOTE,    DO_REMOVE,        DO_REMOVE,
-                                         DO_REMOVE, DO_RENEW_TAIL, DO_DELETE_MIRROR, DO_END_COPY};
+static const enum plan_kind moments[] = {DO_SETUP,  DO_SETUP,      DO_SETUP,   DO_ERASE,
+                                         DO_DRAIN,  DO_PROMOTE,    DO_REMOVE,  DO_REMOVE,
+                                         DO_REMOVE, DO_RENEW_TAIL, DO_END_COPY};
 
 static struct application {
     enum plan_kind disturbs_at; /* once, before such a step of its streams */
@@ -64,13 +66,20 @@ static struct application {
 
 static struct world world;
 static int64_t max_gap, silent_ns;
-static bool is_failing_over;
+static bool keeps_names, is_failing_over;
 static uint64_t first_seed = 1, seed_count = 150;
 static unsigned ran[PLAN_KINDS], planned_from[LIFE_STATES];
 
 static struct application *application_of(const char *stream)
 {
     return &applications[sim_owner(stream) - sim.applications];
+}
+
+/* The stream that accepts the writes after the verb, or the other one. */
+static struct sim_stream *find_side(const struct application *application, bool is_successor)
+{
+    const struct sim_application *owner = &sim.applications[application - applications];
+    return sim_find(is_successor == keeps_names ? owner->name : application->mirror);
 }
 
 static struct sim_stream *any_stream(void)
@@ -89,7 +98,8 @@ static void create_application(unsigned number)
 {
     struct sim_application *owner = &sim.applications[number];
     struct application *application = &applications[number];
-    const struct kind *kind = &kinds[test_random_below(&sim.random, ARRAY_COUNT(kinds))];
+    const struct kind *kind =
+        &kinds[test_random_below(&sim.random, keeps_names ? ARRAY_COUNT(kinds) : PLAIN_KINDS)];
     char config[SIM_CONFIG_BYTES], tail[STREAM_NAME_BYTES];
     *application = (struct application){
         .disturbs_at = moments[test_random_below(&sim.random, ARRAY_COUNT(moments))]};
@@ -103,6 +113,9 @@ static void create_application(unsigned number)
     text_copy(application->config, sizeof(application->config), config);
     struct sim_stream *origin = sim_create(owner->name, SIM_PRIMARY, config);
     origin->consumers = origin->view.removes_acked || sim_one_in(2) ? 1 : 0;
+    if (origin->view.removes_acked && sim_one_in(3)) { /* only a queue's move deletes its mirror */
+        application->disturbs_at = DO_DELETE_MIRROR;
+    }
     owner->max_msgs = origin->view.max_msgs;
     owner->max_per_subject = origin->view.max_msgs_per_subject;
     (void)snprintf(config, sizeof(config),
@@ -110,7 +123,7 @@ static void create_application(unsigned number)
                    "\"placement\":{\"cluster\":\"rg2\"},%s}",
                    application->mirror, owner->name, kind->mirrored);
     sim_create(application->mirror, SIM_STANDBY, config);
-    if (sim_one_in(2) && tail_mirror_name(owner->name, tail)) {
+    if (keeps_names && sim_one_in(2) && tail_mirror_name(owner->name, tail)) {
         (void)snprintf(config, sizeof(config),
                        "{\"name\":\"%s\",\"sources\":[{\"name\":\"%s\"}],\"max_bytes\":1200}", tail,
                        owner->name);
@@ -172,7 +185,7 @@ static void post_consumer(const struct sim_stream *stream, unsigned server)
                                          .stream = stream->name,
                                          .consumer = "c0",
                                          .is_leader = true,
-                                         .raw = "{\"durable_name\":\"c0\"}"}};
+                                         .raw = CONSUMER}};
     if (stream->view.removes_acked && stream->last_seq > 0) {
         event.u.consumer.ack_seq = event.u.consumer.delivered_seq = sim_first_seq(stream) - 1;
     }
@@ -295,13 +308,19 @@ static void declare(struct sim_stream *stream)
     sim_publish(stream);
 }
 
+static bool keeps_all(const struct sim_stream *stream)
+{
+    const struct stream_config own = stream_config_of_text(application_of(stream->name)->config);
+    return !own.removes_acked && own.max_msgs == 0 && own.max_msgs_per_subject == 0;
+}
+
 /* A queue cannot show which messages it has had, so a new plan would miss a write that its interim
  * stream accepted after the drain. Such a stream only gets a consumer. */
 static void disturb_fenced(struct sim_stream *stream)
 {
-    const struct stream_config owners = stream_config_of_text(application_of(stream->name)->config);
-    bool is_of_queue = owners.removes_acked && stream->place == SIM_STANDBY;
-    uint64_t choice = test_random_below(&sim.random, is_of_queue ? 1 : 4);
+    bool is_queue = stream_config_of_text(application_of(stream->name)->config).removes_acked;
+    uint64_t choice =
+        test_random_below(&sim.random, is_queue && stream->place == SIM_STANDBY ? 1 : 4);
     sim_note("  %s %s", stream->name,
              (const char *[]){"gets a consumer", "loses its fence", "gets a late write",
                               "has a replica without the fence"}[choice]);
@@ -323,11 +342,9 @@ static void disturb_fenced(struct sim_stream *stream)
 static void wipe(struct sim_stream *stream)
 {
     const struct sim_application *owner = sim_owner(stream->name);
-    const struct stream_config owners = stream_config_of_text(application_of(stream->name)->config);
     uint64_t end = stream->last_seq;
     char tail[STREAM_NAME_BYTES];
-    bool keeps_all = !owners.removes_acked && owner->max_msgs == 0 && owner->max_per_subject == 0;
-    bool is_refilled = is_failing_over && keeps_all && end <= owner->count && sim_one_in(2);
+    bool is_refilled = is_failing_over && keeps_all(stream) && end <= owner->count && sim_one_in(2);
     sim_note("  %s loses its messages%s", stream->name, is_refilled ? ", and gets others" : "");
     sim_wipe(stream);
     if (tail_mirror_name(stream->name, tail) && sim_find(tail) != NULL &&
@@ -342,6 +359,14 @@ static void wipe(struct sim_stream *stream)
 
 static void disturb_successor(const struct plan_step *step, struct sim_stream *successor)
 {
+    /* A demote without names, which has a snapshot for a greater loss. A partial mirror leaves this. */
+    if (step->kind == DO_REMOVE && plan_step_value(step, PLAN_SUCCESSOR_SEQ) != NULL) {
+        if (successor->count > 2) {
+            sim_note("  %s loses an old message", successor->name);
+            sim_remove(successor, 1);
+        }
+        return;
+    }
     sim.lacks_quorum = step->kind == DO_REMOVE && sim_one_in(4);
     if (sim.lacks_quorum) {
         return;
@@ -363,14 +388,15 @@ static void disturb(const struct plan_step *step)
         application->has_disturbed) {
         return;
     }
-    struct sim_stream *named = sim_find(owner->name);
+    struct sim_stream *successor = find_side(application, true);
     struct sim_stream *stream =
-        sim_find(step->kind == DO_PROMOTE ? application->mirror : step->stream);
+        step->kind == DO_PROMOTE ? find_side(application, false) : sim_find(step->stream);
     if (stream == NULL || !sim_responds(stream)) {
         return;
     }
-    if (named != NULL && named != stream && sim_accepts_writes(named) && sim_one_in(2)) {
-        disturb_successor(step, named);
+    if (successor != NULL && successor != stream && sim_accepts_writes(successor) &&
+        sim_one_in(2)) {
+        disturb_successor(step, successor);
     } else if (stream->view.is_fenced) {
         disturb_fenced(stream);
     } else if (stream->view.is_mirror && !is_failing_over) {
@@ -397,19 +423,46 @@ static enum stream_role role_of(const struct sim_stream *stream)
 /* From the truth, and not from what the planner was told. */
 static enum life_state state_of(size_t number)
 {
-    const struct sim_stream *origin = sim_find(sim.applications[number].name);
-    const struct sim_stream *mirror = sim_find(applications[number].mirror);
+    bool is_successor_first = keeps_names || !is_failing_over;
+    const struct sim_stream *origin = find_side(&applications[number], is_successor_first);
+    const struct sim_stream *mirror = find_side(&applications[number], !is_successor_first);
     bool are_together = origin != NULL && mirror != NULL && origin->place == mirror->place;
     return life_state_of(&(struct life_evidence){role_of(origin), role_of(mirror),
                                                  are_together ? FACT_ONE_REGION : 0});
 }
 
-/* With the facts that a real run queries: the unfinished moves, and the streams' consumers. */
+/* Without names, a move also queries the configs and consumers of the streams. Both lists are sorted. */
+static void query_streams(struct plan_facts *facts)
+{
+    static struct plan_original configs[2 * SIM_APPLICATIONS];
+    static struct plan_consumer consumers[4 * SIM_APPLICATIONS];
+    facts->configs = configs;
+    facts->consumers = consumers;
+    for (size_t i = 0; i < ARRAY_COUNT(configs); i++) {
+        const struct sim_stream *stream = find_side(&applications[i / 2], i % 2 == 1);
+        if (stream == NULL || !sim_responds(stream)) {
+            continue;
+        }
+        configs[facts->config_count++] =
+            (struct plan_original){.account = "APP", .stream = stream->name, .raw = stream->config};
+        consumers[facts->consumer_count++] =
+            (struct plan_consumer){.account = "APP", .stream = stream->name};
+        if ((stream->consumers & 1) != 0) {
+            consumers[facts->consumer_count++] = (struct plan_consumer){
+                .account = "APP", .stream = stream->name, .consumer = "c0", .raw = CONSUMER};
+        }
+    }
+}
+
+/* From the model, and from the unfinished moves as the product queries them. */
 static struct plan *make_plan(enum plan_verb verb, const char *to)
 {
     struct plan_move moves[SIM_APPLICATIONS];
     struct move_pair pairs[SIM_APPLICATIONS];
     struct plan_facts facts = {.is_dry = true, .moves.rows = moves};
+    if (!keeps_names) {
+        query_streams(&facts);
+    }
     observe(3);
     sim.on_request = NULL;
     for (size_t i = 0; i < SIM_APPLICATIONS; i++) {
@@ -426,7 +479,7 @@ static struct plan *make_plan(enum plan_verb verb, const char *to)
     }
     sim.on_request = go_on;
     const struct plan_request request = {
-        .verb = verb, .keeps_names = true, .to = to, .max_sequence_gap = max_gap};
+        .verb = verb, .keeps_names = keeps_names, .to = to, .max_sequence_gap = max_gap};
     struct plan *plan = plan_make(world.model, &facts, &request, alloc_heap());
     assert_false(plan->has_failed);
     move_pairs_end(pairs, facts.moves.count);
@@ -550,11 +603,17 @@ static void discard_snapshots(void)
     }
 }
 
+static bool has_stopped_lane(const struct sim_run *run)
+{
+    return memchr(run->is_lane_stopped, true, sizeof(run->is_lane_stopped)) != NULL;
+}
+
 /* Plan and run until a run comes to its end. One that died is resumed, or replaced by a new plan. */
 static void carry_out(enum plan_verb verb, const char *to)
 {
-    is_failing_over = verb == VERB_FAILOVER;
+    is_failing_over = verb == VERB_FAILOVER || verb == VERB_CONSUMERS;
     unsigned kills = (unsigned)test_random_below(&sim.random, KILLS_MOST + 1);
+    unsigned tries = 0;
     for (bool has_ended = false; !has_ended;) {
         struct sim_run run;
         struct plan *plan = make_plan(verb, to);
@@ -568,6 +627,8 @@ static void carry_out(enum plan_verb verb, const char *to)
         if (has_ended) {
             finish_run(&run);
         }
+        /* The operator plans once more for the streams that have stopped a run. */
+        has_ended = has_ended && (!has_stopped_lane(&run) || tries++ > 0);
         discard_snapshots();
         sim_run_end(&run);
         plan_destroy(plan);
@@ -577,7 +638,7 @@ static void carry_out(enum plan_verb verb, const char *to)
 static void expect_working(enum life_state goal, enum sim_place place)
 {
     for (size_t i = 0; i < SIM_APPLICATIONS; i++) {
-        const struct sim_stream *origin = sim_find(sim.applications[i].name);
+        const struct sim_stream *origin = find_side(&applications[i], true);
         sim_require(applications[i].has_disturbed ||
                         (state_of(i) == goal && life_is(goal, LIFE_WRITABLE) &&
                          origin->place == place && sim_accepts_writes(origin)),
@@ -599,8 +660,9 @@ static void retire_disturbed(void)
 
 /* ---- stories ---- */
 
-static void begin(uint64_t seed)
+static void begin(uint64_t seed, bool with_names)
 {
+    keeps_names = with_names;
     world_begin(&world, 7);
     world.leader = 6;
     world_seconds(&world, 5);
@@ -626,16 +688,20 @@ static void end(void)
     world_end(&world);
 }
 
+static void fail_over(void)
+{
+    write_to_all(4); /* which the mirrors lack */
+    observe(1);
+    set_primary(SIM_DEAD);
+    carry_out(VERB_FAILOVER, NULL);
+}
+
 static void a_failover_and_a_failback_survive_any_kill(void **state)
 {
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
-        begin(seed);
-        write_to_all(4); /* which the mirrors lack */
-        observe(1);
-        set_primary(SIM_DEAD);
-        carry_out(VERB_FAILOVER, NULL);
-        carry_out(VERB_FAILOVER, NULL); /* for the streams that have stopped the first */
+        begin(seed, true);
+        fail_over();
         expect_working(LIFE_UNPROTECTED, SIM_STANDBY);
         retire_disturbed();
         set_primary(SIM_UP);
@@ -651,12 +717,31 @@ static void switchovers_survive_any_kill(void **state)
 {
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count / 3; seed++) {
-        begin(seed);
+        begin(seed, true);
         carry_out(VERB_SWITCHOVER, "rg2");
         expect_working(LIFE_PROTECTED, SIM_STANDBY);
         retire_disturbed();
         carry_out(VERB_SWITCHOVER, "rg1");
         expect_working(LIFE_PROTECTED, SIM_PRIMARY);
+        end();
+    }
+}
+
+/* Only of plain streams: in this mode, a limit can hide what the successor lacks. */
+static void moves_without_names_survive_any_kill(void **state)
+{
+    (void)state;
+    for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
+        begin(seed, false);
+        if (seed % 2 == 0) {
+            fail_over();
+            carry_out(VERB_CONSUMERS, NULL); /* for a run that died after its last promotion */
+            expect_working(LIFE_PROMOTED, SIM_STANDBY);
+            retire_disturbed();
+            set_primary(SIM_UP);
+        }
+        carry_out(seed % 2 == 0 ? VERB_DEMOTE : VERB_SWITCHOVER, seed % 2 == 0 ? NULL : "rg2");
+        expect_working(LIFE_PROTECTED, SIM_STANDBY);
         end();
     }
 }
@@ -686,6 +771,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_failover_and_a_failback_survive_any_kill),
         cmocka_unit_test(switchovers_survive_any_kill),
+        cmocka_unit_test(moves_without_names_survive_any_kill),
         cmocka_unit_test(the_seeds_have_reached_each_state_and_each_delete),
     };
     if (argc == 3) {
