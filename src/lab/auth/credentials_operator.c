@@ -27,7 +27,7 @@ struct keys {
     struct authority operator;
     struct authority accounts[LAB_ACCOUNTS_MAX - LAB_VIEW_ACCOUNT];
     int account_count;
-    bool is_before_2_10;
+    bool is_before_2_10, has_mirror_api;
 };
 
 static const struct authority *authority_of(const struct keys *keys, int account)
@@ -87,6 +87,9 @@ static void put_operator(struct strbuf *out, const struct keys *keys)
     end_claims(&nats, out, &keys->operator.identity, &keys->operator.identity, "lab");
 }
 
+static const struct account_share mirror_api = {.kind = SHARE_ONE_REPLY,
+                                                .subject = SHARE_MIRROR_EXPORT};
+
 static const char *type_of(const struct account_share *share)
 {
     return share->kind == SHARE_EVENTS ? "stream" : "service";
@@ -139,6 +142,12 @@ static void put_imports(struct json_out *nats, const struct keys *keys, int acco
             json_close(nats, '}');
         }
     }
+    if (account >= 0 && keys->has_mirror_api) {
+        open_share(nats, &mirror_api);
+        json_text(nats, "account", key_of(keys, LAB_SYSTEM_ACCOUNT));
+        json_text(nats, "local_subject", SHARE_MIRROR_IMPORT);
+        json_close(nats, '}');
+    }
     for (int i = 1; account == LAB_SYSTEM_ACCOUNT && i < keys->account_count; i++) {
         open_preload(nats, i);
         json_text(nats, "account", key_of(keys, i));
@@ -147,7 +156,7 @@ static void put_imports(struct json_out *nats, const struct keys *keys, int acco
     json_close(nats, ']');
 }
 
-static void put_exports(struct json_out *nats, int account)
+static void put_exports(struct json_out *nats, const struct keys *keys, int account)
 {
     const struct account_share *share = NULL;
 
@@ -160,6 +169,10 @@ static void put_exports(struct json_out *nats, int account)
             json_bool(nats, "token_req", true);
             json_close(nats, '}');
         }
+    }
+    if (account == LAB_SYSTEM_ACCOUNT && keys->has_mirror_api) {
+        open_share(nats, &mirror_api);
+        json_close(nats, '}');
     }
     if (account > 0) {
         open_preload(nats, account);
@@ -209,7 +222,7 @@ static void put_account(struct strbuf *out, const struct keys *keys, int account
     }
     json_close(&nats, '}');
     put_imports(&nats, keys, account);
-    put_exports(&nats, account);
+    put_exports(&nats, keys, account);
     put_mappings(&nats, keys, account);
     end_claims(&nats, out, &keys->operator.signer, &own->identity, accounts_name(account));
 }
@@ -293,7 +306,8 @@ static enum fs_status write_users(const struct lab_layout *layout, const struct 
 enum fs_status credentials_write_operator(struct lab_layout *layout, struct err *err)
 {
     struct keys keys = {.account_count = layout_account_count(layout),
-                        .is_before_2_10 = layout->is_before_2_10};
+                        .is_before_2_10 = layout->is_before_2_10,
+                        .has_mirror_api = layout->has_quiet_mirrors};
     bool has_keys = create_authority(&keys.operator, JWT_OPERATOR);
 
     for (int i = LAB_VIEW_ACCOUNT; i < layout_account_count(layout) && has_keys; i++) {

@@ -32,9 +32,9 @@ static void put_user(struct strbuf *out, const struct lab_user *user)
 }
 
 static void put_account(struct strbuf *out, int account, const struct lab_user *users,
-                        size_t user_count)
+                        size_t user_count, bool has_mirror_api)
 {
-    struct share_names names;
+    struct share_names names = {.has_mirror_api = has_mirror_api};
 
     strbuf_printf(out, "  %s {\n    users [\n", accounts_name(account));
     for (size_t i = 0; i < user_count; i++) {
@@ -52,6 +52,9 @@ static void put_account(struct strbuf *out, int account, const struct lab_user *
             share_put_conf(&names, (enum share_account)i, out);
         }
     }
+    if (account >= 0 && has_mirror_api) {
+        share_put_conf_mirror_import(&names, out);
+    }
     strbuf_put(out, "  }\n");
 }
 
@@ -65,7 +68,7 @@ enum fs_status credentials_write_passwords(const struct lab_layout *layout, stru
     strbuf_init(&out, alloc_heap());
     strbuf_put(&out, "accounts {\n");
     for (int i = LAB_VIEW_ACCOUNT; i < layout_account_count(layout); i++) {
-        put_account(&out, i, users, user_count);
+        put_account(&out, i, users, user_count, layout->has_quiet_mirrors);
     }
     strbuf_put(&out, "}\nsystem_account: SYS\n");
     enum fs_status status = dir_write_text(layout->dir, CREDENTIALS_CONF, &out, err);

@@ -27,6 +27,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/account_shares.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/lab/lab.h"
 #include "farshore/lab/lab_programs.h"
@@ -173,6 +174,9 @@ static enum fs_status choose_programs(const struct lab_options *options, struct 
 
     up->layout.is_before_2_10 =
         status == ST_OK && server_compare_versions(up->version, "2.10.0") < 0;
+    up->layout.has_quiet_mirrors =
+        status == ST_OK && !layout_has_domains(&up->layout) &&
+        server_compare_versions(up->version, SHARE_MIRROR_VERSION ".0") >= 0;
     if (up->layout.is_before_2_10 && up->layout.keeps_names) {
         if (layout_has_domains(&up->layout)) {
             return err_set(err, ST_UNSUPPORTED,

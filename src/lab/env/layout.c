@@ -293,6 +293,7 @@ static const struct {
              {"single_replica", offsetof(struct lab_layout, has_single_replica)},
              {"gate", offsetof(struct lab_layout, has_gate)},
              {"watchers", offsetof(struct lab_layout, has_watchers)},
+             {"quiet_mirrors", offsetof(struct lab_layout, has_quiet_mirrors)},
              {"no_tails", offsetof(struct lab_layout, has_no_tails)}};
 
 enum fs_status layout_save(const struct lab_layout *layout, struct err *err)

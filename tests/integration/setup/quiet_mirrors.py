@@ -63,7 +63,8 @@ def deploy_as_before(site):
     add_bucket(site, "BARE", "FLAGS")
     site.add_stream("SHOP", "east", "ORDERS", subjects=["orders.>"])
     add_old_mirror(site, "SHOP", "ORDERS")
-    site.api("SHOP", "west", "CONSUMER.CREATE.KV_READ_MIRROR.reader", {"stream_name": "KV_READ_MIRROR", "config": {"durable_name": "reader"}})
+    site.api("SHOP", "west", "CONSUMER.CREATE.KV_READ_MIRROR.reader",
+             {"stream_name": "KV_READ_MIRROR", "config": {"durable_name": "reader"}})
     site.api("SHOP", "east", "STREAM.PURGE.KV_SESSIONS")
     site.api("SHOP", "east", "STREAM.DELETE.KV_AGAIN")
     site.add_stream("SHOP", "east", "KV_AGAIN", subjects=["$KV.AGAIN.>"], **BUCKET)
@@ -95,7 +96,8 @@ def a_killed_upgrade_is_finished(site, west, stop_at):
     copy = west.info(COPY)
     check("the copy protects the bucket", "KV_CARTS_MIRROR" not in names(west) and copy["state"]["messages"] == 2 and
           copy["config"]["num_replicas"] == 3 and copy["cluster"]["name"] == "west", copy)
-    done = retry("the end of its lock", lambda: "holds the lock" not in (one := site.farshore("setup", "--mirrors", "--yes")).stderr and one)
+    done = retry("the end of its lock",
+                 lambda: "holds the lock" not in (one := site.farshore("setup", "--mirrors", "--yes")).stderr and one)
     check("the next setup finishes", done.returncode == 0 and has_line(done, "^replaced mirror SHOP/KV_CARTS_MIRROR"), done)
     expect("no copy is left", not [name for name in names(west) if name.startswith("FARSHORE_COPY")], names(west))
     for name in ("KV_CARTS_MIRROR", "KV_SESSIONS_MIRROR"):
