@@ -92,6 +92,8 @@ static struct provision_item mirror_item(const struct lab_provision *provision, 
     struct provision_item item = stream_item(provision, "", "");
     item.cluster = provision->mirror_cluster;
     item.mirror_domain = provision->origin_domain;
+    item.is_quiet =
+        provision->has_quiet_mirrors && strcmp(origin, lab_work_queue.durables[0].stream) != 0;
     snprintf(item.stream, sizeof item.stream, "%s%s", origin,
              item.mirror_domain != NULL ? "" : "_MIRROR");
     snprintf(item.mirror, sizeof item.mirror, "%s", origin);
@@ -291,6 +293,7 @@ static enum fs_status provision_through(const struct lab_layout *layout, int reg
             .account = &lab_accounts[i],
             .has_own_streams = i == 0,
             .has_tail_mirrors = layout_has_apps(layout, 0) && is_shared && !layout->has_no_tails,
+            .has_quiet_mirrors = layout->has_quiet_mirrors,
             .has_apps = layout_has_apps(layout, i),
             .has_single_replica = layout->has_single_replica && i == 0,
             .origin_cluster = layout->regions[0].name,

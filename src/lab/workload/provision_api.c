@@ -23,6 +23,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/json_out.h"
@@ -105,8 +106,10 @@ static void put_mirror(struct json_out *out, const struct provision_item *item)
     json_open(out, "mirror", '{');
     json_text(out, "name", item->mirror);
     if (item->mirror_domain == NULL) {
+        JSON_ADD(out, JSON_IF(item->is_quiet,
+                              JSON_NESTED("external", JSON_TEXT("api", SHARE_MIRROR_API))));
         json_close(out, '}');
-        json_bool(out, "mirror_direct", true);
+        json_bool(out, "mirror_direct", !item->is_quiet);
         return;
     }
     JSON_ADD(out, JSON_NESTED("external", JSON_TEXT("api", JS_DOMAIN_API(item->mirror_domain))));

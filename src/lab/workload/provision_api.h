@@ -24,6 +24,7 @@ enum provision_kind {
 /* A stream or consumer to create. Pointers are borrowed. */
 struct provision_item {
     const char *durable; /* NULL: a stream */
+    bool is_quiet;       /* of a mirror: it answers no gets of its origin */
     char stream[64];
     char subject[64];          /* a stream's only subject, or a consumer's filter; "" for none */
     char mirror[64];           /* the origin's name; "" for none */
