@@ -53,9 +53,9 @@ static const struct kind {
 };
 
 /* DO_SETUP is in no plan here, so its applications never disturb. */
-static const enum plan_kind moments[] = {DO_SETUP,  DO_SETUP,      DO_SETUP,   DO_ERASE,
-                                         DO_DRAIN,  DO_PROMOTE,    DO_REMOVE,  DO_REMOVE,
-                                         DO_REMOVE, DO_RENEW_TAIL, DO_END_COPY};
+static const enum plan_kind moments[] = {DO_SETUP,  DO_SETUP,  DO_SETUP,      DO_ERASE,
+                                         DO_ERASE,  DO_DRAIN,  DO_PROMOTE,    DO_REMOVE,
+                                         DO_REMOVE, DO_REMOVE, DO_RENEW_TAIL, DO_END_COPY};
 
 static struct application {
     enum plan_kind disturbs_at; /* once, before such a step of its streams */
@@ -282,7 +282,7 @@ static void set_primary(enum sim_health health)
 /* ---- what goes wrong between two steps ---- */
 
 /* Guards stop a failover if its origins could accept writes again, so only fenced ones return. */
-static void change_primary(void)
+static void change_primary(enum sim_health health)
 {
     for (size_t i = 0; i < SIM_APPLICATIONS; i++) {
         const struct sim_stream *origin = sim_find(sim.applications[i].name);
@@ -291,7 +291,7 @@ static void change_primary(void)
             return;
         }
     }
-    sim.primary = (enum sim_health)test_random_below(&sim.random, SIM_DEAD + 1);
+    sim.primary = health;
     sim_note("  rg1 is %s", (const char *[]){"up", "cut off", "dead"}[sim.primary]);
 }
 
@@ -391,6 +391,9 @@ static void disturb(const struct plan_step *step)
     struct sim_stream *successor = find_side(application, true);
     struct sim_stream *stream =
         step->kind == DO_PROMOTE ? find_side(application, false) : sim_find(step->stream);
+    if (step->kind == DO_ERASE) {
+        change_primary(SIM_UP);
+    }
     if (stream == NULL || !sim_responds(stream)) {
         return;
     }
@@ -406,6 +409,9 @@ static void disturb(const struct plan_step *step)
         return;
     }
     application->has_disturbed = true;
+    if (step->kind == DO_ERASE && sim_one_in(2)) {
+        change_primary(SIM_DEAD);
+    }
 }
 
 /* ---- plans ---- */
@@ -560,7 +566,7 @@ static bool take_steps(struct sim_run *run, bool may_fail)
     for (size_t index = sim_run_choose(run); index != RUN_NONE; index = sim_run_choose(run)) {
         const struct plan_step *step = &run->plan->steps[index];
         if (may_fail && is_failing_over && sim_one_in(step->kind == DO_ERASE ? 2 : 12)) {
-            change_primary();
+            change_primary((enum sim_health)test_random_below(&sim.random, SIM_DEAD + 1));
         }
         if (sim_one_in(step->kind == DO_FENCE || step->kind == DO_END_COPY ? 2 : 20)) {
             fall_behind();
