@@ -99,10 +99,10 @@ const struct command cmd_observe = {
         "and SIGHUP stop it. `farshore setup unit` prints a systemd unit.\n"
         "It posts verdict changes and runs to the webhooks of notifications.webhooks.\n"
         "With --check-interval it also tests those of the operator's logins that it can read.\n"
-        "It also starts child processes, which use the operator's logins: `farshore setup` "
-        "to erase\n"
-        "replaced objects from mirrors, `farshore setup` and `farshore orphans` for\n"
-        "copies.auto_mirror, and `farshore run repair` for copies.repair_interval.\n",
+        "It erases from farshore's mirrors what their origins have removed (copies.keep_deleted).\n"
+        "With the operator's logins it also starts child processes: `farshore orphans`,\n"
+        "`farshore setup` for copies.auto_mirror, and `farshore run repair` for\n"
+        "copies.repair_interval.\n",
     .options = {&record_options, &own_options},
     .needs_config_file = true,
     .run = run_observe,

@@ -4,6 +4,8 @@
  * Rules: nothing is changed without --yes. Only the operator's logins make changes.
  * See:   farshore/actions/upkeep.h; tests/integration/setup/orphans.py
  */
+#include "command_upkeep.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +27,8 @@
 #include "live_session.h"
 
 #define CONFIRMATION "yes"
+#define SETUP_REASON "farshore setup --mirrors, for copies.keep_deleted"
+#define TURNS_MOST 100 /* each takes a few seconds, or saves one large snapshot */
 #define TEMPORARY_VARIABLE "FARSHORE_STATE_IS_TEMPORARY"
 
 struct upkeep_args {
@@ -90,24 +94,34 @@ static int connect_and_work(const struct upkeep_command *command, const struct c
                : (int)result;
 }
 
+static struct journal_head head_of(const char *run, const char *reason, const char *user,
+                                   const char *host)
+{
+    return (struct journal_head){.run = run,
+                                 .verb = "setup",
+                                 .sentence = CONFIRMATION,
+                                 .reason = reason,
+                                 .operator_ = user,
+                                 .host = host};
+}
+
+static void name_run(char out[JOURNAL_RUN_BYTES], const char *verb)
+{
+    unsigned random = 0;
+    (void)!getentropy(&random, sizeof(random));
+    journal_make_run(out, clock_wall_ns(), verb, random);
+}
+
 static int run_command(const struct upkeep_command *command, const struct options *options)
 {
-    char user[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES], raw[LOCK_WORD_BYTES] = "";
-    char run[JOURNAL_RUN_BYTES], runs[FILE_PATH_BYTES];
-    struct upkeep upkeep = {.runs_folder = runs,
-                            .head = {.run = run,
-                                     .verb = "setup",
-                                     .sentence = CONFIRMATION,
-                                     .reason = command->reason,
-                                     .operator_ = user,
-                                     .host = host}};
+    char user[LOCK_WORD_BYTES] = "", host[LOCK_WORD_BYTES] = "", raw[LOCK_WORD_BYTES] = "";
+    char run[JOURNAL_RUN_BYTES] = "", runs[FILE_PATH_BYTES];
+    struct upkeep upkeep = {.runs_folder = runs, .head = head_of(run, command->reason, user, host)};
     struct config config = {0};
-    unsigned random = 0;
     (void)gethostname(raw, sizeof(raw) - 1);
     (void)text_clean(host, sizeof(host), raw, strlen(raw));
     user_name_read(user, sizeof(user));
-    (void)!getentropy(&random, sizeof(random));
-    journal_make_run(run, clock_wall_ns(), command->run_verb, random);
+    name_run(run, command->run_verb);
     int code = load_config(options, &config);
     if (code == 0 && !take_regions(&config, &upkeep)) {
         code = command_fail(EXIT_CONFIG, "%s: the configuration needs a primary and a standby",
@@ -140,6 +154,27 @@ static enum upkeep_result work_on_orphans(const struct upkeep *upkeep, const str
     return upkeep_orphans(upkeep, &options);
 }
 
+void upkeep_retire_orphans(const struct config *config, struct api *api, const char *user,
+                           const char *host, struct strbuf *out)
+{
+    char run[JOURNAL_RUN_BYTES] = "", runs[FILE_PATH_BYTES];
+    struct permit *permit = NULL;
+    struct upkeep upkeep = {.api = api,
+                            .runs_folder = runs,
+                            .head = head_of(run, SETUP_REASON, user, host),
+                            .out = out};
+    bool has_more =
+        take_regions(config, &upkeep) && state_folder("runs", runs, sizeof(runs)) &&
+        permit_make(&permit, &(struct permit_grounds){CONFIRMATION, CONFIRMATION, SETUP_REASON, 0},
+                    NULL) == ST_OK;
+    upkeep.permit = permit;
+    for (unsigned turn = 0; has_more && turn < TURNS_MOST; turn++) {
+        name_run(run, LOCK_BRIEF_VERB);
+        has_more = work_on_orphans(&upkeep, config, NULL, NULL) == UPKEEP_PENDING;
+    }
+    permit_free(permit);
+}
+
 static int run_orphans(const struct options *options)
 {
     static const struct upkeep_command command = {
@@ -158,13 +193,15 @@ static const struct option_group orphans_options = {.table = orphans_table,
 
 const struct command cmd_orphans = {
     .name = "orphans",
-    .summary = "retire the observer's mirrors of deleted streams",
+    .summary = "retire farshore's mirrors of deleted streams",
     .details =
-        "Shows what is due for the mirrors and tail mirrors that copies.auto_mirror created, and\n"
+        "Shows what is due for the mirrors and tail mirrors that farshore has created, and\n"
         "whose stream was deleted. With --yes it ends their direct gets, and deletes them after\n"
         "copies.keep_deleted. If the stream was created again, it saves them as snapshots on this\n"
         "machine, and deletes them. With " TEMPORARY_VARIABLE "=1 it saves no snapshot, and\n"
-        "such mirrors stay. The observer runs this command by itself (docs/tasks/repair.md).\n"
+        "such mirrors stay. An observer with the operator's logins runs this command by itself, "
+        "and\n"
+        "so does \"farshore setup --mirrors --yes\" (docs/tasks/repair.md).\n"
         "Exit codes:\n"
         "  0  nothing is due\n"
         "  1  something is due: add --yes, or run the command again\n"

@@ -39,7 +39,8 @@ static size_t most_logins(const struct config *config)
     const struct config_region *regions = config->regions.rows;
     size_t count = 0;
     for (size_t i = 0; i < config->regions.count; i++) {
-        count += regions[i].nats.operator_login.app.count + 2; /* plus sys and view */
+        count += regions[i].nats.operator_login.app.count + regions[i].nats.observe.count +
+                 2; /* plus sys and view */
     }
     return count;
 }
@@ -59,15 +60,18 @@ static void add_region(struct operator_link *link, const struct operator_options
                        const struct config_region *region)
 {
     const struct config_operator *logins = &region->nats.operator_login;
-    const struct config_login *apps = logins->app.rows;
-    for (size_t i = 0; i < logins->app.count; i++) {
+    const struct config_list *list =
+        options->is_observer && logins->app.count == 0 ? &region->nats.observe : &logins->app;
+    const struct config_login *apps = list->rows;
+    for (size_t i = 0; i < list->count; i++) {
         add_login(link, options, region, &apps[i], API_USE_APP);
     }
     if (options->has_system && logins->sys.place.line != 0) {
         add_login(link, options, region, &logins->sys, API_USE_SYSTEM);
     }
-    if (logins->app.count > 0 && !options->config->has_no_system_account) {
-        add_login(link, options, region, NULL, API_USE_LOOKUP);
+    if (list->count > 0 && !options->config->has_no_system_account) {
+        add_login(link, options, region, NULL,
+                  options->is_observer ? API_USE_SYSTEM : API_USE_LOOKUP);
     }
 }
 

@@ -3,7 +3,7 @@
  *
  * Rules: a job is a child process, whose own rules decide what is safe. The observer adds what only
  *        its long view knows: every region is OK, and no other run is open.
- * See:   observer_mirror.h; observer_objects.h; failover/repair_job.h; docs/reference/configuration.md "Copies"
+ * See:   observer_mirror.h; observer_erase.h; failover/repair_job.h; docs/reference/configuration.md "Copies"
  */
 #include "observer_jobs.h"
 
@@ -108,33 +108,20 @@ static void finish_mirror(struct observer_jobs *self)
     }
 }
 
-/* ---- replaced objects ---- */
+/* ---- removed messages ---- */
 
-static void note_objects(void *context, enum severity severity, const char *text)
+static void note_erased(void *context, enum severity severity, const char *text)
 {
-    note(context, severity, "object stores", text);
+    note(context, severity, "mirrors", text);
 }
 
-static bool are_objects_due(struct observer_jobs *self, bool is_calm, bool may_start)
+/* After JOBS TAKEN, a mirror has jobs that look finished, and that no other stream has. */
+static bool may_erase(const struct observer_jobs *self)
 {
-    const struct config_list *archives = &self->config->copies.archives;
-    struct surplus_view surplus;
-    (void)is_calm;
-    view_object_surplus(session_model(self->session),
-                        &(struct stream_priority){archives->rows, archives->count}, &surplus);
-    return observer_objects_is_due(&self->objects, &surplus, clock_mono_ns(),
-                                   may_start && surplus.digest != 0 && !is_locked(self) &&
-                                       !has_unfinished_move(self));
-}
-
-static void run_objects(struct observer_jobs *self)
-{
-    observer_objects_run(&self->objects, self->config->path);
-}
-
-static void finish_objects(struct observer_jobs *self)
-{
-    observer_objects_finish(&self->objects, clock_mono_ns());
+    struct alarms_view alarms;
+    view_alarms(session_model(self->session), &alarms);
+    return alarms.counts[ALARM_UNFINISHED] + alarms.counts[ALARM_JOBS_TAKEN] == 0 &&
+           !is_locked(self);
 }
 
 /* ---- mirrors of deleted streams, and their snapshots ---- */
@@ -281,24 +268,18 @@ static void finish_repair(struct observer_jobs *self)
 /* The most urgent first. */
 static const struct observer_job jobs[] = {
     {.name = "orphans", .is_due = are_orphans_due, .run = run_orphans, .finish = finish_orphans},
-    {.name = "object stores",
-     .is_due = are_objects_due,
-     .run = run_objects,
-     .finish = finish_objects},
     {.name = "auto_mirror", .is_due = is_mirror_due, .run = run_mirror, .finish = finish_mirror},
     {.name = "auto_mirror", .is_due = is_link_due, .run = run_link, .finish = finish_link},
     {.name = "repair", .is_due = is_repair_due, .run = run_repair, .finish = finish_repair},
     {.name = "orphans", .is_due = is_expiry_due, .run = run_expiry, .finish = finish_expiry},
 };
 
-static bool is_calm(const struct observer_jobs *self)
+/* No run is open, and this observer is the active one. */
+static bool is_free_to_act(const struct observer_jobs *self)
 {
     const struct model *model = session_model(self->session);
     const struct state_store *store = session_store(self->session);
     struct run_view runs[RUN_PLACES];
-    if (!are_regions_ok(model)) {
-        return false;
-    }
     view_runs(model, runs);
     const struct run_view *run = &runs[RUN_ELSEWHERE];
     /* However old a stopped run is, its resume needs the streams as it left them. */
@@ -337,7 +318,14 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
         self->running->finish(self);
         self->running = NULL;
     }
-    bool is_quiet = is_calm(self);
+    bool is_free = is_free_to_act(self);
+    if (self->erase != NULL) {
+        observer_erase_tick(self->erase, session_model(self->session), is_free && may_erase(self));
+    }
+    if (!config_has_operator_login(self->config)) {
+        return;
+    }
+    bool is_quiet = is_free && are_regions_ok(session_model(self->session));
     for (const struct observer_job *job = jobs; job < jobs + ARRAY_COUNT(jobs); job++) {
         if (job != self->running &&
             job->is_due(self, is_quiet, is_quiet && self->running == NULL)) {
@@ -350,14 +338,11 @@ void observer_jobs_open(struct observer_jobs *self, struct ev_loop *loop, struct
                         const struct config *config)
 {
     const struct config_copies *copies = &config->copies;
-    if (!config_has_operator_login(config)) {
-        return;
-    }
     self->loop = loop;
     self->session = session;
     self->config = config;
     observer_mirror_begin(&self->mirror, &copies->auto_mirror, note_mirror, session);
-    observer_objects_begin(&self->objects, note_objects, session);
+    self->erase = observer_erase_open(config, note_erased, session);
     self->orphans = (struct observer_orphans){.note = note_orphans, .context = session};
     postpone_repair(self);
     ev_timer_init(&self->timer, on_timer, TICK_S, TICK_S);
@@ -379,6 +364,6 @@ void observer_jobs_close(struct observer_jobs *self)
         }
         self->running = NULL;
     }
-    observer_objects_end(&self->objects);
+    observer_erase_close(self->erase);
     observer_mirror_end(&self->mirror);
 }

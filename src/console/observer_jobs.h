@@ -1,5 +1,5 @@
 /*
- * observer_jobs.h - an observer's unattended work: copies.auto_mirror, replaced objects and copies.repair_interval.
+ * observer_jobs.h - an observer's unattended work: copies.auto_mirror, copies.keep_deleted and copies.repair_interval.
  *
  * Thread: the loop's.
  */
@@ -12,8 +12,8 @@
 
 #include "farshore/failover/repair_job.h"
 #include "farshore/session/session.h"
+#include "observer_erase.h"
 #include "observer_mirror.h"
-#include "observer_objects.h"
 #include "observer_orphans.h"
 
 /* Zero-initialise. */
@@ -22,11 +22,11 @@ struct observer_jobs {
     struct session *session;
     const struct config *config;
     ev_timer timer;
+    struct observer_erase *erase;
     pthread_t thread;
     const struct observer_job *running; /* its part of the members below is the thread's */
     atomic_bool is_stopping, has_ended;
     struct observer_mirror mirror;
-    struct observer_objects objects;
     struct observer_orphans orphans;
     struct {
         int64_t due_mono_ns;
@@ -39,7 +39,7 @@ struct observer_jobs {
     char repair_logged[2 * ERR_TEXT_BYTES]; /* the last problem, which is not logged again */
 };
 
-/* It does nothing without an operator's login. */
+/* Without an operator's login, it only erases removed messages. */
 void observer_jobs_open(struct observer_jobs *self, struct ev_loop *loop, struct session *session,
                         const struct config *config);
 

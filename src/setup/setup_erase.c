@@ -1,23 +1,20 @@
 /*
  * setup_erase.c - erase the chunks of replaced and deleted objects from the mirrors of object stores.
  *
- * Why:   a mirror copies no purge, and an object store's has no max_bytes, so it would fill the account.
+ * Why:   the observer cannot read the metadata, so it keeps replaced chunks like any other removed message.
  * Rules: chunks are erased only if no metadata in the mirror refers to them, so an accidental purge of the origin
  *        is not repeated. An upload in progress has no metadata either. So the origin must have purged the chunks,
  *        and the mirror must then have caught up, before its metadata is read for the last time.
  *        A name is erased only if the mirror has its object under a later name, and the origin lacks it.
- *        This may run every few seconds. Its journals therefore have a folder of their own, which keeps the newest,
- *        and no copy in FARSHORE_JOURNAL, where they would push out those of failovers.
  * See:   setup_erase.h; tests/integration/setup/follow.py
  */
 #include "farshore/setup/setup_erase.h"
 
-#include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "farshore/actions/eraser.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/object_chunks.h"
 #include "farshore/base/clock.h"
@@ -28,12 +25,10 @@
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/stream_info.h"
 
-#define JOURNALS_FOLDER "erased"
-#define JOURNALS_MOST 100
 #define STEP "erase"
 #define OBJECTS_MOST 256 /* of one mirror in one turn */
 
-struct eraser {
+struct object_eraser {
     const struct setup_creation *job;
     struct journal *journal;
     struct lock *lock;
@@ -111,26 +106,7 @@ static enum fs_status find_unused(struct pair *pair, struct err *err)
 
 /* ---- the lock and the journal ---- */
 
-static int is_journal(const struct dirent *entry)
-{
-    return lock_run_has_verb(entry->d_name, LOCK_BRIEF_VERB);
-}
-
-/* A journal's name begins with its time. */
-static void remove_old_journals(const char *folder)
-{
-    struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, is_journal, alphasort);
-    for (int i = 0; i < count; i++) {
-        if (count - i >= JOURNALS_MOST) {
-            (void)dir_remove_tree(folder, entries[i]->d_name, NULL);
-        }
-        free(entries[i]);
-    }
-    free((void *)entries);
-}
-
-static enum fs_status begin_changes(struct eraser *eraser, struct err *err)
+static enum fs_status begin_changes(struct object_eraser *eraser, struct err *err)
 {
     const struct setup_creation *job = eraser->job;
     const struct lock_options locking = setup_lock_options(job);
@@ -139,11 +115,10 @@ static enum fs_status begin_changes(struct eraser *eraser, struct err *err)
                                    .title = "erase the chunks of replaced and deleted objects",
                                    .region = locking.region};
     char folder[FILE_PATH_BYTES];
-    if (!state_folder(JOURNALS_FOLDER, folder, sizeof(folder))) {
+    if (!state_folder(ERASER_JOURNALS_FOLDER, folder, sizeof(folder))) {
         return err_set(err, ST_IO, "no directory for the journal: set $HOME or $XDG_STATE_HOME");
     }
-    remove_old_journals(folder);
-    enum fs_status status = journal_begin(&eraser->journal, folder, &job->head, &step, 1, err);
+    enum fs_status status = eraser_begin_journal(&eraser->journal, folder, &job->head, &step, err);
     status = status == ST_OK ? lock_take(&eraser->lock, &locking, err) : status;
     eraser->until_ns = status == ST_OK ? clock_mono_ns() + job->hold_ns : 0;
     return status;
@@ -152,7 +127,7 @@ static enum fs_status begin_changes(struct eraser *eraser, struct err *err)
 /* ---- one mirror ---- */
 
 /* Take the lock, if need be. ST_END if this turn's time is over. */
-static enum fs_status take_right(struct eraser *eraser, const struct pair *pair,
+static enum fs_status take_right(struct object_eraser *eraser, const struct pair *pair,
                                  struct api_right *out, struct err *err)
 {
     enum fs_status status = eraser->lock == NULL ? begin_changes(eraser, err) : ST_OK;
@@ -167,7 +142,7 @@ static enum fs_status take_right(struct eraser *eraser, const struct pair *pair,
     return status;
 }
 
-static enum fs_status erase_old_names(struct eraser *eraser, const struct pair *pair,
+static enum fs_status erase_old_names(struct object_eraser *eraser, const struct pair *pair,
                                       uint64_t *names, struct err *err)
 {
     enum fs_status status = ST_OK;
@@ -186,8 +161,8 @@ static enum fs_status erase_old_names(struct eraser *eraser, const struct pair *
     return status;
 }
 
-static enum fs_status erase_unused(struct eraser *eraser, const struct pair *pair, size_t *objects,
-                                   struct err *err)
+static enum fs_status erase_unused(struct object_eraser *eraser, const struct pair *pair,
+                                   size_t *objects, struct err *err)
 {
     uint64_t chunks = 0;
     enum fs_status status = ST_OK;
@@ -224,7 +199,7 @@ static bool may_have_unused(const struct ready_stream *mirror, const struct read
     return mirror->msgs > origin->msgs && is_plain_copy && !config.deny_purge;
 }
 
-static void erase_from(struct eraser *eraser, const struct setup_account *account,
+static void erase_from(struct object_eraser *eraser, const struct setup_account *account,
                        const struct ready_stream *mirror, const struct ready_stream *origin)
 {
     struct api *api = eraser->job->api;
@@ -258,7 +233,7 @@ static void erase_from(struct eraser *eraser, const struct setup_account *accoun
 
 /* ---- all mirrors ---- */
 
-static void erase_in(struct eraser *eraser, const struct setup_facts *facts,
+static void erase_in(struct object_eraser *eraser, const struct setup_facts *facts,
                      const struct setup_account *account, const struct config_list *archives)
 {
     if (account->list_error[0] != '\0') {
@@ -289,7 +264,7 @@ static void erase_in(struct eraser *eraser, const struct setup_facts *facts,
 enum setup_exit setup_erase_replaced(const struct setup_creation *job,
                                      const struct config_list *archives, struct strbuf *out)
 {
-    struct eraser eraser = {.job = job, .until_ns = INT64_MAX, .out = out};
+    struct object_eraser eraser = {.job = job, .until_ns = INT64_MAX, .out = out};
     for (const struct setup_state *one = job->state; one != NULL; one = one->far) {
         eraser.has_failed = eraser.has_failed || one->query_error[0] != '\0';
         for (size_t i = 0; i < one->facts.account_count; i++) {

@@ -17,7 +17,8 @@ enum shared_key {
     SHARED_KEY_ENDS, /* "ends": last sequences of returned streams before the outage */
     SHARED_KEY_DNS, /* the history of DNS flips: a subject of FARSHORE_JOURNAL, and no key of the bucket */
     SHARED_KEY_APPROVAL, /* "approval", in FARSHORE_LOCK, which the observer cannot write: approval.h */
-    SHARED_KEY_MOVES, /* "moves": the streams whose moves are unfinished */
+    SHARED_KEY_MOVES,   /* "moves": the streams whose moves are unfinished */
+    SHARED_KEY_REMOVED, /* "removed": since when the origins have lacked their mirrors' messages */
 };
 
 const char *shared_subject(enum shared_key key);

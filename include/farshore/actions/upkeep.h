@@ -39,7 +39,7 @@ struct orphans_options {
 };
 
 /*
- * One turn on the observer's mirrors and tail mirrors of deleted and recreated streams (core/formats/orphan.h).
+ * One turn on farshore's mirrors and tail mirrors of deleted and recreated streams (core/formats/orphan.h).
  * It holds the lock for about LOCK_BRIEF_NS, and not during a snapshot. Each line of the report begins
  * with "done", "due", "failed", "unknown" or "kept".
  */

@@ -17,8 +17,10 @@ struct operator_options {
     const struct config *config; /* outlives the link */
     const char *name, *run;      /* connections are called farshore/NAME/RUN */
     bool has_system;             /* open nats.operator.sys, too */
-    const char *without;         /* a region whose logins are left out; may be NULL */
-    int cancel_fd;               /* becomes readable to cancel secret commands; -1 if none */
+    /* The view login serves as the system login, and a region without operator.app uses nats.observe. */
+    bool is_observer;
+    const char *without; /* a region whose logins are left out; may be NULL */
+    int cancel_fd;       /* becomes readable to cancel secret commands; -1 if none */
 };
 
 /*

@@ -1,5 +1,5 @@
 /*
- * orphans.c - one turn on the observer's copies of deleted and recreated streams.
+ * orphans.c - one turn on farshore's copies of deleted and recreated streams.
  *
  * How:   snapshots come first, because they need no lock, and a failover must not wait for one. Under
  *        the lock each stream is proved again, and changed. A large snapshot gets a turn of its own.
@@ -305,7 +305,7 @@ static void take_turn(struct orphans *self)
     const struct upkeep *upkeep = self->upkeep;
     const struct plan_step step = {.kind = DO_SETUP,
                                    .id = "orphans",
-                                   .title = "retire the observer's copies of deleted streams",
+                                   .title = "retire farshore's copies of deleted streams",
                                    .region = upkeep->lock_region};
     struct upkeep_hold hold = {.right.planned_ns = clock_wall_ns()};
     struct strbuf moves[2];

@@ -1,5 +1,5 @@
 /*
- * orphans_find.c - find the observer's copies of deleted and recreated streams, and prove that.
+ * orphans_find.c - find farshore's copies of deleted and recreated streams, and prove that.
  *
  * How:   the lists only select candidates, because they lack a stream without a leader. Only the meta
  *        leader's reply that there is no such stream proves a deletion.

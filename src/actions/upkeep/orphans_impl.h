@@ -23,7 +23,7 @@ struct orphan_copy {
     char *snapshot;           /* its folder; NULL none */
 };
 
-/* An origin's name, and the observer's copies of it. */
+/* An origin's name, and farshore's copies of it. */
 struct orphan {
     char account_key[ACCOUNT_BYTES], account[ACCOUNT_BYTES], origin[STREAM_NAME_BYTES];
     const char *region, *origin_region; /* they differ only across domains */

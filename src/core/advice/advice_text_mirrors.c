@@ -102,8 +102,9 @@ void step_text_orphaned(const struct step_region *region, struct step_view *out)
     COST(out, "to restore it, run `farshore plan ",
          life_next(strategy, VERB_RECLAIM, LIFE_ORPHANED) != NULL ? "reclaim" : "promote",
          " --streams ", shell_word_is_plain(origin) ? origin : "STREAM", " --from ",
-         shell_word_is_plain(home) ? home : "REGION",
-         "`; otherwise delete the mirror and any tail mirror");
+         shell_word_is_plain(home) ? home : "REGION", "`; otherwise ");
+    COST(out, region->now->is_orphan_marked ? "run `farshore orphans --yes`"
+                                            : "delete the mirror and any tail mirror");
 }
 
 void step_text_leaderless(const struct step_region *region, struct step_view *out)

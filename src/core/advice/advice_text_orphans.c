@@ -31,12 +31,12 @@ void step_text_wrong_reads(const struct step_region *region, struct step_view *o
     step_say_names(out, alarm->stream, alarms->counts[ALARM_WRONG_READS]);
     SAY(out, ": the mirror of the deleted stream still answers direct gets");
     if (alarm->is_auto) {
-        COST(out, "the observer does this, or logs why it cannot; otherwise ");
+        COST(out, "run `farshore orphans --yes`, which keeps its messages; the observer does that "
+                  "only if it has the operator's logins");
+        return;
     }
-    COST(out, "run `nats stream backup ", mirror, " FOLDER`, then `nats stream rm ", mirror, "`");
-    if (!alarm->is_auto) {
-        COST(out, "; delete any tail mirror too");
-    }
+    COST(out, "run `nats stream backup ", mirror, " FOLDER`, then `nats stream rm ", mirror, "`",
+         "; delete any tail mirror too");
 }
 
 void step_text_jobs_taken(const struct step_region *region, struct step_view *out)

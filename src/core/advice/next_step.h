@@ -131,6 +131,7 @@ struct situation {
     enum tri survives_primary; /* the quorum, without the primary */
     const char *orphaned;      /* a deleted origin whose mirror remains; NULL none */
     const struct step_region *orphaned_region; /* where that origin was */
+    bool is_orphan_marked;                     /* farshore has created that mirror */
     const char *sick, *sickness;        /* a mirror that needs a person, and why; NULL none */
     enum tri has_lock;                  /* whether the lock's bucket is in a region that responds */
     const char *dns_empty;              /* a name that its zone does not have; NULL none */

@@ -251,6 +251,7 @@ static void note_problem(const struct model *model, const struct mirror_row *mir
         stream_life(model, origin) == LIFE_ORPHANED) {
         out->orphaned = origin->stream;
         out->orphaned_region = region;
+        out->is_orphan_marked = stream->traits.is_auto;
     }
     /* The advice for a stream without a mirror says more than that one was deleted. */
     bool is_missing = stream->gone_mono_ns != NEVER && out->coverage.bare > 0;

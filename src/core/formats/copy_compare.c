@@ -286,7 +286,8 @@ static bool is_from_domain_of(const struct stream_info *origin, const struct str
                                     : json_is_text(external, "api", JS_DOMAIN_API(domain));
 }
 
-const char *copy_find_obstacle(struct json_span origin_info, struct json_span mirror_info)
+static const char *find_obstacle(struct json_span origin_info, struct json_span mirror_info,
+                                 bool may_be_queue)
 {
     const struct stream_info origin = stream_info_of(origin_info);
     const struct stream_info mirror = stream_info_of(mirror_info);
@@ -306,7 +307,7 @@ const char *copy_find_obstacle(struct json_span origin_info, struct json_span mi
     if (origin.config.is_mirror || origin.config.is_fenced) {
         return "its origin is fenced, or is a mirror itself";
     }
-    if (origin.config.retention != RETENTION_LIMITS) {
+    if (!may_be_queue && origin.config.retention != RETENTION_LIMITS) {
         return "its origin is a work queue or an interest stream";
     }
     if (mirror.config.sealed) {
@@ -323,4 +324,14 @@ const char *copy_find_obstacle(struct json_span origin_info, struct json_span mi
     return json_has(origin.raw_state, "lost")
                ? "the server of its origin reports messages that its disk has lost"
                : NULL;
+}
+
+const char *copy_find_obstacle(struct json_span origin_info, struct json_span mirror_info)
+{
+    return find_obstacle(origin_info, mirror_info, false);
+}
+
+const char *copy_find_doubt(struct json_span origin_info, struct json_span mirror_info)
+{
+    return find_obstacle(origin_info, mirror_info, true);
 }

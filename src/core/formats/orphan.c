@@ -1,5 +1,5 @@
 /*
- * orphan.c - decide what becomes of the observer's copy of a deleted or recreated stream.
+ * orphan.c - decide what becomes of farshore's copy of a deleted or recreated stream.
  *
  * Facts: an update ends a mirror's direct gets only while no stream has its origin's name, and only
  *        on servers from 2.12.15 on: 2.10 and 2.11 keep the subscription. Before 2.15, a restart or a

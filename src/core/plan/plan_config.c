@@ -238,8 +238,10 @@ enum fs_status plan_renew_mirror(const char *reported, size_t reported_bytes, co
 {
     struct edit edits[PLAN_MIRROR_EDITS];
     size_t count = plan_mirror_edits(edits);
-    return renew_marked(json_span(reported, reported_bytes), json_span(config, config_bytes), true,
-                        edits, count, out, err);
+    struct json_span own = json_span(reported, reported_bytes);
+    struct json_span planned = json_span(config, config_bytes);
+    return renew_marked(own, planned, auto_mark_was_set(own) || auto_mark_was_set(planned), edits,
+                        count, out, err);
 }
 
 enum fs_status plan_renew_subjects(const char *reported, size_t reported_bytes, const char *config,

@@ -6,9 +6,9 @@
 #include "core/health/mirrors/origin_break.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/hash.h"
-#include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/wide.h"
+#include "farshore/core/views/view.h"
 
 void view_copies(const struct model *model, struct copies_view *out)
 {
@@ -28,25 +28,71 @@ static bool is_sampled(const struct stream_row *row)
     return row->account != NULL && row->sample_mono_ns != NEVER && row->gone_mono_ns == NEVER;
 }
 
-void view_object_surplus(const struct model *model, const struct stream_priority *archives,
-                         struct surplus_view *out)
+static bool has_surplus(const struct stream_row *origin, const struct stream_row *mirror)
 {
-    *out = (struct surplus_view){.streams = model->stream_count};
-    for (uint32_t i = 0; i < model->shown_count; i++) {
-        const struct mirror_row *row = &model->mirrors[model->shown[i]];
-        const struct stream_row *mirror = &model->streams[row->stream];
-        const struct stream_row *origin = &model->streams[row->origin];
-        if (!is_sampled(mirror) || !is_sampled(origin) || mirror->msgs <= origin->msgs ||
-            !stream_is_bucket(origin->stream) || stream_is_kv(origin->stream) ||
-            origin_break_of(model, row) == ORIGIN_RECREATED ||
-            priority_lists(model, archives, mirror->account, mirror->stream)) {
+    int64_t lag = wide_signed(origin->last_seq) - wide_signed(mirror->last_seq);
+    return !is_sampled(origin) || mirror->first_seq < origin->first_seq ||
+           wide_add(mirror->msgs, lag) > origin->msgs;
+}
+
+/* After a failover, a pair in the standby may have to last for days without the other region. */
+static bool are_regions_ok(const struct model *model, const struct stream_row *origin,
+                           const struct stream_row *mirror)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        struct region_view region;
+        view_region(model, i, &region);
+        bool matters = i == origin->region || i == mirror->region ||
+                       (!is_sampled(origin) && region.is_configured);
+        if (matters && region.verdict != VERDICT_OK) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool may_be_erased(const struct model *model, const struct mirror_row *row)
+{
+    const struct stream_row *mirror = &model->streams[row->stream];
+    if (!mirror->traits.is_auto || !is_sampled(mirror) || mirror->msgs <= 0 ||
+        mirror->region == ROW_NONE || mirror_is_foreign(model, row) ||
+        model->streams[row->origin].successor != NULL) {
+        return false;
+    }
+    enum origin_break broken = origin_break_of(model, row);
+    return broken == ORIGIN_WHOLE || broken == ORIGIN_PURGED;
+}
+
+static uint64_t hash_messages(uint64_t hash, const struct stream_row *row)
+{
+    hash = hash_u64(hash_u64(hash, row->first_seq), row->last_seq);
+    return hash_u64(hash_u64(hash, (uint64_t)row->msgs), is_sampled(row));
+}
+
+bool view_surplus(const struct model *model, const struct stream_priority *archives, size_t *at,
+                  struct surplus_view *out)
+{
+    while (*at < model->mirror_count) {
+        const struct mirror_row *row = &model->mirrors[(*at)++];
+        if (row->is_gone || !may_be_erased(model, row)) {
             continue;
         }
-        out->bytes =
-            wide_add(out->bytes, wide_minus(wide_count(mirror->bytes), wide_count(origin->bytes)));
-        out->origin_bytes = wide_add(out->origin_bytes, wide_count(origin->bytes));
-        out->messages = wide_add(out->messages, wide_count(mirror->msgs));
-        uint64_t hash = hash_u64(hash_u64(out->digest, mirror->hash), mirror->last_seq);
-        out->digest = hash_finish(hash_u64(hash, (uint64_t)origin->msgs)) | 1;
+        const struct stream_row *mirror = &model->streams[row->stream];
+        const struct stream_row *origin = &model->streams[row->origin];
+        if (!has_surplus(origin, mirror) ||
+            priority_lists(model, archives, mirror->account, mirror->stream) ||
+            !are_regions_ok(model, origin, mirror)) {
+            continue;
+        }
+        uint32_t origin_region = origin->region != ROW_NONE ? origin->region : mirror->region;
+        *out = (struct surplus_view){.account = mirror->account,
+                                     .stream = mirror->stream,
+                                     .region = model->regions[mirror->region].name,
+                                     .origin = origin->stream,
+                                     .origin_region = model->regions[origin_region].name,
+                                     .digest =
+                                         hash_messages(hash_messages(HASH_SEED, mirror), origin)};
+        return true;
     }
+    return false;
 }

@@ -219,12 +219,15 @@ def tokens_in_mirror(client, bucket, kind):
 
 
 def object_stores(site, east):
-    """It needs no copies.auto_mirror."""
+    """`setup --erase-replaced` does not wait for copies.keep_deleted, and spares what an accident has purged."""
     for bucket in ("LIVE", "OLD"):
         east.add("OBJ_" + bucket, "east", subjects=[f"$O.{bucket}.C.>", f"$O.{bucket}.M.>"], allow_rollup_hdrs=True)
     set_up(site)
     site.configure(copies={"archives": ["APP/OBJ_OLD_MIRROR"]})
-    observer = site.observe()
+
+    def erase():
+        return site.farshore("setup", "--erase-replaced", "--yes").returncode == 0
+
     for bucket in ("OLD", "LIVE"):
         upload(east, bucket, "unfinished")
         put_object(east, bucket, "draft", "g1")
@@ -232,20 +235,19 @@ def object_stores(site, east):
         put_object(east, bucket, "model", "m1")
         finish_upload(east, bucket, "gone", "g1", "g1", deleted=True)
         put_object(east, bucket, "model", "m2", "m1")
-    retry("a mirror without the replaced and the deleted object", lambda: chunks_in_mirror(east, "LIVE") == {"unfinished", "m2"})
+    retry("a mirror without the replaced and the deleted object",
+          lambda: erase() and chunks_in_mirror(east, "LIVE") == {"unfinished", "m2"})
     expect("the old name of a renamed object is erased", tokens_in_mirror(east, "LIVE", "M") == {"gone", "model"})
     finish_upload(east, "LIVE", "slow", "unfinished")
     east.wait_for_sequence("OBJ_LIVE_MIRROR", east.info("OBJ_LIVE")["state"]["last_seq"])
     east.must("$JS.API.STREAM.PURGE.OBJ_LIVE")
     put_object(east, "LIVE", "later", "l1")
     put_object(east, "LIVE", "later", "l2", "l1")
-    retry("the next turn", lambda: chunks_in_mirror(east, "LIVE") & {"l1", "l2"} == {"l2"})
+    retry("the next turn", lambda: erase() and chunks_in_mirror(east, "LIVE") & {"l1", "l2"} == {"l2"})
     expect("a purge of the whole origin is not repeated", chunks_in_mirror(east, "LIVE") == {"unfinished", "m2", "l2"})
     expect("an archive keeps everything", chunks_in_mirror(east, "OLD") == {"unfinished", "g1", "m1", "m2"})
     erased = glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "erased", "*"))
-    expect("the purges are journaled, apart from the runs", erased and not journals(site), log_of(observer))
-    observer.terminate()
-    observer.wait(60)
+    expect("the purges are journaled, apart from the runs", erased and not journals(site))
     for name in ("OBJ_LIVE_MIRROR", "OBJ_OLD_MIRROR", "OBJ_LIVE", "OBJ_OLD"):
         east.must("$JS.API.STREAM.DELETE." + name)
 

@@ -83,6 +83,8 @@ def deleted(site):
     add_bucket(east, "OWN", card="old")
     set_up(site, "--tail-mirrors")
     west.wait_for_sequence("KV_OWN_MIRROR", 1)
+    for name in ("KV_OWN_MIRROR", TAIL + "KV_OWN"):  # without the mark they are the team's own
+        west.update(name, metadata={})
     before = {name: found["result"] for name, found in site.checks().items()}
     observer = site.observe()
     delete(east, "KV_T_GONE", "KV_T_OOPS", "KV_OWN")

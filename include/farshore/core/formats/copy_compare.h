@@ -82,4 +82,7 @@ bool copy_has_restored_end(const struct copy_state *origin, const struct copy_st
  */
 const char *copy_find_obstacle(struct json_span origin_info, struct json_span mirror_info);
 
+/* The same, except that the origin may be a work queue or an interest stream. */
+const char *copy_find_doubt(struct json_span origin_info, struct json_span mirror_info);
+
 #endif

@@ -1,5 +1,5 @@
 /*
- * orphan.h - decide what becomes of the observer's mirror or tail mirror of a deleted or recreated stream.
+ * orphan.h - decide what becomes of farshore's mirror or tail mirror of a deleted or recreated stream.
  *
  * Source  docs/tasks/repair.md "Deleted and recreated streams"
  */

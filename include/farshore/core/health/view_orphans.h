@@ -1,5 +1,5 @@
 /*
- * view_orphans.h - the observer's mirrors of deleted and recreated streams.
+ * view_orphans.h - farshore's mirrors of deleted and recreated streams.
  *
  * Texts are borrowed from the model until its next event.
  */

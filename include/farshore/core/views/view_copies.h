@@ -17,14 +17,17 @@ struct copies_view {
 };
 void view_copies(const struct model *model, struct copies_view *out);
 
-/* The sums for the mirrors of object stores that hold more than their origins. */
+/* A mirror of farshore's that seems to have messages which its origin has removed. Texts are borrowed. */
 struct surplus_view {
-    int64_t streams;                /* as in copies_view */
-    int64_t bytes;                  /* more than the origins hold */
-    int64_t origin_bytes, messages; /* in the origins; in the mirrors */
-    uint64_t digest; /* changes with each message of those mirrors; 0: there is none */
+    const char *account, *stream, *region, *origin, *origin_region;
+    uint64_t digest; /* changes with the messages of either stream */
 };
-void view_object_surplus(const struct model *model, const struct stream_priority *archives,
-                         struct surplus_view *out);
+
+/*
+ * Walk them: *at begins with 0; false at the end. Archives are left out, and so are the mirrors of origins that
+ * were recreated or rolled back. The regions of both streams are OK, and all regions if the origin is missing.
+ */
+bool view_surplus(const struct model *model, const struct stream_priority *archives, size_t *at,
+                  struct surplus_view *out);
 
 #endif

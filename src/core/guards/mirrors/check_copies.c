@@ -7,9 +7,22 @@
  */
 #include "core/guards/readiness_impl.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/auto_mark.h"
+#include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/mqtt.h"
+#include "farshore/core/formats/permission.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/formats/tail_mirror.h"
+
+#define REPAIR                                                                                     \
+    "run `farshore plan repair`, which prints the command that repairs them, so that a failover "  \
+    "brings back no erased message; list a mirror that is meant to keep more under "               \
+    "copies.archives"
+#define ALLOW_ERASING                                                                              \
+    "run `farshore setup logins --yes`, which lets the observer erase from today's mirrors"
+#define RETIRE                                                                                     \
+    "if the stream was created again, run `farshore setup --mirrors --yes`, which saves its old "  \
+    "mirror as a snapshot, and replaces it; an observer does that only with the operator's logins"
 
 /* The reports of a stream's leader. */
 struct samples {
@@ -140,6 +153,7 @@ static void compare(struct ready_ctx *ctx, const struct samples *origin,
     put_tail(ctx, origin, excess > 0, &text);
     ITEM(ctx, text.length > 0 ? READY_WARN : READY_GO, name,
          text.length > 0 ? text.text : "has its origin's limits, and by counts no removed message");
+    ready_add_remedy_once(ctx, text.length > 0 ? REPAIR : NULL);
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
     strbuf_destroy(&text);
 }
@@ -150,6 +164,34 @@ static bool may_be_of_predecessor(const struct samples *origin, const struct sam
     return copy_is_of_predecessor(state, &mirror->first->state) &&
            !copy_has_restored_end(state, &mirror->first->state) &&
            !copy_is_compared(copy_read_compared(mirror->config), state->created_ns);
+}
+
+/* With copies.auto_mirror the observer has the operator's logins, and erases with those. */
+static bool is_erasing_denied(const struct ready_ctx *ctx, const struct ready_stream *mirror)
+{
+    for (uint32_t i = 0; !ctx->facts->has_auto_mirror && i < ctx->facts->login_count; i++) {
+        const struct ready_login *login = &ctx->facts->logins[i];
+        struct json_span publish = json_span_text(login->publish);
+        if (login->kind == READY_LOGIN_OBSERVE && login->publish != NULL &&
+            text_equal(login->account, mirror->account) &&
+            text_equal(login->region, mirror->region)) {
+            return !permission_allows(publish, JS_SUBJECT(JS_STREAM_PURGE, mirror->name)) ||
+                   !permission_allows(publish, JS_SUBJECT(JS_MSG_DELETE, mirror->name));
+        }
+    }
+    return false;
+}
+
+static void warn_of_denial(struct ready_ctx *ctx, const char *name)
+{
+    const struct ready_cause usual = ctx->cause;
+    ctx->cause = (struct ready_cause){
+        .consequence = "The observer may not erase from {mirrors}, so what the applications remove "
+                       "stays there, and can fill the account.",
+        .fix = ALLOW_ERASING};
+    ITEM(ctx, READY_WARN, name, "the observe login may not purge it, or delete its messages");
+    ready_add_remedy_once(ctx, ALLOW_ERASING);
+    ctx->cause = usual;
 }
 
 static void judge_copy(struct ready_ctx *ctx, const struct ready_stream *stream)
@@ -166,6 +208,8 @@ static void judge_copy(struct ready_ctx *ctx, const struct ready_stream *stream)
     } else if (!find_samples(ctx, ready_origin_of(ctx, stream), &origin) ||
                !find_samples(ctx, stream, &mirror)) {
         ITEM(ctx, READY_UNKNOWN, name, "its leader or that of ", stream->origin, " did not report");
+    } else if (auto_mark_is_set(mirror.config) && is_erasing_denied(ctx, stream)) {
+        warn_of_denial(ctx, name);
     } else if (!copy_is_comparable(origin.config, mirror.config)) {
         ITEM(ctx, READY_GO, name, "is the copy of a queue, so it is not compared");
     } else if (may_be_of_predecessor(&origin, &mirror) ||
@@ -174,6 +218,8 @@ static void judge_copy(struct ready_ctx *ctx, const struct ready_stream *stream)
         ITEM(ctx, READY_WARN, name, stream->origin,
              " was recreated or has lost messages, so a repair leaves the mirror alone unless "
              "their messages agree");
+        ready_add_remedy_once(ctx, REPAIR);
+        ready_add_remedy_once(ctx, auto_mark_is_set(mirror.config) ? RETIRE : NULL);
     } else {
         compare(ctx, &origin, &mirror, name);
     }
@@ -185,11 +231,6 @@ static void check_copies(struct ready_ctx *ctx)
         return;
     }
     ready_report_counts(ctx, "mirrors follow their origins' limits, purges and deletes");
-    if (ready_count(ctx, READY_WARN) > 0) {
-        REMEDY(ctx, "run `farshore plan repair`, which prints the command that repairs them, so "
-                    "that a failover brings back no erased message; "
-                    "list a mirror that is meant to keep more under copies.archives");
-    }
 }
 
 static bool has_samples(const struct ready_ctx *ctx)

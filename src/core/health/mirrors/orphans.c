@@ -149,8 +149,7 @@ void orphans_evaluate(struct model *model)
         if (copy->has_wrong_reads) {
             stream_mark(model, copy);
         }
-        /* The observer logs what it does about its own mirrors. */
-        if (copy->has_wrong_reads && !was_raised && !copy->traits.is_auto) {
+        if (copy->has_wrong_reads && !was_raised) {
             alarms_log_each(model, &log, ALARM_WRONG_READS, row->stream);
         }
     }

@@ -20,6 +20,7 @@
 #include "core/plan/sourcing/plan_sources.h"
 #include "core/util/store.h"
 #include "farshore/base/array.h"
+#include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/promoted.h"
 #include "plan_relocate.h"
@@ -181,6 +182,15 @@ void plan_continue_move(struct plan_ctx *ctx, struct plan_stream *stream)
     }
 }
 
+static const char *with_mark(struct plan *plan, const char *config)
+{
+    struct strbuf marked;
+    strbuf_init(&marked, plan->alloc);
+    plan->has_failed =
+        auto_mark_put(json_span_text(config), &marked, NULL) != ST_OK || plan->has_failed;
+    return plan_keep_end(plan, &marked);
+}
+
 /* Members that servers reject on a mirror are removed. */
 const char *plan_mirror_config(struct plan *plan, const char *raw, const char *of)
 {
@@ -193,7 +203,8 @@ const char *plan_mirror_config(struct plan *plan, const char *raw, const char *o
         (void)closed_undo(json_span_text(raw), &open, NULL);
         raw = plan_keep_end(plan, &open);
     }
-    return plan_edit_mark(plan, plan_edit(plan, raw, edits, count), NULL);
+    raw = plan_edit_mark(plan, plan_edit(plan, raw, edits, count), NULL);
+    return auto_mark_was_set(json_span_text(raw)) ? with_mark(plan, raw) : raw;
 }
 
 #define ORIGIN_LABEL(plan, pair) plan_label((plan), (pair)->origin, (pair)->origin_region)
@@ -316,8 +327,11 @@ static struct plan_step *add_mirror(struct plan_ctx *ctx, const struct plan_stre
     struct plan_step *step = add_step(ctx, stream, DO_MIRROR, "mirror",
                                       JOIN(plan, "recreate ", ORIGIN_LABEL(plan, stream),
                                            " as a mirror of ", SUCCESSOR_LABEL(plan, stream)));
+    const char *config = plan->strategy->planner->mirror_config(ctx, stream, raw);
+    /* The pair's new mirror is farshore's if its former one was. */
+    bool is_ours = auto_mark_was_set(json_span_text(plan_raws_of(ctx, stream).copy));
     step_sends(plan, step, JS_STREAM_CREATE, stream->origin,
-               plan->strategy->planner->mirror_config(ctx, stream, raw));
+               is_ours ? with_mark(plan, config) : config);
     step_undoes(plan, step, "delete the mirror; it is only a copy", JS_STREAM_DELETE, NULL);
     return step;
 }

@@ -120,8 +120,9 @@ const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream 
     }
     const char *config = plan_edit(plan, raws->copy, edits, count);
     /* A mirror that hands its subjects on is created again from this config, so it keeps the mark. */
-    if (!plan_reclaims(stream) && strstr(config, AUTO_MARK_KEY) != NULL) {
+    if (!plan_reclaims(stream) && auto_mark_was_set(json_span_text(config))) {
         config = plan_edit_metadata(plan, config, AUTO_MARK_KEY, NULL);
+        config = plan_edit_metadata(plan, config, AUTO_MARK_FORMER_KEY, "\"true\"");
     }
     return plan_mark_readers(ctx, stream, config);
 }

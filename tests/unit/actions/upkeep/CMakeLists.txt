@@ -1,1 +1,2 @@
 fs_test(orphan_snapshots)
+fs_test(removal_log)

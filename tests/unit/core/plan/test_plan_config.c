@@ -70,19 +70,26 @@ static void a_promotion_hours_later_keeps_the_limits_of_then(void **state)
     world_end(&world);
 }
 
-static void a_promotion_removes_the_mark_and_a_new_mirror_gets_it(void **state)
+static void a_promotion_removes_the_mark_and_only_such_a_mirror_gets_it_back(void **state)
 {
     static const char mirror[] = "{\"name\":\"M\",\"mirror\":{\"name\":\"A\"},"
                                  "\"metadata\":{\"farshore.auto\":\"true\",\"team\":\"a\"}}";
-    static const char promoted[] = "{\"name\":\"M\",\"metadata\":{\"team\":\"a\"}}";
+    static const char promoted[] =
+        "{\"name\":\"M\",\"metadata\":{\"team\":\"a\",\"farshore.was_auto\":\"true\"}}";
+    static const char plain[] = "{\"name\":\"M\",\"mirror\":{\"name\":\"A\"}}";
     (void)state;
     assert_int_equal(plan_renew(mirror, strlen(mirror), promoted, strlen(promoted), &out, NULL),
                      ST_OK);
     assert_string_equal(out.text, promoted);
     strbuf_reset(&out);
     assert_int_equal(
-        plan_renew_mirror(promoted, strlen(promoted), mirror, strlen(mirror), &out, NULL), ST_OK);
+        plan_renew_mirror(promoted, strlen(promoted), plain, strlen(plain), &out, NULL), ST_OK);
     assert_true(auto_mark_is_set(json_span_buf(&out)));
+    assert_null(strstr(out.text, AUTO_MARK_FORMER_KEY));
+    strbuf_reset(&out);
+    assert_int_equal(plan_renew_mirror(plain, strlen(plain), plain, strlen(plain), &out, NULL),
+                     ST_OK);
+    assert_string_equal(out.text, plain);
 }
 
 int main(void)
@@ -92,8 +99,8 @@ int main(void)
                                         begin, end),
         cmocka_unit_test_setup_teardown(a_promotion_hours_later_keeps_the_limits_of_then, begin,
                                         end),
-        cmocka_unit_test_setup_teardown(a_promotion_removes_the_mark_and_a_new_mirror_gets_it,
-                                        begin, end),
+        cmocka_unit_test_setup_teardown(
+            a_promotion_removes_the_mark_and_only_such_a_mirror_gets_it_back, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -166,6 +166,26 @@ static void a_consumer_is_ahead_only_of_the_later_sample(void **state)
     expect_text("replicas", READY_WARN, "the consumer fast is at sequence 105");
 }
 
+static void a_mirror_that_the_observer_may_not_erase_from_is_named(void **state)
+{
+    (void)state;
+    PUT("AGENTESE", "a", QUEUE, 9, 9, 9, 9);
+    PUT("AGENTESE_MIRROR", "b", MIRROR(",\"metadata\":{\"farshore.auto\":\"true\"}"), 9, 9, 9, 9);
+    struct ready_login *login = ready_add_login(&facts);
+    *login =
+        (struct ready_login){.region = "rg2",
+                             .kind = READY_LOGIN_OBSERVE,
+                             .state = READY_LOGIN_WORKS,
+                             .account = "APP",
+                             .publish = "{\"allow\":[\"$JS.API.STREAM.PURGE.AGENTESE_MIRROR\"]}"};
+    expect_text("copies", READY_WARN, "the observe login may not purge it");
+    facts.has_auto_mirror = true;
+    expect("copies", READY_GO);
+    facts.has_auto_mirror = false;
+    login->publish = "{\"allow\":[\"$JS.API.STREAM.PURGE.*\",\"$JS.API.STREAM.MSG.DELETE.*\"]}";
+    expect("copies", READY_GO);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -180,6 +200,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_mirror_that_only_lags_is_go, begin, end),
         cmocka_unit_test_setup_teardown(replicas_disagree_only_if_no_lag_explains_it, begin, end),
         cmocka_unit_test_setup_teardown(a_consumer_is_ahead_only_of_the_later_sample, begin, end),
+        cmocka_unit_test_setup_teardown(a_mirror_that_the_observer_may_not_erase_from_is_named,
+                                        begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

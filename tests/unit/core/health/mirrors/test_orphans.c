@@ -11,6 +11,7 @@
 #include "farshore/core/health/fate.h"
 #include "farshore/core/health/view_orphans.h"
 #include "farshore/core/plan/plan.h"
+#include "farshore/core/views/view_copies.h"
 #include "support/core/names_world.h"
 
 #define DAY_NS (24 * 60 * NS_PER_MINUTE)
@@ -164,6 +165,31 @@ static void an_outage_is_no_deletion(void **state)
     assert_int_equal(alarms().counts[ALARM_WRONG_READS], 0);
     assert_true(has_fate());
     assert_true(is_planned());
+}
+
+static bool has_surplus(const char *archive)
+{
+    const struct stream_priority archives = {&archive, archive != NULL ? 1 : 0};
+    return view_surplus(world.model, &archives, &(size_t){0}, &(struct surplus_view){0});
+}
+
+static void only_a_marked_mirror_in_healthy_regions_is_offered_for_erasing(void **state)
+{
+    (void)state;
+    streams[MIRROR].more = ",\"mirror\":{},\"metadata\":{\"farshore.auto\":\"true\"}";
+    pass(5);
+    assert_false(has_surplus(NULL));
+    streams[ORIGIN].name = NULL;
+    pass(5);
+    assert_true(has_surplus(NULL));
+    assert_false(has_surplus("APP/ORDERS_*"));
+    streams[MIRROR].more = ",\"mirror\":{}";
+    pass(15);
+    assert_false(has_surplus(NULL));
+    streams[MIRROR].more = ",\"mirror\":{},\"metadata\":{\"farshore.auto\":\"true\"}";
+    pass(15);
+    kill_rg1();
+    assert_false(has_surplus(NULL));
 }
 
 static void a_kept_mirror_is_no_problem_until_its_stream_is_created_again(void **state)
@@ -487,6 +513,7 @@ int main(void)
         cmocka_unit_test(only_a_proof_changes_a_copy_of_the_observer),
         TEST(a_mirror_that_answers_for_a_deleted_stream_is_an_alarm),
         TEST(an_outage_is_no_deletion),
+        TEST(only_a_marked_mirror_in_healthy_regions_is_offered_for_erasing),
         TEST(a_kept_mirror_is_no_problem_until_its_stream_is_created_again),
         TEST(a_process_that_starts_in_an_outage_does_not_promote_a_kept_mirror),
         TEST(a_wider_filter_covers_a_subject_and_a_narrower_one_does_not),

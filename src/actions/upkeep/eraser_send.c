@@ -1,0 +1,239 @@
+/*
+ * eraser_send.c - erase the chosen sequences from a mirror, with as few requests as they allow.
+ *
+ * How:   one purge takes what precedes the origin's first message. Where many others remain, or the mirror
+ *        denies deletes as a bucket's does, the subjects that the origin lacks are purged. The rest is
+ *        deleted one by one.
+ * Rules: each purge ends before the first removed message that must stay. A request without a reply is not
+ *        repeated: the next comparison shows what is left.
+ * See:   eraser_impl.h; tests/integration/setup/erase_removed.py
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/client/api_erase.h"
+#include "eraser_impl.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/hash.h"
+#include "farshore/core/util/small_json.h"
+
+#define DELETES_MOST 64      /* for more, the subjects are compared first */
+#define SUBJECTS_MOST 100000 /* JSMaxSubjectDetails: one reply has no more */
+#define SEND_NS (3 * NS_PER_S)
+
+struct sender {
+    const struct eraser_turn *turn;
+    struct watched *row;
+    const struct copy_scan *scan;
+    int64_t until_ns;
+    size_t count;
+    struct request {
+        struct api_erasure erasure;
+        char subject[NATS_SUBJECT_BYTES];
+        struct api_reply reply;
+        struct err err;
+    } requests[ERASER_TOGETHER];
+    struct err *err;
+    enum fs_status status; /* ST_END once this turn's time is over */
+};
+
+static void send_one(void *context, size_t index)
+{
+    struct sender *sender = context;
+    struct request *request = &sender->requests[index];
+    if (!atomic_load(sender->turn->is_paused)) {
+        (void)api_erase(sender->scan->pair.api, sender->turn->permit, &request->erasure,
+                        &request->reply, &request->err);
+    }
+}
+
+static void take_reply(struct sender *sender, const struct request *request)
+{
+    const struct api_reply *reply = &request->reply;
+    struct json_span body = json_span_buf(&reply->body);
+    bool is_gone = !request->erasure.is_purge && reply->code != 0; /* by a limit of the mirror */
+    if (json_is_true(body, "success")) {
+        sender->row->erased += request->erasure.is_purge ? json_u64(body, "purged") : 1;
+    } else if (reply->is_denied) {
+        sender->status = err_set(sender->err, ST_REFUSED,
+                                 "the observer's login may not erase from it. Run \"farshore setup "
+                                 "logins --yes\", and give the observer its new files");
+    } else if (request->err.status != ST_OK || (reply->outcome != OUTCOME_OK && !is_gone)) {
+        sender->status = err_set(sender->err, ST_TIMEOUT, "an erasure failed: %.400s",
+                                 request->err.status != ST_OK ? request->err.text : reply->text);
+    }
+}
+
+static void flush(struct sender *sender)
+{
+    api_together(sender->scan->pair.api, sender->count, send_one, sender);
+    for (size_t i = 0; i < sender->count; i++) {
+        take_reply(sender, &sender->requests[i]);
+        api_reply_end(&sender->requests[i].reply);
+    }
+    sender->count = 0;
+    if (sender->status == ST_OK &&
+        (clock_mono_ns() >= sender->until_ns || atomic_load(sender->turn->is_paused))) {
+        sender->status = ST_END;
+    }
+}
+
+static void add(struct sender *sender, uint64_t seq, bool is_purge, const char *subject)
+{
+    const struct copy_stream *mirror = &sender->scan->pair.mirror;
+    struct request *request = &sender->requests[sender->count++];
+    *request = (struct request){.erasure = {mirror->region, mirror->name, seq, is_purge, NULL}};
+    if (subject != NULL) {
+        memcpy(request->subject, subject, strlen(subject) + 1);
+        request->erasure.subject = request->subject;
+    }
+    if (sender->count == ERASER_TOGETHER) {
+        flush(sender);
+    }
+}
+
+/* Returns the last sequence that the purge covers; 0 if none was sent. */
+static uint64_t purge_prefix(struct sender *sender)
+{
+    const struct copy_scan *scan = sender->scan;
+    uint64_t end = sender->row->stays_seq;
+    if (scan->origin.msgs > 0 && scan->origin.first_seq < end) {
+        end = scan->origin.first_seq;
+    }
+    if (sender->row->chosen.ranges[0].first >= end) {
+        return 0;
+    }
+    add(sender, end - 1, true, NULL);
+    flush(sender);
+    return end - 1;
+}
+
+/* ---- by subject ---- */
+
+struct subjects {
+    struct sender *sender;
+    uint64_t *hashes; /* of the origin's subjects, sorted. A collision only spares a subject. */
+    size_t count, capacity;
+};
+
+static int compare_hashes(const void *a, const void *b)
+{
+    const uint64_t *left = a, *right = b;
+    return (*left > *right) - (*left < *right);
+}
+
+static void note_subject(struct json_reader *in, void *target)
+{
+    struct subjects *subjects = target;
+    char subject[NATS_SUBJECT_BYTES];
+    (void)json_token_text(in, subject, sizeof(subject));
+    if (subjects->count < subjects->capacity) {
+        subjects->hashes[subjects->count] = hash_text(HASH_SEED, subject);
+    }
+    subjects->count++;
+}
+
+static void purge_subject(struct json_reader *in, void *target)
+{
+    struct subjects *subjects = target;
+    struct sender *sender = subjects->sender;
+    char subject[NATS_SUBJECT_BYTES];
+    (void)json_token_text(in, subject, sizeof(subject));
+    uint64_t hash = hash_text(HASH_SEED, subject);
+    /* A backslash can only come from text_clean(). */
+    if (sender->status == ST_OK && subject[0] != '\0' && strpbrk(subject, "*>\\") == NULL &&
+        bsearch(&hash, subjects->hashes, subjects->count, sizeof(hash), compare_hashes) == NULL) {
+        add(sender, sender->row->stays_seq - 1, true, subject);
+    }
+}
+
+static bool query_subjects(struct sender *sender, struct copy_stream stream,
+                           struct api_reply *reply)
+{
+    return copy_query(&sender->scan->pair, JS_STREAM_INFO, stream,
+                      JSON_BODY(JSON_TEXT("subjects_filter", ">")), reply, NULL) == ST_OK;
+}
+
+/* False unless this is the whole list of the origin that was compared, and that origin is still intact. */
+static bool read_origin_subjects(struct subjects *subjects, struct json_span info)
+{
+    static const struct json_field fields[] = {{"subjects", JSON_AS_MAP(note_subject)}, {0}};
+    const struct copy_scan *scan = subjects->sender->scan;
+    const struct stream_info origin = stream_info_of(info);
+    subjects->capacity = json_u64(info, "total");
+    if (subjects->capacity == 0 || subjects->capacity > SUBJECTS_MOST ||
+        origin.created_ns != scan->origin.created_ns || !origin.is_led ||
+        origin.state.last_seq < scan->origin.last_seq) {
+        return false;
+    }
+    subjects->hashes = calloc(subjects->capacity, sizeof(*subjects->hashes));
+    if (subjects->hashes == NULL || !json_decode(origin.raw_state, fields, subjects) ||
+        subjects->count != subjects->capacity) {
+        return false;
+    }
+    qsort(subjects->hashes, subjects->count, sizeof(*subjects->hashes), compare_hashes);
+    return true;
+}
+
+static void purge_subjects(struct sender *sender)
+{
+    static const struct json_field fields[] = {{"subjects", JSON_AS_MAP(purge_subject)}, {0}};
+    const struct copy_scan *scan = sender->scan;
+    uint64_t in_origin = json_u64(json_span_buf(&scan->origin_info.body), "state.num_subjects");
+    uint64_t in_mirror = json_u64(json_span_buf(&scan->mirror_info.body), "state.num_subjects");
+    struct subjects subjects = {.sender = sender};
+    struct api_reply reply = {0};
+    if (in_origin <= SUBJECTS_MOST && in_mirror > 1 &&
+        sender->row->chosen.ranges[0].first < sender->row->stays_seq &&
+        query_subjects(sender, scan->pair.origin, &reply) &&
+        read_origin_subjects(&subjects, json_span_buf(&reply.body)) &&
+        query_subjects(sender, scan->pair.mirror, &reply)) {
+        (void)json_decode(json_get(json_span_buf(&reply.body), "state"), fields, &subjects);
+        flush(sender);
+    }
+    free(subjects.hashes);
+    api_reply_end(&reply);
+}
+
+/* ---- one by one ---- */
+
+static void delete_after(struct sender *sender, uint64_t purged_seq)
+{
+    const struct seq_set *chosen = &sender->row->chosen;
+    for (const struct seq_range *range = chosen->ranges; range < chosen->ranges + chosen->count;
+         range++) {
+        uint64_t seq = range->first > purged_seq ? range->first : purged_seq + 1;
+        for (; seq <= range->last && sender->status == ST_OK; seq++) {
+            add(sender, seq, false, NULL);
+        }
+    }
+    flush(sender);
+}
+
+enum fs_status eraser_send(const struct eraser_turn *turn, struct watched *row, struct err *err)
+{
+    struct sender sender = {.turn = turn,
+                            .row = row,
+                            .scan = &row->removed.scan,
+                            .until_ns = clock_mono_ns() + SEND_NS,
+                            .err = err};
+    const struct stream_config config = stream_config_of(copy_config_of(&sender.scan->mirror_info));
+    uint64_t purged_seq = config.deny_purge ? 0 : purge_prefix(&sender);
+    uint64_t by_prefix = row->erased;
+    bool has_more = row->chosen.ranges[row->chosen.count - 1].last > purged_seq;
+    if (sender.status == ST_OK && has_more && !config.deny_purge &&
+        (config.deny_delete || row->chosen.total > by_prefix + DELETES_MOST)) {
+        purge_subjects(&sender);
+    }
+    /* After a purge of subjects, only the next comparison shows what is left. */
+    if (sender.status == ST_OK && !config.deny_delete && row->erased == by_prefix) {
+        delete_after(&sender, purged_seq);
+    }
+    if (sender.status == ST_OK && has_more && row->erased == 0 && config.deny_delete) {
+        return err_set(err, ST_REFUSED,
+                       "it denies deletes, and no purge names only those messages. Run \"farshore "
+                       "plan repair\"");
+    }
+    return sender.status == ST_END ? ST_OK : sender.status;
+}

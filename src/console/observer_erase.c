@@ -1,0 +1,231 @@
+/*
+ * observer_erase.c - see observer_erase.h.
+ *
+ * How:   the model's samples show which mirrors may have removed messages. Without any, no request is sent and
+ *        no connection is opened. The eraser is no job of observer_jobs.c, because a snapshot may take an hour,
+ *        and an account can fill in a minute.
+ * See:   docs/tasks/repair.md "Removed messages"; tests/integration/setup/erase_removed.py
+ */
+#include "observer_erase.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "farshore/actions/eraser.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/file.h"
+#include "farshore/base/system.h"
+#include "farshore/base/text.h"
+#include "farshore/base/thread.h"
+#include "farshore/config/state_folder.h"
+#include "farshore/connect/operator.h"
+#include "farshore/core/formats/lock_value.h"
+#include "farshore/core/views/view.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_copies.h"
+#include "farshore/session/session_state.h"
+#include "farshore/session/user_name.h"
+
+#define REASON "the observer's copies.keep_deleted"
+#define CONFIRMATION "yes"
+#define RETRY_NS NS_PER_MINUTE /* after the logins could not be read */
+
+struct observer_erase {
+    const struct config *config;
+    void (*note)(void *context, enum severity severity, const char *text);
+    void *context;
+    char user[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES], folder[FILE_PATH_BYTES];
+    int cancel_fd;
+    pthread_t thread;
+    bool is_running; /* then the members after has_ended are the thread's */
+    atomic_bool is_paused, has_ended;
+    struct eraser *eraser;
+    struct permit *permit;
+    struct operator_link *link;
+    struct eraser_mirror *mirrors;
+    size_t mirror_count, mirror_capacity, server_count;
+    struct strbuf info, warnings;
+    struct err login_error;
+    int64_t due_ns;
+};
+
+struct observer_erase *observer_erase_open(const struct config *config,
+                                           void (*note)(void *context, enum severity severity,
+                                                        const char *text),
+                                           void *context)
+{
+    const struct permit_grounds grounds = {
+        .sentence = CONFIRMATION, .typed = CONFIRMATION, .reason = REASON};
+    char host[LOCK_WORD_BYTES] = "";
+    struct observer_erase *self = calloc(1, sizeof(*self));
+    if (self == NULL) {
+        return NULL;
+    }
+    self->config = config;
+    self->note = note;
+    self->context = context;
+    self->cancel_fd = system_event_open();
+    strbuf_init(&self->info, alloc_heap());
+    strbuf_init(&self->warnings, alloc_heap());
+    (void)gethostname(host, sizeof(host) - 1);
+    (void)text_clean(self->host, sizeof(self->host), host, strlen(host));
+    user_name_read(self->user, sizeof(self->user));
+    if (!state_folder(ERASER_JOURNALS_FOLDER, self->folder, sizeof(self->folder))) {
+        self->folder[0] = '\0';
+    }
+    if ((self->eraser = eraser_open()) == NULL ||
+        permit_make(&self->permit, &grounds, NULL) != ST_OK) {
+        observer_erase_close(self);
+        return NULL;
+    }
+    return self;
+}
+
+/* ---- on the thread ---- */
+
+static bool connect_logins(struct observer_erase *self)
+{
+    const struct operator_options options = {.config = self->config,
+                                             .name = self->user,
+                                             .run = "eraser",
+                                             .is_observer = true,
+                                             .cancel_fd = self->cancel_fd};
+    struct err err = {0};
+    if (self->link == NULL && operator_open(&self->link, &options, &err) != ST_OK &&
+        strcmp(err.text, self->login_error.text) != 0) {
+        self->login_error = err;
+        strbuf_printf(&self->warnings, "the mirrors keep removed messages: %s\n",
+                      err.status == ST_NOT_FOUND ? "the configuration has no nats.observe login"
+                                                 : err.text);
+    }
+    return self->link != NULL;
+}
+
+static int64_t take_turn(struct observer_erase *self)
+{
+    const struct config_region *lock = session_lock_region(self->config);
+    const struct eraser_turn turn = {
+        .api = operator_api(self->link),
+        .permit = self->permit,
+        .lock_region = lock != NULL ? lock->name : NULL,
+        .mirrors = self->mirrors,
+        .mirror_count = self->mirror_count,
+        .server_count = self->config->has_no_system_account ? 0 : self->server_count,
+        .keep_ns = self->config->copies.keep_deleted_ns,
+        .is_paused = &self->is_paused,
+        .journal_folder = self->folder[0] != '\0' ? self->folder : NULL,
+        .head = {.verb = "setup",
+                 .sentence = CONFIRMATION,
+                 .reason = REASON,
+                 .operator_ = self->user,
+                 .host = self->host},
+        .info = &self->info,
+        .warnings = &self->warnings};
+    return eraser_take_turn(self->eraser, &turn);
+}
+
+static void *turn_entry(void *context)
+{
+    struct observer_erase *self = context;
+    int64_t pause_ns = connect_logins(self) ? take_turn(self) : RETRY_NS;
+    self->due_ns = clock_mono_ns() + pause_ns;
+    atomic_store(&self->has_ended, true);
+    return NULL;
+}
+
+/* ---- on the loop ---- */
+
+static void add_mirror(struct observer_erase *self, const struct model *model,
+                       const struct surplus_view *surplus)
+{
+    if (self->mirror_count == self->mirror_capacity) {
+        size_t capacity = 2 * self->mirror_capacity + 8;
+        struct eraser_mirror *mirrors = reallocarray(self->mirrors, capacity, sizeof(*mirrors));
+        if (mirrors == NULL) {
+            return;
+        }
+        self->mirrors = mirrors;
+        self->mirror_capacity = capacity;
+    }
+    struct eraser_mirror *mirror = &self->mirrors[self->mirror_count++];
+    text_copy(mirror->account, sizeof(mirror->account), surplus->account);
+    text_copy(mirror->account_key, sizeof(mirror->account_key),
+              view_account_key(model, surplus->account));
+    text_copy(mirror->name, sizeof(mirror->name), surplus->stream);
+    text_copy(mirror->region, sizeof(mirror->region), surplus->region);
+    text_copy(mirror->origin, sizeof(mirror->origin), surplus->origin);
+    text_copy(mirror->origin_region, sizeof(mirror->origin_region), surplus->origin_region);
+    mirror->digest = surplus->digest;
+}
+
+static void take_hints(struct observer_erase *self, const struct model *model)
+{
+    const struct config_list *archives = &self->config->copies.archives;
+    const struct stream_priority spared = {archives->rows, archives->count};
+    struct surplus_view surplus;
+    self->mirror_count = self->server_count = 0;
+    for (size_t at = 0; view_surplus(model, &spared, &at, &surplus);) {
+        add_mirror(self, model, &surplus);
+    }
+    for (size_t i = 0; self->mirror_count > 0 && i < view_servers(model); i++) {
+        struct server_view server;
+        view_server(model, i, &server);
+        self->server_count += server.state == SERVER_UP ? 1 : 0;
+    }
+}
+
+static void log_lines(struct observer_erase *self, enum severity severity, struct strbuf *lines)
+{
+    char line[2 * ERR_TEXT_BYTES];
+    for (const char *at = lines->text; *at != '\0'; at += strspn(at, "\n")) {
+        size_t length = strcspn(at, "\n");
+        (void)text_clean(line, sizeof(line), at, length);
+        self->note(self->context, severity, line);
+        at += length;
+    }
+    strbuf_reset(lines);
+}
+
+void observer_erase_tick(struct observer_erase *self, const struct model *model, bool may_erase)
+{
+    /* A turn that was paused stays so, because its comparisons are from before the cause. */
+    if (self->is_running && !may_erase) {
+        atomic_store(&self->is_paused, true);
+    }
+    if (self->is_running && atomic_load(&self->has_ended)) {
+        pthread_join(self->thread, NULL);
+        self->is_running = false;
+        log_lines(self, SEV_INFO, &self->info);
+        log_lines(self, SEV_WARN, &self->warnings);
+    }
+    if (self->is_running || !may_erase || clock_mono_ns() < self->due_ns) {
+        return;
+    }
+    take_hints(self, model);
+    atomic_store(&self->is_paused, false);
+    atomic_store(&self->has_ended, false);
+    self->is_running =
+        self->mirror_count > 0 && thread_start(&self->thread, turn_entry, self, NULL) == ST_OK;
+}
+
+void observer_erase_close(struct observer_erase *self)
+{
+    if (self == NULL) {
+        return;
+    }
+    if (self->is_running) {
+        atomic_store(&self->is_paused, true);
+        system_event_raise(self->cancel_fd);
+        pthread_join(self->thread, NULL);
+    }
+    operator_close(self->link);
+    eraser_close(self->eraser);
+    permit_free(self->permit);
+    file_close(self->cancel_fd);
+    strbuf_destroy(&self->info);
+    strbuf_destroy(&self->warnings);
+    free(self->mirrors);
+    free(self);
+}
