@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "command_upkeep.h"
 #include "commands.h"
 #include "farshore/actions/orphan_snapshots.h"
 #include "farshore/base/array.h"
@@ -658,6 +659,10 @@ static enum fs_status find_upgrades(struct setup_ctx *ctx)
 static int set_up(struct setup_ctx *ctx)
 {
     struct setup_state *state = &ctx->state;
+    if (ctx->args->mirrors && ctx->args->yes) {
+        upkeep_retire_orphans(ctx->config, ctx->api, ctx->user, ctx->host, &ctx->out);
+        (void)flush_text(&ctx->out);
+    }
     enum fs_status status = find_all(ctx);
     status = status == ST_OK && state->wants_mirrors ? find_upgrades(ctx) : status;
     if (status != ST_OK) {

@@ -432,8 +432,8 @@ static const struct config_key copies_keys[] = {
      .kind = KIND_DURATION,
      .offset = AT(config_copies, keep_deleted_ns),
      .least = NS_PER_S,
-     .help =
-         "how long the observer keeps its mirror or snapshot of a stream that was deleted (7d)"},
+     .help = "how long farshore's mirrors keep removed messages and deleted streams, if there is "
+             "space (7d)"},
     {.name = "repair_interval",
      .kind = KIND_DURATION,
      .offset = AT(config_copies, repair_interval_ns),

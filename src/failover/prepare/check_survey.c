@@ -204,6 +204,7 @@ static void check_take_config(const struct config *config, struct ready_facts *f
         (struct stream_priority){config->copies.archives.rows, config->copies.archives.count};
     facts->read_from_mirrors = (struct stream_priority){config->copies.read_from_mirrors.rows,
                                                         config->copies.read_from_mirrors.count};
+    facts->has_auto_mirror = config->copies.auto_mirror.count > 0;
     facts->accept = config_accept_list(config);
     check_find_control_plane(config, &facts->control_plane);
     custom_steps_survey(config, &facts->custom);

@@ -207,6 +207,7 @@ struct ready_facts {
     int64_t lag_warn_ns, stream_rto_ns, self_fence_ns;
     struct stream_priority priority;
     struct stream_priority archives; /* copies.archives */
+    bool has_auto_mirror;            /* copies.auto_mirror */
     struct stream_priority read_from_mirrors;
     struct accept_list accept;
     struct ready_control_plane control_plane;

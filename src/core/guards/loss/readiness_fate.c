@@ -89,7 +89,8 @@ static void explain_queue(struct ready_ctx *ctx, const struct stream_fate *fate)
 
 #define RESTORE_WITH(verb)                                                                         \
     "to restore the stream, run `farshore plan " verb                                              \
-    " --streams STREAM --from ITS_REGION`; otherwise delete the mirror and any tail mirror"
+    " --streams STREAM --from ITS_REGION`; otherwise delete the mirror and any tail mirror, or "   \
+    "let `farshore orphans --yes` retire those that farshore created"
 
 struct ready_cause ready_cause_of_orphan(const struct ready_ctx *ctx)
 {

@@ -30,7 +30,7 @@
 static enum fs_status as_mirror(const struct mirror_spec *spec, struct strbuf *out, struct err *err)
 {
     static const struct edit notes[] = {{PROMOTED_KEY, NULL},
-                                        {AUTO_MARK_KEY, NULL},
+                                        {AUTO_MARK_KEY, "\"true\""},
                                         {OVERRIDES_KEY, NULL},
                                         {QUIET_MIRROR_KEY, NULL}};
     struct strbuf wanted, config;
