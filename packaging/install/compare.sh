@@ -86,7 +86,7 @@ request() {
 
 # Finds the keys that the server trusts. With strict usage, the operator's identity key is not one.
 read_trusted_keys() {
-    varz=$(request '$SYS.REQ.SERVER.PING.VARZ' | sed -n 's/.*"trusted_operators_claim"://p')
+    varz=$(request "\$SYS.REQ.SERVER.PING.VARZ" | sed -n 's/.*"trusted_operators_claim"://p')
     case $varz in
     *'"strict_signing_key_usage":true'*) varz=$(printf '%s\n' "$varz" | grep -o '"signing_keys":[^]]*') ;;
     esac

@@ -46,9 +46,8 @@
 #define OBSERVING                                                                                  \
     "$KV.FARSHORE_STATE.>\n" JS_DIRECT_GET "KV_FARSHORE_STATE.>\n"                                 \
     JS_DIRECT_GET "KV_FARSHORE_LOCK.>\n" JS_DIRECT_GET "*.$KV.FARSHORE_STATE.>\n"
-/* The hold of a queue: nothing here returns a message, or changes another consumer. */
-#define HOLDING                                                                                    \
-    JS_CONSUMER_RESET "*.FARSHORE_HOLD\n$JS.ACK.*.FARSHORE_HOLD.>\n"
+/* Not the hold's $JS.ACK subject: on a pull consumer, the body +NXT would return a job. */
+#define HOLDING JS_CONSUMER_RESET "*.FARSHORE_HOLD\n"
 #define CONSUMER_EVENTS                                                                            \
     "$JS.EVENT.ADVISORY.CONSUMER.CREATED.*.*\n$JS.EVENT.ADVISORY.CONSUMER.DELETED.*.*\n"           \
     JS_API_CONSUMER "DELETE.*.*\n"
