@@ -61,7 +61,8 @@ struct session_feed {
     FEED(handover) \
     FEED(successors) \
     FEED(writes) \
-    FEED(pulls)
+    FEED(pulls) \
+    FEED(holds)
 /* clang-format on */
 
 #define FEED(name) extern const struct session_feed feed_##name;

@@ -21,7 +21,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/config/config.h"
-#include "farshore/connect/logins.h"
 #include "farshore/core/formats/account.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/health/view_moved.h"
@@ -31,24 +30,13 @@
 #include "farshore/core/views/view_kept.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/net/nats_client.h"
-#include "feed.h"
+#include "observe_logins.h"
 
 #define WRITE_NS (500 * NS_PER_MS)
 #define CLOSE_NS NS_PER_S /* from stopping the connections until they are closed without a wait */
 #define QUEUED_MSGS 16384
 #define QUEUED_BYTES (8 << 20)
 #define HISTORY 1024
-
-/* A fetched login, stored for each time that listening begins. */
-struct stored_login {
-    const struct config_region *region;
-    size_t index; /* among the region's observe logins */
-    char **urls;
-    size_t url_count;
-    char *inbox_prefix;
-    struct nats_login login;
-    struct nats_login_source source;
-};
 
 struct listener_link {
     struct nats_link nats;
@@ -74,11 +62,9 @@ struct listener {
 
 struct session_pulls {
     const struct feed_env *env;
-    struct logins *logins; /* NULL until they are first needed */
+    struct observe_logins *logins;
     struct listener *listener;
     bool has_abandoned; /* a connection's thread may still use its login */
-    size_t count;
-    struct stored_login stored[];
 };
 
 /* The tag of a request: a shard's write, or else a link's account lookup. */
@@ -137,66 +123,13 @@ static void on_error(void *context, struct nats_link *link, const struct nats_er
 
 /* ---- logins ---- */
 
-static void forget_login(struct stored_login *stored)
-{
-    for (size_t i = 0; i < stored->url_count; i++) {
-        explicit_bzero(stored->urls[i], strlen(stored->urls[i]));
-        free(stored->urls[i]);
-    }
-    free((void *)stored->urls);
-    free(stored->inbox_prefix);
-    nats_login_clear(&stored->login);
-    *stored = (struct stored_login){0};
-}
-
-/* The write probes report a login that cannot be fetched. */
-static void login_done(void *context, const struct login *login,
-                       const struct nats_login_source *source)
-{
-    struct session_pulls *pulls = context;
-    struct stored_login *stored = &pulls->stored[pulls->count];
-    if (login->status != ST_OK) {
-        return;
-    }
-    *stored = (struct stored_login){
-        .region = login->region,
-        .index =
-            (size_t)(login->which - (const struct config_login *)login->region->nats.observe.rows),
-        .urls = (char **)calloc(login->url_count + 1, sizeof(char *)),
-        .inbox_prefix = login->inbox_prefix != NULL ? strdup(login->inbox_prefix) : NULL,
-        .source = *source};
-    while (stored->urls != NULL && stored->url_count < login->url_count &&
-           (stored->urls[stored->url_count] = strdup(login->urls[stored->url_count])) != NULL) {
-        stored->url_count++;
-    }
-    if (stored->url_count == login->url_count && nats_login_copy(&stored->login, &login->login)) {
-        pulls->count++;
-    } else {
-        forget_login(stored);
-    }
-}
-
 static void connect_links(struct session_pulls *pulls)
 {
     struct listener *listener = pulls->listener;
-    for (size_t i = 0; i < pulls->count; i++) {
-        const struct stored_login *stored = &pulls->stored[i];
-        if (stored->region != listener->region ||
-            listener->links[stored->index].nats.context != NULL) {
-            continue;
-        }
-        struct listener_link *link = &listener->links[stored->index];
-        const struct nats_endpoint endpoint = {.name = stored->region->name,
-                                               .urls = (const char *const *)stored->urls,
-                                               .url_count = stored->url_count,
-                                               .login = stored->login,
-                                               .source = stored->source,
-                                               .inbox_prefix = stored->inbox_prefix};
-        struct err err = {0};
-        if (nats_client_connect(listener->client, &link->nats, &endpoint, link, &err) != ST_OK) {
-            session_note(pulls->env->session, SEV_WARN, "pull requests", err.text);
-        }
-        link->nats.context = link;
+    for (size_t i = 0; i < listener->region->nats.observe.count; i++) {
+        struct listener_link *link = &listener->links[i];
+        observe_logins_connect(pulls->logins, listener->region, i, listener->client, &link->nats,
+                               link);
     }
 }
 
@@ -290,11 +223,6 @@ static void serve(struct session_pulls *pulls)
 
 /* ---- when to listen ---- */
 
-static bool is_alive(enum verdict verdict)
-{
-    return verdict == VERDICT_OK || verdict == VERDICT_DEGRADED;
-}
-
 static bool has_consumers(const struct model *model, const char *region)
 {
     for (size_t i = 0; i < view_kept_consumers(model); i++) {
@@ -331,40 +259,12 @@ static bool is_needed(const struct model *model)
     return false;
 }
 
-/* A living region with observe logins: `current` if possible, else the standby. NULL if none. */
-static const struct config_region *choose_region(const struct feed_env *env,
-                                                 const struct config_region *current)
-{
-    const struct config_region *regions = env->config->regions.rows, *chosen = NULL;
-    /* The model's first regions are the configured ones, in their order. */
-    for (size_t i = 0; i < env->config->regions.count; i++) {
-        struct region_view region;
-        view_region(env->model, i, &region);
-        if (!is_alive(region.verdict) || logins_count(&regions[i], LOGINS_EVERY_OBSERVE) == 0) {
-            continue;
-        }
-        if (&regions[i] == current) {
-            return current;
-        }
-        chosen = chosen == NULL || region.role == ROLE_STANDBY ? &regions[i] : chosen;
-    }
-    return chosen != NULL ? chosen : current;
-}
-
 static enum fs_status begin_listening(struct session_pulls *pulls,
                                       const struct config_region *region, struct err *err)
 {
     static const struct nats_subscription subscription = {JS_CONSUMER_NEXT "*.*", QUEUED_MSGS,
                                                           QUEUED_BYTES};
-    const struct feed_env *env = pulls->env;
-    const struct logins_options logins = {.loop = env->loop,
-                                          .loop_queue = env->loop_queue,
-                                          .config = env->config,
-                                          .which = LOGINS_EVERY_OBSERVE,
-                                          .done = login_done,
-                                          .context = pulls};
-    enum fs_status status =
-        pulls->logins == NULL ? logins_start(&pulls->logins, &logins, err) : ST_OK;
+    enum fs_status status = observe_logins_fetch(pulls->logins, err);
     if (status != ST_OK) {
         return status;
     }
@@ -413,8 +313,9 @@ static void tick_pulls(void *context, const struct feed_env *env)
     struct listener *listener = pulls->listener;
     struct err err = {0};
     const struct config_region *region =
-        is_needed(env->model) ? choose_region(env, listener != NULL ? listener->region : NULL)
-                              : NULL;
+        is_needed(env->model)
+            ? observe_logins_region(env, listener != NULL ? listener->region : NULL)
+            : NULL;
     if (listener == NULL) {
         if (region != NULL && begin_listening(pulls, region, &err) != ST_OK) {
             session_note(env->session, SEV_WARN, "pull requests", err.text);
@@ -435,38 +336,29 @@ static void tick_pulls(void *context, const struct feed_env *env)
 
 static enum fs_status open_pulls(const struct feed_env *env, void **out, struct err *err)
 {
-    const struct config_region *regions = env->config->regions.rows;
-    size_t count = 0;
-    for (size_t i = 0; i < env->config->regions.count; i++) {
-        count += logins_count(&regions[i], LOGINS_EVERY_OBSERVE);
-    }
-    if (count == 0 || !env->options->is_observer ||
-        !strategy_erases_origins(config_strategy(env->config))) {
+    if (!env->options->is_observer || !strategy_erases_origins(config_strategy(env->config))) {
         return ST_OK;
     }
-    struct session_pulls *pulls = calloc(1, sizeof(*pulls) + count * sizeof(pulls->stored[0]));
+    struct session_pulls *pulls = calloc(1, sizeof(*pulls));
     if (pulls == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     pulls->env = env;
     *out = pulls;
-    return ST_OK;
+    return observe_logins_open(&pulls->logins, env, "pull requests", err);
 }
 
 static void stop_pulls(void *context)
 {
     struct session_pulls *pulls = context;
-    logins_stop(pulls->logins);
+    observe_logins_stop(pulls->logins);
     nats_client_stop(pulls->listener != NULL ? pulls->listener->client : NULL);
 }
 
 static void close_pulls(void *context)
 {
     struct session_pulls *pulls = context;
-    for (size_t i = 0; i < pulls->count; i++) {
-        forget_login(&pulls->stored[i]);
-    }
-    logins_close(pulls->logins);
+    observe_logins_close(pulls->logins);
     free(pulls);
 }
 

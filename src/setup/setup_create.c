@@ -22,6 +22,7 @@
 #include "farshore/actions/mirror_direct.h"
 #include "farshore/actions/mirror_link.h"
 #include "farshore/actions/pair_store.h"
+#include "farshore/actions/queue_consumers.h"
 #include "farshore/actions/run_copy.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -31,6 +32,7 @@
 #include "farshore/base/wait.h"
 #include "farshore/config/state_folder.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/scaling.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/edit.h"
@@ -40,6 +42,7 @@
 #include "farshore/setup/setup_query.h"
 #include "farshore/setup/setup_tail.h"
 #include "setup_pace.h"
+#include "setup_queue.h"
 
 #define HEARTBEAT_NS NS_PER_S /* of a mirror's consumer */
 #define SUBJECT_MOST_BYTES (SETUP_NAME_BYTES + 64)
@@ -71,6 +74,7 @@ struct mirror_ctx {
     struct api_right right;
     struct ready_facts reads; /* holds what read_stream() returns */
     struct api_reply reply;   /* to the last change */
+    struct strbuf config;     /* to create it with; a queue's copy also names its window */
 };
 
 static void set_state(struct setup_mirror *mirror, enum setup_mirror_state state, const char *why)
@@ -167,12 +171,38 @@ static bool read_back(struct mirror_ctx *ctx, int64_t replicas, int64_t messages
     }
 }
 
+static enum fs_status remove_consumers(struct mirror_ctx *ctx, struct err *err)
+{
+    return queue_consumers_remove(ctx->api, &ctx->right, ctx->mirror->region,
+                                  json_span_buf(&ctx->config), err);
+}
+
+/* Set ctx->config, and give a queue the consumers that its copy needs. False: the row has failed. */
+static bool prepare(struct mirror_ctx *ctx)
+{
+    struct setup_mirror *mirror = ctx->mirror;
+    struct err err = {0};
+    if (ctx->facts->far == NULL && setup_is_queue(mirror->origin)) {
+        (void)queue_consumers_prepare(ctx->api, &ctx->right, mirror->region,
+                                      json_span_buf(&mirror->config), &ctx->config, &err);
+    } else {
+        strbuf_put(&ctx->config, mirror->config.text);
+    }
+    if (err.status != ST_OK || ctx->config.has_failed) {
+        set_state(mirror, SETUP_MIRROR_FAILED, err.status != ST_OK ? err.text : "out of memory");
+    }
+    return mirror->state == SETUP_MIRROR_MISSING;
+}
+
+/* A request without a body is a delete. */
 static enum fs_status change(struct mirror_ctx *ctx, const char *prefix, const char *body,
                              struct err *err)
 {
     const char *subject = JS_SUBJECT(prefix, ctx->mirror->name);
     struct api_request request = {.region = ctx->mirror->region, .subject = subject, .body = body};
-    enum fs_status status = api_change(ctx->api, &ctx->right, &request, &ctx->reply, err);
+    enum fs_status status = body == NULL ? remove_consumers(ctx, err) : ST_OK;
+    status =
+        status == ST_OK ? api_change(ctx->api, &ctx->right, &request, &ctx->reply, err) : status;
     if (status == ST_OK && body != NULL && ctx->reply.code == CODE_NEEDS_MAX_BYTES) {
         char limit[NUMBER_TEXT_BYTES];
         struct strbuf limited;
@@ -299,7 +329,7 @@ static enum fs_status await_copy(struct mirror_ctx *ctx, struct err *err)
  * missing or full. */
 static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, bool is_empty, struct err *err)
 {
-    const struct strbuf *config = &ctx->mirror->config;
+    const struct strbuf *config = &ctx->config;
     const struct edit edit = {"num_replicas", "1"};
     struct strbuf single;
     strbuf_init(&single, alloc_heap());
@@ -372,9 +402,12 @@ static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
         set_state(mirror, SETUP_MIRROR_FAILED, ORIGIN_CHANGED);
         return ST_OK;
     }
+    if (!prepare(ctx)) {
+        return ST_OK;
+    }
     enum fs_status status = starts_single && replicas > 1 && can_add_replicas(ctx)
                                 ? create_in_two_steps(ctx, is_empty, err)
-                                : change(ctx, JS_STREAM_CREATE, mirror->config.text, err);
+                                : change(ctx, JS_STREAM_CREATE, ctx->config.text, err);
     if (status != ST_OK || ctx->is_cut_off) {
         return status;
     }
@@ -430,10 +463,10 @@ static bool renew_tail_config(struct mirror_ctx *ctx)
 static enum fs_status create_tail(struct mirror_ctx *ctx, struct err *err)
 {
     struct setup_mirror *tail = ctx->mirror;
-    if (!renew_tail_config(ctx)) {
+    if (!renew_tail_config(ctx) || !prepare(ctx)) {
         return ST_OK;
     }
-    enum fs_status status = change(ctx, JS_STREAM_CREATE, tail->config.text, err);
+    enum fs_status status = change(ctx, JS_STREAM_CREATE, ctx->config.text, err);
     if (status != ST_OK) {
         return status;
     }
@@ -452,6 +485,34 @@ static enum fs_status create_tail(struct mirror_ctx *ctx, struct err *err)
         set_not_created(ctx);
     }
     return ST_OK;
+}
+
+static void repair_consumers(struct mirror_ctx *ctx)
+{
+    struct setup_mirror *row = ctx->mirror;
+    struct err err = {0};
+    const struct ready_stream copy = read_stream(ctx, row->name);
+    if (!queue_has_window(json_span_text(copy.config))) {
+        set_state(row, SETUP_MIRROR_FAILED, "it has changed or does not respond; run setup again");
+    } else if (queue_consumers_repair(ctx->api, &ctx->right, row->region,
+                                      json_span_text(copy.config),
+                                      setup_queue_window(row->origin, &copy), &err) != ST_OK) {
+        set_state(row, SETUP_MIRROR_FAILED, err.text);
+    } else {
+        row->state = SETUP_MIRROR_CREATED;
+    }
+}
+
+static enum fs_status create_copy(struct mirror_ctx *ctx, struct err *err)
+{
+    enum fs_status status =
+        ctx->mirror->tail_of != NULL ? create_tail(ctx, err) : create_mirror(ctx, err);
+    bool is_refused = status == ST_OK && ctx->reply.outcome == OUTCOME_REFUSED &&
+                      ctx->mirror->state == SETUP_MIRROR_FAILED &&
+                      queue_has_window(json_span_buf(&ctx->config));
+    return is_refused && read_stream(ctx, ctx->mirror->name).config == NULL
+               ? remove_consumers(ctx, err)
+               : status;
 }
 
 /* Each further mirror of the account would wait for the same link. */
@@ -504,9 +565,13 @@ static enum fs_status create_one(const struct batch *batch, const struct step_te
     enum fs_status status = ST_OK;
     ctx.right.step = step->id;
     ready_facts_begin(&ctx.reads, alloc_heap());
-    if (mirror->state == SETUP_MIRROR_MISSING) {
-        status = mirror->tail_of != NULL ? create_tail(&ctx, err) : create_mirror(&ctx, err);
+    strbuf_init(&ctx.config, alloc_heap());
+    if (setup_queue_is_repair(mirror)) {
+        repair_consumers(&ctx);
+    } else if (mirror->state == SETUP_MIRROR_MISSING) {
+        status = create_copy(&ctx, err);
     }
+    strbuf_destroy(&ctx.config);
     setup_pace_finish(ctx.pace, mirror);
     if (ctx.is_link_at_fault) {
         fail_account(batch->texts, batch->count, mirror);
@@ -790,17 +855,19 @@ static struct plan_step step_of(struct step_texts *own, size_t index)
     const struct setup_mirror *mirror = own->mirror;
     (void)snprintf(own->id, sizeof(own->id), "mirror.%zu", index + 1);
     text_copy(own->subject, sizeof(own->subject), JS_SUBJECT(JS_STREAM_CREATE, mirror->name));
+    bool is_repair = setup_queue_is_repair(mirror);
     return (struct plan_step){
         .kind = DO_MIRROR,
         .id = own->id,
-        .title = mirror->tail_of != NULL ? "create a tail mirror beside the origin"
-                                         : "create a mirror in the other region",
+        .title = is_repair                 ? "create the consumers that a mirror needs on its queue"
+                 : mirror->tail_of != NULL ? "create a tail mirror beside the origin"
+                                           : "create a mirror in the other region",
         .account = mirror->account->name,
         .account_key = mirror->account->key,
         .stream = mirror->name,
         .region = mirror->region,
-        .subject = own->subject,
-        .body = mirror->config.text,
+        .subject = is_repair ? NULL : own->subject,
+        .body = is_repair ? NULL : mirror->config.text,
         .expect = mirror->origin->name,
         .expect_region = mirror->far_account != NULL ? mirror->origin->region : NULL,
         .undo = "delete the mirror"};

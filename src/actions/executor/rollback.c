@@ -20,10 +20,12 @@
 #include "actions/client/api_impl.h"
 #include "actions/steps/promotion/step_snapshot.h"
 #include "executor.h"
+#include "farshore/actions/queue_consumers.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/stream_info.h"
 
 #define MIRROR_WAIT_NS (10 * NS_PER_S) /* the mirror's Raft group has to form first */
@@ -216,7 +218,8 @@ static void recreate_mirror(struct executor *exec, size_t fence, size_t stopped,
 {
     const struct plan_step *deleted = find_deleted(exec->options, fence, stopped);
     struct strbuf body;
-    char why[ERR_TEXT_BYTES] = "no response";
+    struct err err = {0};
+    char why[ERR_TEXT_BYTES];
     if (deleted == NULL) {
         return;
     }
@@ -226,9 +229,17 @@ static void recreate_mirror(struct executor *exec, size_t fence, size_t stopped,
         return;
     }
     strbuf_init(&body, alloc_heap());
-    enum mirror_slot slot = plan_read_config(config, strlen(config), &body, NULL) == ST_OK
-                                ? create_mirror(&ctx, body.text, why, sizeof(why))
-                                : SLOT_EMPTY;
+    enum fs_status status = plan_read_config(config, strlen(config), &body, &err);
+    if (status == ST_OK && queue_has_window(json_span_buf(&body))) {
+        struct strbuf saved = body;
+        strbuf_init(&body, alloc_heap());
+        status = queue_consumers_prepare(ctx.api, &ctx.right, deleted->region,
+                                         json_span_buf(&saved), &body, &err);
+        strbuf_destroy(&saved);
+    }
+    text_copy(why, sizeof(why), status == ST_OK ? "no response" : err.text);
+    enum mirror_slot slot =
+        status == ST_OK ? create_mirror(&ctx, body.text, why, sizeof(why)) : SLOT_EMPTY;
     if (slot == SLOT_OTHER) {
         (void)snprintf(text, text_bytes, "; its mirror %.100s was recreated and is catching up",
                        deleted->stream);

@@ -378,7 +378,8 @@ enum step_check step_check_promoted(struct step_ctx *ctx);
 /* STREAM.PURGE of a tail mirror that was reconciled, up to last_seq; with 0, all of it. */
 enum fs_status step_empty_tail(struct step_ctx *ctx, const char *tail, uint64_t last_seq,
                                struct api_reply *reply, struct err *err);
-/* Send the step's STREAM.CREATE, and retry while a just-deleted stream still holds the name. */
+/* Send the step's STREAM.CREATE, and retry while a just-deleted stream still holds the name. If the
+ * config names a window, the queue gets its consumers first. */
 enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
 
 /* ---- mirror_start.c ---- */
@@ -389,9 +390,10 @@ enum mirror_start {
     MIRROR_COPIES_SINGLE, /* and until it has caught up */
 };
 
-/* Read the state of `expect`, and how a new mirror of it must begin. */
-bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state,
-                         enum mirror_start *start);
+/* Read the state of `expect`, how a new mirror of it must begin, and whether that gets a window
+ * (core/formats/queue_window.h). takes_window may be NULL. */
+bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum mirror_start *start,
+                         bool *takes_window);
 /* Wait until the step's mirror has its first message, or has skipped to the end of `expect`. */
 void step_await_mirror_start(struct step_ctx *ctx, int64_t wait_ns);
 /* Before the step's mirror gets more replicas: if it answers direct gets, wait until it has caught up. */

@@ -20,6 +20,7 @@
 #include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/util/wide.h"
 #include "source.h"
 #include "stream_identity.h"
@@ -122,6 +123,10 @@ static void apply_consumer(struct model *model, const struct event *any)
     }
     if (text_equal(event->clients, JSZ_CLIENTS_OF_MIRROR)) {
         applications_note_mirror_reader(model, &model->streams[stream], event->consumer);
+        return;
+    }
+    if (text_equal(event->consumer, QUEUE_HOLD)) {
+        taken_jobs_note_hold(model, &model->streams[stream], event->ack_seq);
         return;
     }
     uint32_t consumer = consumer_take(model, stream, event->consumer);

@@ -978,6 +978,8 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("shared_unseen", shared.unseen, STATE_I64),
     COLUMN_ADDED("shared_region_unseen", shared.region_unseen, STATE_I64),
     COLUMN_ADDED("shared_region_per_s", shared.region_per_s, STATE_I64),
+    COLUMN_ADDED("taken_hold_floor", taken.hold_floor, STATE_U64),
+    COLUMN_ADDED("taken_hold_at_ns", taken.hold_at_ns, STATE_I64),
 };
 #undef ROW
 

@@ -14,7 +14,13 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/permission.h"
 #include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/stream_ref.h"
+
+static bool is_of_workers(struct json_span config)
+{
+    return json_is_text(config, "ack_policy", "explicit") && !consumer_is_of_mirror(config);
+}
 
 /* Does the consumer with this config receive every job on that subject, and outlive its client? */
 static bool is_worker_for(struct json_span config, const char *subject)
@@ -28,8 +34,7 @@ static bool is_worker_for(struct json_span config, const char *subject)
         is_listed = is_listed || json_is_text(filters.item, "", subject);
     }
     return (is_listed || !is_filtered) && json_has(config, "durable_name") &&
-           json_u64(config, "inactive_threshold") == 0 &&
-           json_is_text(config, "ack_policy", "explicit");
+           json_u64(config, "inactive_threshold") == 0 && is_of_workers(config);
 }
 
 bool queue_has_workers(struct json_span config, struct json_span consumers)
@@ -128,7 +133,7 @@ bool queue_consumer_covers(struct json_span config, const char *subject)
         is_filtered = true;
         is_listed = filter_covers(list.item, subject);
     }
-    return (is_listed || !is_filtered) && json_is_text(config, "ack_policy", "explicit");
+    return (is_listed || !is_filtered) && is_of_workers(config);
 }
 
 bool queue_find_uncovered(struct json_span config,

@@ -48,6 +48,13 @@
 #define LISTS(need, stream)                                                                        \
     CONSUMER(need, "LIST." stream), CONSUMER(SOMETIMES, "NAMES." stream),                          \
         CONSUMER(SOMETIMES, "INFO." stream ".*")
+/* The subjects of queue_consumers.h, on the origin of a copy. */
+#define UNFEEDS(queue)                                                                             \
+    CONSUMER(SOMETIMES, "NAMES." queue), CONSUMER(SOMETIMES, "DELETE." queue ".*")
+#define FEEDS(queue)                                                                               \
+    UNFEEDS(queue), STREAM(SOMETIMES, "INFO." queue),                                              \
+        CONSUMER(SOMETIMES, "DURABLE.CREATE." queue ".*"),                                         \
+        CONSUMER(SOMETIMES, "RESET." queue ".*")
 /* step_create_mirror(), and mirror_link_restore() once the mirror has its replicas. */
 #define CREATES_MIRROR                                                                             \
     READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(SOMETIMES, "UPDATE.{stream}"),         \
@@ -85,7 +92,8 @@ DECLARE(snapshot,
         .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
 DECLARE(delete,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}"),
-             PROVES(REQUIRED), FETCHES("{stream}"), STREAM(SOMETIMES, "CREATE.{stream}")),
+             PROVES(REQUIRED), FETCHES("{stream}"), STREAM(SOMETIMES, "CREATE.{stream}"),
+             FEEDS("{origin}")),
         .deletes_stream = true, .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
 DECLARE(restore,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "RESTORE.{stream}"),
@@ -167,9 +175,9 @@ DECLARE(trial,
         .reclaim = ORIGIN);
 DECLARE(clone,
         LIST(CREATES_MIRROR, CONSUMER(SOMETIMES, "INFO.{expect}.*"), FETCHES("{expect}"),
-             STREAM(SOMETIMES, "DELETE.{stream}"), STREAM(SOMETIMES, "RESTORE.{stream}"),
-             APP(SOMETIMES, JS_RESTORE_CHUNK "{stream}.*"), LISTS(SOMETIMES, "{stream}"),
-             JSZ(SOMETIMES)),
+             FEEDS("{expect}"), STREAM(SOMETIMES, "DELETE.{stream}"),
+             STREAM(SOMETIMES, "RESTORE.{stream}"), APP(SOMETIMES, JS_RESTORE_CHUNK "{stream}.*"),
+             LISTS(SOMETIMES, "{stream}"), JSZ(SOMETIMES)),
         .reclaim = ORIGIN);
 DECLARE(prune, LIST(READS_BOTH, FETCHES("{stream}"), STREAM(SOMETIMES, "PURGE.{stream}")));
 DECLARE(schedules,
@@ -259,14 +267,17 @@ DECLARE(move, LIST(STREAM(SOMETIMES, "LEADER.STEPDOWN.{stream}"), UPDATES,
                    CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*"),
                    APP(SOMETIMES, JS_ACCOUNT_INFO), JSZ(SOMETIMES), CANCELS(SOMETIMES)));
 DECLARE(renew_tail,
-        LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
+        LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(REQUIRED, "DELETE.{stream}"),
+             FEEDS("{origin}")),
         .any = TAIL);
 DECLARE(end_copy, LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"),
                        STREAM(SOMETIMES, "MSG.GET.{expect}")));
 DECLARE(await_mirrors,
         .list = none); /* it sends what the moves and nudges of its mirrors declare */
 DECLARE(supersede, LIST(STREAM(REQUIRED, "DELETE.{stream}")), .deletes_stream = true);
-DECLARE(delete_mirror, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
+DECLARE(delete_mirror,
+        LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}"),
+             UNFEEDS("{expect}")),
         .deletes_stream = true, .any = ORIGIN | MIRROR | TAIL);
 
 DECLARE(clear,

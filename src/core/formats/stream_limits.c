@@ -13,6 +13,7 @@
 #include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/mqtt.h"
+#include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/setting_rules.h"
 
 #define VALUE_BYTES 64
@@ -34,6 +35,7 @@ bool consumer_is_of_mirror(struct json_span config)
     bool takes_acks =
         json_is_text(config, "ack_policy", "explicit") || json_is_text(config, "ack_policy", "all");
     return json_is_text(config, "ack_policy", "flow_control") ||
+           json_is_text(config, "durable_name", QUEUE_HOLD) ||
            (json_is_true(config, "sourcing") && !takes_acks);
 }
 

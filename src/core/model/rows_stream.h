@@ -111,11 +111,13 @@ struct shared_loss {
 
 /* Of a mirrored work queue; see core/health/mirrors/taken_jobs.h. */
 struct taken_jobs {
-    char *uncovered;    /* a subject that no consumer covers now; NULL none */
-    int64_t at_ns;      /* UTC: when the mirror could last take a job; 0 never */
-    uint64_t after_seq; /* workers had finished the jobs up to this one; 0 unknown */
-    char *floors;       /* raw: see core/formats/queue_floors.h; NULL unknown */
-    bool is_suspect;    /* the last sweep found an uncovered subject */
+    char *uncovered;     /* a subject that no consumer covers now; NULL none */
+    int64_t at_ns;       /* UTC: when the mirror could last take a job; 0 never */
+    uint64_t after_seq;  /* workers had finished the jobs up to this one; 0 unknown */
+    char *floors;        /* raw: see core/formats/queue_floors.h; NULL unknown */
+    bool is_suspect;     /* the last sweep found an uncovered subject */
+    uint64_t hold_floor; /* see core/formats/queue_hold.h */
+    int64_t hold_at_ns;  /* UTC: when the hold was last reported; 0 never */
 };
 
 /* A row whose name is NULL is free. */

@@ -24,6 +24,7 @@
 #include "farshore/core/formats/meta_members.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/promoted.h"
+#include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/replaced.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/health/view_coverage.h"
@@ -346,7 +347,8 @@ static bool is_settled(const struct jsz_consumer *consumer)
 /* Listings and object reads use ordered consumers too, but briefly. */
 static void count_ordered(const struct jsz_consumer *consumer, struct evt_readers *out)
 {
-    if (!consumer->is_durable && (consumer->waiting > 0 || consumer->is_push_bound) &&
+    if (!consumer->is_durable && !queue_is_own_consumer(consumer->name) &&
+        (consumer->waiting > 0 || consumer->is_push_bound) &&
         json_is_text(consumer->config, "ack_policy", "none") &&
         json_is_true(consumer->config, "mem_storage")) {
         out->count++;
@@ -393,6 +395,27 @@ static void put_readers(const struct jsz *jsz, const struct evt_readers *readers
     }
 }
 
+/* Every replica reports it, and first, so that the model knows its position when it finds a new worker. */
+static void put_hold(const struct jsz *jsz, const struct jsz_stream *stream)
+{
+    if (!json_is_text(stream->config, "retention", "workqueue")) {
+        return;
+    }
+    for (struct json_list rows = json_list(stream->consumers, ""); json_list_object(&rows);) {
+        if (json_is_text(rows.item, "name", QUEUE_HOLD)) {
+            const struct evt_consumer hold = {.server = jsz->server,
+                                              .cluster = jsz->cluster,
+                                              .account = jsz->account,
+                                              .account_key = jsz->account_key,
+                                              .stream = stream->name,
+                                              .consumer = QUEUE_HOLD,
+                                              .ack_seq =
+                                                  json_u64(rows.item, "ack_floor.stream_seq")};
+            decode_put(jsz->decode, &(struct event){.type = EVT_CONSUMER, .u.consumer = hold});
+        }
+    }
+}
+
 static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream)
 {
     struct json_reader in = json_reader(stream->consumers);
@@ -406,6 +429,7 @@ static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream
     struct evt_readers ephemeral = ordered;
     int64_t count = 0;
     ephemeral.are_ephemeral = true;
+    put_hold(jsz, stream);
     for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
         if (!jsz_read_consumer(&in, &consumer) || count++ >= DECODE_CONSUMERS) {
             continue;

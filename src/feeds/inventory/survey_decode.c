@@ -19,8 +19,10 @@
 #include "farshore/core/formats/overrides.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/core/formats/permission.h"
+#include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/util/wide.h"
 
 const char *survey_copy_json(struct ready_facts *facts, struct json_span json)
 {
@@ -201,16 +203,19 @@ static void take_consumers(struct ready_facts *facts, struct json_span consumers
     struct json_reader in = json_reader(consumers);
     struct jsz_consumer consumer;
     for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
-        if (jsz_read_consumer(&in, &consumer)) {
-            row->consumers_known++;
-            row->consumers_durable += consumer.is_durable ? 1 : 0;
-            row->has_ephemerals =
-                row->has_ephemerals || (!consumer.is_durable && !consumer.is_ephemeral);
-            /* On newer servers, the mirrors and sources of a work queue have durable consumers. */
-            if (consumer.is_durable &&
-                !json_is_text(consumer.config, "ack_policy", "flow_control")) {
-                add_consumer(facts, row, &consumer);
-            }
+        if (!jsz_read_consumer(&in, &consumer)) {
+            continue;
+        }
+        if (queue_is_own_consumer(consumer.name)) {
+            row->consumers = wide_minus(row->consumers, 1);
+            continue;
+        }
+        row->consumers_known++;
+        row->consumers_durable += consumer.is_durable ? 1 : 0;
+        row->has_ephemerals =
+            row->has_ephemerals || (!consumer.is_durable && !consumer.is_ephemeral);
+        if (consumer.is_durable) {
+            add_consumer(facts, row, &consumer);
         }
     }
 }
@@ -271,6 +276,13 @@ static struct ready_stream *add_stream(const struct jsz *jsz, const struct jsz_s
     if (row->origin == NULL && jsz->version[0] != '\0') {
         row->hazard = queue_mirror_hazard(stream->config, stream->consumers, jsz->version,
                                           jsz->version, row->is_unclustered);
+    }
+    if (text_is_one_of(row->retention, TEXT_PARTS("workqueue", "interest")) &&
+        strverscmp(jsz->version, "2.15") >= 0) {
+        row->hazard.config = survey_copy_json(facts, stream->config);
+        row->hazard.consumers = row->consumers_known == row->consumers
+                                    ? survey_copy_json(facts, stream->consumers)
+                                    : NULL;
     }
     if (may_have_overrides(row, stream->config)) {
         struct json_reader whole = start;

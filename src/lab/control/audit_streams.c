@@ -16,6 +16,7 @@
 #include "audit_apps.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/json_out.h"
 #include "lab/auth/login.h"
 #include "lab/env/layout.h"
@@ -149,7 +150,7 @@ static enum fs_status put_consumers(struct audit *audit, const char *stream)
     for (struct json_list list = json_list(reply, "consumers"); json_list_object(&list);) {
         char durable[256];
         if (json_get_text(list.item, "config.durable_name", durable, sizeof durable) &&
-            !json_is_text(list.item, "config.ack_policy", "flow_control")) {
+            !consumer_is_of_mirror(json_get(list.item, "config"))) {
             json_text(audit->json, NULL, durable);
         }
     }

@@ -19,6 +19,9 @@
 
 #include <nats/nats.h>
 
+#include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/queue_hold.h"
+#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "provision_api.h"
 #include "worker_link.h"
@@ -161,6 +164,48 @@ static enum fs_status create_followers(natsConnection *nc, const struct lab_prov
     return create_items(nc, provision, items, count, err);
 }
 
+static enum fs_status query_takes_window(natsConnection *nc, const char *queue, bool *out,
+                                         struct err *err)
+{
+    natsMsg *reply = NULL;
+    natsStatus status = natsConnection_RequestString(&reply, nc, JS_SUBJECT(JS_STREAM_INFO, queue),
+                                                     "", CONNECT_LIMIT_MS);
+    if (status != NATS_OK) {
+        return err_set(err, ST_TIMEOUT, "lab provision: stream %s: %s", queue,
+                       natsStatus_GetText(status));
+    }
+    const struct stream_info info =
+        stream_info_of(json_span(natsMsg_GetData(reply), (size_t)natsMsg_GetDataLength(reply)));
+    *out = queue_takes_window(&info.config);
+    natsMsg_Destroy(reply);
+    return ST_OK;
+}
+
+/* As `farshore setup` does, give the queue a hold, and a window for each of these copies. */
+static enum fs_status create_windows(natsConnection *nc, const struct lab_provision *provision,
+                                     struct provision_item *copies, size_t count, struct err *err)
+{
+    char name[QUEUE_WINDOW_NAME_BYTES];
+    struct provision_item item = stream_item(provision, copies[0].mirror, "");
+    bool takes_window = false;
+    enum fs_status status = query_takes_window(nc, item.stream, &takes_window, err);
+    if (status != ST_OK || !takes_window) {
+        return status;
+    }
+    item.kind = PROVISION_WINDOW;
+    for (size_t i = 0; i < count && status == ST_OK; i++) {
+        copies[i].has_window = true;
+        item.durable = queue_window_name(copies[i].stream, name);
+        snprintf(item.mirror, sizeof item.mirror, "%s", copies[i].stream);
+        status = create_items(nc, provision, &item, 1, err);
+    }
+    item.durable = QUEUE_HOLD;
+    item.kind = PROVISION_HOLD;
+    status = status == ST_OK ? create_items(nc, provision, &item, 1, err) : status;
+    item.kind = PROVISION_PARKING;
+    return status == ST_OK ? create_items(nc, provision, &item, 1, err) : status;
+}
+
 /* On nats-server 2.10, a mirror that comes first takes a work queue's only unfiltered consumer slot. */
 static enum fs_status create_apps(natsConnection *nc, const struct lab_provision *provision,
                                   struct err *err)
@@ -189,6 +234,9 @@ static enum fs_status create_apps(natsConnection *nc, const struct lab_provision
     }
     enum fs_status status = create_items(nc, provision, origins, APP_STREAMS, err);
     status = status == ST_OK ? create_items(nc, provision, &consumer, 1, err) : status;
+    if (status == ST_OK && provision->origin_domain == NULL) {
+        status = create_windows(nc, provision, copies, count / APP_STREAMS, err);
+    }
     return status == ST_OK ? create_items(nc, provision, copies, count, err) : status;
 }
 

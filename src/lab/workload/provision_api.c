@@ -25,6 +25,8 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/queue_hold.h"
+#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
@@ -80,9 +82,9 @@ struct round {
 
 void provision_print_subject(struct strbuf *out, const struct provision_item *item)
 {
-    strbuf_put(out, item->durable != NULL
-                        ? JS_SUBJECT(JS_DURABLE_CREATE, item->stream, item->durable)
-                        : JS_SUBJECT(JS_STREAM_CREATE, item->stream));
+    const char *prefix = item->kind == PROVISION_PARKING ? JS_CONSUMER_RESET : JS_DURABLE_CREATE;
+    strbuf_put(out, item->durable != NULL ? JS_SUBJECT(prefix, item->stream, item->durable)
+                                          : JS_SUBJECT(JS_STREAM_CREATE, item->stream));
 }
 
 static void put_consumer(struct json_out *out, const struct provision_item *item)
@@ -166,7 +168,7 @@ static void put_tail_mirror(struct strbuf *out, const struct provision_item *ite
     tail_mirror_put_config(&spec, out);
 }
 
-void provision_print_body(struct strbuf *out, const struct provision_item *item)
+static void put_plain_body(struct strbuf *out, const struct provision_item *item)
 {
     if (item->kind == PROVISION_TAIL) {
         put_tail_mirror(out, item);
@@ -179,6 +181,25 @@ void provision_print_body(struct strbuf *out, const struct provision_item *item)
         put_stream(&json, item);
     }
     json_close(&json, '}');
+}
+
+void provision_print_body(struct strbuf *out, const struct provision_item *item)
+{
+    if (item->kind == PROVISION_WINDOW) {
+        queue_put_window_request(item->stream, item->mirror, QUEUE_WINDOW_LEAST, out);
+    } else if (item->kind == PROVISION_HOLD) {
+        queue_put_hold_request(item->stream, out);
+    } else if (item->kind == PROVISION_PARKING) {
+        JSON_PUT(out, JSON_UINT("seq", queue_hold_seq((struct hold_position){0})));
+    } else if (item->has_window) {
+        struct strbuf plain;
+        strbuf_init(&plain, out->alloc);
+        put_plain_body(&plain, item);
+        out->has_failed = queue_put_window(json_span_buf(&plain), out, NULL) != ST_OK;
+        strbuf_destroy(&plain);
+    } else {
+        put_plain_body(out, item);
+    }
 }
 
 /* ---- sending them ---- */

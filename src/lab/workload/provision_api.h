@@ -4,6 +4,7 @@
 #ifndef FARSHORE_LAB_PROVISION_API_H
 #define FARSHORE_LAB_PROVISION_API_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -19,6 +20,9 @@ enum provision_kind {
     PROVISION_QUEUE,   /* work-queue retention */
     PROVISION_OBJECTS, /* an object store; its subjects are those of LAB_OBJECT_BUCKET */
     PROVISION_TAIL,    /* the tail mirror of the origin in `mirror` */
+    PROVISION_WINDOW, /* the consumer of the queue `stream` that feeds the copy named in `mirror` */
+    PROVISION_HOLD,   /* the hold of that queue */
+    PROVISION_PARKING, /* the reset that parks it */
 };
 
 /* A stream or consumer to create. Pointers are borrowed. */
@@ -32,6 +36,7 @@ struct provision_item {
     const char *cluster;
     int replicas;
     enum provision_kind kind;
+    bool has_window; /* of a queue's copy: core/formats/queue_window.h */
 };
 
 /* The request's subject and body, valid from 2.9 up to servers that refuse unknown fields. */

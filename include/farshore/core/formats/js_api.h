@@ -67,7 +67,12 @@
 #define JS_SNAPSHOT_ACK "$JS.SNAPSHOT.ACK."
 #define JS_RESTORE_CHUNK "$JS.SNAPSHOT.RESTORE."
 
-#define JS_STREAM_ADVISORY "$JS.EVENT.ADVISORY.STREAM." /* the event and the stream */
+#define JS_STREAM_ADVISORY "$JS.EVENT.ADVISORY.STREAM."            /* the event and the stream */
+#define JS_CONSUMER_CREATED "$JS.EVENT.ADVISORY.CONSUMER.CREATED." /* the stream and the consumer */
+#define JS_CONSUMER_DELETED "$JS.EVENT.ADVISORY.CONSUMER.DELETED."
+
+/* Mirrors get their messages on a subject with one more token. */
+#define JS_MIRROR_DELIVERY "$JS.M."
 
 /* The direct get of a key, followed by the key. The bucket is a string literal. */
 #define JS_KV_GET(bucket) "$JS.API.DIRECT.GET.KV_" bucket ".$KV." bucket "."

@@ -16,6 +16,8 @@ struct queue_hazard {
     const char *why;     /* "a work queue, and …"; NULL: a mirror is safe */
     bool loses_messages; /* else it can only block a consumer or a publisher */
     const char *fix;     /* what makes a mirror safe; NULL: `why` shows it */
+    /* Only a survey sets these, for the checks of queue_window.h. Both are raw, and NULL if unknown. */
+    const char *config, *consumers;
 };
 
 /*

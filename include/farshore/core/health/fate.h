@@ -82,6 +82,7 @@ enum empty_choice {
     EMPTY_BY_ACCEPT, /* failover.accept, up to a limit */
     EMPTY_FOR_MQTT,  /* objectives.accept_loss of an MQTT stream, or the choice for $MQTT_msgs */
     EMPTY_BY_RECORD, /* an unfinished run has begun it */
+    EMPTY_FOR_LIMIT, /* a work queue that is too small for a mirror (queue_is_too_small()) */
 };
 
 struct stream_fate {

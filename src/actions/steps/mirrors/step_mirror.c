@@ -13,10 +13,12 @@
 #include "actions/steps/step.h"
 #include "farshore/actions/mirror_link.h"
 #include "farshore/actions/pair_store.h"
+#include "farshore/actions/queue_consumers.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/promoted.h"
+#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/edit.h"
 
@@ -143,7 +145,7 @@ static enum fs_status resend_promoted_config(struct step_ctx *ctx, struct err *e
 }
 
 /* Retries: a just-deleted stream may still hold its name, or a new server may not be ready. */
-enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status send_create(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct wait wait = wait_begin(WAIT_MIRROR_CREATE);
     enum fs_status status = step_send_with_presets(ctx, reply, err);
@@ -156,6 +158,24 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
         status = is_cycle ? resend_promoted_config(ctx, err) : ST_OK;
         (void)wait_pause(&wait);
         status = status == ST_OK ? step_send_with_presets(ctx, reply, err) : status;
+    }
+    return status;
+}
+
+enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct json_span config = json_span_text(ctx->body);
+    const char *region = ctx->step->region;
+    struct strbuf unchanged;
+    strbuf_init(&unchanged, alloc_heap());
+    enum fs_status status =
+        queue_has_window(config)
+            ? queue_consumers_prepare(ctx->api, &ctx->right, region, config, &unchanged, err)
+            : ST_OK;
+    strbuf_destroy(&unchanged);
+    status = status == ST_OK ? send_create(ctx, reply, err) : status;
+    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && reply->code != API_NAME_IN_USE) {
+        (void)queue_consumers_remove(ctx->api, &ctx->right, region, config, NULL);
     }
     return status;
 }
@@ -255,7 +275,7 @@ static enum fs_status create_and_scale(struct step_ctx *ctx, bool is_there, stru
     if (is_there) {
         return add_replicas(ctx, reply, err);
     }
-    if (step_query_mirrored(ctx, &successor, &start) && start == MIRROR_STARTS_WHOLE) {
+    if (step_query_mirrored(ctx, &successor, &start, NULL) && start == MIRROR_STARTS_WHOLE) {
         return step_create_mirror(ctx, reply, err);
     }
     enum fs_status status = create_single(ctx, reply, err);

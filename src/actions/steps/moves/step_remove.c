@@ -22,6 +22,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/health/view_subjects.h"
@@ -314,7 +315,7 @@ static enum fs_status check_consumer(struct step_ctx *ctx, struct consumer_list 
     uint64_t done = 0;
     struct json_span config = json_get(row, "config");
     (void)consumer_read_name(config, name, sizeof(name));
-    if (!consumer_outlives_client(config) ||
+    if (!consumer_outlives_client(config) || queue_is_own_consumer(name) ||
         (step_is_across_domains(ctx) && consumer_is_of_mirror(config))) {
         return ST_OK;
     }

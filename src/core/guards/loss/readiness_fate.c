@@ -32,13 +32,6 @@ static const char *const consequences[FATE_REASONS] = {
     [FATE_MIRROR_SEALED] = LEFT_OUT,
 };
 
-static const struct ready_cause unmirrored_queue = {
-    .consequence =
-        "If {primary} fails, {queues} will stop working, for lack of a mirror in {standby}.",
-    .fix = "run `farshore setup --mirrors`, or list each queue under "
-           "copies.auto_mirror_may_take_jobs for the observer; a mirror removes the jobs that "
-           "arrive while the queue has no consumer"};
-
 /* The servers need all of MQTT's streams, so the number of their messages says nothing. */
 static void explain_mqtt(struct ready_ctx *ctx, const struct stream_fate *fate)
 {
@@ -120,8 +113,6 @@ void ready_explain_fate(struct ready_ctx *ctx, const struct stream_fate *fate,
         explain_mqtt(ctx, fate);
     } else if (is_unmirrored && origin != NULL && origin->hazard.why != NULL) {
         explain_queue(ctx, fate);
-    } else if (is_unmirrored && origin != NULL && text_equal(origin->retention, "workqueue")) {
-        ctx->cause = unmirrored_queue;
     } else if (reason == FATE_ORIGIN_DELETED) {
         ctx->cause = ready_cause_of_orphan(ctx);
     } else {

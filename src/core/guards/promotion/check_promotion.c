@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "check_queues.h"
 #include "core/guards/readiness_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/mirror_faults.h"
@@ -436,6 +437,7 @@ static void check_retention(struct ready_ctx *ctx)
     if (notes.hazards > 0) {
         report_hazards(ctx, &notes);
     }
+    ready_judge_queues(ctx);
     strbuf_destroy(&notes.example);
 }
 

@@ -27,16 +27,19 @@ static const char *recovery_of(const struct plan_stream *stream)
 
 static void find_emptied(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    static const char *const choices[] = {[EMPTY_BY_OPTION] = " (--create-empty)",
-                                          [EMPTY_BY_ACCEPT] = "",
-                                          [EMPTY_FOR_MQTT] =
-                                              " (accepted so that MQTT clients can connect)",
-                                          [EMPTY_BY_RECORD] = " (confirmed in an earlier run)"};
+    static const char *const choices[] = {
+        [EMPTY_BY_OPTION] = " (--create-empty)",
+        [EMPTY_BY_ACCEPT] = "",
+        [EMPTY_FOR_MQTT] = " (accepted so that MQTT clients can connect)",
+        [EMPTY_BY_RECORD] = " (confirmed in an earlier run)",
+        [EMPTY_FOR_LIMIT] = " (its limit is too small for a mirror)"};
     const struct plan_naming *naming = &stream->naming;
     struct ready_number number;
     int64_t lost = -1;
     (void)json_get_i64(json_span_text(stream->record), "lost_at_most", &lost);
-    bool needs_limit = naming->emptied == EMPTY_BY_ACCEPT;
+    /* Only gates make it safe to empty a queue that the team has not named. */
+    bool is_unsaved = naming->emptied == EMPTY_FOR_LIMIT && naming->tail != PLAN_TAIL_GATE;
+    bool needs_limit = naming->emptied == EMPTY_BY_ACCEPT || is_unsaved;
     FIND_BY_STREAM(ctx, "emptied", stream, needs_limit ? GUARD_WARN : GUARD_GO, stream->origin,
                    " is created EMPTY in ", ctx->plan->to, ": ",
                    lost >= 0 ? "up to " : "an unknown number of",
@@ -49,6 +52,11 @@ static void find_emptied(struct guard_ctx *ctx, const struct plan_stream *stream
     if (needs_limit) {
         guard_set_risk(ctx, RISK_EMPTY, lost);
         guard_day(ctx)->outlook = lost < 0 ? OUTLOOK_UNOBSERVED : OUTLOOK_HOLDS;
+    }
+    if (is_unsaved) {
+        guard_day(ctx)->remedy =
+            "install the gates, raise the queue's limit and run `farshore setup --mirrors`, or "
+            "list the queue in failover.accept with the risk `empty`";
     }
 }
 

@@ -8,8 +8,10 @@
 #include "core/health/judge.h"
 #include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/mqtt.h"
+#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/stream_ref.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_topology.h"
 #include "fate_impl.h"
@@ -47,6 +49,20 @@ static enum empty_choice find_choice(const struct model *model, const struct fat
           is_named(model, options,
                    &(struct stream_fate){.account = fate->account, .stream = MQTT_MESSAGES})));
     return is_given_up ? EMPTY_FOR_MQTT : EMPTY_NOT_CHOSEN;
+}
+
+/* Its jobs count with at least the size that setup assumes, which may have seen the queue without any. */
+static bool is_small_queue(const struct model *model, const struct stream_row *row,
+                           const char *config, const struct stream_fate *fate)
+{
+    if (row == NULL || !row->traits.is_work_queue || fate->action != FATE_LOSE ||
+        fate->other_mirror != NULL || fate->is_loss_accepted || model_is_across_domains(model)) {
+        return false;
+    }
+    const struct stream_config queue = stream_config_of_text(config);
+    return queue_is_too_small(
+        &queue, queue_flow_of_queue(&queue, row->last_seq, row->created_ns, row->last_ts_ns),
+        wide_later(wide_scale(row->bytes, 1, row->msgs), QUEUE_ASSUMED_JOB_BYTES));
 }
 
 /* A promoted mirror in memory cannot count, and a mirror keeps the handshakes that its origin has deleted. */
@@ -93,6 +109,10 @@ void fate_apply_emptying(const struct model *model, const struct stream_row *row
 {
     enum empty_choice choice =
         options->creates_empty ? find_choice(model, options, fate) : EMPTY_NOT_CHOSEN;
+    if (choice == EMPTY_NOT_CHOSEN && options->creates_empty &&
+        is_small_queue(model, row, config, fate)) {
+        choice = EMPTY_FOR_LIMIT;
+    }
     /* The mirror may still get its quorum back, so no standing choice covers that. */
     if (choice == EMPTY_NOT_CHOSEN ||
         (fate_has(fate, FATE_NO_QUORUM) && choice != EMPTY_BY_OPTION) ||

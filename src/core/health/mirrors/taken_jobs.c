@@ -5,6 +5,7 @@
  *        that was deleted and created between two rounds shows in its creation time. The jobs at risk
  *        follow the ack floor that it had last. So the consumers are listed with their floors when the
  *        alarm begins. No consumer is added later, because its floor passes the jobs that were taken.
+ *        Neither raises the alarm if the hold was armed meanwhile, unless its position says it was late.
  * Rules: runs delete and create consumers too, so nothing is concluded near one. Nor is it while a queue
  *        is being created or deleted. A new queue may inherit an old mirror, but not its alarm.
  * See:   src/actions/upkeep/requeue.c; tests/unit/core/health/mirrors/test_orphans.c
@@ -15,12 +16,15 @@
 #include "farshore/base/hash.h"
 #include "farshore/core/formats/queue_floors.h"
 #include "farshore/core/formats/queue_mirror.h"
+#include "farshore/core/health/hold_keeper.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 
 #define SAME_ROUND_NS (2 * NS_PER_S)
-#define DECLARING_NS (2 * NS_PER_S) /* from the creation of a queue to that of its consumers */
-#define LISTS_OF_DELETED 2          /* consumer_row.lists, once a list has left the consumer out */
+#define DECLARING_NS (2 * NS_PER_S)    /* from the creation of a queue to that of its consumers */
+#define HOLD_REPORT_NS (30 * NS_PER_S) /* three rounds of a console */
+#define LISTS_OF_DELETED 2 /* consumer_row.lists, once a list has left the consumer out */
 
 static const struct stream_row *find_mirror(const struct model *model,
                                             const struct stream_row *queue)
@@ -58,6 +62,53 @@ const struct stream_row *taken_jobs_holder(const struct model *model,
 {
     return is_raised(model, queue) && is_mirrored_queue(model, queue) ? find_mirror(model, queue)
                                                                       : NULL;
+}
+
+/* ---- the hold ---- */
+
+void taken_jobs_note_hold(const struct model *model, struct stream_row *queue, uint64_t ack_floor)
+{
+    queue->taken.hold_floor = ack_floor;
+    queue->taken.hold_at_ns = model->at_ns;
+}
+
+static bool has_hold(const struct stream_row *queue)
+{
+    return queue->taken.hold_at_ns != 0 && queue->taken.hold_at_ns >= queue->created_ns;
+}
+
+/* A hold that is no longer reported counts as one that was never armed. */
+static struct hold_position hold_of(const struct model *model, const struct stream_row *queue)
+{
+    return has_hold(queue) && wide_minus(model->at_ns, queue->taken.hold_at_ns) < HOLD_REPORT_NS
+               ? queue_hold_position(queue->taken.hold_floor)
+               : (struct hold_position){0};
+}
+
+/* Was the hold armed at some time since then? Its position then tells whether that was in time. */
+static bool was_held(const struct model *model, const struct stream_row *queue, int64_t since_ns)
+{
+    const struct hold_position hold = hold_of(model, queue);
+    return hold.is_armed || (hold.parked_ns != 0 && hold.parked_ns >= since_ns);
+}
+
+bool view_held_queue(const struct model *model, size_t *index, struct held_queue *out)
+{
+    while (*index < model->stream_count) {
+        const struct stream_row *row = &model->streams[(*index)++];
+        if (row->account != NULL && is_mirrored_queue(model, row) && has_hold(row) &&
+            row->raw_config != NULL) {
+            *out = (struct held_queue){.account_key = view_account_key(model, row->account),
+                                       .stream = row->stream,
+                                       .config = row->raw_config,
+                                       .first_seq = row->first_seq,
+                                       .is_armed = hold_of(model, row).is_armed,
+                                       .has_workers = row->first_consumer != ROW_NONE,
+                                       .is_uncovered = row->taken.is_suspect};
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- the floors ---- */
@@ -224,7 +275,7 @@ void taken_jobs_note_consumer(struct model *model, const struct consumer_row *ro
         return;
     }
     note_floors(model, queue, row);
-    if (queue->last_seq <= row->ack_seq) {
+    if (queue->last_seq <= row->ack_seq || was_held(model, queue, created_ns)) {
         return;
     }
     bool was_raised = is_raised(model, queue);
@@ -311,13 +362,22 @@ static void evaluate_queue(struct model *model, uint32_t index, struct alarm_log
         note_floors(model, queue, NULL);
     }
     queue->taken.is_suspect = is_uncovered;
-    if (!is_uncovered || (!was_suspect && !was_raised)) {
-        model_free_text(model, &queue->taken.uncovered);
-        return;
+    const struct hold_position hold = hold_of(model, queue);
+    if (hold.may_have_missed) {
+        queue->taken.at_ns = wide_later(queue->taken.at_ns, hold.parked_ns);
     }
-    model_set_text(model, &queue->taken.uncovered, subject);
-    if (queue->last_seq > queue->taken.after_seq) {
-        queue->taken.at_ns = model->at_ns;
+    /* The lists may still lack the consumer for which the hold was parked. */
+    if (!is_uncovered || (!was_suspect && !was_raised) ||
+        was_held(model, queue, model->at_ns - HOLD_REPORT_NS)) {
+        model_free_text(model, &queue->taken.uncovered);
+    } else {
+        model_set_text(model, &queue->taken.uncovered, subject);
+        if (queue->last_seq > queue->taken.after_seq) {
+            queue->taken.at_ns = model->at_ns;
+        }
+    }
+    if (!is_raised(model, queue)) {
+        return;
     }
     stream_mark(model, queue);
     if (!was_raised) {

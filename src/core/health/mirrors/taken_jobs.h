@@ -1,5 +1,6 @@
 /*
- * taken_jobs.h - ALARM_JOBS_TAKEN: a mirror removes the jobs of a work queue that no consumer covers.
+ * taken_jobs.h - ALARM_JOBS_TAKEN: a mirror removes the jobs of a work queue that no consumer covers,
+ * unless the queue's hold is armed (core/formats/queue_hold.h).
  *
  * The alarm outlasts its cause until it is acknowledged, because those jobs stay out of the queue.
  */
@@ -15,6 +16,9 @@ const struct stream_row *taken_jobs_holder(const struct model *model,
 /* A consumer is reported with this creation time. Call it before the row takes the report. */
 void taken_jobs_note_consumer(struct model *model, const struct consumer_row *row,
                               int64_t created_ns);
+
+/* The queue's hold is reported with this ack floor. */
+void taken_jobs_note_hold(const struct model *model, struct stream_row *queue, uint64_t ack_floor);
 
 /* Take over what another process has seen. */
 void taken_jobs_inherit(struct model *model, struct stream_row *queue,

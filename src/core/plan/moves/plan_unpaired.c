@@ -30,6 +30,7 @@
 #include "farshore/core/formats/canary.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/queue_mirror.h"
+#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/formats/tail_record.h"
 #include "farshore/core/plan/mirror_config.h"
@@ -169,6 +170,18 @@ static struct plan_stream forward_pair(const struct search *search,
     return pair;
 }
 
+static bool is_too_small(const struct search *search, const struct plan_stream *pair,
+                         const char *raw)
+{
+    const struct stream_row *row = plan_origin_of(search->ctx->model, pair);
+    const struct stream_config config = stream_config_of_text(raw);
+    return row != NULL && !search->is_apart && search->ctx->request->stream_count == 0 &&
+           queue_is_too_small(
+               &config,
+               queue_flow_of_queue(&config, row->last_seq, row->created_ns, row->last_ts_ns),
+               wide_scale(row->bytes, 1, row->msgs));
+}
+
 /* An operator who names the queue accepts a mirror that can only block a client. */
 static const char *find_queue_obstacle(const struct search *search, const struct plan_stream *pair,
                                        const char *config)
@@ -181,6 +194,9 @@ static const char *find_queue_obstacle(const struct search *search, const struct
     const struct queue_hazard hazard =
         queue_mirror_hazard(json_span_text(config), json_span_text(plan_list_consumers(ctx, pair)),
                             lowest, highest, is_unclustered);
+    if (hazard.why == NULL && is_too_small(search, pair, config)) {
+        return "it gets no mirror, because it is " QUEUE_TOO_SMALL;
+    }
     return hazard.why != NULL && (hazard.loses_messages || ctx->request->stream_count == 0)
                ? JOIN(ctx->plan, "it gets no mirror, because it is ", hazard.why)
                : NULL;

@@ -1,0 +1,11 @@
+/*
+ * check_queues.h - the part of the check `retention` that judges what a queue has for its copies.
+ */
+#ifndef FARSHORE_CORE_CHECK_QUEUES_H
+#define FARSHORE_CORE_CHECK_QUEUES_H
+
+#include "core/guards/readiness_impl.h"
+
+void ready_judge_queues(struct ready_ctx *ctx);
+
+#endif
