@@ -383,7 +383,7 @@ class Incident(Deployment):
 
     def consumers_of(self, name):
         return {row["name"]: portable(row["config"]) for row in self.read("CONSUMER.LIST." + name)["consumers"]
-                if row["config"].get("durable_name") and not row["name"].startswith("JS_")}  # those are of mirrors and sources
+                if row["config"].get("durable_name") and not row["config"].get("sourcing")}  # those are of mirrors and sources
 
     def remember_configs(self):
         self.all_names, self.all_regional = set(self.names()), self.regional_names()

@@ -71,7 +71,7 @@ def is_plain(row):
 
 def is_durable(consumer):
     """Those of mirrors and sources do not count."""
-    return is_plain(consumer) and consumer.get("config", {}).get("durable_name") and not consumer["name"].startswith("JS_")
+    return is_plain(consumer) and consumer.get("config", {}).get("durable_name") and not consumer["config"].get("sourcing")
 
 
 def read_value(client, store, key):

@@ -585,7 +585,8 @@ func (c *client) reportConsumers(ctx context.Context, handle jetstream.Stream) e
 		if info.Paused {
 			record("paused", c.Name, fields{"consumer": info.Name})
 		}
-		if strings.HasPrefix(info.Name, "FARSHORE_") {
+		isOfMirror := info.Name == "FARSHORE_HOLD" || strings.HasPrefix(info.Name, "FARSHORE_MIRROR_")
+		if strings.HasPrefix(info.Name, "FARSHORE_") && !isOfMirror {
 			record("leftover", c.Name, fields{"consumer": info.Name})
 		}
 	}
