@@ -233,7 +233,7 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
             text_copy(row->why, sizeof(row->why),
                       "the counters go on counting after a failover only in files, and with "
                       "keep_names in a super-cluster");
-        } else if (setup_is_work_queue(origin)) {
+        } else if (setup_is_work_queue(origin) && facts->far != NULL) {
             text_copy(
                 row->why, sizeof(row->why),
                 "keep the queue's durable consumers; without them the mirror removes the jobs");

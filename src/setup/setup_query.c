@@ -146,7 +146,7 @@ void setup_query_consumers(struct api *api, struct ready_facts *inventory,
 {
     struct strbuf list;
     strbuf_init(&list, alloc_heap());
-    if (setup_is_work_queue(stream) &&
+    if (setup_is_queue(stream) &&
         api_list_consumers(api, stream->region, stream->name, &list, NULL, NULL) == ST_OK) {
         stream->consumer_list = ready_text(inventory, list.text);
     }

@@ -101,7 +101,7 @@ def both_regions(site, east):
 
 
 def new_streams(site):
-    east, _ = begin(site, copies={"auto_mirror_may_take_jobs": ["APP/T_JOBS"]})
+    east, _ = begin(site)
     both_regions(site, east)
     observer = site.observe()
     retry("an idle observer", lambda: is_idle(observer, 5), 60)
@@ -263,9 +263,7 @@ def queues(site, east):
         add_worker(east, name)
     wait_for(east, "T_EVENTS_MIRROR")
     if can_mirror_queues(east):
-        text = retry("the queue's warning", lambda: warnings(site).get("work-queue"))
-        expect("status names the queue and the opt-in", "APP/T_JOBS" in text and "auto_mirror_may_take_jobs" in text, text)
-        expect("check names the opt-in", "auto_mirror_may_take_jobs" in site.farshore("check").stdout)
+        wait_for(east, "T_JOBS_MIRROR")
     east.must("$JS.API.CONSUMER.DELETE.T_JOBS.worker")
     east.publish("t_jobs.a", 5)
     east.publish("t_events.a", 5)

@@ -1092,23 +1092,20 @@ static void a_tail_mirror_leaves_budget_for_later_streams(void **state)
     assert_true(auto_mark_is_set(json_span_buf(&setup.tails.rows[0].config)));
 }
 
-static void the_observer_copies_a_work_queue_only_by_the_opt_in(void **state)
+static void the_observer_copies_a_work_queue_unless_its_limit_is_small(void **state)
 {
-    const char *allowed[] = {"KEY/JOB*"};
     (void)state;
     take_servers("2.15.3", 9000, 9000);
     add_stream("east", "`name`:`JOBS`,`subjects`:[`j`],`retention`:`workqueue`");
     give_consumers("JOBS", WORKER);
-    assert_int_equal(take_turn("{`limits`:{}}"), 0);
-    expect_text("work-queue the work queue R&D's/JOBS is unprotected, without a mirror: ");
-    expect_text("copies.auto_mirror_may_take_jobs\n");
-    setup.may_take_jobs = (struct config_list){allowed, 1};
+    assert_int_equal(take_turn("{`limits`:{}}"), 2);
+    add_stream("east", "`name`:`SMALL`,`subjects`:[`s`],`retention`:`workqueue`,`max_msgs`:100");
+    give_consumers("JOBS", WORKER);
+    give_consumers("SMALL", WORKER);
+    setup.erases_origins = true;
     assert_int_equal(take_turn(NULL), 2);
-    expect_text("work-queue\n");
-    setup.may_take_jobs.count = 0;
-    add_stream("west", "`name`:`JOBS_MIRROR`,`mirror`:{`name`:`JOBS`}");
-    assert_int_equal(take_turn(NULL), 0);
-    expect_text("R&D's/JOBS is unprotected, without a tail mirror");
+    expect_text(
+        "SMALL gets no mirror: it is a work queue whose limit would not hold a day of jobs");
 }
 
 /* With three replicas in its config, a leader, and these followers. */
@@ -1254,7 +1251,7 @@ static const struct CMUnitTest tests[] = {
     TEST(each_tier_has_its_own_budget),
     TEST(the_servers_bound_an_account_without_limits),
     TEST(a_tail_mirror_leaves_budget_for_later_streams),
-    TEST(the_observer_copies_a_work_queue_only_by_the_opt_in),
+    TEST(the_observer_copies_a_work_queue_unless_its_limit_is_small),
     TEST(a_queue_gets_no_mirror_while_it_lacks_a_server),
     TEST(only_the_operator_may_publish_to_a_future_stream),
     TEST(only_a_new_lock_gets_an_account_of_its_own),

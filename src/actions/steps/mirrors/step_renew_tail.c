@@ -8,6 +8,7 @@
  * See:   core/formats/tail_mirror.h; src/core/plan/moves/plan_relocate.c
  */
 #include "actions/steps/step.h"
+#include "farshore/actions/queue_consumers.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/js_api.h"
@@ -83,7 +84,11 @@ static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, 
         return err_set(err, ST_REFUSED, "%.100s is not a mirror of %.100s any more", step->stream,
                        step->expect);
     }
-    return step_change(ctx, JS_SUBJECT(JS_STREAM_DELETE, step->stream), NULL, reply, err);
+    enum fs_status status =
+        queue_consumers_remove(ctx->api, &ctx->right, step->region, info.config.raw, err);
+    return status == ST_OK
+               ? step_change(ctx, JS_SUBJECT(JS_STREAM_DELETE, step->stream), NULL, reply, err)
+               : status;
 }
 
 static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, struct api_reply *reply,
@@ -106,7 +111,14 @@ static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, struc
         status = auto_mark_put(json_span_buf(&config), &marked, err);
     }
     if (status == ST_OK) {
-        status = step_send_body(ctx, marked.text, reply, err);
+        strbuf_reset(&config);
+        status = queue_consumers_prepare(ctx->api, &ctx->right, ctx->step->region,
+                                         json_span_buf(&marked), &config, err);
+    }
+    status = status == ST_OK ? step_send_body(ctx, config.text, reply, err) : status;
+    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && reply->code != API_NAME_IN_USE) {
+        (void)queue_consumers_remove(ctx->api, &ctx->right, ctx->step->region,
+                                     json_span_buf(&config), NULL);
     }
     strbuf_destroy(&marked);
     strbuf_destroy(&config);

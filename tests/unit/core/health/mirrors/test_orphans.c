@@ -8,10 +8,12 @@
 
 #include "farshore/core/formats/orphan.h"
 #include "farshore/core/formats/queue_floors.h"
+#include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/health/fate.h"
 #include "farshore/core/health/view_orphans.h"
 #include "farshore/core/plan/plan.h"
 #include "farshore/core/views/view_copies.h"
+#include "farshore/core/views/view_kept.h"
 #include "support/core/names_world.h"
 
 #define DAY_NS (24 * 60 * NS_PER_MINUTE)
@@ -276,6 +278,59 @@ static void taken_jobs_are_critical_until_they_are_acknowledged(void **state)
     assert_int_equal(alarms().all, 0);
 }
 
+static void pass_with_hold(struct hold_position position, unsigned seconds)
+{
+    for (; seconds > 0; seconds--) {
+        struct event event = {.type = EVT_CONSUMER,
+                              .u.consumer = {.server = "rg1-n1",
+                                             .cluster = "rg1",
+                                             .account = "APP",
+                                             .stream = "ORDERS",
+                                             .consumer = QUEUE_HOLD,
+                                             .ack_seq = queue_hold_seq(position) - 1}};
+        world_post(&world, &event);
+        pass(1);
+    }
+}
+
+static void release_with_hold(bool may_have_missed)
+{
+    begin_queue("{\"ack_policy\":\"explicit\"}");
+    streams[ORIGIN].consumer = NULL;
+    streams[ORIGIN].seq = streams[MIRROR].seq = 127;
+    pass_with_hold((struct hold_position){.is_armed = true}, 40);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+    streams[ORIGIN].consumer = "new";
+    pass_with_hold(
+        (struct hold_position){.may_have_missed = may_have_missed, .parked_ns = world.at_ns}, 40);
+}
+
+static void a_release_under_the_hold_is_no_alarm(void **state)
+{
+    (void)state;
+    release_with_hold(false);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+    assert_int_equal(view_kept_consumers(world.model), 1);
+}
+
+static void a_hold_that_was_armed_too_late_is_an_alarm(void **state)
+{
+    (void)state;
+    release_with_hold(true);
+    assert_int_equal(alarms().first[ALARM_JOBS_TAKEN].from_seq, 108);
+    acknowledge();
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+}
+
+static void a_parked_hold_covers_no_subject(void **state)
+{
+    (void)state;
+    begin_queue("{\"ack_policy\":\"explicit\"}");
+    streams[ORIGIN].consumer = NULL;
+    pass_with_hold((struct hold_position){0}, 12);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 1);
+}
+
 /* The consumers of orders.a and orders.b. One that was never created does not exist. */
 static struct worker {
     int64_t created_ns;
@@ -518,6 +573,9 @@ int main(void)
         TEST(a_process_that_starts_in_an_outage_does_not_promote_a_kept_mirror),
         TEST(a_wider_filter_covers_a_subject_and_a_narrower_one_does_not),
         TEST(taken_jobs_are_critical_until_they_are_acknowledged),
+        TEST(a_release_under_the_hold_is_no_alarm),
+        TEST(a_hold_that_was_armed_too_late_is_an_alarm),
+        TEST(a_parked_hold_covers_no_subject),
         TEST(each_subject_keeps_the_floor_of_its_first_deleted_consumer),
         TEST(a_consumer_that_finished_no_job_gets_all_its_jobs_back),
         TEST(a_consumer_that_was_recreated_without_a_loss_keeps_its_floor),
