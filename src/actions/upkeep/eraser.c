@@ -354,6 +354,9 @@ static void end_turn(const struct eraser_turn *turn, struct watched *row)
 {
     report_erased(turn, row);
     report_problem(turn, row);
+    if (row->is_fresh) {
+        removal_log_shorten(&row->log, clock_wall_ns());
+    }
     removed_end(&row->removed);
     seq_set_end(&row->chosen);
     err_reset(&row->problem);

@@ -16,10 +16,12 @@
 #define SEQ_MOST (UINT64_C(1) << 62)   /* so that no sum overflows */
 #define TIME_MOST_MS (INT64_MAX / 2 / NS_PER_MS)
 
+/* Neighbours with one time merge, unless only one of them is confirmed. */
 static bool append(struct removal_log *log, struct removal row)
 {
     struct removal *last = log->count > 0 ? &log->rows[log->count - 1] : NULL;
-    if (last != NULL && last->last + 1 == row.first && last->at_ns == row.at_ns) {
+    if (last != NULL && last->last + 1 == row.first && last->at_ns == row.at_ns &&
+        last->last != log->known_seq) {
         last->last = row.last;
         return true;
     }
@@ -63,7 +65,7 @@ static void date_range(struct update *update, struct seq_range range)
         const struct removal *old = update->old < update->old_end ? update->old : NULL;
         if (old != NULL && old->first <= seq) {
             row.last = old->last < row.last ? old->last : row.last;
-            row.at_ns = wide_later(round_up(old->at_ns, update->now_ns), update->least_ns);
+            row.at_ns = wide_later(wide_least(old->at_ns, update->now_ns), update->least_ns);
         } else if (old != NULL && old->first <= row.last) {
             row.last = old->first - 1;
         }
@@ -96,6 +98,17 @@ bool removal_log_update(struct removal_log *log, const struct seq_set *removed, 
         removal_log_end(log);
     }
     return !update.has_failed;
+}
+
+void removal_log_shorten(struct removal_log *log, int64_t now_ns)
+{
+    size_t count = log->count;
+    log->count = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct removal row = log->rows[i];
+        row.at_ns = round_up(row.at_ns, now_ns);
+        (void)append(log, row); /* in place, so it needs no memory */
+    }
 }
 
 void removal_log_end(struct removal_log *log)

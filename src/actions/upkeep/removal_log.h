@@ -28,13 +28,18 @@ struct removal_log {
 
 /*
  * Take the result of a comparison, which is complete up to known_seq. New sequences get the time now_ns.
- * To keep the log short, older times are rounded up by at most a sixteenth of their age, and about an hour.
  *
  * is_ordered  the mirror can lose a message only together with all removed ones before it.
  * Returns     false without memory; the log is then empty.
  */
 bool removal_log_update(struct removal_log *log, const struct seq_set *removed, uint64_t known_seq,
                         bool is_ordered, int64_t now_ns);
+
+/*
+ * Round the times up, by at most a sixteenth of their age and about an hour, so that neighbours merge. A quota
+ * from before this may select less.
+ */
+void removal_log_shorten(struct removal_log *log, int64_t now_ns);
 void removal_log_end(struct removal_log *log);
 
 /* Write the first `most` rows as a JSON array. */

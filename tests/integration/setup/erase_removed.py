@@ -91,7 +91,7 @@ def set_up(site):
         site.add_stream("app", "east", name, subjects=[name.lower() + ".>"], num_replicas=3 if name in REPLICATED else 1, **config)
     site.api("app", "east", "CONSUMER.CREATE.JOBS.worker",
              {"stream_name": "JOBS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
-    site.add_stream("app", "west", "OWN_MIRROR", mirror={"name": "OWN"}, num_replicas=1)
+    site.add_stream("app", "west", "OWN_COPY", mirror={"name": "OWN"}, num_replicas=1)
     site.install_logins()
     retry("the mirrors", lambda: site.farshore("setup", "--mirrors", "--yes").returncode == 0)
     return site.client("app", "east")
@@ -103,8 +103,10 @@ def stored_times(site):
 
 
 def after_keep_deleted(site, east):
-    for name in ("EVENTS", "GONE", "ARCHIVE", "AGAIN", "OWN", "JOBS"):
+    for name in ("EVENTS", "GONE", "ARCHIVE", "AGAIN", "JOBS"):
         fill(east, name, 10)
+    east.publish("own.a", 10)
+    east.wait_for_sequence("OWN_COPY", 10)
     fill(east, "KV_KEYS", 4, tokens="abcd")
     purge(east, "EVENTS", seq=4)
     for name, seq in (("EVENTS", 7), ("JOBS", 1), ("JOBS", 5)):
@@ -129,7 +131,7 @@ def after_keep_deleted(site, east):
     wanted = {"EVENTS": 4, "GONE": 0, "KV_KEYS": 3}
     retry("mirrors without the removed messages", lambda: {name: held(east, name) for name in wanted} == wanted)
     expect("an archive, a team's own mirror and the mirror of a recreated stream keep everything",
-           [held(east, name) for name in ("ARCHIVE", "OWN", "AGAIN")] == [10, 10, 10])
+           [east.info(name)["state"]["messages"] for name in ("ARCHIVE_MIRROR", "OWN_COPY", "AGAIN_MIRROR")] == [10, 10, 10], site.log())
     expect("the erasures are journaled", glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "erased", "*")))
     observer.kill()
 
@@ -155,15 +157,15 @@ def near_a_limit(site, east):
     state = east.info("OLD_MIRROR")["state"]
     expect("only as many of the oldest removals go as are needed", 250 < state["messages"] < 405 and held(east, "RECENT") == 40, state)
     expect("the mirror has all of its origin's messages", state["first_seq"] <= 321 and state["last_seq"] == 405, state)
-    expect("a queue's mirror keeps only the waiting jobs", held(east, "JOBS") == 8)
+    expect("a queue's mirror keeps only the waiting jobs", held(east, "JOBS") == 8, (east.info("JOBS_MIRROR"), site.log()))
 
 
 def retired_by_a_person(site, east):
     done = site.farshore("check", "--verbose")
     expect("check names the command for the recreated stream", "saves its old mirror" in " ".join(done.stdout.split()), done.stdout)
     done = site.farshore("setup", "--mirrors", "--yes")
-    check("setup replaces its mirror of a recreated stream",
-          "APP/AGAIN was created again" in done.stdout and held(east, "AGAIN") == 0, done.stdout)
+    check("setup replaces its mirror of a recreated stream", "APP/AGAIN was created again" in done.stdout and
+          "AGAIN_MIRROR" in east.must("$JS.API.STREAM.NAMES")["streams"] and held(east, "AGAIN") == 0, done.stdout)
 
 
 def main():

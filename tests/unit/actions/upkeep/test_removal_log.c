@@ -136,6 +136,7 @@ static void only_removed_messages_go_the_oldest_first_and_no_more_than_needed(vo
         for (int turn = 0; turn < 50; turn++) {
             now_ns += NS_PER_S + (int64_t)test_random_below(&random, DAY_NS);
             for (size_t i = 0; i < MIRRORS; i++) {
+                removal_log_shorten(&pairs[i].log, now_ns);
                 change_origin(&pairs[i], &random, now_ns);
                 if (test_random_below(&random, 10) == 0) {
                     restart(&pairs[i].log, test_random_below(&random, 20));
@@ -166,6 +167,7 @@ static void a_week_of_purges_is_a_short_log_whose_times_still_age(void **state)
     (void)state;
     for (int64_t minute = 0; minute < 7 * 1440; minute += 2) {
         update(&log, (uint64_t)minute + 1, (uint64_t)minute + 1, START_NS + minute * NS_PER_MINUTE);
+        removal_log_shorten(&log, START_NS + minute * NS_PER_MINUTE);
         if (minute % 1000 == 0) {
             restart(&log, SIZE_MAX);
         }
@@ -200,12 +202,27 @@ static void a_stored_time_is_kept_but_erases_nothing_until_a_comparison_confirms
     removal_log_end(&log);
 }
 
+static void the_comparison_before_an_erasure_leaves_its_quota_whole(void **state)
+{
+    struct removal_log log = {0};
+    struct removal_source source = {.log = &log};
+    struct seq_set chosen = {0};
+    (void)state;
+    update(&log, 50, 100, START_NS + NS_PER_S);
+    assert_true(removal_choose(&source, 1, START_NS + DAY_NS));
+    update(&log, 60, 100, START_NS + DAY_NS);
+    assert_int_equal(removal_log_select(&log, source.quota, &chosen), 51);
+    seq_set_end(&chosen);
+    removal_log_end(&log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_removed_messages_go_the_oldest_first_and_no_more_than_needed),
         cmocka_unit_test(a_week_of_purges_is_a_short_log_whose_times_still_age),
         cmocka_unit_test(a_stored_time_is_kept_but_erases_nothing_until_a_comparison_confirms_it),
+        cmocka_unit_test(the_comparison_before_an_erasure_leaves_its_quota_whole),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
