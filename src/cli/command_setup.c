@@ -659,10 +659,6 @@ static enum fs_status find_upgrades(struct setup_ctx *ctx)
 static int set_up(struct setup_ctx *ctx)
 {
     struct setup_state *state = &ctx->state;
-    if (ctx->args->mirrors && ctx->args->yes) {
-        upkeep_retire_orphans(ctx->config, ctx->api, ctx->user, ctx->host, &ctx->out);
-        (void)flush_text(&ctx->out);
-    }
     enum fs_status status = find_all(ctx);
     status = status == ST_OK && state->wants_mirrors ? find_upgrades(ctx) : status;
     if (status != ST_OK) {
@@ -870,6 +866,10 @@ static int connect_and_run(struct setup_ctx *ctx, int (*work)(struct setup_ctx *
 {
     struct operator_link *link = NULL;
     enum fs_status status = open_link(ctx, &link);
+    if (status == ST_OK && work == set_up && ctx->args->mirrors && ctx->args->yes) {
+        upkeep_retire_orphans(ctx->config, ctx->api, ctx->user, ctx->host, &ctx->out);
+        (void)flush_text(&ctx->out);
+    }
     if (status == ST_OK) {
         status = ctx->state.far != NULL ? query_domains(ctx)
                                         : setup_query(ctx->api, &ctx->state.facts, &ctx->err);
