@@ -15,11 +15,14 @@
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/copy_compare.h"
 #include "farshore/core/formats/move_copy.h"
+#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/setup/setup_tail.h"
 #include "setup_room.h"
 #include "upgrade_find.h"
 #include "upgrade_step.h"
+
+#define TAKES_NO_JOBS "with the new one, a release that recreates a consumer loses no jobs"
 
 bool setup_upgrade_replaces(const struct setup_upgrade *row)
 {
@@ -124,8 +127,7 @@ static void judge_replacement(const struct setup_facts *facts, struct setup_upgr
     } else if (is_read_by_stream(row->account, row->name)) {
         setup_upgrade_skip(row, "another stream mirrors or sources it");
     } else if (setup_is_queue(row->origin)) {
-        text_copy(row->why, sizeof(row->why),
-                  "the new one takes no jobs while their consumer is recreated");
+        text_copy(row->why, sizeof(row->why), TAKES_NO_JOBS);
     } else {
         (void)snprintf(row->why, sizeof(row->why),
                        row->is_quiet ? "the new one answers no gets of %.255s, also in an outage"
@@ -155,14 +157,27 @@ static const struct ready_stream *find_in(const struct search *search, const cha
                : NULL;
 }
 
+/* The servers are new enough for that wherever mirrors are upgraded. */
+static bool takes_window(const struct ready_stream *origin)
+{
+    const struct stream_config config = stream_config_of_text(origin->config);
+    return queue_suits_window(&config);
+}
+
 static void find_tail(const struct search *search, const struct ready_stream *origin)
 {
     struct setup_upgrade row = {
-        .account = search->account, .origin = origin, .region = origin->region};
+        .account = search->account, .origin = origin, .region = origin->region, .is_tail = true};
     const struct ready_stream *tail =
         tail_mirror_name(origin->name, row.name) ? find_in(search, row.region, row.name) : NULL;
     struct json_span config = json_span_text(tail != NULL ? tail->config : NULL);
-    if (tail_mirror_has_source(config, origin->name) && !auto_mark_is_set(config)) {
+    const struct ready_stream *mirror = setup_find_mirror(search->account, origin);
+    if (!tail_mirror_has_source(config, origin->name) || mirror == NULL) {
+        return;
+    }
+    row.takes_window = takes_window(origin) && !queue_has_window(config);
+    text_copy(row.why, sizeof(row.why), row.takes_window ? TAKES_NO_JOBS : "");
+    if (row.takes_window || !auto_mark_is_set(config)) {
         search->out->rows[search->out->count++] = row;
     }
 }
@@ -204,10 +219,12 @@ static void find_mirror(const struct search *search, const struct ready_stream *
         return;
     }
     row.is_quiet = choose_quiet(search, origin, existing);
+    row.takes_window = takes_window(origin);
     const struct stream_config config = stream_config_of_text(existing->config);
     const char *own_kind = find_own_kind(origin, existing);
     if (!row.is_begun && upgrade_is_current(&row, &config)) {
         row.copy[0] = '\0';
+        row.takes_window = false;
         if (auto_mark_is_set(config.raw) || own_kind != NULL) {
             return;
         }

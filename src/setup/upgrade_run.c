@@ -13,6 +13,7 @@
 #include "farshore/actions/link_pace.h"
 #include "farshore/actions/mirror_link.h"
 #include "farshore/actions/move_store.h"
+#include "farshore/actions/queue_consumers.h"
 #include "farshore/actions/run_copy.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
@@ -21,6 +22,7 @@
 #include "farshore/config/state_folder.h"
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/setup/setup_create.h"
@@ -83,6 +85,19 @@ static bool send_change(const struct upgrader *self, struct job *job, const char
     return is_done;
 }
 
+/* A window without its copy would keep every finished job in the queue, so it goes first. */
+static bool delete_stream(const struct upgrader *self, struct job *job, const char *name,
+                          struct json_span config)
+{
+    struct err err = {0};
+    if (queue_consumers_remove(api_in_account(self->creation->api, job->row->account->key),
+                               &self->right, job->row->region, config, &err) != ST_OK) {
+        text_copy(job->problem, sizeof(job->problem), err.text);
+        return false;
+    }
+    return send_change(self, job, JS_SUBJECT(JS_STREAM_DELETE, name), NULL);
+}
+
 static void create(const struct upgrader *self, struct job *job)
 {
     const struct setup_upgrade *row = job->row;
@@ -121,27 +136,87 @@ static void add_replicas(const struct upgrader *self, struct job *job)
     strbuf_destroy(&body);
 }
 
-static void mark(void *context, size_t index)
+/* All zero unless the stream responds. */
+static struct stream_info read_stream(const struct upgrader *self, const struct setup_upgrade *row,
+                                      const char *name, struct api_reply *reply)
+{
+    const struct api_request request = {.region = row->region,
+                                        .subject = JS_SUBJECT(JS_STREAM_INFO, name)};
+    enum fs_status status =
+        api_read(api_in_account(self->creation->api, row->account->key), &request, reply, NULL);
+    return stream_info_of(status == ST_OK ? json_span_buf(&reply->body) : json_span_text(""));
+}
+
+static void mark(const struct upgrader *self, struct job *job, struct json_span config)
+{
+    struct setup_upgrade *row = job->row;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    bool is_marked = auto_mark_put(config, &body, NULL) == ST_OK &&
+                     send_change(self, job, JS_SUBJECT(JS_STREAM_UPDATE, row->name), body.text);
+    row->state = is_marked ? SETUP_MIRROR_CREATED : SETUP_MIRROR_UNKNOWN;
+    if (!is_marked) {
+        (void)snprintf(row->why, sizeof(row->why), "the mark was not set: %.400s", job->problem);
+    }
+    strbuf_destroy(&body);
+}
+
+/* A new tail mirror begins where the mirror ends, so it needs no copy. After a kill, setup creates it as
+ * any that is missing. It waits for the mirror, which stays old while jobs may have been taken. */
+static void replace_tail(const struct upgrader *self, struct job *job,
+                         const struct stream_config *old)
+{
+    struct setup_upgrade *row = job->row;
+    char mirror[STREAM_NAME_BYTES + sizeof(MIRROR_SUFFIX)];
+    struct setup_mirror tail = {.facts = &self->creation->state->facts,
+                                .account = row->account,
+                                .origin = row->origin,
+                                .region = row->region,
+                                .tail_of = mirror,
+                                .max_bytes = wide_signed(old->max_bytes)};
+    struct err err = {0};
+    (void)snprintf(mirror, sizeof(mirror), "%s" MIRROR_SUFFIX, row->origin->name);
+    if (!queue_has_window(read_stream(self, row, mirror, &job->reads.copy).config.raw) ||
+        upgrade_is_in_run(&self->facts, row, job->problem)) {
+        setup_upgrade_skip(row, "its queue's mirror is not upgraded, or is in a run");
+        return;
+    }
+    text_copy(tail.name, sizeof(tail.name), row->name);
+    strbuf_init(&tail.config, alloc_heap());
+    strbuf_put_bytes(&tail.config, old->raw.text, old->raw.length); /* until it is derived anew */
+    if (!delete_stream(self, job, row->name, old->raw)) {
+        row->state = SETUP_MIRROR_UNKNOWN;
+        (void)snprintf(row->why, sizeof(row->why), "its delete was not confirmed: %.400s",
+                       job->problem);
+    } else if (setup_create_mirror(self->creation, &self->right, &tail, &err) != ST_OK ||
+               tail.state != SETUP_MIRROR_CREATED) {
+        row->state = SETUP_MIRROR_FAILED;
+        (void)snprintf(row->why, sizeof(row->why),
+                       "it is deleted; create it with --tail-mirrors: %.400s",
+                       err.status != ST_OK ? err.text : tail.why);
+    } else {
+        row->state = SETUP_MIRROR_CREATED;
+    }
+    strbuf_destroy(&tail.config);
+}
+
+/* For the rows that need no move copy. */
+static void change_in_place(void *context, size_t index)
 {
     struct upgrader *self = context;
     struct job *job = &self->jobs[index];
     struct setup_upgrade *row = job->row;
-    const struct api_request request = {.region = row->region,
-                                        .subject = JS_SUBJECT(JS_STREAM_INFO, row->name)};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    (void)api_read(api_in_account(self->creation->api, row->account->key), &request,
-                   &job->reads.mirror, NULL);
     const struct stream_config config =
-        stream_info_of(json_span_buf(&job->reads.mirror.body)).config;
-    bool is_copy = stream_config_mirrors(&config, row->origin->name) ||
-                   tail_mirror_has_source(config.raw, row->origin->name);
-    text_copy(job->problem, sizeof(job->problem), "it has changed or does not respond");
-    bool is_marked = is_copy && auto_mark_put(config.raw, &body, NULL) == ST_OK &&
-                     send_change(self, job, JS_SUBJECT(JS_STREAM_UPDATE, row->name), body.text);
-    row->state = is_marked ? SETUP_MIRROR_CREATED : SETUP_MIRROR_UNKNOWN;
-    text_copy(row->why, sizeof(row->why), is_marked ? "" : job->problem);
-    strbuf_destroy(&body);
+        read_stream(self, row, row->name, &job->reads.mirror).config;
+    if (!(row->is_tail ? tail_mirror_has_source(config.raw, row->origin->name)
+                       : stream_config_mirrors(&config, row->origin->name))) {
+        row->state = SETUP_MIRROR_UNKNOWN;
+        text_copy(row->why, sizeof(row->why), "it has changed or does not respond");
+    } else if (row->takes_window) {
+        replace_tail(self, job, &config);
+    } else {
+        mark(self, job, config.raw);
+    }
 }
 
 /* ---- one round ---- */
@@ -237,7 +312,9 @@ static void act(void *context, size_t index)
                 "status\"");
     } else {
         /* The other stream has the messages, and api_change() checks again that the origin has too. */
-        (void)send_change(self, job, JS_SUBJECT(JS_STREAM_DELETE, name_of_step(job)), NULL);
+        const struct upgrade_streams *now = &job->reads.now;
+        (void)delete_stream(self, job, name_of_step(job),
+                            (job->step.is_of_copy ? &now->copy : &now->mirror)->config.raw);
     }
 }
 
@@ -362,7 +439,7 @@ static enum fs_status replace_all(struct upgrader *self, struct err *err)
     return status;
 }
 
-static enum fs_status mark_all(struct upgrader *self, struct err *err)
+static enum fs_status change_rest(struct upgrader *self, struct err *err)
 {
     const struct setup_upgrades *all = &self->creation->state->upgrades;
     enum fs_status status = ST_OK;
@@ -371,7 +448,7 @@ static enum fs_status mark_all(struct upgrader *self, struct err *err)
             add_job(self, &all->rows[i]);
         }
         if (self->count == BATCH_MOST || (self->count > 0 && i + 1 == all->count)) {
-            status = work_locked(self, mark, err);
+            status = work_locked(self, change_in_place, err);
             end_jobs(self);
         }
     }
@@ -394,8 +471,8 @@ static enum fs_status upgrade_all(struct upgrader *self, struct err *err)
     self->link = link_pace_open(creation->api, earlier->primary, earlier->standby);
     (void)run_copy_begin(&copy, &copying, NULL); /* the local journal file is authoritative */
     enum fs_status status = setup_query(creation->api, &self->facts, err);
-    status = status == ST_OK ? mark_all(self, err) : status;
     status = status == ST_OK ? replace_all(self, err) : status;
+    status = status == ST_OK ? change_rest(self, err) : status;
     bool is_done = status == ST_OK && setup_exit_code(creation->state) == SETUP_EXIT_DONE;
     const struct journal_answer outcome = {.outcome = is_done ? OUTCOME_OK : OUTCOME_REFUSED,
                                            .text = status == ST_OK ? "" : err->text};

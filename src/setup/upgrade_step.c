@@ -11,6 +11,7 @@
 #include "farshore/core/formats/copy_compare.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/move_copy.h"
+#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/small_json.h"
@@ -19,7 +20,8 @@
 
 bool upgrade_is_current(const struct setup_upgrade *row, const struct stream_config *mirror)
 {
-    return mirror->mirror.is_quiet == row->is_quiet;
+    return mirror->mirror.is_quiet == row->is_quiet &&
+           (!row->takes_window || queue_has_window(mirror->raw));
 }
 
 /* ---- the decision ---- */

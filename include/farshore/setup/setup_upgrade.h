@@ -19,8 +19,10 @@ struct setup_upgrade {
     const struct ready_stream *origin;
     const char *region; /* of the mirror */
     char name[STREAM_NAME_BYTES];
-    char copy[STREAM_NAME_BYTES];  /* the move copy's name; "" if the mirror only lacks the mark */
-    bool is_quiet;                 /* the kind that it should have */
+    char copy[STREAM_NAME_BYTES]; /* the move copy's name; "" if it needs none */
+    bool is_quiet;                /* the kind that it should have */
+    bool takes_window;            /* likewise; see core/formats/queue_window.h */
+    bool is_tail;
     bool is_begun;                 /* an earlier setup has left the move copy */
     enum setup_mirror_state state; /* MISSING: still to do; CREATED: done; SKIPPED: it must stay */
     char why[ERR_TEXT_BYTES];      /* the reason for the state, or what the replacement changes */
@@ -45,7 +47,7 @@ bool setup_upgrades_find(const struct setup_facts *facts, const struct config_li
 void setup_upgrades_query(struct api *api, const struct setup_facts *facts,
                           struct setup_upgrades *upgrades);
 
-/* Is this a replacement that is still to do? */
+/* Is this a replacement through a move copy that is still to do? */
 bool setup_upgrade_replaces(const struct setup_upgrade *row);
 
 /* Leave the mirror as it is, for this reason. */

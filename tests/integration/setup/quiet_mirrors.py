@@ -38,6 +38,17 @@ def add_bucket(site, who, name, **mirror):
         client.wait_for_sequence(f"KV_{name}_MIRROR", 3)
 
 
+def add_queue(site):
+    site.add_stream("SHOP", "east", "JOBS", subjects=["jobs.>"], retention="workqueue")
+    site.api("SHOP", "east", "CONSUMER.CREATE.JOBS.worker",
+             {"stream_name": "JOBS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
+    add_old_mirror(site, "SHOP", "JOBS", max_bytes=1 << 20)
+    site.add_stream("SHOP", "east", "FARSHORE_TAIL_JOBS", sources=[{"name": "JOBS"}], max_bytes=1 << 20, num_replicas=1)
+    with site.client("SHOP", "west") as client:
+        client.publish("jobs.a", 5)
+        client.wait_for_sequence("JOBS_MIRROR", 5)
+
+
 def get(client, bucket, key):
     """This client takes no headers, so a status arrives as an empty message."""
     text = client.request_text("$JS.API.DIRECT.GET.KV_" + bucket, {"last_by_subj": f"$KV.{bucket}.{key}"})
@@ -65,6 +76,7 @@ def deploy_as_before(site):
     add_old_mirror(site, "SHOP", "ORDERS")
     site.api("SHOP", "west", "CONSUMER.CREATE.KV_READ_MIRROR.reader",
              {"stream_name": "KV_READ_MIRROR", "config": {"durable_name": "reader"}})
+    add_queue(site)
     site.api("SHOP", "east", "STREAM.PURGE.KV_SESSIONS")
     site.api("SHOP", "east", "STREAM.DELETE.KV_AGAIN")
     site.add_stream("SHOP", "east", "KV_AGAIN", subjects=["$KV.AGAIN.>"], **BUCKET)
@@ -104,6 +116,10 @@ def a_killed_upgrade_is_finished(site, west, stop_at):
         config = west.info(name)["config"]
         expect(name + " is quiet, marked and replicated",
                is_quiet(west, name) and "farshore.auto" in config["metadata"] and config["num_replicas"] == 3, config)
+    mirror, tail = west.info("JOBS_MIRROR"), west.info("FARSHORE_TAIL_JOBS")["config"]
+    expect("the queue's copies have consumers of their own",
+           "consumer" in mirror["config"]["mirror"] and "consumer" in tail["sources"][0], mirror, tail)
+    expect("the queue and its mirror have every job", mirror["state"]["messages"] == west.info("JOBS")["state"]["messages"] == 5, mirror)
     expect("the others were not replaced", untouched == {name: west.info(name)["created"] for name in untouched})
     marked = {name for name in (*untouched, "ORDERS_MIRROR") if "farshore.auto" in west.info(name)["config"]["metadata"]}
     expect("only farshore's mirrors are marked", marked == {"KV_PRICES_MIRROR", "ORDERS_MIRROR"}, marked)

@@ -142,6 +142,15 @@ static void a_teams_own_kind_and_a_mirror_in_use_stay(void **state)
     }
 }
 
+static void a_queues_mirror_without_a_window_is_replaced_and_never_quiet(void **state)
+{
+    (void)state;
+    add_stream("east", "`name`:`Q`,`subjects`:[`q`],`retention`:`interest`,`allow_direct`:true");
+    add_stream("west", "`name`:`Q_MIRROR`,`retention`:`limits`,`mirror`:{`name`:`Q`}" MARK);
+    assert_true(setup_upgrade_replaces(find(NULL)));
+    assert_true(upgrades.rows->takes_window && !upgrades.rows->is_quiet);
+}
+
 static void a_copy_without_its_mirror_is_continued(void **state)
 {
     (void)state;
@@ -241,6 +250,7 @@ int main(void)
         TEST(a_plain_mirror_is_replaced_only_if_a_quiet_one_is_possible_and_wanted),
         TEST(a_quiet_mirror_is_replaced_only_for_the_teams_reads),
         TEST(a_teams_own_kind_and_a_mirror_in_use_stay),
+        TEST(a_queues_mirror_without_a_window_is_replaced_and_never_quiet),
         TEST(a_copy_without_its_mirror_is_continued),
         TEST(a_stream_is_deleted_only_when_the_other_is_as_good),
         TEST(a_changed_origin_or_a_new_consumer_ends_the_replacement),
