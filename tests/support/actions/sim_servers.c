@@ -12,6 +12,7 @@
 
 #include "actions/client/api_impl.h"
 #include "actions/streams/stream_reader.h"
+#include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
@@ -197,7 +198,7 @@ static void append(struct sim_stream *stream, struct sim_message message)
 
 void sim_configure(struct sim_stream *stream, const char *config)
 {
-    assert_true(strlen(config) < sizeof(stream->config));
+    FS_ASSERT(config != NULL && strlen(config) < sizeof(stream->config));
     text_copy(stream->config, sizeof(stream->config), config);
     stream->view = stream_config_of_text(stream->config);
     apply_limits(stream);
