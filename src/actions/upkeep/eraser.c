@@ -146,6 +146,7 @@ static enum fs_status take_comparison(struct watched *row, struct err *err)
     const struct seq_range *first = scan->excess.count > 0 ? scan->excess.ranges : NULL;
     bool has_prefix = first != NULL && first->first == scan->mirror.first_seq;
     row->prefix_count = has_prefix ? wide_signed(first->last - first->first + 1) : 0;
+    row->removed_count = wide_signed(scan->excess.total);
     row->average_bytes = removed_average_bytes(&row->removed);
     keep_info(row, &info);
     bool is_logged = removal_log_update(&row->log, &scan->excess, row->removed.known_seq,

@@ -25,6 +25,7 @@ struct watched {
     bool is_compared, is_fresh;
     uint64_t compared_digest;
     int64_t compared_ns, rests_until_ns;
+    int64_t removed_count;
     int64_t average_bytes, prefix_count; /* of the removed messages; how many precede all others */
     char *info;                          /* the mirror's STREAM.INFO, without its gaps */
     /* This turn's work. */
@@ -45,7 +46,7 @@ struct eraser {
     const struct eraser_turn *turn;
     struct watched **rows;
     size_t count;
-    bool is_near; /* an account or a server is at least half full */
+    bool is_near; /* an account or a server is getting full */
     int64_t ended_ns;
     bool is_loaded;
     int64_t next_save_ns;

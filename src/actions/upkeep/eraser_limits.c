@@ -2,7 +2,9 @@
  * eraser_limits.c - find the limits that are near, and choose what the mirrors lose for them.
  *
  * How:   a mirror counts against its account's storage, that of its servers, and its own max_bytes and
- *        max_msgs. Once one of them is three quarters full, it wants enough space back to be 70% full.
+ *        max_msgs. One that is nearly full wants enough back to be a twentieth below its threshold.
+ * Rules: a failover copies each mirror once more, with its removed messages. An account and a server count
+ *        that copy as stored, so that removed messages never take the failover's space.
  * Facts: an account's usage is a sum of the servers' reports, which are up to 1.5 s old.
  * See:   eraser_impl.h; removal_log.h
  */
@@ -21,9 +23,10 @@
 #include "farshore/core/util/json_lines.h"
 #include "farshore/core/util/wide.h"
 
-#define NEAR_PCT 50 /* from here on, turns are frequent */
-#define FULL_PCT 75
-#define GOAL_PCT 70
+#define NEAR_PCT 60 /* from here on, turns are frequent */
+#define SHARED_FULL_PCT 90
+#define OWN_FULL_PCT 75
+#define MARGIN_PCT 5
 #define USAGE_AGE_NS (3 * NS_PER_S)
 #define REPLY_NS (2 * NS_PER_S)
 
@@ -39,6 +42,7 @@ struct limits {
     struct limit *first;
     struct api_reply servers, account;
     const char *account_key; /* of that reply */
+    int64_t removed_bytes;   /* in all replicas of that account's mirrors */
 };
 
 struct usage {
@@ -46,6 +50,7 @@ struct usage {
     int64_t tier;
     int64_t used, most; /* without a limit, most is not positive */
     int64_t each;
+    bool is_shared; /* used and each include the failover's copy */
 };
 
 /* Count the source against a limit that is nearly full. NULL if it is not. */
@@ -53,7 +58,9 @@ static struct limit *add_limit(struct limits *limits, struct removal_source *sou
                                const struct usage *usage)
 {
     int64_t pct = wide_scale(usage->used, 100, usage->most);
-    if (pct < FULL_PCT || source->limit_count == REMOVAL_LIMITS_MOST) {
+    int64_t full_pct = usage->is_shared ? SHARED_FULL_PCT : OWN_FULL_PCT;
+    limits->eraser->is_near = limits->eraser->is_near || (usage->is_shared && pct >= NEAR_PCT);
+    if (pct < full_pct || source->limit_count == REMOVAL_LIMITS_MOST) {
         return NULL;
     }
     uint64_t key =
@@ -66,23 +73,17 @@ static struct limit *add_limit(struct limits *limits, struct removal_source *sou
     if (limit == NULL && (limit = calloc(1, sizeof(*limit))) != NULL) {
         *limit = (struct limit){.next = limits->first,
                                 .key = key,
-                                .wanted = usage->used - wide_scale(usage->most, GOAL_PCT, 100)};
-        (void)snprintf(limit->text, sizeof(limit->text), "%s %.255s has reached %d%% of its %s",
-                       usage->kind, usage->name, (int)wide_least(pct, 100), usage->unit);
+                                .wanted = usage->used -
+                                          wide_scale(usage->most, full_pct - MARGIN_PCT, 100)};
+        (void)snprintf(limit->text, sizeof(limit->text), "%s %.255s has reached %d%% of its %s%s",
+                       usage->kind, usage->name, (int)wide_least(pct, 100), usage->unit,
+                       usage->is_shared ? ", counting the copies that a failover makes" : "");
         limits->first = limit;
     }
     if (limit != NULL) {
         source->limits[source->limit_count++] = (struct removal_limit){&limit->wanted, usage->each};
     }
     return limit;
-}
-
-static struct limit *add_shared_limit(struct limits *limits, struct removal_source *source,
-                                      const struct usage *usage)
-{
-    bool is_near = wide_scale(usage->used, 100, usage->most) >= NEAR_PCT;
-    limits->eraser->is_near = limits->eraser->is_near || is_near;
-    return add_limit(limits, source, usage);
 }
 
 static const char *unit_of(const struct stream_config *config)
@@ -105,16 +106,21 @@ static void add_account(struct limits *limits, struct removal_source *source,
         account_tier_of(json_span_buf(&limits->account.body), wide_signed(config->num_replicas));
     int64_t most =
         wide_scale(tier.limit_bytes[config->is_in_memory], tier.is_tiered ? tier.replicas : 1, 1);
+    int64_t used = wide_minus(most, tier.free_bytes[config->is_in_memory]);
+    /* The mirrors hold all that was removed, and at most half of the rest. */
+    int64_t copies = used / 2 + wide_least(limits->removed_bytes, used) / 2;
     const struct usage usage = {.kind = "account",
                                 .name = row->mirror.account,
                                 .unit = unit_of(config),
                                 .tier = tier.is_tiered ? tier.replicas : 0,
-                                .used = most - tier.free_bytes[config->is_in_memory],
+                                .used = wide_add(used, copies),
+                                .is_shared = true,
                                 .most = most,
-                                .each = wide_scale(row->average_bytes, tier.replicas, 1)};
-    struct limit *limit = add_shared_limit(limits, source, &usage);
+                                .each = wide_scale(row->average_bytes, 2 * tier.replicas, 1)};
+    struct limit *limit = add_limit(limits, source, &usage);
     if (limit != NULL && clock_mono_ns() - row->freed_ns < USAGE_AGE_NS) {
-        limit->wanted = wide_minus(limit->wanted, wide_scale(row->freed_bytes, tier.replicas, 1));
+        limit->wanted =
+            wide_minus(limit->wanted, wide_scale(row->freed_bytes, 2 * tier.replicas, 1));
     }
 }
 
@@ -129,10 +135,14 @@ static void add_server(struct limits *limits, struct removal_source *source,
         if (json_is_text(lines.item, "server.name", name)) {
             const struct server_space space =
                 server_space_read(json_get(lines.item, "data"), config->is_in_memory);
-            (void)add_shared_limit(limits, source,
-                                   &(struct usage){"server", name, unit_of(config), 0,
-                                                   space.used_bytes, space.limit_bytes,
-                                                   row->average_bytes});
+            const struct usage usage = {.kind = "server",
+                                        .name = name,
+                                        .unit = unit_of(config),
+                                        .used = wide_scale(space.used_bytes, 2, 1),
+                                        .most = space.limit_bytes,
+                                        .each = wide_scale(row->average_bytes, 2, 1),
+                                        .is_shared = true};
+            (void)add_limit(limits, source, &usage);
             return;
         }
     }
@@ -177,6 +187,19 @@ static int compare_accounts(const void *a, const void *b)
     return strcmp((*left)->mirror.account_key, (*right)->mirror.account_key);
 }
 
+/* Of the first row's account. The rows are sorted by account. */
+static int64_t sum_removed_bytes(struct watched **rows, size_t count)
+{
+    int64_t sum = 0;
+    for (size_t i = 0;
+         i < count && compare_accounts((const void *)rows, (const void *)&rows[i]) == 0; i++) {
+        uint64_t replicas = stream_info_of(json_span_text(rows[i]->info)).config.num_replicas;
+        int64_t bytes = wide_scale(rows[i]->removed_count, rows[i]->average_bytes, 1);
+        sum = wide_add(sum, wide_scale(bytes, wide_signed(replicas), 1));
+    }
+    return sum;
+}
+
 static void choose(struct limits *limits, struct watched **rows, struct removal_source *sources,
                    size_t count)
 {
@@ -193,6 +216,9 @@ static void choose(struct limits *limits, struct watched **rows, struct removal_
     limits->eraser->is_near = false;
     qsort((void *)rows, count, sizeof(*rows), compare_accounts);
     for (size_t i = 0; i < count && !atomic_load(turn->is_paused); i++) {
+        if (!text_equal(limits->account_key, rows[i]->mirror.account_key)) {
+            limits->removed_bytes = sum_removed_bytes(rows + i, count - i);
+        }
         add_limits(limits, &sources[i], rows[i]);
     }
     for (size_t i = 0; i < count; i++) {

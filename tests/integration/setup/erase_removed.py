@@ -15,7 +15,7 @@ from testbed import Testbed, login
 
 KEEP_S = 12
 PART = "x" * (64 << 10)
-ACCOUNT_BYTES = 120 << 20
+ACCOUNT_BYTES = 170 << 20
 STOCK = {"SYS": "sys", "APP": "app"}  # the accounts and users from before farshore
 ACCOUNTS = "accounts {\n" + "".join(f'  "{name}": {{\n    users: [\n    ]\n  }}\n' for name in STOCK) + "}\n"
 REPLICATED = ("EVENTS", "OLD")
@@ -137,7 +137,7 @@ def after_keep_deleted(site, east):
 
 
 def near_a_limit(site, east):
-    """OLD's mirror takes half of the account, and its origin gives that space back."""
+    """OLD's mirror takes a third of the account, and a failover would copy it once more."""
     site.start_observer("7d")
     for count in (8, 2, 2):
         fill(east, "FULL", count)
