@@ -17,6 +17,7 @@
 #include "farshore/core/formats/canary.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/formats/step_subjects.h"
 #include "farshore/core/formats/watcher_report.h"
@@ -46,8 +47,7 @@
 #define OBSERVING                                                                                  \
     "$KV.FARSHORE_STATE.>\n" JS_DIRECT_GET "KV_FARSHORE_STATE.>\n"                                 \
     JS_DIRECT_GET "KV_FARSHORE_LOCK.>\n" JS_DIRECT_GET "*.$KV.FARSHORE_STATE.>\n"
-/* Not the hold's $JS.ACK subject: on a pull consumer, the body +NXT would return a job. */
-#define HOLDING JS_CONSUMER_RESET "*.FARSHORE_HOLD\n"
+#define HOLDING JS_CONSUMER_RESET "*." QUEUE_HOLD "\n" JS_ACK "*." QUEUE_HOLD ".>\n"
 #define CONSUMER_EVENTS                                                                            \
     "$JS.EVENT.ADVISORY.CONSUMER.CREATED.*.*\n$JS.EVENT.ADVISORY.CONSUMER.DELETED.*.*\n"           \
     JS_API_CONSUMER "DELETE.*.*\n"

@@ -2,7 +2,8 @@
  * queue_hold.c - see queue_hold.h.
  *
  * Facts: with the policy `explicit`, the servers also act on an acknowledgement of a job that a parked
- *        consumer never got. They then remove the job, unless another consumer needs it.
+ *        consumer never got. They then remove the job, unless another consumer needs it. The hold is
+ *        a push consumer, because whoever may acknowledge for a pull consumer can read jobs with +NXT.
  * See:   src/core/health/mirrors/hold_keeper.c; tests/unit/core/formats/test_queue_window.c
  */
 #include "farshore/core/formats/queue_hold.h"
@@ -10,6 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
@@ -28,6 +30,7 @@ void queue_put_hold_request(const char *queue, struct strbuf *out)
              JSON_NESTED(
                  "config", JSON_TEXT("durable_name", QUEUE_HOLD),
                  JSON_TEXT("description", "farshore: keeps the jobs while a consumer is missing"),
+                 JSON_TEXT("deliver_subject", JS_MIRROR_DELIVERY QUEUE_HOLD),
                  JSON_TEXT("ack_policy", "explicit"), JSON_BOOL("sourcing", true)));
 }
 
