@@ -26,7 +26,7 @@ SEED = sys.argv[2] if len(sys.argv) > 2 else "1"
 ROUNDS = sys.argv[3] if len(sys.argv) > 3 else "8"
 ROUND_TRIP_S = 0.03
 BILLING_BYTES = 30_000_000  # less than the application writes in seven rounds, and over ten times what it keeps
-MIRRORED = {"shop": ("JOBS", "KV_CARTS", "KV_FLAGS", "EVENTS", "CLICKS"), "billing": ("OBJ_REPORTS",)}
+MIRRORED = {"shop": ("JOBS", "PRINTS", "KV_CARTS", "KV_FLAGS", "EVENTS", "CLICKS"), "billing": ("OBJ_REPORTS",)}
 
 
 class Site(Distant, manual_steps.Site):

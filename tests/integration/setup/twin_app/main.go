@@ -76,6 +76,7 @@ func main() {
 	}{
 		{"queue", "shop", &queue{stream: "JOBS"}},
 		{"queue that drops old jobs", "shop", &queue{stream: "TASKS", limit: queueLimit, discard: jetstream.DiscardOld}},
+		{"small queue with a mirror", "shop", &queue{stream: "PRINTS", limit: queueLimit, metadata: map[string]string{"farshore.mirror": "always"}}},
 		{"queue that refuses new jobs", "shop", &queue{stream: "MAIL", limit: queueLimit, discard: jetstream.DiscardNew}},
 		{"reads after writes", "shop", &carts{}},
 		{"purges", "shop", &events{}},

@@ -21,6 +21,7 @@ type queue struct {
 	stream    string
 	limit     int64
 	discard   jetstream.DiscardPolicy
+	metadata  map[string]string
 	published int
 	waiting   int
 	postponed int // the job's number, or 0
@@ -37,7 +38,7 @@ type finishedJob struct {
 
 func (q *queue) declare(p *pod) {
 	must(p.primary.CreateStream(ctx, jetstream.StreamConfig{Name: q.stream, Subjects: []string{q.stream + ".>"}, Replicas: 3,
-		Retention: jetstream.WorkQueuePolicy, MaxMsgs: q.limit, Discard: q.discard}))
+		Retention: jetstream.WorkQueuePolicy, MaxMsgs: q.limit, Discard: q.discard, Metadata: q.metadata}))
 	q.createConsumer(p)
 }
 
