@@ -5,6 +5,8 @@
  *        it has the name and the settings that setup gives one.
  * See:   setup_upgrade.h; tests/unit/setup/test_setup_upgrade.c
  */
+#include "upgrade_find.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +21,6 @@
 #include "farshore/core/util/wide.h"
 #include "farshore/setup/setup_tail.h"
 #include "setup_room.h"
-#include "upgrade_find.h"
 #include "upgrade_step.h"
 
 #define TAKES_NO_JOBS "with the new one, a release that recreates a consumer loses no jobs"
