@@ -419,9 +419,9 @@ static const struct config_key copies_keys[] = {
      .kind = KIND_LIST,
      .item = KIND_STREAM,
      .offset = AT(config_copies, auto_mirror_may_take_jobs),
-     .help = "account/stream names of work queues that the observer mirrors too, although a mirror "
-             "removes the jobs for which the queue has no consumer; a trailing * matches any "
-             "suffix"},
+     .help = "across JetStream domains, account/stream names of work queues that the observer "
+             "mirrors although their mirrors remove the jobs that have no consumer; a trailing * "
+             "matches any suffix"},
     {.name = "read_from_mirrors",
      .kind = KIND_LIST,
      .item = KIND_STREAM,

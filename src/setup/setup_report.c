@@ -135,11 +135,10 @@ static void report_spread(const struct setup_state *state, struct strbuf *out)
             out, LINE "no lock stream or copy is created in %s and %s, so a run may need %s: %s\n",
             "warning", facts->primary, facts->standby, facts->lock_region, spread->why);
     } else if (spread->is_needed) {
-        strbuf_printf(
-            out, LINE "a lock stream, and copies of the state and the journal, in %s and %s%s\n",
-            spread->was_complete ? "ok" : state_names[spread->state], facts->primary,
-            facts->standby,
-            spread->was_complete ? "" : "; with them, farshore 0.3 and older refuse to run");
+        strbuf_printf(out,
+                      LINE "a lock stream, and copies of the state and the journal, in %s and %s\n",
+                      spread->was_complete ? "ok" : state_names[spread->state], facts->primary,
+                      facts->standby);
     }
 }
 

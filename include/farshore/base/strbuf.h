@@ -2,8 +2,7 @@
  * strbuf.h - a growable string.
  *
  * The text is always NUL-terminated and never NULL; strbuf_destroy() frees it. A failed allocation
- * sets has_failed and drops what did not fit, so callers check once at the end. Only
- * strbuf_printf() depends on the locale, and core must not use it.
+ * sets has_failed and drops what did not fit, so callers check once at the end.
  */
 #ifndef FARSHORE_BASE_STRBUF_H
 #define FARSHORE_BASE_STRBUF_H

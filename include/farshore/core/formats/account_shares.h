@@ -15,6 +15,7 @@
 #include <stddef.h>
 
 #include "farshore/base/strbuf.h"
+#include "farshore/core/formats/js_api.h"
 
 #define SHARE_VIEW_NAME "FARSHORE_VIEW"
 #define SHARE_GATE_NAME "FARSHORE_GATE"
@@ -32,7 +33,7 @@
  */
 #define SHARE_MIRROR_API "$NRG.FARSHORE"
 #define SHARE_MIRROR_IMPORT SHARE_MIRROR_API ".CONSUMER.>"
-#define SHARE_MIRROR_EXPORT "$JS.API.CONSUMER.>"
+#define SHARE_MIRROR_EXPORT JS_API_CONSUMER ">"
 #define SHARE_MIRROR_VERSION "2.15" /* the oldest server that gets the import */
 
 enum share_account {
