@@ -102,14 +102,15 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
                                    const struct ready_stream *origin, struct strbuf *out,
                                    struct err *err)
 {
+    const struct setup_account *account = account_of(facts, origin);
     struct mirror_spec spec = {
         .origin = origin->name,
         .config = origin->config,
         .api = facts->far != NULL ? JS_DOMAIN_API(facts->far->domain) : NULL,
         .cluster = mirror_region_of(facts, origin),
         .servers = is_in_standby(facts, origin) ? facts->primary_servers : facts->standby_servers,
-        .may_be_quiet = setup_wants_quiet(facts, origin) &&
-                        account_of(facts, origin)->has_quiet_import == TRI_YES};
+        .may_be_quiet = account != NULL && account->has_quiet_import == TRI_YES &&
+                        setup_wants_quiet(facts, origin)};
     return mirror_put_config(&spec, out, err);
 }
 

@@ -180,7 +180,7 @@ static void put_erasing(const char *stream, struct strbuf *out)
 {
     /* A backslash can only come from text_clean(). */
     if (is_literal(stream) && strchr(stream, '\\') == NULL && strlen(stream) < SETUP_NAME_BYTES) {
-        STRBUF_PUT(out, JS_STREAM_PURGE, stream, "\n" JS_MSG_DELETE, stream, "\n");
+        STRBUF_PUT(out, JS_STREAM_PURGE, stream, "\n", JS_MSG_DELETE, stream, "\n");
     }
 }
 

@@ -71,8 +71,8 @@ struct watched *eraser_find(struct eraser *eraser, const char *account_key, cons
             return row;
         }
     }
-    struct watched **rows =
-        (struct watched **)reallocarray((void *)eraser->rows, eraser->count + 1, sizeof(*rows));
+    struct watched **rows = (struct watched **)reallocarray((void *)eraser->rows, eraser->count + 1,
+                                                            sizeof(struct watched *));
     struct watched *row = rows != NULL ? calloc(1, sizeof(*row)) : NULL;
     eraser->rows = rows != NULL ? rows : eraser->rows;
     if (row != NULL) {

@@ -214,7 +214,7 @@ static void choose(struct limits *limits, struct watched **rows, struct removal_
         (void)api_read(turn->api, &request, &limits->servers, NULL);
     }
     limits->eraser->is_near = false;
-    qsort((void *)rows, count, sizeof(*rows), compare_accounts);
+    qsort((void *)rows, count, sizeof(struct watched *), compare_accounts);
     for (size_t i = 0; i < count && !atomic_load(turn->is_paused); i++) {
         if (!text_equal(limits->account_key, rows[i]->mirror.account_key)) {
             limits->removed_bytes = sum_removed_bytes(rows + i, count - i);

@@ -217,7 +217,7 @@ void eraser_save(struct eraser *eraser)
         atomic_load(eraser->turn->is_paused)) {
         return;
     }
-    qsort((void *)eraser->rows, eraser->count, sizeof(*eraser->rows), compare_rows);
+    qsort((void *)eraser->rows, eraser->count, sizeof(struct watched *), compare_rows);
     strbuf_init(&text, alloc_heap());
     put_stored(eraser, &text);
     uint64_t hash = hash_text(HASH_SEED, text.text);
