@@ -82,6 +82,13 @@ struct sim_application *sim_owner(const char *stream)
     return mark != NULL ? &sim.applications[mark[1] - '0'] : NULL;
 }
 
+static struct sim_application *owner_of(const struct sim_stream *stream)
+{
+    struct sim_application *owner = sim_owner(stream->name);
+    FS_ASSERT(owner != NULL);
+    return owner;
+}
+
 struct sim_stream *sim_find(const char *name)
 {
     for (struct sim_stream *stream = sim.streams; stream < sim.streams + SIM_STREAMS; stream++) {
@@ -111,8 +118,7 @@ uint64_t sim_first_seq(const struct sim_stream *stream)
 
 int64_t sim_time_of(const struct sim_stream *stream, unsigned index)
 {
-    return index < stream->count ? sim_owner(stream->name)->ledger[stream->messages[index].id].at_ns
-                                 : 0;
+    return index < stream->count ? owner_of(stream)->ledger[stream->messages[index].id].at_ns : 0;
 }
 
 /* ---- the ledger ---- */
@@ -144,7 +150,7 @@ static void audit(const struct sim_application *owner)
 /* Excuse the messages that only this stream has. Returns how many of them a plan could know. */
 static int64_t excuse_sole_copies(const struct sim_stream *stream)
 {
-    struct sim_application *owner = sim_owner(stream->name);
+    struct sim_application *owner = owner_of(stream);
     bool is_stored[SIM_MESSAGES];
     int64_t count = 0;
     find_stored(owner, stream, is_stored);
@@ -158,7 +164,7 @@ static int64_t excuse_sole_copies(const struct sim_stream *stream)
 
 static void drop(struct sim_stream *stream, unsigned index, bool is_excused)
 {
-    sim_owner(stream->name)->ledger[stream->messages[index].id].is_excused |= is_excused;
+    owner_of(stream)->ledger[stream->messages[index].id].is_excused |= is_excused;
     memmove(&stream->messages[index], &stream->messages[index + 1],
             (--stream->count - index) * sizeof(stream->messages[0]));
 }
@@ -166,7 +172,7 @@ static void drop(struct sim_stream *stream, unsigned index, bool is_excused)
 /* Only a limit that is no lower than the owner's excuses what it drops. */
 static void apply_limits(struct sim_stream *stream)
 {
-    const struct sim_application *owner = sim_owner(stream->name);
+    const struct sim_application *owner = owner_of(stream);
     const struct stream_config *config = &stream->view;
     uint64_t newer[KEYS] = {0}, most = config->max_msgs_per_subject;
     unsigned before = stream->count;
@@ -207,7 +213,7 @@ void sim_configure(struct sim_stream *stream, const char *config)
 struct sim_stream *sim_create(const char *name, enum sim_place place, const char *config)
 {
     struct sim_stream *stream = sim_find("");
-    assert_non_null(stream);
+    FS_ASSERT(stream != NULL);
     *stream = (struct sim_stream){.place = place, .created_ns = sim.now_ns += NS_PER_MS};
     text_copy(stream->name, sizeof(stream->name), name);
     sim_configure(stream, config);
@@ -216,7 +222,7 @@ struct sim_stream *sim_create(const char *name, enum sim_place place, const char
 
 void sim_publish(struct sim_stream *stream)
 {
-    struct sim_application *owner = sim_owner(stream->name);
+    struct sim_application *owner = owner_of(stream);
     char name[STREAM_NAME_BYTES];
     if (owner->count == SIM_MESSAGES) {
         return;
@@ -277,7 +283,7 @@ void sim_reconcile(const struct sim_stream *from, uint64_t after_seq, struct sim
     for (unsigned i = 0; i < from->count; i++) {
         unsigned id = from->messages[i].id;
         if (from->messages[i].seq > after_seq && !is_there[id] &&
-            !sim_owner(to->name)->ledger[id].is_excused) {
+            !owner_of(to)->ledger[id].is_excused) {
             append(to, (struct sim_message){to->last_seq + 1, id});
         }
     }
@@ -293,7 +299,7 @@ void sim_wipe(struct sim_stream *stream)
 /* A delete of the stream that the applications have just used must leave them their consumers. */
 static void delete_stream(struct sim_stream *stream)
 {
-    const struct sim_application *owner = sim_owner(stream->name);
+    const struct sim_application *owner = owner_of(stream);
     const struct sim_stream *successor = sim_find(owner->name);
     bool is_origin = stream == successor;
     if (is_origin && stream->place == SIM_PRIMARY && sim.primary == SIM_DEAD) {
