@@ -142,14 +142,15 @@ static int print_plan(struct plan_command *cmd)
     struct plan_gathered gathered;
     struct guard_report report;
     const struct model *model = session_model(cmd->live.session);
-    const struct plan_sources sources = {.options = cmd->options,
-                                         .config = cmd->config,
-                                         .asked = cmd->asked,
-                                         .api = cmd->link != NULL ? operator_api(cmd->link) : NULL,
-                                         .why_no_api =
-                                             cmd->err.text[0] != '\0' ? cmd->err.text : NULL,
-                                         .records = cmd->records,
-                                         .reported = &cmd->reported};
+    const struct plan_sources sources = {
+        .options = cmd->options,
+        .config = cmd->config,
+        .asked = cmd->asked,
+        .api = cmd->link != NULL ? operator_api(cmd->link) : NULL,
+        .why_no_api = cmd->err.text[0] != '\0' ? cmd->err.text : NULL,
+        .records = cmd->records,
+        .reported = &cmd->reported,
+        .listener = {.on_wait = plan_progress_say, .context = &cmd->progress}};
     atomic_store(&cmd->progress.phase, PHASE_QUERYING);
     plan_gather(model, &sources, &gathered);
     struct plan *plan = plan_make(model, &gathered.facts, &cmd->asked->request, alloc_heap());

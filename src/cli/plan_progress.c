@@ -29,6 +29,9 @@ static void print_line(const struct plan_progress *progress, long long seconds)
     case PHASE_WAITING:
         break;
     case PHASE_QUERYING:
+        if (clock_mono_ns() - atomic_load(&progress->said_ns) < LONG_PAUSE_MS * NS_PER_MS) {
+            break;
+        }
         fprintf(stderr, "farshore: %lld s: querying the lock, the streams and their consumers\n",
                 seconds);
         break;
@@ -57,6 +60,13 @@ void plan_progress_start(struct plan_progress *progress)
     *progress = (struct plan_progress){.phase = PHASE_OBSERVING, .stop_fd = system_event_open()};
     progress->has_thread = progress->stop_fd >= 0 &&
                            thread_start(&progress->thread, print_lines, progress, NULL) == ST_OK;
+}
+
+void plan_progress_say(void *context, const char *text)
+{
+    struct plan_progress *progress = context;
+    atomic_store(&progress->said_ns, clock_mono_ns());
+    fprintf(stderr, "farshore: %s\n", text);
 }
 
 void plan_progress_stop(struct plan_progress *progress)

@@ -17,6 +17,7 @@ enum plan_phase {
 
 struct plan_progress {
     _Atomic enum plan_phase phase;
+    _Atomic int64_t said_ns; /* monotonic: when a query last reported its own progress */
     struct tail_progress tails;
     int stop_fd;
     bool has_thread;
@@ -25,6 +26,8 @@ struct plan_progress {
 
 /* Start in PHASE_OBSERVING. Without a thread, nothing is printed. */
 void plan_progress_start(struct plan_progress *progress);
+/* A plan_listener's on_wait, whose context is the progress. */
+void plan_progress_say(void *context, const char *text);
 /* Call before the plan or an error is printed. Further calls do nothing. */
 void plan_progress_stop(struct plan_progress *progress);
 

@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/util/json_out.h"
+#include "farshore/core/util/small_json.h"
 #include "farshore/net/nats_secret.h"
 #include "gate_folders_impl.h"
 
@@ -26,11 +27,11 @@
 #define REPLY_BYTES_LEAST 1024
 #define REPLY_BYTES_MOST ((size_t)512 * 1024)
 #define REQUEST_WAIT_NS (30 * NS_PER_S)
-#define LISTING_KEPT_NS (30 * NS_PER_S)
+#define LISTING_IDLE_NS (30 * NS_PER_S)
 
 static void destroy(struct gate_folders *folders)
 {
-    gate_listing_forget(folders);
+    gate_listing_forget(folders, true);
     nats_secret_free(folders->options.server);
     nats_secret_free(folders->options.store);
     nats_secret_free(folders->options.key);
@@ -104,6 +105,31 @@ static void send_problem(struct gate_folders *folders, const char *subject, cons
     json_close(&out, '}');
     send_reply(folders, subject, &body);
     strbuf_destroy(&body);
+}
+
+/* With the mutex held. */
+static void send_count(struct gate_folders *folders, const char *subject)
+{
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    JSON_PUT(&body, JSON_TEXT("server", folders->options.server),
+             JSON_TEXT("problem", "it is still counting their messages"),
+             JSON_TEXT("retry", "counting"), JSON_UINT("counted", folders->counted));
+    send_reply(folders, subject, &body);
+    strbuf_destroy(&body);
+}
+
+void gate_folders_note_count(struct gate_folders *folders, uint64_t records)
+{
+    pthread_mutex_lock(&folders->mutex);
+    folders->counted = records;
+    for (struct gate_job *job = folders->jobs; job != NULL && records > 0; job = job->next) {
+        if (job->work == gate_listing_work) {
+            send_count(folders, job->reply);
+            job->reply[0] = '\0';
+        }
+    }
+    pthread_mutex_unlock(&folders->mutex);
 }
 
 void gate_job_reply(struct gate_job *job, const struct strbuf *body)
@@ -197,7 +223,11 @@ void gate_folders_list(struct gate_folders *folders, const struct gate_request *
                                  .skip = json_u64(request->body, "skip"),
                                  .lists_all = json_is_true(request->body, "all")};
     pthread_mutex_lock(&folders->mutex);
-    start_job(folders, &job, LISTINGS_MOST, request);
+    if (folders->counted > 0) {
+        send_count(folders, request->reply);
+    } else {
+        start_job(folders, &job, LISTINGS_MOST, request);
+    }
     pthread_mutex_unlock(&folders->mutex);
 }
 
@@ -265,8 +295,9 @@ void gate_folders_tend(struct gate_folders *folders)
     if (pthread_mutex_trylock(&folders->listing_mutex) != 0) {
         return;
     }
-    if (folders->listed != NULL && clock_mono_ns() - folders->listed_ns > LISTING_KEPT_NS) {
-        gate_listing_forget(folders);
+    if (folders->listed != NULL && clock_mono_ns() - folders->listed_ns > LISTING_IDLE_NS) {
+        folders->listed_ns = clock_mono_ns();
+        gate_listing_forget(folders, false);
         system_heap_trim();
     }
     pthread_mutex_unlock(&folders->listing_mutex);

@@ -26,9 +26,11 @@ struct gate_job {
 
 /* A folder as it is listed. */
 struct gate_listed {
+    char *path;
     uint64_t version; /* changes with the folder */
     char *json;       /* has only the names and the size of a folder that is still empty */
     bool is_empty;
+    bool may_recover; /* its problem may pass although the folder stays the same */
 };
 
 struct gate_folders {
@@ -43,6 +45,7 @@ struct gate_folders {
     pthread_cond_t changed;
     struct gate_job *jobs;
     bool is_closed;
+    uint64_t counted;         /* the records that a slow listing has read so far; 0 without one */
     struct watcher_disk disk; /* without its free_bytes */
     int64_t count_ns;         /* when the next count is due; monotonic */
 };
@@ -56,8 +59,12 @@ void gate_job_reply(struct gate_job *job, const struct strbuf *body);
 /* The same with a problem. retry says why the same request may succeed later, or is NULL. */
 void gate_job_refuse(struct gate_job *job, const char *problem, const char *retry);
 
+/* Report a slow listing's progress to every request for a listing. 0: that listing has ended. */
+void gate_folders_note_count(struct gate_folders *folders, uint64_t records);
+
 void gate_listing_work(struct gate_job *job);
-void gate_listing_forget(struct gate_folders *folders); /* with listing_mutex held */
+/* Forget all folders, or those that are gone or worth another try. With listing_mutex held. */
+void gate_listing_forget(struct gate_folders *folders, bool forgets_all);
 void gate_transfer_work(struct gate_job *job);
 void gate_deletion_work(struct gate_job *job);
 /* Finish the deletion that a killed watcher began. With listing_mutex held. */

@@ -1,11 +1,12 @@
 /*
  * gate_listing.c - list the set-aside folders, without their messages.
  *
- * How:   each folder is exported into a filter that keeps the head, the end, and the position of the
- *        last message. A console repeats its request every second, so the results are cached.
+ * How:   counting a folder's messages reads all its files, so the result is cached until one of them
+ *        changes. A listing that outlasts its page replies with its progress, and goes on counting for
+ *        the next request.
  * See:   gate_folders.h; tests/unit/gate/test_gate_folders.c
  */
-#include <stdio.h>
+#include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,51 +23,14 @@
 
 #define PAGE_NS NS_PER_S /* no further folder is read after this time */
 #define PAGE_END_BYTES 64
-
-struct export_filter {
-    struct strbuf line, head, end;
-    uint64_t last_seq;
-    int64_t last_ns;
-};
-
-static void take_line(struct export_filter *filter)
-{
-    struct json_span line = json_span_buf(&filter->line);
-    if (json_get_u64(line, "seq", &filter->last_seq)) {
-        (void)json_get_time(line, "time", &filter->last_ns);
-    } else if (json_has(line, "folder")) {
-        /* The lists of consumers have no bound, and only a run needs them. */
-        static const struct edit edits[] = {{"consumers", NULL}, {"readers", NULL}};
-        (void)edit_object(line.text, line.length, edits, ARRAY_COUNT(edits), &filter->head, NULL);
-    } else if (json_has(line, "end")) {
-        json_put_compact(&filter->end, line);
-    }
-    strbuf_reset(&filter->line);
-}
-
-static ssize_t filter_bytes(void *context, const char *bytes, size_t count)
-{
-    struct export_filter *filter = context;
-    for (size_t at = 0; at < count;) {
-        const char *end = memchr(bytes + at, '\n', count - at);
-        size_t length = end != NULL ? (size_t)(end - bytes) - at : count - at;
-        strbuf_put_bytes(&filter->line, bytes + at, length);
-        if (filter->line.has_failed) {
-            return 0;
-        }
-        if (end != NULL) {
-            take_line(filter);
-        }
-        at += length + 1;
-    }
-    return (ssize_t)count;
-}
+#define PROGRESS_RECORDS 256 /* between two looks at the clock */
 
 struct page {
     struct gate_job *job;
     struct gate_folder_walk walk;
     struct json_out out;
-    uint64_t seen; /* folders, on this page and on earlier ones */
+    uint64_t seen;    /* folders, on this page and on earlier ones */
+    uint64_t records; /* read for this page */
     int64_t until_ns;
     bool is_full;
     struct err err;
@@ -79,23 +43,49 @@ static void put_clean(struct json_out *out, const char *key, const char *text)
     json_text_if_any(out, key, clean);
 }
 
-/* Returns false for a folder that has no stream yet. An unidentified one is not read. */
-static bool describe_folder(const struct page *page, uint64_t bytes, struct strbuf *text)
+static void note_record(void *context)
+{
+    struct page *page = context;
+    if (++page->records % PROGRESS_RECORDS == 0 && clock_mono_ns() > page->until_ns) {
+        gate_folders_note_count(page->job->folders, page->records);
+    }
+}
+
+static void put_summary(struct json_out *out, const struct store_summary *summary)
+{
+    /* The lists of consumers have no bound, and only a run needs them. */
+    static const struct edit edits[] = {{"consumers", NULL}, {"readers", NULL}};
+    struct strbuf head;
+    strbuf_init(&head, alloc_heap());
+    if (edit_object(summary->head.text, summary->head.length, edits, ARRAY_COUNT(edits), &head,
+                    NULL) != ST_OK ||
+        summary->end.has_failed) {
+        out->buf->has_failed = true;
+    } else {
+        json_raw(out, "head", head.text);
+        json_raw(out, "end", summary->end.text);
+        json_uint(out, "newest_seq", summary->newest_seq);
+        json_int(out, "newest_ns", summary->newest_ns);
+    }
+    strbuf_destroy(&head);
+}
+
+/* An unidentified folder is not read. row->json is NULL without memory. */
+static void describe_folder(struct page *page, uint64_t bytes, struct gate_listed *row)
 {
     const struct gate_folder_walk *walk = &page->walk;
-    struct export_filter filter = {0};
-    struct strbuf *const buffers[] = {&filter.line, &filter.head, &filter.end};
+    struct store_summary summary = {.on_record = note_record, .context = page};
+    struct strbuf text;
+    struct strbuf *const buffers[] = {&text, &summary.head, &summary.end};
     struct err err = {0};
     for (size_t i = 0; i < ARRAY_COUNT(buffers); i++) {
         strbuf_init(buffers[i], alloc_heap());
     }
-    FILE *file = fopencookie(&filter, "w", (cookie_io_functions_t){.write = filter_bytes});
-    if (file != NULL && !walk->is_unidentified) {
-        (void)store_export_folder(walk->aside, walk->names, page->job->folders->options.key, file,
-                                  &err);
+    if (!walk->is_unidentified) {
+        (void)store_summarize_folder(walk->aside, walk->names, page->job->folders->options.key,
+                                     &summary, &err);
     }
-    text->has_failed = text->has_failed || file == NULL || fclose(file) != 0;
-    struct json_out out = json_out_object(text);
+    struct json_out out = json_out_object(&text);
     put_clean(&out, "account_key", walk->names[0]);
     put_clean(&out, "stream", walk->names[1]);
     put_clean(&out, "stamp", walk->names[2]);
@@ -104,45 +94,45 @@ static bool describe_folder(const struct page *page, uint64_t bytes, struct strb
         json_bool(&out, "unidentified", true);
     }
     put_clean(&out, "problem", err.text);
-    if (filter.head.length > 0 && filter.end.length > 0) {
-        json_raw(&out, "head", filter.head.text);
-        json_raw(&out, "end", filter.end.text);
-        json_uint(&out, "newest_seq", filter.last_seq);
-        json_int(&out, "newest_ns", filter.last_ns);
+    if (summary.end.length > 0) {
+        put_summary(&out, &summary);
     }
     json_close(&out, '}');
-    bool has_stream = filter.end.length > 0 || err.status != ST_OK;
+    row->json = text.has_failed ? NULL : strdup(text.text);
+    row->is_empty = summary.end.length == 0 && err.status == ST_OK;
+    row->may_recover = err.status == ST_IO || err.status == ST_NO_MEMORY;
     for (size_t i = 0; i < ARRAY_COUNT(buffers); i++) {
         strbuf_destroy(buffers[i]);
     }
-    return has_stream;
 }
 
-/* A gate or a watcher may still be moving files into the folder. */
+static _Thread_local uint64_t tree_version;
+
+static int add_version(const char *path, const struct stat *info, int kind, struct FTW *position)
+{
+    (void)position;
+    uint64_t hash = hash_text(HASH_SEED, path);
+    if (kind != FTW_NS) {
+        hash = hash_u64(hash_u64(hash, (uint64_t)info->st_size),
+                        (uint64_t)(info->st_ctim.tv_sec * NS_PER_S + info->st_ctim.tv_nsec));
+    }
+    tree_version += hash_finish(hash);
+    return 0;
+}
+
+/* Files may still be moved into the folder, grow, lose their other links or get other permissions. */
 static uint64_t version_of(const char *path)
 {
-    static const char *const parts[] = {".", "raft", "stream", "stream/msgs"};
-    uint64_t hash = hash_text(HASH_SEED, path);
-    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
-        char part[FILE_PATH_BYTES];
-        struct stat info;
-        if (path_join(part, sizeof(part), path, parts[i], NULL) == ST_OK &&
-            stat(part, &info) == 0) {
-            hash = hash_u64(hash_u64(hash, info.st_nlink),
-                            (uint64_t)(info.st_mtim.tv_sec * NS_PER_S + info.st_mtim.tv_nsec));
-        }
-    }
-    return hash;
+    tree_version = 0;
+    (void)nftw(path, add_version, 8, 0); /* NOLINT(concurrency-mt-unsafe) */
+    return tree_version;
 }
 
-/* NULL without memory. */
-static const struct gate_listed *find_listed(const struct page *page, const char *path)
+/* The folder's row, which is added if there is none. NULL without memory. */
+static struct gate_listed *take_row(struct gate_folders *folders, const char *path)
 {
-    struct gate_folders *folders = page->job->folders;
-    uint64_t bytes = gate_unshared_bytes(path), version = hash_u64(version_of(path), bytes);
-    struct strbuf text;
     for (size_t i = 0; i < folders->listed_count; i++) {
-        if (folders->listed[i].version == version) {
+        if (strcmp(folders->listed[i].path, path) == 0) {
             return &folders->listed[i];
         }
     }
@@ -152,25 +142,41 @@ static const struct gate_listed *find_listed(const struct page *page, const char
         return NULL;
     }
     folders->listed = rows;
-    strbuf_init(&text, alloc_heap());
-    bool is_empty = !describe_folder(page, bytes, &text);
-    char *json = text.has_failed ? NULL : strdup(text.text);
-    strbuf_destroy(&text);
-    if (json == NULL) {
-        return NULL;
-    }
-    rows[folders->listed_count] = (struct gate_listed){version, json, is_empty};
-    return &rows[folders->listed_count++];
+    rows[folders->listed_count] = (struct gate_listed){.path = strdup(path)};
+    return rows[folders->listed_count].path != NULL ? &rows[folders->listed_count++] : NULL;
 }
 
-void gate_listing_forget(struct gate_folders *folders)
+/* NULL without memory. */
+static const struct gate_listed *find_listed(struct page *page, const char *path)
 {
-    for (size_t i = 0; i < folders->listed_count; i++) {
-        free(folders->listed[i].json);
+    uint64_t version = version_of(path);
+    struct gate_listed *row = take_row(page->job->folders, path);
+    if (row != NULL && (row->json == NULL || row->version != version)) {
+        free(row->json);
+        row->version = version;
+        describe_folder(page, gate_unshared_bytes(path), row);
     }
-    free(folders->listed);
-    folders->listed = NULL;
-    folders->listed_count = 0;
+    return row != NULL && row->json != NULL ? row : NULL;
+}
+
+void gate_listing_forget(struct gate_folders *folders, bool forgets_all)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < folders->listed_count; i++) {
+        const struct gate_listed row = folders->listed[i];
+        struct stat info;
+        if (forgets_all || row.may_recover || stat(row.path, &info) != 0) {
+            free(row.path);
+            free(row.json);
+        } else {
+            folders->listed[kept++] = row;
+        }
+    }
+    folders->listed_count = kept;
+    if (kept == 0) {
+        free(folders->listed);
+        folders->listed = NULL;
+    }
 }
 
 /* A page has at least one folder, so that the next one begins later. */
@@ -214,6 +220,7 @@ void gate_listing_work(struct gate_job *job)
         pthread_mutex_lock(&folders->listing_mutex);
         gate_walk_folders(&page.walk, &page.err);
         folders->listed_ns = clock_mono_ns();
+        gate_folders_note_count(folders, 0);
         pthread_mutex_unlock(&folders->listing_mutex);
     }
     json_close(&page.out, ']');

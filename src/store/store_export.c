@@ -33,8 +33,9 @@
 
 struct stream_export {
     FILE *out;
-    const char *path;            /* …/ACCOUNT/STREAM/STAMP */
-    size_t number, folder_count; /* its place in an export of all folders; else 0 */
+    struct store_summary *summary; /* instead of out */
+    const char *path;              /* …/ACCOUNT/STREAM/STAMP */
+    size_t number, folder_count;   /* its place in an export of all folders; else 0 */
     char stream_path[FILE_PATH_BYTES];
     struct store_folder folder;
     struct strbuf config;
@@ -62,6 +63,13 @@ struct stream_export {
 static void note(struct stream_export *export, enum fs_status status)
 {
     export->status = store_first_failure(export->status, status);
+}
+
+static void note_record(const struct stream_export *export)
+{
+    if (export->summary != NULL && export->summary->on_record != NULL) {
+        export->summary->on_record(export->summary->context);
+    }
 }
 
 /* ---- the survey ---- */
@@ -123,6 +131,7 @@ static void survey_record(void *context, const struct store_record *record)
 {
     struct block_survey *survey = context;
     struct store_log *stored = &survey->export->stored;
+    note_record(survey->export);
     stored->last_seq = record->seq > stored->last_seq ? record->seq : stored->last_seq;
     if (record->kind != STORE_ERASED && record->seq > stored->anchor_seq) {
         stored->anchor_seq = record->seq;
@@ -213,7 +222,9 @@ static uint64_t replay_logs(struct stream_export *export, struct store_visitor v
 
 static void survey_proposed(void *context, const struct store_record *record)
 {
-    struct store_extent *extent = context;
+    struct stream_export *export = context;
+    struct store_extent *extent = &export->extent;
+    note_record(export);
     extent->logged_seq = extent->logged_seq == 0 ? record->seq : extent->logged_seq;
 }
 
@@ -225,8 +236,7 @@ static void survey_logs(struct stream_export *export)
         note(export, store_log_survey(&export->groups[i].log, path, path_name(path),
                                       export->folder.key, &export->err));
     }
-    export->last_seq =
-        replay_logs(export, (struct store_visitor){survey_proposed, &export->extent});
+    export->last_seq = replay_logs(export, (struct store_visitor){survey_proposed, export});
 }
 
 /* ---- the lines ---- */
@@ -260,8 +270,12 @@ static void write_line(struct stream_export *export)
     if (export->line.has_failed || export->published.has_failed || export->subject.has_failed ||
         export->headers.has_failed || export->purges.has_failed || export->deleted.has_failed) {
         note(export, err_set(&export->err, ST_NO_MEMORY, "out of memory"));
-    } else {
+    } else if (export->summary == NULL) {
         write_as_ascii(&export->line, export->out);
+    } else {
+        struct store_summary *summary = export->summary;
+        json_put_compact(summary->head.length == 0 ? &summary->head : &summary->end,
+                         json_span_buf(&export->line));
     }
 }
 
@@ -332,6 +346,13 @@ static void write_message(struct stream_export *export, const struct store_recor
         .body = (const char *)record->body.at,
         .length = record->body.length,
     };
+    export->written_seq = record->seq;
+    export->count++;
+    if (export->summary != NULL) {
+        export->summary->newest_seq = message.seq;
+        export->summary->newest_ns = message.at_ns;
+        return;
+    }
     struct json_out json = begin_line(export);
     json_text(&json, "account", export->folder.owner);
     json_text(&json, "account_key", export->folder.owner);
@@ -342,13 +363,12 @@ static void write_message(struct stream_export *export, const struct store_recor
         export->line.text[joint] = ','; /* the message's object continues this one */
     }
     write_line(export);
-    export->written_seq = record->seq;
-    export->count++;
 }
 
 static void export_record(struct stream_export *export, const struct store_record *record,
                           const char *dest)
 {
+    note_record(export);
     if (record->kind != STORE_MESSAGE || record->seq <= export->written_seq ||
         store_deleted_has(&export->deleted, record->seq)) {
         return;
@@ -483,6 +503,7 @@ struct tree_walk {
     const char *key;
     FILE *out;
     const char *names[STORE_FOLDER_NAMES];
+    struct store_summary *summary;
     struct err *failure; /* receives a failure instead of stderr; or NULL */
     struct strbuf found; /* the path, account and stream of each folder, each with a zero byte */
     size_t number, count;
@@ -517,6 +538,7 @@ static void export_folder(struct tree_walk *walk, const char *path)
         strbuf_init(buffers[i], alloc_heap());
     }
     export->out = walk->out;
+    export->summary = walk->summary;
     export->path = path;
     export->folder =
         (struct store_folder){export->stream_path, walk->names[0], walk->names[1], walk->key};
@@ -602,16 +624,30 @@ enum fs_status store_export(const char *set_aside_folder, const char *key, FILE 
                          walk.failures, walk.failures == 1 ? "folder could" : "folders could");
 }
 
+static enum fs_status export_named(struct tree_walk *walk, const char *set_aside_folder)
+{
+    char path[FILE_PATH_BYTES];
+    if (snprintf(path, sizeof(path), "%s/streams/%s/%s/%s", set_aside_folder, walk->names[0],
+                 walk->names[1], walk->names[2]) >= (int)sizeof(path)) {
+        return err_set(walk->failure, ST_INVALID, "the folder's path is too long");
+    }
+    export_folder(walk, path);
+    return walk->status;
+}
+
 enum fs_status store_export_folder(const char *set_aside_folder,
                                    const char *const names[STORE_FOLDER_NAMES], const char *key,
                                    FILE *out, struct err *err)
 {
-    char path[FILE_PATH_BYTES];
     struct tree_walk walk = {key, out, {names[0], names[1], names[2]}, .failure = err};
-    if (snprintf(path, sizeof(path), "%s/streams/%s/%s/%s", set_aside_folder, names[0], names[1],
-                 names[2]) >= (int)sizeof(path)) {
-        return err_set(err, ST_INVALID, "the folder's path is too long");
-    }
-    export_folder(&walk, path);
-    return walk.status;
+    return export_named(&walk, set_aside_folder);
+}
+
+enum fs_status store_summarize_folder(const char *set_aside_folder,
+                                      const char *const names[STORE_FOLDER_NAMES], const char *key,
+                                      struct store_summary *out, struct err *err)
+{
+    struct tree_walk walk = {
+        .key = key, .names = {names[0], names[1], names[2]}, .summary = out, .failure = err};
+    return export_named(&walk, set_aside_folder);
 }

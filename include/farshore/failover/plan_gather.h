@@ -17,6 +17,7 @@ struct plan_sources {
     bool is_unarmed;             /* the operator's Kubernetes contexts are not used either */
     struct dns_records *records; /* NULL if DNS is not changed */
     struct dns_readings *reported;
+    struct plan_listener listener;
 };
 
 struct plan_gathered {

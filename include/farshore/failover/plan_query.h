@@ -5,6 +5,8 @@
 #ifndef FARSHORE_FAILOVER_PLAN_QUERY_H
 #define FARSHORE_FAILOVER_PLAN_QUERY_H
 
+#include <stdatomic.h>
+
 #include "farshore/actions/api.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/tail_import.h"
@@ -12,9 +14,17 @@
 
 #define OWNER_SUBJECTS_MAX 256 /* in total; further subjects are queried at their step */
 
+/* Follows a query that may take minutes. Each member may be NULL. */
+struct plan_listener {
+    void (*on_wait)(void *context, const char *text); /* on any thread */
+    void *context;
+    const atomic_bool *is_stopping;
+};
+
 /* Zero-initialise; each plan_fetch() replaces the contents. Members marked "replan" are inputs of
  * the plan, so the plan must be rebuilt after they are fetched. */
 struct plan_live_facts {
+    struct plan_listener listener; /* the caller's; plan_live_facts_end() keeps it */
     struct lock_view lock;
     struct plan_owner *owners;
     size_t owner_count, capacity;
@@ -94,7 +104,8 @@ void plan_fetch_usage_after_rescue(struct api *api, const struct plan *plan,
 /* Fetch the stored test of the link, for a failover across domains. Part of plan_fetch(). */
 void plan_fetch_link(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
-/* List the watchers' folders, if the verb copies from them or deletes them. Part of plan_fetch(). */
+/* List the watchers' folders, if the verb copies from them or deletes them. Waits for as long as a
+ * watcher's count of their messages makes progress. Part of plan_fetch(). */
 void plan_fetch_watched(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
 /* Fetch the unfinished moves, if the verb changes the regions' roles. Part of plan_fetch(). */

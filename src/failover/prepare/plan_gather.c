@@ -40,7 +40,7 @@ static void gather(const struct model *model, const struct plan_sources *sources
 {
     const struct plan_request *request = &sources->asked->request;
     const char *lock_region = sources->config->lock.region;
-    *out = (struct plan_gathered){0};
+    *out = (struct plan_gathered){.received.listener = sources->listener};
     plan_past_cluster(model, out->here.cluster);
     plan_take_facts(sources->options, sources->asked, clock_wall_ns(), &out->here, &out->facts);
     out->facts.is_dry = true;

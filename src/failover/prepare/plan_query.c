@@ -352,7 +352,7 @@ void plan_live_facts_end(struct plan_live_facts *received)
     free(received->consumers);
     ready_facts_end(&received->texts);
     ready_facts_end(&received->consumer_texts);
-    memset(received, 0, sizeof(*received));
+    *received = (struct plan_live_facts){.listener = received->listener};
 }
 
 void plan_live_facts_move(struct plan_live_facts *from, struct plan_live_facts *to)

@@ -2,7 +2,8 @@
  * plan_watchers.c - ask the watchers which set-aside folders they have.
  *
  * How:   a watcher reports its status at once, which shows whom to wait for. Its listing may take
- *        seconds, and comes in pages. Without watchers, the first request has no responders.
+ *        minutes, and comes in pages. Until a page is ready, the watcher replies with its progress.
+ *        Without watchers, the first request has no responders.
  * See:   plan_query.h; docs/develop/stored-formats.md "The watchers' subjects"
  */
 #include <stdio.h>
@@ -10,7 +11,9 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/base/wait.h"
 #include "farshore/core/formats/watcher_fetch.h"
 #include "farshore/core/plan/plan_permissions.h"
 #include "farshore/core/util/small_json.h"
@@ -19,6 +22,8 @@
 
 #define STATUS_WAIT_NS (2 * NS_PER_S)
 #define PAGE_WAIT_NS (30 * NS_PER_S)
+#define WAIT_COUNTING WAIT_UP_TO(30000, 250) /* without progress */
+#define REPORT_PAUSES 20                     /* between two reports of that progress */
 
 struct watcher_query {
     struct api *api;
@@ -134,23 +139,64 @@ static void take_page(struct watcher_query *query, const char *server, struct js
     }
 }
 
-static void take_listing(struct watcher_query *query, const char *server)
+static struct json_span request_page(struct watcher_query *query, const char *server, uint64_t skip,
+                                     struct api_reply *reply)
 {
-    char subject[WATCHER_SUBJECT_BYTES], body[48];
-    struct api_reply reply = {0};
+    char subject[WATCHER_SUBJECT_BYTES];
     const struct api_request request = {
         .region = query->plan->to,
         .is_system = true,
         .subject = watcher_subject(WATCHER_FOLDERS_SUBJECT, server, subject),
-        .body = body,
+        .body = JSON_BODY(JSON_BOOL("all", true), JSON_UINT("skip", skip)),
         .wait_ns = PAGE_WAIT_NS};
-    struct json_span page = find_page(query, server);
+    (void)api_read(query->api, &request, reply, NULL);
+    return json_span_buf(&reply->body);
+}
+
+static void report_count(const struct plan_listener *listener, const char *server, uint64_t records)
+{
+    char name[WATCHER_NAME_BYTES], number[NUMBER_TEXT_BYTES], text[ERR_TEXT_BYTES];
+    (void)text_clean(name, sizeof(name), server, strlen(server));
+    number_print_grouped(number, wide_signed(records));
+    (void)snprintf(text, sizeof(text),
+                   "the watcher of %.100s is counting its set-aside messages: %s records read",
+                   name, number);
+    if (listener->on_wait != NULL) {
+        listener->on_wait(listener->context, text);
+    }
+}
+
+/* Request the page again while the watcher is busy, for as long as its count makes progress. */
+static struct json_span await_page(struct watcher_query *query, const char *server, uint64_t skip,
+                                   struct json_span page, struct api_reply *reply)
+{
+    const struct plan_listener *listener = &query->received->listener;
+    struct wait wait = wait_begin_stoppable(WAIT_COUNTING, listener->is_stopping);
+    uint64_t counted = 0;
+    for (unsigned pauses = 0; json_has(page, "retry"); pauses++) {
+        if (json_u64(page, "counted") != counted) {
+            counted = json_u64(page, "counted");
+            wait_restart(&wait);
+        }
+        if (counted > 0 && pauses % REPORT_PAUSES == 0) {
+            report_count(listener, server, counted);
+        }
+        if (!wait_retry(&wait)) {
+            break;
+        }
+        page = request_page(query, server, skip, reply);
+    }
+    return page;
+}
+
+static void take_listing(struct watcher_query *query, const char *server)
+{
+    struct api_reply reply = {0};
+    struct json_span page = await_page(query, server, 0, find_page(query, server), &reply);
     take_page(query, server, page);
     for (uint64_t skip = 0; json_u64(page, "next") > skip;) {
         skip = json_u64(page, "next");
-        (void)JSON_PRINT(body, JSON_BOOL("all", true), JSON_UINT("skip", skip));
-        (void)api_read(query->api, &request, &reply, NULL);
-        page = json_span_buf(&reply.body);
+        page = await_page(query, server, skip, request_page(query, server, skip, &reply), &reply);
         take_page(query, server, page);
     }
     api_reply_end(&reply);

@@ -149,6 +149,11 @@ static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
     }
 }
 
+static void on_query_wait(void *context, const char *text)
+{
+    live_run_say_waiting(context, text);
+}
+
 enum fs_status live_run_begin(struct live_run **out, const struct live_run_order *order,
                               struct err *err)
 {
@@ -158,6 +163,7 @@ enum fs_status live_run_begin(struct live_run **out, const struct live_run_order
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     live->order = *order;
+    live->received.listener = (struct plan_listener){on_query_wait, live, &live->is_stopping};
     live->loop_thread = pthread_self();
     pthread_mutex_init(&live->mutex, NULL);
     pthread_mutex_init(&live->usage_mutex, NULL);

@@ -11,10 +11,12 @@
 #include <unistd.h>
 
 #include "farshore/base/array.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/core/formats/watcher_fetch.h"
 #include "farshore/net/digest.h"
 #include "farshore/net/sealing.h"
+#include "farshore/store/store_export.h"
 #include "gate/gate_folders.h"
 
 #define MAX_PAYLOAD 1024
@@ -38,6 +40,8 @@ static struct {
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t replied = PTHREAD_COND_INITIALIZER;
 static atomic_int exports;
+static atomic_bool is_slow;        /* a count goes on until this is cleared */
+static _Atomic int64_t skipped_ns; /* added to the clock */
 
 typedef void take_stream(void *context, const char *account, const char *stream,
                          struct json_span assignment);
@@ -68,9 +72,7 @@ enum fs_status __wrap_store_export_folder(const char *aside, const char *const *
     (void)aside;
     (void)key;
     exports++;
-    if (strcmp(names[1], "LOCKED") == 0) {
-        return err_set(err, ST_REFUSED, "it is encrypted");
-    }
+    (void)err;
     (void)fprintf(out, "{\"folder\":1,\"stream\":\"%s\",\"consumers\":[]}\n", names[1]);
     for (int i = 1; i <= MESSAGES; i++) {
         (void)fprintf(out, "{\"seq\":%d,\"time\":\"1970-01-01T00:00:01Z\",\"data\":\"secret\"}\n",
@@ -78,6 +80,40 @@ enum fs_status __wrap_store_export_folder(const char *aside, const char *const *
     }
     (void)fprintf(out, "{\"end\":1,\"messages\":%d}\n", MESSAGES);
     return ST_OK;
+}
+
+enum fs_status __wrap_store_summarize_folder(const char *aside, const char *const *names,
+                                             const char *key, struct store_summary *out,
+                                             struct err *err);
+enum fs_status __wrap_store_summarize_folder(const char *aside, const char *const *names,
+                                             const char *key, struct store_summary *out,
+                                             struct err *err)
+{
+    (void)aside;
+    (void)key;
+    exports++;
+    if (strcmp(names[1], "LOCKED") == 0) {
+        return err_set(err, ST_REFUSED, "it is encrypted");
+    }
+    if (strcmp(names[1], "FAILING") == 0) {
+        return err_set(err, ST_IO, "the disk failed");
+    }
+    skipped_ns += is_slow ? 2 * NS_PER_S : 0;
+    while (is_slow) {
+        out->on_record(out->context);
+        (void)usleep(10);
+    }
+    strbuf_printf(&out->head, "{\"folder\":1,\"stream\":\"%s\",\"consumers\":[]}", names[1]);
+    strbuf_printf(&out->end, "{\"end\":1,\"messages\":%d}", MESSAGES);
+    out->newest_seq = MESSAGES;
+    return ST_OK;
+}
+
+int64_t __real_clock_mono_ns(void);
+int64_t __wrap_clock_mono_ns(void);
+int64_t __wrap_clock_mono_ns(void)
+{
+    return __real_clock_mono_ns() + skipped_ns;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
@@ -199,6 +235,44 @@ static void a_folder_that_cannot_be_read_is_listed_with_its_problem(void **state
     struct json_list list = json_list(ask(gate_folders_list, ""), "folders");
     assert_true(json_list_object(&list) && json_is_text(list.item, "problem", "it is encrypted"));
     assert_true(json_list_object(&list) && json_is_text(list.item, "stream", "ORDERS"));
+}
+
+static void a_slow_count_reports_its_progress_and_is_not_repeated(void **state)
+{
+    (void)state;
+    is_slow = true;
+    struct json_span reply = ask(gate_folders_list, "");
+    uint64_t first = json_u64(reply, "counted");
+    while (json_u64(reply, "counted") == first && first > 0) {
+        reply = ask(gate_folders_list, "");
+    }
+    is_slow = false;
+    assert_true(json_is_text(reply, "retry", "counting") && json_u64(reply, "counted") > first);
+    while (json_has(reply, "retry")) {
+        reply = ask(gate_folders_list, "");
+    }
+    assert_non_null(strstr(reply.text, "\"messages\":100"));
+    assert_int_equal(exports, 1);
+}
+
+static void a_count_is_kept_until_a_file_changes_unless_the_disk_failed(void **state)
+{
+    char path[FILE_PATH_BYTES];
+    (void)state;
+    make_folder("set-aside/streams/SHOP/FAILING/T-1");
+    make_folder("set-aside/streams/SHOP/ORDERS/T-1/raft/S-1/msgs");
+    (void)path_join(path, sizeof(path), scene.dir,
+                    "set-aside/streams/SHOP/ORDERS/T-1/raft/S-1/msgs", NULL);
+    (void)ask(gate_folders_list, "");
+    while (exports == 2) { /* a watcher forgets nothing while another job reads the folders */
+        skipped_ns += 31 * NS_PER_S;
+        gate_folders_tend(scene.folders);
+        (void)ask(gate_folders_list, "");
+    }
+    assert_int_equal(exports, 3);
+    assert_int_equal(dir_write(path, "1.blk", "log", 3, NULL), ST_OK);
+    (void)ask(gate_folders_list, "");
+    assert_int_equal(exports, 4);
 }
 
 static void a_transfer_is_whole_although_its_requests_are_repeated(void **state)
@@ -441,6 +515,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_listing_comes_in_pages_and_reads_each_folder_once),
         TEST(a_folder_that_cannot_be_read_is_listed_with_its_problem),
+        TEST(a_slow_count_reports_its_progress_and_is_not_repeated),
+        TEST(a_count_is_kept_until_a_file_changes_unless_the_disk_failed),
         TEST(a_transfer_is_whole_although_its_requests_are_repeated),
         TEST(only_a_key_on_a_mirror_of_the_stream_gets_messages),
         TEST(a_key_on_the_home_marker_gets_the_messages_of_an_emptied_stream),

@@ -148,6 +148,32 @@ static void propose_json(struct fixture *fixture, uint64_t op, const char *json)
     commit(fixture);
 }
 
+/* The summary must agree with the export of the same folder. */
+static void expect_summary(const struct fixture *fixture)
+{
+    const char *const names[] = {"A", "S", "t"};
+    char *text = NULL, *rest = NULL;
+    size_t length = 0;
+    uint64_t newest_seq = 0;
+    struct store_summary summary = {0};
+    strbuf_init(&summary.head, alloc_heap());
+    strbuf_init(&summary.end, alloc_heap());
+    FILE *out = open_memstream(&text, &length);
+    assert_int_equal(store_summarize_folder(fixture->root, names, NULL, &summary, &(struct err){0}),
+                     store_export_folder(fixture->root, names, NULL, out, &(struct err){0}));
+    assert_int_equal(fclose(out), 0);
+    assert_int_equal(summary.end.length > 0, length > 0);
+    for (char *at = strtok_r(text, "\n", &rest); at != NULL; at = strtok_r(NULL, "\n", &rest)) {
+        if (!json_get_u64(json_span_text(at), "seq", &newest_seq)) {
+            assert_string_equal(at, at == text ? summary.head.text : summary.end.text);
+        }
+    }
+    assert_int_equal(summary.newest_seq, newest_seq);
+    free(text);
+    strbuf_destroy(&summary.head);
+    strbuf_destroy(&summary.end);
+}
+
 /* Export, and compare with "SEQ:SUBJECT " for each message and "." or "!" for each end line. */
 static void expect(struct fixture *fixture, enum fs_status status, const char *wanted)
 {
@@ -170,6 +196,7 @@ static void expect(struct fixture *fixture, enum fs_status status, const char *w
     }
     free(text);
     assert_string_equal(fixture->summary.text, wanted);
+    expect_summary(fixture);
 }
 
 static void deleted_and_replicated_messages_are_left_out(void **state)

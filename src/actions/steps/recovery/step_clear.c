@@ -128,6 +128,8 @@ static bool list_folders(struct step_ctx *ctx, struct clearing *clearing)
             take_listed(clearing, list.item);
         }
         next = json_u64(page, "next");
+        uint64_t counted = json_u64(page, "counted"); /* while the watcher is still counting */
+        ctx->progress = counted > ctx->progress ? counted : ctx->progress;
     } while (is_listed && next > skip);
     if (!is_listed) {
         describe_failure(ctx, &reply, "list its folders");
