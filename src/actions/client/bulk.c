@@ -297,12 +297,13 @@ enum fs_status bulk_pull_to(struct bulk *bulk, const char *stream, const char *c
     return publish(bulk, &message, NATS_UNNUMBERED, err);
 }
 
-enum fs_status bulk_get_last(struct bulk *bulk, const char *stream, const char *subject,
-                             uint64_t number, struct err *err)
+enum fs_status bulk_get(struct bulk *bulk, const char *stream, const char *subject, uint64_t from,
+                        uint64_t number, struct err *err)
 {
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
-    JSON_PUT(&body, JSON_TEXT("last_by_subj", subject));
+    JSON_PUT(&body, JSON_TEXT(from == BULK_LAST ? "last_by_subj" : "next_by_subj", subject),
+             JSON_IF(from != BULK_LAST, JSON_UINT("seq", from)));
     const struct nats_outgoing message = {
         .subject = JS_SUBJECT(JS_MSG_GET, stream), .body = body.text, .body_bytes = body.length};
     enum fs_status status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")

@@ -80,9 +80,12 @@ enum fs_status bulk_pull(struct bulk *bulk, const char *stream, const char *cons
 enum fs_status bulk_pull_to(struct bulk *bulk, const char *stream, const char *consumer,
                             const char *inbox, const char *body, struct err *err);
 
-/* Request a subject's last message from the stream's leader. The reply arrives under `number`. */
-enum fs_status bulk_get_last(struct bulk *bulk, const char *stream, const char *subject,
-                             uint64_t number, struct err *err);
+#define BULK_LAST 0
+
+/* Request a subject's first message at or after the sequence `from`, or with BULK_LAST its last one,
+ * from the stream's leader. The reply arrives under `number`. */
+enum fs_status bulk_get(struct bulk *bulk, const char *stream, const char *subject, uint64_t from,
+                        uint64_t number, struct err *err);
 
 /*
  * Publish one of many messages that form one change. The caller journals the intent and checks the

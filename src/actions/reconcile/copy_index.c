@@ -23,6 +23,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/health/view_subjects.h"
+#include "farshore/core/util/wide.h"
 
 #define NEAR_MS 2000 /* tolerance between two regions' timestamps of one message */
 #define SPAN_MS 60000
@@ -54,6 +55,7 @@ struct subject {
     uint64_t newest_ms; /* of messages that are not copies; 0 if none */
     uint32_t copied;    /* entries before this index are replaced by one that needs no copy */
     uint32_t later;     /* of copy_index_trim() */
+    uint32_t slot;      /* of copy_index_slot() */
 };
 
 /* A time range in which messages without an id were stored. */
@@ -414,22 +416,27 @@ static size_t match(struct copy_index *index, const struct stream_message *messa
 {
     const struct copy_index_options *options = &index->options;
     uint64_t key[2];
-    bool is_new = message->seq > options->successor_seq;
-    bool is_old_copy = is_new && copied_seq(options->old_tail, id) != 0;
+    bool is_old_copy = copied_seq(options->old_tail, id) != 0;
     make_key(message, is_old_copy ? NULL : id, key);
-    size_t found =
-        id != NULL && !is_old_copy
-            ? match_id(index, key)
-            : match_content(index, key, (uint64_t)(message->at_ns / NS_PER_MS), is_old_copy);
     const char *name = stream_message_header(message, COPY_OF);
     name = name != NULL ? name : id;
     uint64_t origin_seq = copied_seq(options->origin, name);
     uint64_t seq = origin_seq != 0 ? origin_seq : copied_seq(index->stream, name);
-    if (found > 0 || seq == 0 || !is_new) {
+    size_t at = seq != 0 ? find_entry(index, seq, origin_seq != 0) : index->count;
+    bool is_named = at < index->count && seq_of(index, at, origin_seq != 0) == seq;
+    /* A key may get the same value and id again, and then this is the copy of only one of them. */
+    if (is_named && name != id && is_same(&index->entries[at], key, true)) {
+        index->entries[at].is_there = 1;
+        return at + 1;
+    }
+    size_t found =
+        id != NULL && !is_old_copy
+            ? match_id(index, key)
+            : match_content(index, key, (uint64_t)(message->at_ns / NS_PER_MS), is_old_copy);
+    if (found > 0 || seq == 0) {
         return found;
     }
-    size_t at = find_entry(index, seq, origin_seq != 0);
-    if (at == index->count || seq_of(index, at, origin_seq != 0) != seq) {
+    if (!is_named) {
         return at > 0 ? at : SIZE_MAX;
     }
     if (options->doubts_names && !index->entries[at].has_id) {
@@ -440,6 +447,17 @@ static size_t match(struct copy_index *index, const struct stream_message *messa
     }
     index->entries[at].is_there = 1;
     return at + 1;
+}
+
+/* As match(), for a replicated message. Only the index of an origin that was rolled back can have it. */
+static size_t match_replicated(struct copy_index *index, uint64_t seq, uint64_t at_ms)
+{
+    struct entry *entry = index->options.origin == NULL ? entry_of(index, seq) : NULL;
+    if (entry == NULL || entry->at_ms != at_ms) {
+        return 0;
+    }
+    entry->is_there = 1;
+    return (size_t)(entry - index->entries) + 1;
 }
 
 /* True if an entry without an id could match a message that was stored at this time. */
@@ -499,13 +517,17 @@ void copy_index_compare(struct copy_index *index, const struct stream_message *m
         find_subject(index, message->subject)->hash == 0) {
         return;
     }
-    if (is_bare && needs_payload(index, id, at_ms)) {
-        index->again_first = index->again_first == 0 ? message->seq : index->again_first;
-        index->again_last = message->seq;
+    bool is_replicated = message->seq <= index->options.successor_seq;
+    if (is_bare && !is_replicated && needs_payload(index, id, at_ms)) {
+        bool is_first = index->again_first == 0 || message->seq < index->again_first;
+        index->again_first = is_first ? message->seq : index->again_first;
+        index->again_last = message->seq > index->again_last ? message->seq : index->again_last;
         index->again_ms = at_ms > index->again_ms ? at_ms : index->again_ms;
         return;
     }
-    size_t found = id == NULL && is_bare ? 0 : match(index, message, id);
+    size_t found = is_replicated           ? match_replicated(index, message->seq, at_ms)
+                   : id == NULL && is_bare ? 0
+                                           : match(index, message, id);
     if (index->options.keeps_newest) {
         note_subject(index, message, found);
     }
@@ -514,6 +536,28 @@ void copy_index_compare(struct copy_index *index, const struct stream_message *m
                           !subject_is_parking(message->subject, strlen(message->subject));
         conditions_note(index->options.conditions, message->subject, message->seq, is_foreign);
     }
+}
+
+bool copy_index_is_timed(const struct copy_index *index)
+{
+    for (size_t i = 0; i < index->count; i++) {
+        const struct entry *entry = &index->entries[i];
+        if (!entry->is_there && !entry->is_expired && (entry->has_id || entry->is_large)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool copy_index_span(const struct copy_index *index, size_t i, int64_t *first_ns, int64_t *last_ns)
+{
+    if (i >= index->span_count) {
+        return false;
+    }
+    const struct span *span = &index->spans[i];
+    *first_ns = span->first_ms > NEAR_MS ? (int64_t)(span->first_ms - NEAR_MS) * NS_PER_MS : 0;
+    *last_ns = wide_add((int64_t)span->last_ms * NS_PER_MS, (NEAR_MS + 1) * NS_PER_MS);
+    return true;
 }
 
 bool copy_index_again(struct copy_index *index, uint64_t *first, uint64_t *last)
@@ -624,6 +668,11 @@ void copy_index_count(const struct copy_index *index, struct copy_counts *out)
     }
 }
 
+size_t copy_index_size(const struct copy_index *index)
+{
+    return index->count;
+}
+
 void copy_index_count_labels(const struct copy_index *index, struct copy_counts *out)
 {
     for (size_t i = 0; i < index->count; i++) {
@@ -725,6 +774,12 @@ uint64_t copy_index_newest(const struct copy_index *index, uint64_t seq)
 {
     const struct subject *subject = subject_of(index, seq);
     return subject != NULL ? subject->newest_seq : 0;
+}
+
+uint32_t *copy_index_slot(struct copy_index *index, uint64_t seq)
+{
+    struct subject *subject = subject_of(index, seq);
+    return subject != NULL ? &subject->slot : NULL;
 }
 
 bool copy_index_is_kin(const struct copy_index *index, uint64_t seq, uint64_t other)

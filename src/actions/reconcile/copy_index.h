@@ -7,7 +7,8 @@
  *
  * Two messages match if they have the same Nats-Msg-Id, subject and size, or if one has the id that
  * a copy of the other gets. Without ids, they match one for one on subject and payload within 2 s:
- * both streams captured the same publish.
+ * both streams captured the same publish. A replicated message is older than all unreplicated ones, so
+ * it matches only itself.
  */
 #ifndef FARSHORE_ACTIONS_COPY_INDEX_H
 #define FARSHORE_ACTIONS_COPY_INDEX_H
@@ -74,9 +75,15 @@ const char *copy_index_name(const struct copy_index *index, uint64_t *seq);
 /* The origin's sequence of the last indexed message before seq; 0 if there is none. */
 uint64_t copy_index_origin_before(const struct copy_index *index, uint64_t seq);
 
-/* Compare the successor's next message, in order. is_bare: it was read without its payload. */
+/* Compare the successor's next message, in order. is_bare: its payload is not used, and then messages
+ * may be repeated and come in any order. */
 void copy_index_compare(struct copy_index *index, const struct stream_message *message,
                         bool is_bare);
+
+/* True if each missing message can match only its copy, or a message within a span. */
+bool copy_index_is_timed(const struct copy_index *index);
+/* The i-th time range in which a message without an id may match by its payload; false after the last. */
+bool copy_index_span(const struct copy_index *index, size_t i, int64_t *first_ns, int64_t *last_ns);
 
 /* Return and clear the successor's range that must be reread with payloads; false if none. */
 bool copy_index_again(struct copy_index *index, uint64_t *first, uint64_t *last);
@@ -97,6 +104,7 @@ struct copy_counts {
     uint64_t conflicting, unkept; /* unkept: those of them that are COPY_CONFLICT */
 };
 void copy_index_count(const struct copy_index *index, struct copy_counts *out);
+size_t copy_index_size(const struct copy_index *index); /* `all`, without counting */
 
 /* The same for each label. out has COPY_LABELS members, which start as zero. */
 void copy_index_count_labels(const struct copy_index *index, struct copy_counts *out);
@@ -124,6 +132,9 @@ bool copy_index_is_renamed(const struct copy_index *index, uint64_t seq);
 
 /* With keeps_newest: the successor's last sequence on this message's subject; 0 if none. */
 uint64_t copy_index_newest(const struct copy_index *index, uint64_t seq);
+
+/* With keeps_newest: a value of the caller's for this message's subject, 0 at first. Otherwise NULL. */
+uint32_t *copy_index_slot(struct copy_index *index, uint64_t seq);
 
 /* With keeps_newest: true if both messages have the same subject. */
 bool copy_index_is_kin(const struct copy_index *index, uint64_t seq, uint64_t other);

@@ -4,8 +4,8 @@
  * How:   index the fenced stream's messages after the last replicated one, then compare the
  *        successor's messages from that point with the index. A later comparison reads only new
  *        messages, and none once nothing is missing. Payloads are read only where ids do not decide, or
- *        where they can be kept for the copy.
- * Rules: a successor that is a bucket (bucket.h) is read from its start, so that an old value never
+ *        where they can be kept for the copy. A large successor is searched (copying_search.c).
+ * Rules: a successor that is a bucket (bucket.h) counts from its start, so that an old value never
  *        overwrites a newer one. With "workqueue" or "interest" retention a stream's history is
  *        unknown, so it is refused unless the options allow it. After a power loss, a region may
  *        have lost replicated messages and reused their sequences; the new messages are recognised
@@ -309,16 +309,6 @@ static enum fs_status query_all(struct copying *copying, struct queried_stream *
 
 /* ---- reading ---- */
 
-struct scan {
-    struct stream_range range;
-    const char *what;
-    enum fs_status (*take)(struct copying *copying, const struct stream_message *message,
-                           bool is_bare, struct err *err);
-    uint64_t *read; /* receives the last sequence that was read */
-    bool is_own;
-    struct held_range *held; /* receives the messages; may be NULL */
-};
-
 /* About how much a range holds, by the stream's average message. */
 static uint64_t estimate_bytes(const struct stream_state *state, uint64_t first, uint64_t last)
 {
@@ -336,7 +326,15 @@ struct stream_range copying_own_range(const struct copying *copying, uint64_t fi
                                  .is_queue = copying->is_queue};
 }
 
-static enum fs_status scan_range(struct copying *copying, const struct scan *scan, struct err *err)
+void copying_count_read(struct copying *copying)
+{
+    copying->read++;
+    if (copying->options.read != NULL) {
+        atomic_fetch_add(copying->options.read, 1);
+    }
+}
+
+enum fs_status copying_scan(struct copying *copying, const struct copy_scan *scan, struct err *err)
 {
     struct copy_reader reader;
     struct stream_message message = {0};
@@ -355,10 +353,7 @@ static enum fs_status scan_range(struct copying *copying, const struct scan *sca
         held_range_add(scan->held, &message);
         status = scan->take(copying, &message, range->is_bare, err);
         *scan->read = status == ST_OK ? message.seq : *scan->read;
-        copying->read++;
-        if (copying->options.read != NULL) {
-            atomic_fetch_add(copying->options.read, 1);
-        }
+        copying_count_read(copying);
         first = first == 0 ? message.seq : first;
         copying_report_progress(copying, scan->what, message.seq - first + 1,
                                 range->last >= first ? range->last - first + 1 : 0);
@@ -406,6 +401,7 @@ static enum fs_status add_own(struct copying *copying, const struct stream_messa
     status = status == ST_OK ? copy_index_add(copying->index, dated, err) : status;
     if (status == ST_OK) {
         copy_index_mark(copying->index, &mark);
+        subject_search_add(copying->search, message->subject);
     }
     if (status == ST_OK && copying->conditions != NULL &&
         !conditions_add(copying->conditions, message, seq)) {
@@ -518,26 +514,26 @@ static enum fs_status take_payload(struct copying *copying, const struct stream_
 static enum fs_status compare_again(struct copying *copying, struct err *err)
 {
     uint64_t read = 0, first = 0, last = 0;
-    struct scan scan = {.range = {.region = copying->options.successor_region,
-                                  .stream = copying->options.successor,
-                                  .is_queue = copying->is_successor_queue},
-                        .what = "messages without an id compared",
-                        .take = take_successors,
-                        .read = &read};
+    struct copy_scan scan = {.range = {.region = copying->options.successor_region,
+                                       .stream = copying->options.successor,
+                                       .is_queue = copying->is_successor_queue},
+                             .what = "messages without an id compared",
+                             .take = take_successors,
+                             .read = &read};
     if (!copy_index_again(copying->index, &scan.range.first, &scan.range.last)) {
         return ST_OK;
     }
     scan.range.bytes = estimate_bytes(&copying->successor_state, scan.range.first, scan.range.last);
     enum fs_status status = ST_OK;
     if (copy_index_unread(copying->index, &first, &last)) {
-        const struct scan own = {.range = copying_own_range(copying, first, last),
-                                 .what = "messages without an id read",
-                                 .take = take_payload,
-                                 .read = &read,
-                                 .is_own = true};
-        status = scan_range(copying, &own, err);
+        const struct copy_scan own = {.range = copying_own_range(copying, first, last),
+                                      .what = "messages without an id read",
+                                      .take = take_payload,
+                                      .read = &read,
+                                      .is_own = true};
+        status = copying_scan(copying, &own, err);
     }
-    status = status == ST_OK ? scan_range(copying, &scan, err) : status;
+    status = status == ST_OK ? copying_scan(copying, &scan, err) : status;
     if (status != ST_OK) { /* the index is half matched, so start over */
         copying_forget(copying);
     }
@@ -579,7 +575,7 @@ static enum fs_status find_overwritten(struct copying *copying, const struct str
 static enum fs_status read_replicated(struct copying *copying, struct err *err)
 {
     uint64_t read = 0, replicated_seq = copying->replicated_seq;
-    const struct scan before = {
+    const struct copy_scan before = {
         .range = {.region = copying->read_region,
                   .stream = copying->options.stream,
                   .first = replicated_seq > REPLAYED_MOST ? replicated_seq - REPLAYED_MOST + 1 : 1,
@@ -589,7 +585,7 @@ static enum fs_status read_replicated(struct copying *copying, struct err *err)
         .take = take_before,
         .read = &read,
         .is_own = true};
-    enum fs_status status = scan_range(copying, &before, err);
+    enum fs_status status = copying_scan(copying, &before, err);
     if (status != ST_OK) {
         copying_forget(copying);
     }
@@ -705,6 +701,10 @@ static enum fs_status begin(struct copying *copying, const struct queried_stream
     if (beginning.status != ST_OK) {
         return beginning.status;
     }
+    if (!successors->keeps_newest && !copying->is_successor_queue) {
+        copying_find_copies(copying, successors->state.last_seq);
+    }
+    copying->search = copying_may_search(copying, &successors->state) ? subject_search_new() : NULL;
     const struct stream_range written = {.region = options->successor_region,
                                          .stream = options->successor,
                                          .first = options->successor_seq + 1,
@@ -724,7 +724,7 @@ static enum fs_status begin(struct copying *copying, const struct queried_stream
 /* Index what the fenced stream has gained. A queue's consumers may remove messages at any time. */
 static enum fs_status read_own(struct copying *copying, struct err *err)
 {
-    struct scan scan = {
+    struct copy_scan scan = {
         .range = copying_own_range(copying, copying->stream_read + 1,
                                    copying->state.messages > 0 ? copying->state.last_seq : 0),
         .what = "messages read",
@@ -737,7 +737,7 @@ static enum fs_status read_own(struct copying *copying, struct err *err)
     }
     scan.range.after_ns = copying->after_ns;
     scan.range.is_bare = is_plain && scan.held == NULL && scan.range.bytes > STREAM_SMALL_BYTES;
-    enum fs_status status = scan_range(copying, &scan, err);
+    enum fs_status status = copying_scan(copying, &scan, err);
     if (status == ST_OK && scan.held != NULL) {
         copying->held = scan.held;
     } else {
@@ -746,20 +746,26 @@ static enum fs_status read_own(struct copying *copying, struct err *err)
     return status;
 }
 
+static void end_search(struct copying *copying)
+{
+    subject_search_free(copying->search);
+    copying->search = NULL;
+}
+
 /* Read what both streams have gained since the last comparison. */
 static enum fs_status read_new(struct copying *copying, struct err *err)
 {
     const struct copying_options *options = &copying->options;
-    struct scan successor = {.range = {.region = options->successor_region,
-                                       .stream = options->successor,
-                                       .first = copying->successor_read + 1,
-                                       .last = copying->successor_state.last_seq,
-                                       .is_queue = copying->is_successor_queue,
-                                       .catches_up = copying->filter.keeps_newest,
-                                       .is_bare = !copying->is_successor_queue},
-                             .what = "messages compared",
-                             .take = take_successors,
-                             .read = &copying->successor_read};
+    struct copy_scan successor = {.range = {.region = options->successor_region,
+                                            .stream = options->successor,
+                                            .first = copying->successor_read + 1,
+                                            .last = copying->successor_state.last_seq,
+                                            .is_queue = copying->is_successor_queue,
+                                            .catches_up = copying->filter.keeps_newest,
+                                            .is_bare = !copying->is_successor_queue},
+                                  .what = "messages compared",
+                                  .take = take_successors,
+                                  .read = &copying->successor_read};
     struct copy_counts counts;
     successor.range.bytes =
         estimate_bytes(&copying->successor_state, successor.range.first, successor.range.last);
@@ -773,14 +779,17 @@ static enum fs_status read_new(struct copying *copying, struct err *err)
     bool has_conditions = conditions_exist(copying->conditions);
     if (copying->is_successor_queue ? has_conditions && counts.missing > 0
                                     : (copying->is_compared ? counts.missing : counts.all) > 0) {
-        status = scan_range(copying, &successor, err);
+        status = copying_search(copying, &successor, err);
     }
     status = status == ST_OK ? compare_again(copying, err) : status;
     if (status == ST_OK && has_conditions) {
         conditions_note_end(copying->conditions, copying->successor_state.last_seq);
         copy_index_find_conflicts(copying->index);
     }
-    copying->is_compared = copying->is_compared || status == ST_OK;
+    if (status == ST_OK) {
+        copying->is_compared = true;
+        end_search(copying);
+    }
     return status;
 }
 
@@ -826,6 +835,7 @@ void copying_forget(struct copying *copying)
 {
     copying_await_closer(copying);
     copying_release_held(copying);
+    end_search(copying);
     copy_index_free(copying->index);
     replayed_free(copying->replayed);
     schedule_table_free(copying->schedules);

@@ -40,8 +40,9 @@ struct copying_options {
     bool is_across_domains;
     bool holds_conflicts; /* do not copy a message whose condition has failed (conditions.h) */
     uint64_t
-        skips_most; /* PLAN_SKIPS; 0 copies the finished messages of a stream that keeps them */
-    bool will_send; /* copying_send() follows, so a comparison keeps the payloads if they fit */
+        skips_most;  /* PLAN_SKIPS; 0 copies the finished messages of a stream that keeps them */
+    bool is_resumed; /* an interrupted run may have stored copies without a record */
+    bool will_send;  /* copying_send() follows, so a comparison keeps the payloads if they fit */
     const atomic_bool *is_stopping; /* set: stop between two messages; NULL never */
     void (*on_status)(void *context, const char *text); /* progress, each second; may be NULL */
     /* Returns the label under which copying_count_labels() counts a message; may be NULL. */
@@ -54,7 +55,7 @@ struct copying;
 
 /* The options' strings are borrowed, except region and recorded_in. NULL without memory. */
 struct copying *copying_new(const struct copying_options *options);
-/* For a COPY step's streams. Of rest, only api, assumed and the members from will_send on are used. */
+/* For a COPY step's streams. Of rest, only api, assumed and the members from is_resumed on are used. */
 struct copying *copying_for_step(const struct plan_step *step, const struct copying_options *rest);
 void copying_free(struct copying *copying); /* NULL is fine */
 
@@ -91,6 +92,8 @@ struct copying_state {
     uint64_t read;                   /* messages read from both streams, as a progress measure */
     struct tail_record record, goal; /* with what is copied now, and with all that can be */
     bool is_record_stale;            /* the mirror has to be given `record` */
+    struct tail_record opening;      /* the stored one, with its copies_from */
+    bool is_opening_stale;           /* the mirror has to be given that before any copy is sent */
     bool has_holder, has_record;     /* that stream exists, and has a record */
     struct plan_recovery recovery;   /* what is still missing at the goal */
     bool lacks_conditions;           /* as in plan_tail */

@@ -1,5 +1,5 @@
 /*
- * copying_impl.h - the state that copying.c and copying_send.c share.
+ * copying_impl.h - the state that copying.c and the other files of a copy share.
  */
 #ifndef FARSHORE_ACTIONS_COPYING_IMPL_H
 #define FARSHORE_ACTIONS_COPYING_IMPL_H
@@ -13,6 +13,7 @@
 #include "held_range.h"
 #include "import_file.h"
 #include "short_range.h"
+#include "subject_search.h"
 #include "tail_filter.h"
 
 struct copying {
@@ -30,7 +31,11 @@ struct copying {
     struct replayed *replayed;        /* has the same lifetime as the index */
     struct schedule_table *schedules; /* likewise: the successor's; NULL if it cannot have any */
     struct conditions *conditions;    /* likewise; NULL for a bucket, or without holds_conflicts */
-    struct held_range *held;          /* of the fenced stream, until the next copy; may be NULL */
+    struct subject_search
+        *search;             /* until the first comparison ends; NULL: read all of the successor */
+    int64_t span_end_ns;     /* of the span that the search is reading */
+    uint64_t copies_from;    /* as in the record of the tail, which may not have it yet */
+    struct held_range *held; /* of the fenced stream, until the next copy; may be NULL */
     uint64_t earlier_refused_seq; /* the last refused message of an earlier failover; 0 if none */
     struct stream_state state, successor_state;
     uint64_t replicated_seq; /* messages up to this sequence were replicated */
@@ -82,6 +87,32 @@ enum fs_status copy_reader_next(struct copy_reader *reader, struct stream_messag
 /* Far from the servers, it does not wait until the consumer is deleted. copying_await_closer() does. */
 void copy_reader_close(struct copy_reader *reader);
 void copying_await_closer(struct copying *copying);
+
+struct copy_scan {
+    struct stream_range range;
+    const char *what;
+    /* ST_END: the rest of the range is not needed. */
+    enum fs_status (*take)(struct copying *copying, const struct stream_message *message,
+                           bool is_bare, struct err *err);
+    uint64_t *read; /* receives the last sequence that was read */
+    bool is_own;
+    struct held_range *held; /* receives the messages; may be NULL */
+};
+
+enum fs_status copying_scan(struct copying *copying, const struct copy_scan *scan, struct err *err);
+
+/* Count one more message as read, for the progress. */
+void copying_count_read(struct copying *copying);
+
+/* Before the first message is indexed: true if the successor is worth copying->search. */
+bool copying_may_search(const struct copying *copying, const struct stream_state *successor);
+
+/* Compare as the scan of the successor would, but with copying->search read only what can matter. */
+enum fs_status copying_search(struct copying *copying, const struct copy_scan *whole,
+                              struct err *err);
+
+/* Before the first comparison with a successor that is no bucket or queue: set copying->copies_from. */
+void copying_find_copies(struct copying *copying, uint64_t successor_last);
 
 /* Give back the memory of copying->held. */
 void copying_release_held(struct copying *copying);

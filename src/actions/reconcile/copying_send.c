@@ -164,8 +164,8 @@ static enum fs_status take_reply(struct sender *sender, struct flight *flight,
     }
     if (status == ST_AGAIN && flight->key != NULL) {
         sender->must_compare = sender->must_compare || scope != NULL;
-        status = bulk_get_last(sender->writer, sender->copying->options.successor,
-                               scope != NULL ? scope : flight->key, flight->number, err);
+        status = bulk_get(sender->writer, sender->copying->options.successor,
+                          scope != NULL ? scope : flight->key, BULK_LAST, flight->number, err);
         flight->is_overtaken = true;
         if (status == ST_OK) {
             return ST_OK;
@@ -201,18 +201,13 @@ static enum fs_status take_answer(struct sender *sender, struct err *err)
 
 /* ---- messages ---- */
 
+/* A key has at most one flight. Its slot names the last one, which another key may have taken since. */
 static bool has_subject_in_flight(const struct sender *sender, uint64_t seq)
 {
-    if (!copy_index_is_kin(sender->copying->index, seq, seq)) {
-        return false; /* not a bucket */
-    }
-    for (uint64_t i = sender->oldest; i < sender->number; i++) {
-        const struct flight *flight = &sender->flights[i % IN_FLIGHT_MOST];
-        if (flight->is_out && copy_index_is_kin(sender->copying->index, flight->seq, seq)) {
-            return true;
-        }
-    }
-    return false;
+    const uint32_t *slot = copy_index_slot(sender->copying->index, seq);
+    const struct flight *flight = slot != NULL ? &sender->flights[*slot] : NULL;
+    return flight != NULL && flight->is_out &&
+           copy_index_is_kin(sender->copying->index, flight->seq, seq);
 }
 
 /* True if a message in flight can change this one's condition, or may be rejected as its predecessor. */
@@ -413,7 +408,8 @@ static enum fs_status publish(struct sender *sender, const struct stream_message
         return status;
     }
     const char *subject = NULL;
-    bool is_keyed = copy_index_is_kin(copying->index, message->seq, message->seq);
+    uint32_t *slot = copy_index_slot(copying->index, message->seq);
+    bool is_keyed = slot != NULL;
     /* An increment is sent without its old sum. It gets a new one, so only a "recon:" id identifies it. */
     if (sender->has_counters && !copying->is_successor_queue) {
         (void)copy_index_rename(copying->index, message->seq);
@@ -449,6 +445,9 @@ static enum fs_status publish(struct sender *sender, const struct stream_message
                                                                            .key = key,
                                                                            .condition = condition,
                                                                            .is_out = true};
+        if (is_keyed) {
+            *slot = (uint32_t)(sender->number % IN_FLIGHT_MOST);
+        }
         sender->number++;
         sender->out++;
         sender->bytes += message->length;

@@ -240,11 +240,35 @@ enum fs_status copying_read_heads(struct copying *copying, struct err *err)
     return status;
 }
 
+void copying_find_copies(struct copying *copying, uint64_t successor_last)
+{
+    const struct tail_record *record = &copying->record;
+    bool is_unused = !record->is_reconciled && !record->is_late && record->imported_seq == 0 &&
+                     record->mirrored_last == 0;
+    uint64_t from = copying->copies_from > 0 ? copying->copies_from : record->copies_from;
+    if (!copying_is_of_deleted(copying) || copying->options.delivers || !copying->has_record) {
+        return;
+    }
+    /* Releases up to 0.7.0 did not note where their copies begin. */
+    if (from == 0 && is_unused) {
+        from = (copying->options.is_resumed ? copying->options.successor_seq : successor_last) + 1;
+    }
+    copying->copies_from = from <= successor_last ? from : successor_last + 1;
+}
+
+/* The stored record, with the place of the copies. */
+static struct tail_record record_before(const struct copying *copying)
+{
+    struct tail_record record = copying->record;
+    record.copies_from = copying->copies_from > 0 ? copying->copies_from : record.copies_from;
+    return record;
+}
+
 /* The record once the source's messages are copied: all, or up to the origin's sequence `last`. */
 static struct tail_record record_after(const struct copying *copying, bool is_all, uint64_t last)
 {
     const struct tail_filter *filter = &copying->filter;
-    struct tail_record record = copying->record;
+    struct tail_record record = record_before(copying);
     const struct stream_state files = copying_imported(copying);
     if (files.messages > 0) {
         tail_record_add_import(&record, is_all ? files.last_seq : last, &copying->gaps);
@@ -315,6 +339,8 @@ void copying_account(const struct copying *copying, struct copying_state *out)
     /* A mirror from a release without records gets one only with an import. */
     out->is_record_stale = copying->has_mirror && (copying->has_record || out->record.has_gates) &&
                            !is_same_record(&out->record, &copying->record);
+    out->opening = record_before(copying);
+    out->is_opening_stale = out->opening.copies_from != copying->record.copies_from;
     out->has_holder = copying->has_mirror;
     out->has_record = copying->has_record;
     if (!copying->options.delivers) {

@@ -182,6 +182,7 @@ bool tail_record_parse(struct json_span object, struct tail_record *out)
         {"imported_seq", JSON_AS_U64(struct tail_record, imported_seq)},
         {"mirrored_first", JSON_AS_U64(struct tail_record, mirrored_first)},
         {"mirrored_last", JSON_AS_U64(struct tail_record, mirrored_last)},
+        {"copies_from", JSON_AS_U64(struct tail_record, copies_from)},
         {"replicas", JSON_AS_U64(struct tail_record, replicas)},
         {"written", JSON_AS_TIME(struct tail_record, written_ns)},
         {0}};
@@ -253,6 +254,9 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
     if (record->mirrored_last > 0) {
         json_uint(&json, "mirrored_first", record->mirrored_first);
         json_uint(&json, "mirrored_last", record->mirrored_last);
+    }
+    if (record->copies_from > 0) {
+        json_uint(&json, "copies_from", record->copies_from);
     }
     if (record->written_ns > 0) {
         json_time(&json, "written", record->written_ns);

@@ -71,7 +71,8 @@ struct tail_record {
     uint64_t replicas;                      /* of the origin, as its folders say; 0 if unknown */
     struct tail_replica read[TAIL_REPLICAS_MOST];
     size_t read_count;
-    int64_t written_ns; /* UTC: a bucket's newest message from after the failover; 0 if none */
+    uint64_t copies_from; /* in the new stream, no copy has a lower sequence; 0 if not noted */
+    int64_t written_ns;   /* UTC: a bucket's newest message from after the failover; 0 if none */
 
     bool is_late; /* it is stored under TAIL_RECORD_LATE_KEY */
 };

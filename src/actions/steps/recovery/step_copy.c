@@ -187,8 +187,10 @@ static bool append_history_gap(struct step_ctx *ctx)
 static enum fs_status begin_copying(struct step_ctx *ctx, struct err *err)
 {
     if (state_of(ctx)->copying == NULL) {
+        bool is_resumed = ctx->options != NULL && ctx->options->logged != NULL;
         state_of(ctx)->copying = copying_for_step(
             step_to_read(ctx), &(struct copying_options){.api = ctx->api,
+                                                         .is_resumed = is_resumed,
                                                          .will_send = true,
                                                          .is_stopping = ctx->is_stopping,
                                                          .on_status = ctx->on_status,
@@ -425,6 +427,68 @@ static enum step_check check_copied(struct step_ctx *ctx)
     return STEP_CHECK_YES;
 }
 
+static bool note_progress(struct step_ctx *ctx, const struct queue_progress *progress)
+{
+    struct strbuf note;
+    strbuf_init(&note, alloc_heap());
+    queue_progress_put(progress, &note);
+    struct pair_change change = {
+        .stream = ctx->step->expect, .kind = NOTE_COPIED, .note = note.text};
+    pair_store_change(ctx->api, &ctx->right, ctx->step->expect_region, &change, 1);
+    strbuf_destroy(&note);
+    return change.status == ST_OK;
+}
+
+/* Record the copy in a stream's present config: the mirror's, or across domains the fenced one's. */
+static enum fs_status store_record(struct step_ctx *ctx, const struct copying_state *state,
+                                   struct err *err)
+{
+    char mirror[STREAM_NAME_BYTES] = "";
+    struct stream_info info;
+    struct api_reply reply = {0};
+    struct strbuf body;
+    if (state->is_progress_stale && note_progress(ctx, &state->progress)) {
+        return ST_OK;
+    }
+    strbuf_init(&body, alloc_heap());
+    if (state->is_progress_stale) {
+        text_copy(mirror, sizeof(mirror), ctx->step->stream);
+    } else {
+        (void)step_planned_text(ctx, PLAN_RECORDED_IN, mirror, sizeof(mirror));
+    }
+    enum fs_status status = ST_OK;
+    if (step_query_info(ctx, mirror, &reply, &info) != STEP_CHECK_YES) {
+        status =
+            err_set(err, ST_TIMEOUT, "cannot read the config of %.100s: %.300s", mirror, ctx->text);
+    } else if (state->is_progress_stale) {
+        status = queue_progress_store(&state->progress, info.config.raw, &body, err);
+    } else {
+        status = tail_record_store(&state->record, info.config.raw, &body, err);
+    }
+    if (status == ST_OK) {
+        status = step_change(ctx, JS_SUBJECT(JS_STREAM_UPDATE, mirror), body.text, &reply, err);
+    }
+    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+        bool is_lasting = reply.outcome == OUTCOME_REFUSED && reply.code != API_LEADERLESS;
+        status =
+            err_set(err, is_lasting ? ST_REFUSED : ST_TIMEOUT,
+                    "cannot record the copy in the metadata of %.100s: %.300s", mirror, reply.text);
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    return status;
+}
+
+/* A later comparison looks for copies only from the recorded sequence on, so that is stored first. */
+static enum fs_status open_record(struct step_ctx *ctx, struct err *err)
+{
+    struct copying_state state;
+    copying_state(state_of(ctx)->copying, &state);
+    state.record = state.opening;
+    return state.is_opening_stale && state.counts.missing > 0 ? store_record(ctx, &state, err)
+                                                              : ST_OK;
+}
+
 /* Copy until nothing is missing or no progress is made. now receives the last state. */
 static enum fs_status copy_missing(struct step_ctx *ctx, struct copying_state *now, struct err *err)
 {
@@ -434,6 +498,7 @@ static enum fs_status copy_missing(struct step_ctx *ctx, struct copying_state *n
         before = *now;
         status = state_of(ctx)->is_compared ? ST_OK : copying_compare(state_of(ctx)->copying, err);
         state_of(ctx)->is_compared = false;
+        status = status == ST_OK ? open_record(ctx, err) : status;
         if (status == ST_OK) {
             status = copying_send(state_of(ctx)->copying, &ctx->right, err);
         }
@@ -558,58 +623,6 @@ enum fs_status step_save_conflicts(struct step_ctx *ctx, struct err *err)
     return state.counts.missing == 0 && has_unsaved_conflicts(ctx, &state)
                ? save_rest(ctx, &state, err)
                : ST_OK;
-}
-
-static bool note_progress(struct step_ctx *ctx, const struct queue_progress *progress)
-{
-    struct strbuf note;
-    strbuf_init(&note, alloc_heap());
-    queue_progress_put(progress, &note);
-    struct pair_change change = {
-        .stream = ctx->step->expect, .kind = NOTE_COPIED, .note = note.text};
-    pair_store_change(ctx->api, &ctx->right, ctx->step->expect_region, &change, 1);
-    strbuf_destroy(&note);
-    return change.status == ST_OK;
-}
-
-/* Record the copy in a stream's present config: the mirror's, or across domains the fenced one's. */
-static enum fs_status store_record(struct step_ctx *ctx, const struct copying_state *state,
-                                   struct err *err)
-{
-    char mirror[STREAM_NAME_BYTES] = "";
-    struct stream_info info;
-    struct api_reply reply = {0};
-    struct strbuf body;
-    if (state->is_progress_stale && note_progress(ctx, &state->progress)) {
-        return ST_OK;
-    }
-    strbuf_init(&body, alloc_heap());
-    if (state->is_progress_stale) {
-        text_copy(mirror, sizeof(mirror), ctx->step->stream);
-    } else {
-        (void)step_planned_text(ctx, PLAN_RECORDED_IN, mirror, sizeof(mirror));
-    }
-    enum fs_status status = ST_OK;
-    if (step_query_info(ctx, mirror, &reply, &info) != STEP_CHECK_YES) {
-        status =
-            err_set(err, ST_TIMEOUT, "cannot read the config of %.100s: %.300s", mirror, ctx->text);
-    } else if (state->is_progress_stale) {
-        status = queue_progress_store(&state->progress, info.config.raw, &body, err);
-    } else {
-        status = tail_record_store(&state->record, info.config.raw, &body, err);
-    }
-    if (status == ST_OK) {
-        status = step_change(ctx, JS_SUBJECT(JS_STREAM_UPDATE, mirror), body.text, &reply, err);
-    }
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        bool is_lasting = reply.outcome == OUTCOME_REFUSED && reply.code != API_LEADERLESS;
-        status =
-            err_set(err, is_lasting ? ST_REFUSED : ST_TIMEOUT,
-                    "cannot record the copy in the metadata of %.100s: %.300s", mirror, reply.text);
-    }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    return status;
 }
 
 static enum fs_status copy_and_record(struct step_ctx *ctx, struct copying_state *state,

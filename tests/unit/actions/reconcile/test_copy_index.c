@@ -350,6 +350,76 @@ static void a_write_during_the_comparison_is_newer_by_any_clock(void **state)
     assert_int_equal(counts.old, 1);
 }
 
+/* The key went idle, busy, idle within a second, and only the last value was not replicated. */
+static void a_repeated_value_is_not_the_replicated_one(void **state)
+{
+    char large[1000] = "";
+    memset(large, 'x', sizeof(large) - 1);
+    const struct {
+        const char *id, *value;
+    } kinds[] = {{NULL, "idle"}, {"w1-idle", "idle"}, {NULL, large}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
+        begin_with(true);
+        add(101, 1, "kv.w1", kinds[i].id, kinds[i].value);
+        compare_one(99, 0, "kv.w1", kinds[i].id, kinds[i].value);
+        compare_one(100, 0.5, "kv.w1", NULL, "busy");
+        assert_int_equal(copy_index_fate(index_, 101), COPY_MISSING);
+        assert_int_equal(copy_index_newest(index_, 101), 100);
+    }
+}
+
+static void equal_chunks_of_an_object_are_different_messages(void **state)
+{
+    (void)state;
+    begin_with(true);
+    add(101, 0, "$O.files.C.a", NULL, "0000");
+    add(102, 0, "$O.files.C.a", NULL, "0000");
+    compare_one(100, 0, "$O.files.C.a", NULL, "0000");
+    assert_int_equal(counts.missing, 2);
+    compare_one(150, 900, "$O.files.C.a", "recon:OLD:101", "0000");
+    assert_true(counts.there == 1 && copy_index_next(index_, 0) == 102);
+}
+
+static void a_tail_mirrors_own_sequence_names_no_replicated_message(void **state)
+{
+    (void)state;
+    begin_bucket("TAIL", "X", NULL);
+    add(100, 0, "a", NULL, "1");
+    copy_index_mark(index_, &(struct copy_mark){.origin_seq = 101});
+    compare_one(100, 0, "a", NULL, "1");
+    assert_int_equal(counts.missing, 1);
+}
+
+/* The origin lost message 100 and reused its sequence. It still has 99. */
+static void after_a_rollback_sequence_and_time_name_a_replicated_message(void **state)
+{
+    (void)state;
+    begin_with(true);
+    add(99, 0, "a", NULL, "1");
+    add(100, 1, "b", NULL, "1");
+    compare_one(99, 0, "a", NULL, "1");
+    compare_one(100, 0.1, "b", NULL, "1");
+    assert_int_equal(copy_index_fate(index_, 99), COPY_THERE);
+    assert_int_equal(copy_index_fate(index_, 100), COPY_MISSING);
+}
+
+/* The run was interrupted after the first of two values that have the same id. */
+static void a_copy_stands_only_for_the_value_that_it_names(void **state)
+{
+    static const char headers[] = "Nats-Msg-Id\0idle\0Farshore-Copy-Of\0recon:OLD:101";
+    struct stream_message copy = message(150, 900, "a", NULL, "idle");
+    (void)state;
+    begin_with(true);
+    add(101, 0, "a", "idle", "idle");
+    add(102, 100, "a", "busy", "busy");
+    add(103, 200, "a", "idle", "idle");
+    copy.headers = headers;
+    copy.header_bytes = sizeof(headers);
+    compare(&copy, 1);
+    assert_true(counts.there == 1 && counts.missing == 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +441,14 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_copy_of_an_older_value_is_no_newer_write, begin, end),
         cmocka_unit_test_setup_teardown(an_expired_value_does_not_bring_back_the_one_it_replaced,
                                         begin, end),
+        cmocka_unit_test_setup_teardown(a_repeated_value_is_not_the_replicated_one, begin, end),
+        cmocka_unit_test_setup_teardown(equal_chunks_of_an_object_are_different_messages, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_tail_mirrors_own_sequence_names_no_replicated_message,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(
+            after_a_rollback_sequence_and_time_name_a_replicated_message, begin, end),
+        cmocka_unit_test_setup_teardown(a_copy_stands_only_for_the_value_that_it_names, begin, end),
         cmocka_unit_test_setup_teardown(many_subjects_keep_their_rows, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

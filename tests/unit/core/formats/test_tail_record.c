@@ -18,6 +18,7 @@ static void it_is_read_back_and_leaves_the_config_alone(void **state)
                                        .origin_created_ns = INT64_C(1790000000123000000),
                                        .has_gates = true,
                                        .mirrored_first = 11,
+                                       .copies_from = 30,
                                        .mirrored_last = 12};
     struct tail_record read;
     struct strbuf config;
@@ -29,6 +30,7 @@ static void it_is_read_back_and_leaves_the_config_alone(void **state)
     assert_non_null(strstr(config.text, "{\"x\":1e3,\"metadata\":{\"a\":\"b\",\"farshore.tail\""));
     assert_true(tail_record_read(json_span_buf(&config), &read));
     assert_true(read.after_seq == 10 && read.origin_created_ns == record.origin_created_ns);
+    assert_int_equal(read.copies_from, 30);
     assert_true(tail_record_awaits_import(&read) && !read.is_reconciled);
     assert_int_equal(tail_record_missing(&read), 1);
     strbuf_destroy(&config);

@@ -1,0 +1,425 @@
+/*
+ * test_copying_search.c - a comparison with a large successor reads little, and misses nothing.
+ *
+ * The linker gives us a folder with the stranded messages, and a successor whose messages are computed
+ * from their sequences (CMakeLists.txt). With real servers it is tests/bench/reconcile_cost.py.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/client/bulk.h"
+#include "actions/reconcile/copying.h"
+#include "actions/reconcile/import_file.h"
+#include "actions/reconcile/refused_stream.h"
+#include "actions/reconcile/short_range.h"
+#include "farshore/base/base64.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/util/small_json.h"
+
+#define REPLICATED 100
+#define STRANDED 50
+#define LAST 100000 /* of the successor, which stores a message each second */
+#define FEW 2000    /* messages and lookups */
+#define DEATH_S 1000
+
+/* Differs from the ordinary messages. */
+struct special {
+    uint64_t seq;
+    const char *subject, *id, *body;
+};
+
+static struct {
+    bool is_bucket, has_ids, shares_subject, is_resumed, refuses_lookups;
+    struct tail_record record;
+    struct special specials[STRANDED + 1];
+    size_t special_count;
+    uint64_t next, last, work;
+    struct nats_event *replies[STRANDED];
+    size_t reply_count;
+} world;
+static struct copying_state state;
+
+static struct stream_message make(uint64_t seq, int64_t at_s, const char *subject, const char *id,
+                                  const char *body)
+{
+    static char headers[64];
+    int length = id != NULL ? snprintf(headers, sizeof(headers), "Nats-Msg-Id%c%s", 0, id) + 1 : 0;
+    return (struct stream_message){seq,  at_s * NS_PER_S, subject, headers, (size_t)length,
+                                   body, strlen(body)};
+}
+
+static struct stream_message stranded(uint64_t seq)
+{
+    static char subject[32], id[32], body[32];
+    (void)snprintf(subject, sizeof(subject), "s.%d", world.shares_subject ? 0 : (int)seq);
+    (void)snprintf(id, sizeof(id), "id-%d", (int)seq);
+    (void)snprintf(body, sizeof(body), "v%d", (int)seq);
+    return make(seq, DEATH_S, subject, world.has_ids ? id : NULL, body);
+}
+
+static struct stream_message stored(uint64_t seq)
+{
+    int64_t at_s = DEATH_S + (int64_t)seq - REPLICATED;
+    for (size_t i = 0; i < world.special_count; i++) {
+        const struct special *special = &world.specials[i];
+        if (special->seq == seq) {
+            return make(seq, at_s, special->subject, special->id, special->body);
+        }
+    }
+    return make(seq, at_s, "s.0", NULL, "other");
+}
+
+/* 0 if the subject has no such message. */
+static uint64_t look_up(const char *subject, uint64_t from)
+{
+    uint64_t found = 0;
+    if (strcmp(subject, "s.0") == 0) {
+        return from == BULK_LAST ? LAST : from;
+    }
+    for (size_t i = 0; i < world.special_count && (found == 0 || from == BULK_LAST); i++) {
+        const struct special *special = &world.specials[i];
+        found =
+            special->seq >= from && strcmp(special->subject, subject) == 0 ? special->seq : found;
+    }
+    return found;
+}
+
+static void put_base64(struct json_out *out, const char *key, const char *text)
+{
+    struct strbuf encoded;
+    strbuf_init(&encoded, alloc_heap());
+    base64_put(&encoded, text, strlen(text), BASE64_STANDARD);
+    json_text(out, key, encoded.text);
+    strbuf_destroy(&encoded);
+}
+
+static void put_reply(const struct stream_message *message, struct strbuf *text)
+{
+    char headers[96];
+    struct json_out out = json_out_object(text);
+    json_open(&out, "message", '{');
+    json_text(&out, "subject", message->subject);
+    json_uint(&out, "seq", message->seq);
+    json_time(&out, "time", message->at_ns);
+    if (message->header_bytes > 0) {
+        (void)snprintf(headers, sizeof(headers), "NATS/1.0\r\nNats-Msg-Id: %s\r\n\r\n",
+                       stream_message_header(message, "Nats-Msg-Id"));
+        put_base64(&out, "hdrs", headers);
+    }
+    put_base64(&out, "data", message->body);
+    json_close(&out, '}');
+    json_close(&out, '}');
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,misc-unused-parameters) */
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+__typeof__(api_read) __wrap_api_read;
+__typeof__(api_round_trip_ns) __wrap_api_round_trip_ns;
+__typeof__(bulk_payload) __wrap_bulk_payload;
+__typeof__(bulk_open_writer) __wrap_bulk_open_writer;
+__typeof__(bulk_close) __wrap_bulk_close;
+__typeof__(bulk_peers) __wrap_bulk_peers;
+__typeof__(bulk_get) __wrap_bulk_get;
+__typeof__(bulk_take) __wrap_bulk_take;
+__typeof__(short_range_fetch) __wrap_short_range_fetch;
+__typeof__(stream_reader_open) __wrap_stream_reader_open;
+__typeof__(stream_reader_next) __wrap_stream_reader_next;
+__typeof__(stream_reader_close) __wrap_stream_reader_close;
+__typeof__(import_reader_open) __wrap_import_reader_open;
+__typeof__(import_reader_next) __wrap_import_reader_next;
+__typeof__(import_reader_head) __wrap_import_reader_head;
+__typeof__(import_reader_close) __wrap_import_reader_close;
+__typeof__(refused_stream_walk) __wrap_refused_stream_walk;
+
+enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
+                               struct api_reply *reply, struct err *err)
+{
+    struct strbuf config;
+    const char *plain = JSON_BODY(JSON_TEXT("retention", "limits"),
+                                  JSON_INT("max_msgs_per_subject", world.is_bucket ? 5 : -1));
+    strbuf_init(&config, alloc_heap());
+    if (strstr(request->subject, "MIRROR") != NULL) {
+        assert_int_equal(tail_record_store(&world.record, json_span_text(plain), &config, NULL),
+                         ST_OK);
+    } else {
+        strbuf_put(&config, plain);
+    }
+    api_reply_end(reply);
+    strbuf_init(&reply->body, alloc_heap());
+    reply->outcome = OUTCOME_OK;
+    strbuf_printf(&reply->body,
+                  "{\"config\":%s,\"state\":{\"messages\":%d,\"bytes\":%d,\"first_seq\":1,"
+                  "\"last_seq\":%d}}",
+                  config.text, LAST, LAST * 50, LAST);
+    strbuf_destroy(&config);
+    return ST_OK;
+}
+
+int64_t __wrap_api_round_trip_ns(struct api *api, const char *region)
+{
+    return NS_PER_MS;
+}
+
+size_t __wrap_bulk_payload(struct api *api, const char *region)
+{
+    return 1 << 20;
+}
+
+enum fs_status __wrap_bulk_open_writer(struct api *api, const char *region, uint64_t numbers,
+                                       struct bulk **out, struct err *err)
+{
+    return ST_OK;
+}
+
+void __wrap_bulk_close(struct bulk *bulk)
+{
+    while (world.reply_count > 0) {
+        free(world.replies[--world.reply_count]);
+    }
+}
+
+size_t __wrap_bulk_peers(const struct bulk *bulk)
+{
+    return 100; /* so that the window is smaller than a round */
+}
+
+enum fs_status __wrap_bulk_get(struct bulk *bulk, const char *stream, const char *subject,
+                               uint64_t from, uint64_t number, struct err *err)
+{
+    uint64_t seq = look_up(subject, from);
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    if (seq == 0 || world.refuses_lookups) {
+        strbuf_printf(&text, "{\"error\":{\"err_code\":%d}}", seq == 0 ? 10037 : API_LEADERLESS);
+    } else {
+        const struct stream_message message = stored(seq);
+        put_reply(&message, &text);
+    }
+    struct nats_event *part = calloc(1, sizeof(*part) + text.length + 1);
+    assert_non_null(part);
+    part->number = number;
+    part->length = text.length;
+    memcpy(part->bytes, text.text, text.length);
+    world.replies[world.reply_count++] = part;
+    world.work++;
+    strbuf_destroy(&text);
+    return ST_OK;
+}
+
+/* The newest reply comes first. */
+enum fs_status __wrap_bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event **out,
+                                struct err *err)
+{
+    assert_true(world.reply_count > 0);
+    *out = world.replies[--world.reply_count];
+    return ST_OK;
+}
+
+struct short_range *__wrap_short_range_fetch(struct api *api, const struct stream_range *range)
+{
+    return NULL;
+}
+
+enum fs_status __wrap_stream_reader_open(struct stream_reader **out, struct api *api,
+                                         const struct stream_range *range, struct err *err)
+{
+    int64_t by_time = range->after_ns / NS_PER_S - DEATH_S + REPLICATED;
+    world.next = by_time > (int64_t)range->first ? (uint64_t)by_time : range->first;
+    world.last = range->last;
+    return ST_OK;
+}
+
+enum fs_status __wrap_stream_reader_next(struct stream_reader *reader, struct stream_message *out,
+                                         struct err *err)
+{
+    if (world.next > world.last) {
+        return ST_END;
+    }
+    *out = stored(world.next++);
+    world.work++;
+    return ST_OK;
+}
+
+void __wrap_stream_reader_close(struct stream_reader *reader)
+{
+}
+
+enum fs_status __wrap_import_reader_open(struct import_reader **out, struct json_span folders,
+                                         const struct stream_range *range, struct err *err)
+{
+    *out = (struct import_reader *)&world;
+    world.next = range->first;
+    return ST_OK;
+}
+
+enum fs_status __wrap_import_reader_next(struct import_reader *reader, struct stream_message *out,
+                                         struct err *err)
+{
+    *out = stranded(world.next++);
+    return out->seq <= REPLICATED + STRANDED ? ST_OK : ST_END;
+}
+
+struct json_span __wrap_import_reader_head(const struct import_reader *reader, size_t index)
+{
+    return json_span_text("{}");
+}
+
+void __wrap_import_reader_close(struct import_reader *reader)
+{
+}
+
+enum fs_status __wrap_refused_stream_walk(
+    struct api *api, const char *region, const char *origin,
+    enum fs_status (*take)(void *context, const struct stream_message *message, struct err *err),
+    void *context, struct err *err)
+{
+    return ST_OK;
+}
+#pragma GCC diagnostic pop
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,misc-unused-parameters) */
+
+static int begin(void **unused)
+{
+    (void)unused;
+    memset(&world, 0, sizeof(world));
+    world.record.after_seq = REPLICATED;
+    return 0;
+}
+
+/* In ascending order. */
+static void store(uint64_t seq, const char *subject, const char *id, const char *body)
+{
+    world.specials[world.special_count++] = (struct special){seq, subject, id, body};
+}
+
+static void store_copies(uint64_t first, int count)
+{
+    static char ids[STRANDED][32];
+    for (int i = 0; i < count; i++) {
+        (void)snprintf(ids[i], sizeof(ids[i]), "recon:S:%d", REPLICATED + 1 + i);
+        store(first + (uint64_t)i, "s.0", ids[i], "copy");
+    }
+}
+
+/* Compare twice, as a run does. */
+static void expect(uint64_t there, uint64_t old, uint64_t most_work)
+{
+    struct copying *copying =
+        copying_new(&(struct copying_options){.stream = "S",
+                                              .region = "rg1",
+                                              .successor = "S",
+                                              .successor_region = "rg2",
+                                              .successor_seq = REPLICATED,
+                                              .imports = "[{\"last_seq\":150}]",
+                                              .recorded_in = "S_MIRROR",
+                                              .holds_conflicts = true,
+                                              .is_resumed = world.is_resumed});
+    world.work = 0;
+    assert_int_equal(copying_compare(copying, NULL), ST_OK);
+    assert_int_equal(copying_compare(copying, NULL), ST_OK);
+    copying_state(copying, &state);
+    copying_free(copying);
+    assert_int_equal(state.counts.there, there);
+    assert_int_equal(state.counts.old, old);
+    assert_int_equal(state.counts.missing, STRANDED - there - old);
+    assert_in_range(world.work, 0, most_work);
+}
+
+static void without_ids_only_the_same_seconds_are_read(void **unused)
+{
+    (void)unused;
+    world.shares_subject = true;
+    store(REPLICATED + 2, "s.0", NULL, "v103");
+    store(REPLICATED + 3, "s.0", NULL, "v104");
+    expect(1, 0, FEW);
+    assert_true(state.is_opening_stale && !state.opening.is_reconciled);
+    assert_true(state.opening.copies_from == LAST + 1 && state.goal.copies_from == LAST + 1);
+}
+
+static void a_later_run_reads_only_the_copies(void **unused)
+{
+    (void)unused;
+    world.shares_subject = true;
+    world.record.copies_from = 50000;
+    store_copies(50000, STRANDED);
+    expect(STRANDED, 0, FEW);
+    assert_false(state.is_opening_stale);
+}
+
+static void a_killed_runs_copies_are_found(void **unused)
+{
+    (void)unused;
+    world.shares_subject = true;
+    world.record.copies_from = LAST - 500;
+    store_copies(LAST - 500, 20);
+    expect(20, 0, FEW);
+}
+
+static void copies_that_an_earlier_release_did_not_note_are_found(void **unused)
+{
+    (void)unused;
+    world.shares_subject = world.is_resumed = true;
+    store_copies(50000, 20);
+    expect(20, 0, LAST + FEW);
+    assert_int_equal(state.opening.copies_from, REPLICATED + 1);
+    world.is_resumed = false;
+    world.record.imported_seq = REPLICATED + 20;
+    expect(20, 0, LAST + FEW);
+    assert_false(state.is_opening_stale);
+}
+
+static void a_late_retry_is_found_by_its_subject(void **unused)
+{
+    (void)unused;
+    world.has_ids = true;
+    store(90, "s.102", "id-102", "v102"); /* replicated, so another message */
+    store(60000, "s.101", "id-7", "v007");
+    store(70000, "s.101", "id-101", "v101");
+    store(80000, "s.101", "id-8", "v008");
+    expect(1, 0, FEW);
+    world.refuses_lookups = true;
+    expect(1, 0, LAST + FEW);
+}
+
+static void a_late_retry_is_found_on_a_busy_subject(void **unused)
+{
+    (void)unused;
+    world.has_ids = world.shares_subject = true;
+    store(70000, "s.0", "id-101", "v101");
+    expect(1, 0, LAST + FEW);
+}
+
+static void only_a_buckets_stranded_keys_are_read(void **unused)
+{
+    (void)unused;
+    world.is_bucket = true;
+    store(REPLICATED, "s.101", NULL, "v101"); /* replicated, so another message */
+    store(REPLICATED + 1, "s.102", NULL, "v102");
+    store(50000, "s.103", "recon:S:103", "v103");
+    store(60000, "s.103", NULL, "newer");
+    store(70000, "s.104", NULL, "newer");
+    expect(2, 1, FEW);
+    assert_false(state.is_opening_stale);
+    world.refuses_lookups = true;
+    expect(2, 1, LAST + FEW);
+}
+
+#define TEST(name) cmocka_unit_test_setup(name, begin)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(without_ids_only_the_same_seconds_are_read),
+        TEST(a_later_run_reads_only_the_copies),
+        TEST(a_killed_runs_copies_are_found),
+        TEST(copies_that_an_earlier_release_did_not_note_are_found),
+        TEST(a_late_retry_is_found_by_its_subject),
+        TEST(a_late_retry_is_found_on_a_busy_subject),
+        TEST(only_a_buckets_stranded_keys_are_read),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
