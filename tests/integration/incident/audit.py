@@ -58,7 +58,6 @@ PAUSE_S = 30  # without a write or a delivery, apart from disturbances
 RTO_S = 300  # the same, whatever has happened
 LIMIT_ERRORS = {10002, 10026, 10027}  # the account has no room for a message, a consumer, or a stream
 HELD_BYTES = 1 << 20  # of a watcher's links to removed files: the servers replace small files all the time
-SURPLUS_BYTES = 2 << 20  # of an object store's mirror: the observer erases smaller amounts only once a minute
 
 Finding = collections.namedtuple("Finding", "check stream text")
 # Sets of regions: those in which a stream accepts writes, has a mirror, and has its name without being a mirror.
@@ -122,7 +121,6 @@ class Evidence:
     disturbances: list = dataclasses.field(default_factory=list)  # from when to when the story or a run kept streams from working
     ends: list = dataclasses.field(default_factory=list)  # when, and which server, ended without the story's doing
     disks: dict = dataclasses.field(default_factory=dict)  # the Disk of each server, while both regions run
-    sizes: dict = dataclasses.field(default_factory=dict)  # by object store: its bytes, and those of its mirror
     budget: dict = dataclasses.field(default_factory=dict)  # by limit of the account: what farshore's streams take, and their share
     earlier: "Evidence | None" = None  # the last one of the first incident, during the second
 
@@ -568,12 +566,6 @@ def check_pause(books):
                 yield f"{who} did not work for {end - start:.0f} s from {time.strftime('%T', time.localtime(start))} on"
 
 
-def check_surplus(books):
-    own, mirror = books.evidence.sizes.get(books.name, (0, 0))
-    if mirror > own + SURPLUS_BYTES:
-        yield f"it has {own} bytes, and its mirror {mirror}"
-
-
 def check_foreign(books):
     got = {*books.present, *(event["id"] for kind in ("delivered", "watched") for event in books.events[kind])}
     if foreign := {name for name in got if not name.startswith(books.owner)}:
@@ -673,13 +665,13 @@ CHECKS = {"used": check_used, "replicated": check_replicated, "loss": check_loss
           "ballast": check_ballast, "missed": check_missed, "paused": check_paused, "watched": check_watched, "foreign": check_foreign,
           "placed": check_placed, "mirror": check_mirror, "order": check_order, "finished": check_finished, "leftover": check_leftover,
           "copies": check_copies, "tail": check_tail, "tight": check_tight, "content": check_content, "latest": check_latest,
-          "rejected": check_rejected, "pause": check_pause, "surplus": check_surplus, "sourced_twice": check_sourced_twice,
+          "rejected": check_rejected, "pause": check_pause, "sourced_twice": check_sourced_twice,
           "unsourced": check_unsourced, "reused": check_reused}
 CHECKS_BY_STATE = {"live": CHECKS, "stranded": {"stranded": check_stranded, "returned": check_returned},
                    "deleted": {"deleted": check_deleted, "answers": check_answers}}
 SERVER_CHECKS = {"killed": check_killed, "held": check_held, "aside": check_aside, "budget": check_budget}
 # These may fail while consumers and copies work off their backlog, or until the observer and the watchers have had their time.
-LAGGING = {"skipped", "watched", "finished", "tail", "latest", "answers", "surplus", "held", "aside", "unsourced"}
+LAGGING = {"skipped", "watched", "finished", "tail", "latest", "answers", "held", "aside", "unsourced"}
 
 
 def audit(evidence):

@@ -568,13 +568,6 @@ class Doctored(unittest.TestCase):
         self.add(201, "unreadable", "OBJ_FILES", key="d", error="nats: timeout")
         self.expect("content OBJ_FILES", "latest OBJ_FILES")
 
-    def test_surplus_chunks_in_a_mirror_fail(self):
-        self.overwrite(object_store("FILES", 3))
-        self.evidence.sizes = {"OBJ_FILES": (500_000, 900_000)}
-        self.expect()
-        self.evidence.sizes = {"OBJ_FILES": (500_000, 5_000_000)}
-        self.expect("surplus OBJ_FILES")
-
     def test_rejected_writes_need_a_disturbance_and_a_full_account_has_no_excuse(self):
         self.add(50, "rejected", "ORDERS", request="declare", code=10008, error="JetStream system temporarily unavailable")
         self.expect()

@@ -146,12 +146,6 @@ class Site(Incident):
         """Evidence.disks. status() runs `farshore status`."""
         return {}
 
-    def read_sizes(self, home):
-        """Evidence.sizes."""
-        return {entry["name"]: tuple(retry(f"the size of {name}", lambda at=(name, region): self.find_stream(*at))["state"]["bytes"]
-                                     for name, region in ((entry["name"], home), (entry["name"] + self.suffix, other_of(home))))
-                for entry in self.streams if "objects" in entry}
-
     def read_budget(self):
         """Evidence.budget, by what the streams reserve."""
         made = {config["name"]: max(0, config["max_bytes"]) * config["num_replicas"] for region in ("east", "west")

@@ -151,7 +151,7 @@ class Story:
         if is_drained and is_protected:
             evidence.configs, evidence.tail_messages = site.read_copies()
         if is_protected:
-            evidence.disks, evidence.sizes = site.read_disks(self.responder.machine.status), site.read_sizes(place)
+            evidence.disks = site.read_disks(self.responder.machine.status)
         evidence.copies, evidence.sourced = tenants.locate(), workload.read_sourced(place, site.sourcing)
         return probes, evidence
 

@@ -38,6 +38,7 @@ DONE, STOPPED, REFUSED, KILLED = 0, 2, 3, -KILL  # how a run exits
 
 Goal = collections.namedtuple("Goal", "origins mirrors")  # their regions
 FAILED_OVER, HOME, SWITCHED = Goal("west", "west"), Goal("east", "west"), Goal("west", "east")
+LASTING_MARKS = ("farshore.auto", "farshore.no_gets")  # of the mirrors that farshore makes
 
 
 def skip_old_servers():
@@ -410,7 +411,7 @@ class Incident(Deployment):
         if mirror.get("mirror", {}).get("name") != name or mirror.get("subjects") or mirror["num_replicas"] != config["num_replicas"]:
             yield f"{name}_MIRROR is not a mirror of {name} with its replicas: {mirror}"
         if goal != FAILED_OVER:
-            if metadata := portable(mirror)["metadata"]:
+            if metadata := {key: value for key, value in portable(mirror)["metadata"].items() if key not in LASTING_MARKS}:
                 yield f"{name}_MIRROR still has the metadata {metadata}"
             tail = yield from placed(TAIL + name, goal.origins)
             if [source["name"] for source in tail.get("sources", ())] != [name]:
