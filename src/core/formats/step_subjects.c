@@ -98,7 +98,8 @@ DECLARE(delete,
 DECLARE(restore,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "RESTORE.{stream}"),
              APP(REQUIRED, JS_RESTORE_CHUNK "{stream}.*"), STREAM(SOMETIMES, "DELETE.{stream}"),
-             PROVES(SOMETIMES), LISTS(SOMETIMES, "{stream}"), JSZ(SOMETIMES)),
+             PROVES(SOMETIMES), LISTS(SOMETIMES, "{stream}"), JSZ(SOMETIMES),
+             STREAM(SOMETIMES, "UPDATE.{origin}")),
         .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
 DECLARE(open_restored, LIST(UPDATES), .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
 DECLARE(source, LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}")));
@@ -128,8 +129,8 @@ DECLARE(copy,
 DECLARE(remove,
         LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"), LISTS(REQUIRED, "{stream}"),
              LISTS(SOMETIMES, "{expect}"), PROVES(REQUIRED), JSZ(SOMETIMES), FETCHES("{stream}"),
-             COUNTS("{expect}"), STREAM(SOMETIMES, "MSG.GET.{expect}")),
-        .deletes_stream = true, .reclaim = MIRROR);
+             FETCHES("{expect}")),
+        .republishes = true, .deletes_stream = true, .reclaim = MIRROR);
 DECLARE(mirror, LIST(CREATES_MIRROR, STREAM(SOMETIMES, "DELETE.{stream}"), PROVES(SOMETIMES),
                      JSZ(SOMETIMES), STREAM(SOMETIMES, "MSG.GET.{expect}")));
 DECLARE(nudge, LIST(READS_BOTH, STREAM(REQUIRED, "LEADER.STEPDOWN.{stream}")));
@@ -268,7 +269,8 @@ DECLARE(move, LIST(STREAM(SOMETIMES, "LEADER.STEPDOWN.{stream}"), UPDATES,
                    APP(SOMETIMES, JS_ACCOUNT_INFO), JSZ(SOMETIMES), CANCELS(SOMETIMES)));
 DECLARE(renew_tail,
         LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(REQUIRED, "DELETE.{stream}"),
-             FEEDS("{origin}")),
+             FEEDS("{origin}"), STREAM(SOMETIMES, "MSG.GET.{stream}"),
+             STREAM(SOMETIMES, "MSG.GET.{origin}")),
         .any = TAIL);
 DECLARE(end_copy, LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"),
                        STREAM(SOMETIMES, "MSG.GET.{expect}")));
@@ -277,7 +279,8 @@ DECLARE(await_mirrors,
 DECLARE(supersede, LIST(STREAM(REQUIRED, "DELETE.{stream}")), .deletes_stream = true);
 DECLARE(delete_mirror,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}"),
-             UNFEEDS("{expect}")),
+             UNFEEDS("{expect}"), STREAM(SOMETIMES, "MSG.GET.{stream}"),
+             STREAM(SOMETIMES, "MSG.GET.{expect}")),
         .deletes_stream = true, .any = ORIGIN | MIRROR | TAIL);
 
 DECLARE(clear,

@@ -6,6 +6,7 @@ usage: switchover.py FARSHORE STOP_AT
 load    Streams of many kinds move there and back together, under load. Operator mode, TLS and two accounts.
 stops   Switchovers are killed, aborted, frozen or hindered, each with a stream of its own.
 homes   So are failbacks and demotes, after one outage.
+late    A fenced origin accepts a write after its drain, and a new plan finishes the switchover.
 second  After a switchover, the region that has the streams dies.
 """
 import failback_stops
@@ -45,5 +46,6 @@ def stops(scene):
 if __name__ == "__main__":
     plays.run(plays.Row("load", load, [*PRODUCTION, "--rate", "0"], has_observer=False),
               plays.Row("stops", stops, ["--rate", "0", "--streams", str(STOPS)]),
+              plays.Row("late", switchover_stops.written_late, ["--rate", "0", "--streams", "1"]),
               plays.Row("homes", failback_stops.play, ["--rate", "0", "--streams", str(failback_stops.STREAMS)]),
               plays.Row("second", second.play))

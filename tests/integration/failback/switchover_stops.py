@@ -1,10 +1,12 @@
 """Switchovers that are killed or hindered at a line of their journal, each on a stream of its own."""
+import base64
+import json
 import signal
 import time
 
 from failover_scene import Run
 from failover_stops import Streams, go_on
-from guards import AFTER_RESTART
+from guards import AFTER_KILLED_RUN, AFTER_RESTART
 from ledger import Wire
 from switchover_load import SETTLING
 
@@ -75,6 +77,40 @@ def written_meanwhile(scene, streams):
     scene.say.check(code == 2 and "was written to it" in last["text"], "the origin is not deleted: %s" % last["text"])
     scene.say.check(scene.ask("STREAM.INFO." + name)["state"]["messages"] == 2, "it has the message")
     streams.plans.clear()
+
+
+def written_late(scene):
+    """The successor has dropped both the drained message and the late one's sequence. Only the late one is copied."""
+    streams = begin(scene, 1)
+    name = streams.take()
+    heir, subject = name + "_MIRROR", name.lower() + ".a"
+    code, _ = Run(scene, *streams.words(name), stop='"kind":"outcome","step":"verify.').end()
+    scene.say.check(code == -signal.SIGKILL, "the run dies after the promotion")
+    fenced, promoted = (scene.ask("STREAM.INFO." + each)["config"] for each in (name, heir))
+    scene.say.check("_FENCED.%s/drained.1" % name in fenced["subjects"], "the origin is marked: %s" % fenced["subjects"])
+
+    def publish(stream, body):
+        scene.say.wait("%s has the subject" % stream, lambda: scene.owner(subject) == stream, 10)
+        wire = Wire(scene.port("rg1" if stream == name else "rg2"))
+        reply = wire.request(subject, body)
+        wire.close()
+        scene.say.check(reply and reply.get("stream") == stream, "%s stores %s: %s" % (stream, body, reply))
+
+    scene.ask("STREAM.UPDATE." + heir, {**promoted, "subjects": ["aside"]})
+    scene.ask("STREAM.UPDATE." + name, {**fenced, "subjects": [subject]})
+    publish(name, {"late": True})
+    scene.ask("STREAM.UPDATE." + name, fenced)
+    scene.ask("STREAM.UPDATE." + heir, {**promoted, "max_msgs": 2})
+    for number in range(3):
+        publish(heir, {"number": number})
+    streams.retry_on += AFTER_KILLED_RUN
+    streams.plan(name)
+    code, last = Run(scene, *streams.words(name)).end()
+    scene.say.check(code == 0, "a new plan finishes the switchover: %s" % last)
+    newest = scene.ask("STREAM.MSG.GET." + heir, {"last_by_subj": subject})["message"]
+    found = newest["seq"], json.loads(base64.b64decode(newest["data"]))
+    scene.say.check(found == (5, {"late": True}), "the successor has gained just the late write: %s" % (found,))
+    scene.say.check("mirror" in scene.ask("STREAM.INFO." + name)["config"], "the origin is a mirror")
 
 
 def deleted_by_hand(scene, streams):

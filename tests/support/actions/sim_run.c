@@ -8,6 +8,7 @@
 
 #include "actions/executor/executor.h"
 #include "actions/reconcile/copying.h"
+#include "actions/steps/moves/drain_mark.h"
 #include "actions/steps/step_state.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
@@ -100,6 +101,9 @@ static bool promote(struct step_ctx *ctx, struct sim_stream *stream)
                           : send_change(ctx, JS_STREAM_UPDATE, ctx->body);
     if (is_applied && !was_open && ctx->step > ctx->options->steps && before->kind == DO_FILL) {
         stream->last_seq += json_u64(json_span_text(plan_step_value(before, "gap")), "");
+    }
+    if (is_applied) {
+        drain_mark_origin(ctx);
     }
     return is_applied;
 }

@@ -10,6 +10,8 @@
 #include <string.h>
 #include <time.h>
 
+#include <openssl/evp.h>
+
 #include "actions/client/api_impl.h"
 #include "actions/streams/stream_reader.h"
 #include "farshore/base/assert.h"
@@ -230,7 +232,7 @@ void sim_publish(struct sim_stream *stream)
     unsigned id = owner->count++;
     owner->ledger[id] =
         (struct sim_entry){.at_ns = sim.now_ns += NS_PER_MS, .is_stray = stream->has_stale_replica};
-    append(stream, (struct sim_message){stream->last_seq + 1, id});
+    append(stream, (struct sim_message){stream->last_seq + 1, id, 0});
     struct sim_stream *tail = tail_mirror_name(stream->name, name) ? sim_find(name) : NULL;
     if (tail != NULL) {
         sim_replicate(tail, SIM_MESSAGES);
@@ -265,7 +267,7 @@ void sim_replicate(struct sim_stream *copy, unsigned most)
         struct sim_message message = origin->messages[i];
         if (is_tail && message.id >= copy->next_sourced) {
             copy->next_sourced = message.id + 1;
-            append(copy, (struct sim_message){copy->last_seq + 1, message.id});
+            append(copy, (struct sim_message){copy->last_seq + 1, message.id, message.seq});
         } else if (!is_tail && message.seq > copy->last_seq &&
                    message.seq >= copy->view.mirror.opt_start_seq) {
             append(copy, message);
@@ -284,7 +286,7 @@ void sim_reconcile(const struct sim_stream *from, uint64_t after_seq, struct sim
         unsigned id = from->messages[i].id;
         if (from->messages[i].seq > after_seq && !is_there[id] &&
             !owner_of(to)->ledger[id].is_excused) {
-            append(to, (struct sim_message){to->last_seq + 1, id});
+            append(to, (struct sim_message){to->last_seq + 1, id, 0});
         }
     }
 }
@@ -375,15 +377,23 @@ static unsigned index_of(const struct sim_stream *stream, uint64_t seq)
 static void get_message(const struct sim_stream *stream, struct json_span body,
                         struct api_reply *reply)
 {
-    char time[DURATION_TEXT_BYTES];
+    char time[DURATION_TEXT_BYTES], headers[2 * SIM_NAME_BYTES];
+    unsigned char encoded[4 * SIM_NAME_BYTES] = "";
     unsigned index = index_of(stream, json_u64(body, "seq"));
     if (index == stream->count) {
         refuse(reply, JS_ERR_NO_MESSAGE, "no message found");
         return;
     }
     (void)time_print_iso(time, sim_time_of(stream, index));
-    strbuf_printf(&reply->body, "{\"message\":{\"seq\":%" PRIu64 ",\"time\":\"%s\"}}",
-                  stream->messages[index].seq, time);
+    if (stream->messages[index].origin_seq > 0) {
+        int length = snprintf(headers, sizeof(headers),
+                              "NATS/1.0\r\nNats-Stream-Source: %s %" PRIu64 " > >\r\n\r\n",
+                              tail_mirror_origin(stream->name), stream->messages[index].origin_seq);
+        (void)EVP_EncodeBlock(encoded, (const unsigned char *)headers, length);
+    }
+    strbuf_printf(&reply->body,
+                  "{\"message\":{\"seq\":%" PRIu64 ",\"time\":\"%s\",\"hdrs\":\"%s\"}}",
+                  stream->messages[index].seq, time, (const char *)encoded);
 }
 
 static void list_consumers(const struct sim_stream *stream, struct strbuf *out)

@@ -36,7 +36,8 @@ enum sim_health {
 
 struct sim_message {
     uint64_t seq;
-    unsigned id; /* its index in the application's ledger */
+    unsigned id;         /* its index in the application's ledger */
+    uint64_t origin_seq; /* in a tail mirror */
 };
 
 struct sim_stream {

@@ -4,18 +4,23 @@
  * Why:   an application's create-or-update promotes the copy as soon as the servers allow it, and a
  *        promoted stream copies nothing more. So the interim stream's fence keeps a reserving subject
  *        (core/formats/move.h) until the drain has ended.
- * How:   normally this step only removes that subject. But nothing can reserve subjects without
- *        wildcards, and runs of older versions reserved none. If the copy was promoted before its
- *        drain, the messages that only the interim stream has are published to it first.
+ * How:   normally this step only replaces that subject with the mark of the drain (drain_mark.h). But
+ *        nothing can reserve subjects without wildcards, and a fence may have let a write through
+ *        after another run's drain. The messages that only the interim stream has are then published
+ *        to the promoted copy first.
  * Rules: while the reserving subject exists, the drain counts as unfinished, on any machine. A queue
  *        cannot show which messages it has had, so they may be published again, under their ids.
  * See:   plan_reclaim.c; tests/integration/keep_names/declaring.py
  */
+#include "step_unreserve.h"
+
 #include <inttypes.h>
 
+#include "actions/steps/moves/drain_mark.h"
 #include "actions/steps/step_state.h"
 #include "actions/streams/stream_reader.h"
 #include "farshore/actions/run.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/move.h"
@@ -76,7 +81,7 @@ enum fs_status step_find_dropped(struct step_ctx *ctx, struct json_span successo
     return status;
 }
 
-/* ---- a copy that was promoted early ---- */
+/* ---- a copy that was promoted without this run's drain ---- */
 
 /* The last sequence that a step of this run saw the copy mirror, or that the plan counts on. */
 static uint64_t last_seen_mirrored(const struct step_ctx *ctx)
@@ -109,22 +114,23 @@ static enum fs_status find_mirrored(struct step_ctx *ctx, const struct stream_in
                                     struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    if (!move_is_reserving(interim->config.raw) &&
-        successor->config.retention != RETENTION_LIMITS) {
-        *out = interim->state.last_seq;
-        return ST_OK;
-    }
+    uint64_t marked = 0, seen = last_seen_mirrored(ctx);
+    bool is_marked = drain_mark_read(interim->config.raw, &marked);
+    seen = marked > seen ? marked : seen;
     enum fs_status status = step_find_boundary(ctx, false, out, err);
     if (status != ST_OK) {
         return status;
     }
     enum step_check is_copy = STEP_CHECK_YES;
-    if (!step_has_planned(ctx, PLAN_SUCCESSOR_SEQ)) {
-        /* A promotion by restore frees the name for a moment. */
-        is_copy = step_check_of(*out > 0 || interim->state.messages == 0);
-    } else if (last_seen_mirrored(ctx) > *out) {
-        *out = last_seen_mirrored(ctx);
+    if (seen > *out) {
+        *out = seen;
         is_copy = is_still_copy(ctx, &interim->state, &successor->state, *out);
+    } else if (!is_marked && !step_has_planned(ctx, PLAN_SUCCESSOR_SEQ)) {
+        /* A promotion by restore frees the name for a moment. After a finished drain, the successor
+         * may have dropped every message that would show a common history. */
+        bool has_dropped = !move_is_reserving(interim->config.raw) &&
+                           successor->state.first_seq > interim->state.first_seq;
+        is_copy = step_check_of(*out > 0 || interim->state.messages == 0 || has_dropped);
     }
     return is_copy != STEP_CHECK_NO
                ? step_require(ctx, is_copy, err)
@@ -135,6 +141,16 @@ static enum fs_status find_mirrored(struct step_ctx *ctx, const struct stream_in
                      step->expect, step->stream);
 }
 
+/* REMOVE verifies that the successor still reaches the copies. */
+static enum fs_status keep_copied_to(struct step_ctx *ctx, struct err *err)
+{
+    char json[NUMBER_TEXT_BYTES];
+    struct stream_state successor = {0};
+    enum fs_status status = step_require(ctx, step_query_expected_state(ctx, &successor), err);
+    number_print_u64(json, successor.last_seq);
+    return status == ST_OK ? step_keep(ctx, STEP_COPIED_TO, json, err) : status;
+}
+
 static enum fs_status copy_rest(struct step_ctx *ctx, const struct stream_info *interim,
                                 const struct stream_info *successor, struct err *err)
 {
@@ -143,6 +159,7 @@ static enum fs_status copy_rest(struct step_ctx *ctx, const struct stream_info *
     const struct stream_state held = interim->state;
     uint64_t mirrored = 0, dropped = 0;
     enum fs_status status = find_mirrored(ctx, interim, successor, &mirrored, err);
+    status = status == ST_OK ? step_require(ctx, step_keep_mirrored(ctx, mirrored), err) : status;
     status = status == ST_OK ? step_find_dropped(ctx, successor->raw, &dropped, err) : status;
     uint64_t after = dropped < mirrored ? dropped : mirrored;
     if (status == ST_OK && after < held.last_seq) {
@@ -160,19 +177,18 @@ static enum fs_status copy_rest(struct step_ctx *ctx, const struct stream_info *
                                                               .context = ctx->listener});
         status = copy->copying != NULL ? step_copy_all(ctx, err)
                                        : err_set(err, ST_NO_MEMORY, "out of memory");
+        status = status == ST_OK ? keep_copied_to(ctx, err) : status;
     }
     /* REMOVE compares the streams at this sequence, so it must be one that they share. */
     return status == ST_OK ? step_keep_drained(ctx, &held, after < held.last_seq ? 0 : after, err)
                            : status;
 }
 
-/* Without this run's own drain, prove that the successor lacks nothing, or make it so. */
-static enum fs_status complete(struct step_ctx *ctx, const struct api_reply *described,
-                               struct err *err)
+enum fs_status step_complete_drain(struct step_ctx *ctx, const struct stream_info *fenced,
+                                   struct err *err)
 {
-    const struct stream_info interim = step_info_of(described);
     struct api_reply reply = {0};
-    enum step_check checked = step_query_replicas(ctx, interim.raw);
+    enum step_check checked = step_query_replicas(ctx, fenced->raw);
     checked = checked == STEP_CHECK_YES ? step_query_expected(ctx, &reply) : checked;
     const struct stream_info successor = step_info_of(&reply);
     enum fs_status status = step_require(ctx, checked, err);
@@ -180,26 +196,40 @@ static enum fs_status complete(struct step_ctx *ctx, const struct api_reply *des
         status = err_set(err, ST_REFUSED, "this run has not drained %.255s: plan again",
                          ctx->step->stream);
     }
-    status = status == ST_OK ? copy_rest(ctx, &interim, &successor, err) : status;
+    status = status == ST_OK ? copy_rest(ctx, fenced, &successor, err) : status;
     api_reply_end(&reply);
     return status;
+}
+
+void step_append_completion(struct step_ctx *ctx)
+{
+    const struct step_copy *copy = ctx->state;
+    struct copying_state state = {0};
+    if (copy != NULL && copy->copying != NULL) {
+        copying_state(copy->copying, &state);
+    }
+    if (state.copied > 0) {
+        step_append(ctx,
+                    "; %" PRIu64 " messages that may have missed the drain were added at the end "
+                    "of %.150s",
+                    state.copied, ctx->step->expect);
+    }
 }
 
 /* ---- the step ---- */
 
 static void describe(struct step_ctx *ctx)
 {
-    const struct step_copy *copy = ctx->state;
-    struct copying_state state = {0};
-    if (copy->copying == NULL) {
-        step_note(ctx, "%.200s has all messages of %.200s", ctx->step->expect, ctx->step->stream);
-        return;
-    }
-    copying_state(copy->copying, &state);
-    step_note(ctx,
-              "another client promoted %.150s early: %" PRIu64
-              " messages of %.150s were added at its end",
-              ctx->step->expect, state.copied, ctx->step->stream);
+    step_note(ctx, "%.150s has all messages of %.150s", ctx->step->expect, ctx->step->stream);
+    step_append_completion(ctx);
+}
+
+/* The last sequence that the successor is known to have mirrored. */
+static uint64_t drained_seq(const struct step_ctx *ctx)
+{
+    uint64_t drained = json_u64(json_span_text(step_value(ctx, STEP_DRAINED)), PLAN_SUCCESSOR_SEQ);
+    uint64_t seen = last_seen_mirrored(ctx);
+    return drained > seen ? drained : seen;
 }
 
 static enum step_check check_unreserved(struct step_ctx *ctx)
@@ -221,15 +251,20 @@ static enum fs_status execute_unreserve(struct step_ctx *ctx, struct api_reply *
 {
     struct api_reply info = {0};
     struct json_span config = {0};
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
     enum fs_status status = step_query_config(ctx, &info, &config, err);
     if (status == ST_OK && step_value(ctx, STEP_DRAINED) == NULL) {
-        status = complete(ctx, &info, err);
+        const struct stream_info interim = step_info_of(&info);
+        status = step_complete_drain(ctx, &interim, err);
     }
     /* The reserving subject goes last. A run that dies before this update leaves it in place, so
      * the next run knows that the drain is unfinished, and the interim stream is not deleted. */
     if (status == ST_OK) {
-        status = step_send_renewed(ctx, plan_renew_subjects, config, reply, err);
+        status = drain_mark_put(ctx->step->stream, config, drained_seq(ctx), &body, err);
     }
+    status = status == ST_OK ? step_send_body(ctx, body.text, reply, err) : status;
+    strbuf_destroy(&body);
     api_reply_end(&info);
     reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK;
     if (reply->is_confirmed) {

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "actions/steps/consumers/step_admit.h"
+#include "actions/steps/moves/drain_mark.h"
 #include "actions/steps/step.h"
 #include "farshore/actions/pair_store.h"
 #include "farshore/actions/run.h"
@@ -624,6 +625,7 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
      * sent. */
     if (reply->is_confirmed && ctx->step->kind == DO_PROMOTE) {
         declare_again(ctx, &info.config);
+        drain_mark_origin(ctx);
     }
     return status;
 }

@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "actions/client/bulk.h"
+#include "actions/steps/moves/drain_mark.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -310,6 +311,7 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
         }
     }
     if (status == ST_OK && reply->outcome == OUTCOME_OK) {
+        drain_mark_origin(ctx);
         restore_await_replicas(ctx);
     }
     return status;

@@ -26,8 +26,8 @@
 #include "support/actions/sim_run.h"
 #include "support/core/world.h"
 
-#define KILLS_MOST 6  /* for each verb */
-#define PLAIN_KINDS 3 /* the first ones, which keep all their messages */
+#define KILLS_MOST 6    /* for each verb */
+#define SWAPPED_KINDS 5 /* the first ones, which can exchange roles with their mirrors */
 #define CONSUMER "{\"durable_name\":\"c0\"}"
 #define LIMITS "\"retention\":\"limits\""
 #define WINDOW ",\"duplicate_window\":120000000000"
@@ -62,6 +62,7 @@ static struct application {
     char config[SIM_CONFIG_BYTES], mirror[SIM_NAME_BYTES];
     char *record; /* of its unfinished move */
     bool has_disturbed, is_idle;
+    bool has_written_late; /* before a REMOVE, which a new plan must get past */
 } applications[SIM_APPLICATIONS];
 
 static struct world world;
@@ -94,12 +95,11 @@ static struct sim_stream *any_stream(void)
 
 /* ---- the deployment ---- */
 
-static void create_application(unsigned number)
+static void create_application(unsigned number, size_t kind_count)
 {
     struct sim_application *owner = &sim.applications[number];
     struct application *application = &applications[number];
-    const struct kind *kind =
-        &kinds[test_random_below(&sim.random, keeps_names ? ARRAY_COUNT(kinds) : PLAIN_KINDS)];
+    const struct kind *kind = &kinds[test_random_below(&sim.random, kind_count)];
     char config[SIM_CONFIG_BYTES], tail[STREAM_NAME_BYTES];
     *application = (struct application){
         .disturbs_at = moments[test_random_below(&sim.random, ARRAY_COUNT(moments))]};
@@ -314,13 +314,10 @@ static bool keeps_all(const struct sim_stream *stream)
     return !own.removes_acked && own.max_msgs == 0 && own.max_msgs_per_subject == 0;
 }
 
-/* A queue cannot show which messages it has had, so a new plan would miss a write that its interim
- * stream accepted after the drain. Such a stream only gets a consumer. */
-static void disturb_fenced(struct sim_stream *stream)
+/* Returns true if the stream is as before, but for one more message. */
+static bool disturb_fenced(struct sim_stream *stream)
 {
-    bool is_queue = stream_config_of_text(application_of(stream->name)->config).removes_acked;
-    uint64_t choice =
-        test_random_below(&sim.random, is_queue && stream->place == SIM_STANDBY ? 1 : 4);
+    uint64_t choice = test_random_below(&sim.random, 4);
     sim_note("  %s %s", stream->name,
              (const char *[]){"gets a consumer", "loses its fence", "gets a late write",
                               "has a replica without the fence"}[choice]);
@@ -335,6 +332,7 @@ static void disturb_fenced(struct sim_stream *stream)
             stream->has_stale_replica = false;
         }
     }
+    return choice == 2;
 }
 
 /* The stream restarts empty. One that keeps all its messages may also be refilled beyond its old end,
@@ -343,14 +341,9 @@ static void wipe(struct sim_stream *stream)
 {
     const struct sim_application *owner = sim_owner(stream->name);
     uint64_t end = stream->last_seq;
-    char tail[STREAM_NAME_BYTES];
     bool is_refilled = is_failing_over && keeps_all(stream) && end <= owner->count && sim_one_in(2);
     sim_note("  %s loses its messages%s", stream->name, is_refilled ? ", and gets others" : "");
     sim_wipe(stream);
-    if (tail_mirror_name(stream->name, tail) && sim_find(tail) != NULL &&
-        sim_find(tail)->view.has_sources) {
-        sim_wipe(sim_find(tail)); /* it protects against an outage, and is no backup */
-    }
     for (uint64_t seq = 0; is_refilled && seq <= end; seq++) {
         sim_publish(stream);
     }
@@ -359,9 +352,10 @@ static void wipe(struct sim_stream *stream)
 
 static void disturb_successor(const struct plan_step *step, struct sim_stream *successor)
 {
-    /* A demote without names, which has a snapshot for a greater loss. A partial mirror leaves this. */
+    /* A demote without names, which has a snapshot for a greater loss. A partial mirror leaves this.
+     * Under a limit, it cannot be told from a message that the limit has dropped. */
     if (step->kind == DO_REMOVE && plan_step_value(step, PLAN_SUCCESSOR_SEQ) != NULL) {
-        if (successor->count > 2) {
+        if (successor->count > 2 && keeps_all(successor)) {
             sim_note("  %s loses an old message", successor->name);
             sim_remove(successor, 1);
         }
@@ -401,7 +395,8 @@ static void disturb(const struct plan_step *step)
         sim_one_in(2)) {
         disturb_successor(step, successor);
     } else if (stream->view.is_fenced) {
-        disturb_fenced(stream);
+        bool is_late = disturb_fenced(stream);
+        application->has_written_late = is_late && step->kind == DO_REMOVE;
     } else if (stream->view.is_mirror && !is_failing_over) {
         sim_note("  a client promotes %s", stream->name);
         declare(stream);
@@ -614,12 +609,21 @@ static bool has_stopped_lane(const struct sim_run *run)
     return memchr(run->is_lane_stopped, true, sizeof(run->is_lane_stopped)) != NULL;
 }
 
+static unsigned count_late_writers(void)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < SIM_APPLICATIONS; i++) {
+        count += applications[i].has_written_late;
+    }
+    return count;
+}
+
 /* Plan and run until a run comes to its end. One that died is resumed, or replaced by a new plan. */
 static void carry_out(enum plan_verb verb, const char *to)
 {
     is_failing_over = verb == VERB_FAILOVER || verb == VERB_CONSUMERS;
     unsigned kills = (unsigned)test_random_below(&sim.random, KILLS_MOST + 1);
-    unsigned tries = 0;
+    unsigned tries = 0, late_writers = 0;
     for (bool has_ended = false; !has_ended;) {
         struct sim_run run;
         struct plan *plan = make_plan(verb, to);
@@ -634,6 +638,10 @@ static void carry_out(enum plan_verb verb, const char *to)
             finish_run(&run);
         }
         /* The operator plans once more for the streams that have stopped a run. */
+        if (has_ended && count_late_writers() > late_writers) {
+            late_writers = count_late_writers();
+            tries = 0;
+        }
         has_ended = has_ended && (!has_stopped_lane(&run) || tries++ > 0);
         discard_snapshots();
         sim_run_end(&run);
@@ -645,7 +653,7 @@ static void expect_working(enum life_state goal, enum sim_place place)
 {
     for (size_t i = 0; i < SIM_APPLICATIONS; i++) {
         const struct sim_stream *origin = find_side(&applications[i], true);
-        sim_require(applications[i].has_disturbed ||
+        sim_require((applications[i].has_disturbed && !applications[i].has_written_late) ||
                         (state_of(i) == goal && life_is(goal, LIFE_WRITABLE) &&
                          origin->place == place && sim_accepts_writes(origin)),
                     "STUCK: %s is %s", sim.applications[i].name, life_info(state_of(i))->name);
@@ -659,6 +667,7 @@ static void retire_disturbed(void)
         if (stream->name[0] != '\0' && application_of(stream->name)->has_disturbed) {
             free(application_of(stream->name)->record);
             application_of(stream->name)->record = NULL;
+            application_of(stream->name)->has_written_late = false;
             *stream = (struct sim_stream){0};
         }
     }
@@ -666,7 +675,7 @@ static void retire_disturbed(void)
 
 /* ---- stories ---- */
 
-static void begin(uint64_t seed, bool with_names)
+static void begin(uint64_t seed, bool with_names, size_t kind_count)
 {
     keeps_names = with_names;
     world_begin(&world, 7);
@@ -676,7 +685,7 @@ static void begin(uint64_t seed, bool with_names)
     sim.on_request = go_on;
     max_gap = sim_one_in(2) ? 100000 : 0;
     for (unsigned i = 0; i < SIM_APPLICATIONS; i++) {
-        create_application(i);
+        create_application(i, kind_count);
     }
     for (int second = 0; second < 4; second++) {
         write_to_all(4);
@@ -706,7 +715,7 @@ static void a_failover_and_a_failback_survive_any_kill(void **state)
 {
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
-        begin(seed, true);
+        begin(seed, true, ARRAY_COUNT(kinds));
         fail_over();
         expect_working(LIFE_UNPROTECTED, SIM_STANDBY);
         retire_disturbed();
@@ -723,7 +732,7 @@ static void switchovers_survive_any_kill(void **state)
 {
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count / 3; seed++) {
-        begin(seed, true);
+        begin(seed, true, ARRAY_COUNT(kinds));
         carry_out(VERB_SWITCHOVER, "rg2");
         expect_working(LIFE_PROTECTED, SIM_STANDBY);
         retire_disturbed();
@@ -733,12 +742,11 @@ static void switchovers_survive_any_kill(void **state)
     }
 }
 
-/* Only of plain streams: in this mode, a limit can hide what the successor lacks. */
 static void moves_without_names_survive_any_kill(void **state)
 {
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
-        begin(seed, false);
+        begin(seed, false, SWAPPED_KINDS);
         if (seed % 2 == 0) {
             fail_over();
             carry_out(VERB_CONSUMERS, NULL); /* for a run that died after its last promotion */
