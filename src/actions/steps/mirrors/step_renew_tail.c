@@ -4,7 +4,8 @@
  *
  * How:   the new one starts after the last message of the origin's mirror, so it copies only what a
  *        failover could lose.
- * Rules: a held tail mirror is deleted only after this run has reconciled it.
+ * Rules: a held tail mirror is deleted only after this run has reconciled it, and any other one only
+ *        while its origin has not lost its messages.
  * See:   core/formats/tail_mirror.h; src/core/plan/moves/plan_relocate.c
  */
 #include "actions/steps/step.h"
@@ -18,6 +19,7 @@
 #include "farshore/core/health/view_coverage.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/stream_ref.h"
+#include "tail_proof.h"
 
 static bool is_renewed(const struct step_ctx *ctx, const struct stream_info *info)
 {
@@ -84,8 +86,11 @@ static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, 
         return err_set(err, ST_REFUSED, "%.100s is not a mirror of %.100s any more", step->stream,
                        step->expect);
     }
-    enum fs_status status =
-        queue_consumers_remove(ctx->api, &ctx->right, step->region, info.config.raw, err);
+    bool follows = held == STEP_CHECK_NO && tail_mirror_origin(step->stream) != NULL;
+    enum fs_status status = follows ? tail_prove_copy(ctx, &info.state, err) : ST_OK;
+    if (status == ST_OK) {
+        status = queue_consumers_remove(ctx->api, &ctx->right, step->region, info.config.raw, err);
+    }
     return status == ST_OK
                ? step_change(ctx, JS_SUBJECT(JS_STREAM_DELETE, step->stream), NULL, reply, err)
                : status;
@@ -139,7 +144,7 @@ static enum fs_status execute_renew(struct step_ctx *ctx, struct api_reply *repl
         step_query_state(ctx, name, &copy) == STEP_CHECK_YES && copy.last_seq < mirror.last_seq) {
         mirror = copy;
     }
-    /* Unless it is held, which delete_old() checks, a tail mirror is only a copy of a live origin.
+    /* delete_old() proves that the tail mirror is only a copy.
      * The start was read before the delete, and can only be too early. A run that dies between the
      * two requests leaves the origin without a tail mirror until the resume creates one. */
     enum fs_status status = delete_old(ctx, reply, err);

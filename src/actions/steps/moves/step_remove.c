@@ -4,7 +4,7 @@
  * Why:   no server can turn a writable stream into a mirror.
  * Rules: all of this is verified right before the delete:
  * - The origin is fenced, and has gained only server-generated messages since this run compared it
- *   with the promoted stream.
+ *   with the promoted stream. If another run drained it, its later messages are copied first.
  * - The promoted stream has lost nothing since, has the origin's history, and accepts writes.
  * - It has each of the origin's durable consumers, except those that stay with the mirror.
  * - Across domains, where both may have one name, each STREAM.INFO names the planned domain.
@@ -17,7 +17,9 @@
 #include "actions/steps/consumers/consumer_lists.h"
 #include "actions/steps/consumers/step_admit.h"
 #include "actions/steps/names/step_bridge.h"
+#include "actions/steps/names/step_unreserve.h"
 #include "actions/steps/promotion/step_snapshot.h"
+#include "actions/steps/step_state.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/core/formats/ephemeral.h"
@@ -42,6 +44,7 @@ static void note_deleted(struct step_ctx *ctx)
     char name[NAME_BYTES];
     step_pass_info(ctx, &absent, clock_mono_ns()); /* for the mirror that takes the name */
     step_note(ctx, "the stream is deleted");
+    step_append_completion(ctx);
     for (struct json_list names = json_list(json_span_text(step_own_value(ctx, STEP_BOUND)), "");
          json_list_string(&names) && json_get_text(names.item, "", name, sizeof(name));
          joint = ", ") {
@@ -75,28 +78,8 @@ static enum fs_status require_copy(const struct step_ctx *ctx, enum step_check c
                          ctx->step->expect, ctx->step->stream, ctx->text);
 }
 
-/* Lower *copied, the successor's last sequence, if the successor has other messages than the origin. */
-static enum fs_status find_copied(struct step_ctx *ctx, const struct stream_state *origin,
-                                  uint64_t *copied, struct err *err)
-{
-    if (step_is_across_domains(ctx)) {
-        /* Nothing keeps two domains from accepting the same subjects, so there may have been no drain. */
-        return step_find_boundary(ctx, false, copied, err);
-    }
-    if (origin->messages == 0 || *copied < origin->last_seq) {
-        return ST_OK;
-    }
-    /* An application may have promoted it early, and written other messages at those sequences. */
-    enum step_check has_last = step_is_copied(ctx, origin->last_seq);
-    if (has_last == STEP_CHECK_NO) {
-        *copied = origin->last_seq - 1;
-        return ST_OK;
-    }
-    return require_copy(ctx, has_last, err);
-}
-
-/* Another process ran the drain. The successor must have the same first message, and reach at least
- * as far as the origin with the same last one. */
+/* Across domains, another process ran the drain, or none did: nothing keeps two domains from accepting
+ * the same subjects. The successor must have the same first message, and the origin's last one. */
 static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *found, struct err *err)
 {
     struct stream_state successor = {0};
@@ -107,7 +90,7 @@ static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *fou
     uint64_t first = successor.first_seq > 0 ? successor.first_seq : 1;
     uint64_t copied = successor.last_seq, by_server = 0;
     enum fs_status status = require_copy(ctx, step_is_copied(ctx, first), err);
-    status = status == ST_OK ? find_copied(ctx, found, &copied, err) : status;
+    status = status == ST_OK ? step_find_boundary(ctx, false, &copied, err) : status;
     if (status != ST_OK || copied >= found->last_seq) {
         return status;
     }
@@ -116,14 +99,22 @@ static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *fou
 }
 
 /* Read the origin's state and the promoted stream's last sequence as of the drain or copy. */
-static enum fs_status read_found(struct step_ctx *ctx, struct stream_state *found,
-                                 uint64_t *successor_seq, struct err *err)
+static enum fs_status read_found(struct step_ctx *ctx, const struct stream_info *origin,
+                                 struct stream_state *found, uint64_t *successor_seq,
+                                 struct err *err)
 {
     const struct plan_step *step = ctx->step;
     struct json_span json = json_span_text(step_value(ctx, STEP_DRAINED));
     if (json.text == NULL &&
         (step_has_planned(ctx, PLAN_INTERIM) || step_has_planned(ctx, PLAN_COMPARES))) {
-        return compare_now(ctx, found, err);
+        if (step_is_across_domains(ctx)) {
+            return compare_now(ctx, found, err);
+        }
+        enum fs_status status = step_complete_drain(ctx, origin, err);
+        if (status != ST_OK) {
+            return status;
+        }
+        json = json_span_text(step_value(ctx, STEP_DRAINED));
     }
     if (json.text == NULL) {
         return err_set(err, ST_REFUSED, "this run has not compared %s with %s", step->stream,
@@ -167,14 +158,16 @@ static enum fs_status check_end(struct step_ctx *ctx, uint64_t successor_seq, st
 {
     const struct plan_step *step = ctx->step;
     struct stream_state successor = {0};
+    uint64_t copied_to = json_u64(json_span_text(step_value(ctx, STEP_COPIED_TO)), "");
+    uint64_t end = copied_to > successor_seq ? copied_to : successor_seq;
     if (step_query_expected_state(ctx, &successor) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
     }
-    if (successor.last_seq < successor_seq) { /* e.g. a memory stream whose servers restarted */
+    if (successor.last_seq < end) { /* e.g. a memory stream whose servers restarted */
         return err_set(err, ST_REFUSED,
                        "%s had messages up to %" PRIu64 ", but now only up to %" PRIu64
                        ": it lost messages that %s still has",
-                       step->expect, successor_seq, successor.last_seq, step->stream);
+                       step->expect, end, successor.last_seq, step->stream);
     }
     /* A reclaimed stream may have been deleted, and another one created under its name. */
     bool is_reclaimed = step_has_planned(ctx, PLAN_INTERIM) && successor_seq > 0;
@@ -435,7 +428,7 @@ static enum fs_status check_removable(struct step_ctx *ctx, const struct stream_
     status = status == ST_OK ? check_writable(ctx, err) : status;
     status = status == ST_OK ? step_check_history(ctx, err) : status;
     status = status == ST_OK ? check_consumers(ctx, err) : status;
-    status = status == ST_OK ? read_found(ctx, found, successor_seq, err) : status;
+    status = status == ST_OK ? read_found(ctx, info, found, successor_seq, err) : status;
     /* Reading what the server has added may take long, so most of that precedes the proof. */
     if (status == ST_OK && info->state.last_seq != found->last_seq) {
         status = check_content(ctx, found, err);
@@ -482,6 +475,8 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
 const struct step_ops step_ops_remove = {
     .check = check_removed,
     .execute = execute_remove,
+    .cleanup = step_end_copying,
+    .state_bytes = sizeof(struct step_copy),
     .timeout_ns = 20 * NS_PER_S,
     .is_one_request = true,
     .drops = DROP_COMPARED,
