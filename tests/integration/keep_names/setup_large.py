@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`setup --mirrors` for streams with direct gets, which a replicated mirror would answer before it has the messages.
+"""`setup --mirrors` for streams whose mirrors answer direct gets, which a replicated one would do before it has the messages.
 
 Usage: setup_large.py FARSHORE STOP_AT
 """
@@ -13,6 +13,11 @@ from on_call import DONE, STREAMS, Hold, Incident, skip_old_servers
 COUNT, BYTES = 2000, 60_000
 
 
+class Site(Incident):
+    def adapt_settings(self, settings):
+        return {**super().adapt_settings(settings), "copies": {"read_from_mirrors": [ACCOUNT + "/FLAGS", ACCOUNT + "/CACHE"]}}
+
+
 def hold_setup(site, verb, mirror="CACHE_MIRROR"):
     """Returns the command and its hold, just before it sends that request for the mirror."""
     hold = Hold(site, "mirror.1")
@@ -24,7 +29,7 @@ def hold_setup(site, verb, mirror="CACHE_MIRROR"):
 
 def main():
     skip_old_servers()
-    with Incident(*sys.argv[1:], servers=2, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
+    with Site(*sys.argv[1:], servers=2, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
         site.add_stream(ACCOUNT, "east", "FLAGS", subjects=["flags.>"], num_replicas=2, allow_direct=True)
         site.fill("flags.{}", 20, 10)
         command, hold = hold_setup(site, "UPDATE", "FLAGS_MIRROR")
