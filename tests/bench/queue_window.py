@@ -25,7 +25,8 @@ class FarQueues(Distant, Queues):
 
 def measure_rate(site, window):
     (info,) = (one for one in site.ask("CONSUMER.LIST.JOBS")["consumers"] if one["name"].startswith("FARSHORE_MIRROR_"))
-    site.ask("CONSUMER.DURABLE.CREATE.JOBS." + info["name"], {"stream_name": "JOBS", "config": {**info["config"], "max_ack_pending": window}})
+    config = {**info["config"], "max_ack_pending": window}
+    site.ask("CONSUMER.DURABLE.CREATE.JOBS." + info["name"], {"stream_name": "JOBS", "config": config})
     jobs = 50 * window
     with site.client(ACCOUNT, "west") as west:
         def copied():
@@ -70,7 +71,8 @@ def main():
         for region in ("east", "west"):
             site.move_meta_leader(region)
             results = [release_under_load(site) for _ in range(int(sys.argv[2]) if len(sys.argv) > 2 else 10)]
-            print(f"meta leader in {region}: of {len(results)} releases, {sum(lost > 0 for lost, _ in results)} left jobs only in the mirror,"
+            print(f"meta leader in {region}: of {len(results)} releases,"
+                  f" {sum(lost > 0 for lost, _ in results)} left jobs only in the mirror,"
                   f" {sum(lost > 0 and not is_reported for lost, is_reported in results)} of them without an alarm", flush=True)
         for window in (64, 250, 1000):
             measure_rate(site, window)

@@ -89,7 +89,8 @@ def write_list():
     for subject, item in shown_by_manual():
         items[subject].add(item)
     rows = [(subject, sorted(found)) for subject, found in sorted(items.items())]
-    LIST.write_text(HEADER + "".join(f"{subject}: {' '.join(found[at:at + 6])}\n" for subject, found in rows for at in range(0, len(found), 6)))
+    lines = (f"{subject}: {' '.join(found[at:at + 6])}\n" for subject, found in rows for at in range(0, len(found), 6))
+    LIST.write_text(HEADER + "".join(lines))
 
 
 def find_missing(farshore):

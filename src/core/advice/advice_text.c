@@ -378,8 +378,8 @@ void step_text_sick(const struct step_region *region, struct step_view *out)
     const struct situation *now = region->now;
     if (now->is_sick_replaced && now->acting[0] == '\0' &&
         now->alarms.counts[ALARM_UNFINISHED] == 0) {
-        COST(out, "back up the mirror if you need its messages, delete it and any tail mirror "
-                  "of the stream, then run `farshore setup --mirrors`");
+        COST(out, "run `farshore setup --mirrors --yes`, which saves and replaces farshore's own "
+                  "mirrors; back up and delete any other one first");
     }
 }
 

@@ -119,7 +119,8 @@ def check_backlog(site):
         pending = site.ask(f"CONSUMER.INFO.{stream}.{durable}")["num_pending"]
         check(f"{stream} has all {BACKLOG} messages for {durable}", pending == len(site.payloads(stream)) == BACKLOG, pending)
     left = site.ask("CONSUMER.NAMES.EVENTS")["consumers"]
-    check("the run has left no consumer of its own", all(name.startswith("FARSHORE_MIRROR_") for name in left if name.startswith("FARSHORE_")), left)
+    check("the run has left no consumer of its own",
+          all(name.startswith("FARSHORE_MIRROR_") for name in left if name.startswith("FARSHORE_")), left)
 
 
 def switchovers(farshore):

@@ -81,7 +81,8 @@ def subscribers(site):
                    {"orders": REJECTED, "shared": REJECTED, "small": TOO_LARGE, "silent": None})
     check("no new subscriber got a probe", [count_messages(client) for client in (in_east, *in_west)] == [0, 0, 0])
     steps = fail_over(site)
-    check("the run probed the exported subject too", all("accepts writes" in steps["verify." + name] for name in ("ORDERS", "SHARED")), steps)
+    check("the run probed the exported subject too",
+          all("accepts writes" in steps["verify." + name] for name in ("ORDERS", "SHARED")), steps)
     check("and verified the mapped one without a probe", "no write probe" in steps["verify.MAPPED"], steps)
     check("no subscriber got the run's probes", [count_messages(client) for client in in_west] == [0, 0])
 
