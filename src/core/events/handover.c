@@ -198,6 +198,8 @@ static void emit_streams(const struct model *model, const struct event_sink *out
             event.u.past_stream.taken_at_ns = row->taken.at_ns;
             event.u.past_stream.taken_after_seq = row->taken.after_seq;
             event.u.past_stream.taken_floors = row->taken.floors;
+        } else {
+            event.u.past_stream.taken_floors = taken_jobs_baseline(row);
         }
         if (row->is_move_raised) {
             event.u.past_stream.moved_from = row->moved_from;

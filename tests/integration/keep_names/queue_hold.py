@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """In two regions of three servers, a mirrored work queue loses and repeats no job in a release, also after a move and a failover.
+A release that no observer watched raises an alarm.
 
 usage: queue_hold.py FARSHORE
 """
@@ -39,7 +40,8 @@ class Queues(Deployment):
 
     def consumers(self, queue="JOBS"):
         """Their kinds, with one name for all windows."""
-        return sorted("window" if name.startswith("FARSHORE_MIRROR_") else name for name in self.ask("CONSUMER.NAMES." + queue)["consumers"])
+        names = self.ask("CONSUMER.NAMES." + queue)["consumers"]
+        return sorted("window" if name.startswith("FARSHORE_MIRROR_") else name for name in names)
 
     def work(self):
         """Finishes the jobs that are waiting, and returns them."""
@@ -53,6 +55,13 @@ class Queues(Deployment):
                 jobs.append(json.loads(job.payload))
                 link.request(job.reply, "+ACK")
         return jobs
+
+    def saved_queue(self):
+        """What the observer has saved about JOBS."""
+        return next((line for line in self.stored_lines("streams") if line.get("stream") == "JOBS"), {})
+
+    def saved_floors(self):
+        return [one["seq"] for one in json.loads(self.saved_queue().get("taken_floors", "{}")).get("consumers", [])]
 
     def is_armed(self):
         return self.ask("CONSUMER.INFO.JOBS." + HOLD)["ack_floor"]["stream_seq"] == 0
@@ -86,7 +95,8 @@ def release(site, when):
 
 def releases(farshore):
     with Queues(farshore) as site:
-        check("the queue has a hold, and a window for each copy", site.consumers() == [HOLD, "runner", "window", "window"], site.consumers())
+        kinds = site.consumers()
+        check("the queue has a hold, and a window for each copy", kinds == [HOLD, "runner", "window", "window"], kinds)
         release(site, "at first")
         site.publish("jobs.a", range(3 * WINDOW + 10))
         site.work()
@@ -105,6 +115,7 @@ def releases(farshore):
         check("the move keeps the waiting job", site.region_of("JOBS") == "west" and site.work() == ["waits in the move"])
         check("the moved queue has its consumers again", site.consumers() == [HOLD, "runner", "window", "window"], site.consumers())
         release(site, "after a move")
+        check("the move is no alarm", "JOBS TAKEN" not in json.dumps(site.json("status")))
 
         site.observer.send_signal(signal.SIGSTOP)
         site.ask("CONSUMER.DELETE.JOBS.runner")
@@ -114,6 +125,30 @@ def releases(farshore):
         retry("a hold that is armed late", site.is_armed)
         site.add_worker()
         retry("the alarm for a job that slipped through", lambda: "JOBS TAKEN" in json.dumps(site.json("status")))
+
+
+def unwatched(farshore):
+    with Queues(farshore, has_tails=False) as site:
+        site.publish("jobs.a", range(5))
+        site.work()
+        site.wait_until_empty()
+        retry("the saved floor", lambda: site.saved_floors() == [5], 60)
+        site.observer.kill()
+        site.observer.wait()
+        jobs = [f"taken {number}" for number in range(20)]
+        site.ask("CONSUMER.DELETE.JOBS.runner")
+        site.publish("jobs.a", jobs)
+        site.wait_until_empty()
+        site.add_worker()
+        site.publish("jobs.a", ["later"])
+        check("the new consumer gets only the later job", site.work() == ["later"])
+
+        site.start_observer()
+        retry("the observer's alarm", lambda: site.saved_queue().get("taken_at_ns"), 60)
+        advice = site.farshore("status").stdout
+        check("the alarm skips no job", "JOBS TAKEN" in advice and "/JOBS --from-seq 6 " in advice, advice)
+        done = site.farshore("requeue", ACCOUNT + "/JOBS", "--yes")
+        check("`requeue` returns the taken jobs, and no finished one", done.returncode == 0 and site.work() == jobs, done.stdout)
 
 
 def failover(farshore):
@@ -131,11 +166,12 @@ def failover(farshore):
         check("the new queue has one window and a hold", site.consumers() == [HOLD, "runner", "window"], site.consumers())
         check("the small queue is created empty", site.region_of("SMALL") == "west" and site.consumers("SMALL") == ["runner"])
         release(site, "after a failover")
+        check("the failover is no alarm", "JOBS TAKEN" not in json.dumps(site.json("status")))
 
 
 if __name__ == "__main__":
     if server_version() < (2, 15):
         sys.exit(77)
-    for part in parts.select([releases, failover]):
+    for part in parts.select([releases, unwatched, failover]):
         part(sys.argv[1])
     finish()

@@ -6,7 +6,10 @@
  *        follow the ack floor that it had last. So the consumers are listed with their floors when the
  *        alarm begins. No consumer is added later, because its floor passes the jobs that were taken.
  *        Neither raises the alarm if the hold was armed meanwhile, unless its position says it was late.
- * Rules: runs delete and create consumers too, so nothing is concluded near one. Nor is it while a queue
+ *        A queue with a hold has that list at all times, as its *baseline*, which the observer saves.
+ *        A subject whose consumer is younger than the baseline has had a release, however long ago.
+ * Rules: a baseline is renewed only after it was compared with the consumers, and never during a release.
+ *        Runs delete and create consumers too, so nothing is concluded near one. Nor is it while a queue
  *        is being created or deleted. A new queue may inherit an old mirror, but not its alarm.
  * See:   src/actions/upkeep/requeue.c; tests/unit/core/health/mirrors/test_orphans.c
  */
@@ -24,6 +27,8 @@
 #define SAME_ROUND_NS (2 * NS_PER_S)
 #define DECLARING_NS (2 * NS_PER_S)    /* from the creation of a queue to that of its consumers */
 #define HOLD_REPORT_NS (30 * NS_PER_S) /* three rounds of a console */
+#define BLUR_NS (2 * NS_PER_S)         /* between what the replicas of a queue report */
+#define SETTLED_NS (5 * NS_PER_S)      /* from the last job until the copies acknowledge it */
 #define LISTS_OF_DELETED 2 /* consumer_row.lists, once a list has left the consumer out */
 
 static const struct stream_row *find_mirror(const struct model *model,
@@ -77,12 +82,16 @@ static bool has_hold(const struct stream_row *queue)
     return queue->taken.hold_at_ns != 0 && queue->taken.hold_at_ns >= queue->created_ns;
 }
 
+static bool is_hold_reported(const struct model *model, const struct stream_row *queue)
+{
+    return has_hold(queue) && wide_minus(model->at_ns, queue->taken.hold_at_ns) < HOLD_REPORT_NS;
+}
+
 /* A hold that is no longer reported counts as one that was never armed. */
 static struct hold_position hold_of(const struct model *model, const struct stream_row *queue)
 {
-    return has_hold(queue) && wide_minus(model->at_ns, queue->taken.hold_at_ns) < HOLD_REPORT_NS
-               ? queue_hold_position(queue->taken.hold_floor)
-               : (struct hold_position){0};
+    return is_hold_reported(model, queue) ? queue_hold_position(queue->taken.hold_floor)
+                                          : (struct hold_position){0};
 }
 
 /* Was the hold armed at some time since then? Its position then tells whether that was in time. */
@@ -112,6 +121,35 @@ bool view_held_queue(const struct model *model, size_t *index, struct held_queue
 }
 
 /* ---- the floors ---- */
+
+/* What a baseline has besides its floors. */
+struct baseline {
+    int64_t known_ns;     /* it lists no consumer that was created later; 0 if it is no baseline */
+    uint64_t settled_seq; /* the copies had acknowledged the jobs up to this one; 0 unknown */
+};
+
+static struct baseline read_baseline(const char *floors)
+{
+    struct json_span json = json_span_text(floors);
+    return (struct baseline){wide_signed(json_u64(json, "known_ns")),
+                             json_u64(json, "settled_seq")};
+}
+
+static const char *find_baseline(const struct stream_row *queue)
+{
+    const char *floors = queue->taken.floors;
+    return floors != NULL && read_baseline(floors).known_ns != 0 &&
+                   queue_floors_since_ns(json_span_text(floors)) >= queue->created_ns
+               ? floors
+               : NULL;
+}
+
+/* The next observer would raise an acknowledged alarm again from the list that it began with. */
+const char *taken_jobs_baseline(const struct stream_row *queue)
+{
+    const char *floors = find_baseline(queue);
+    return queue->taken.at_ns < queue_floors_since_ns(json_span_text(floors)) ? floors : NULL;
+}
 
 struct floors_ctx {
     const struct model *model;
@@ -167,12 +205,13 @@ static uint64_t find_earlier_floor(const struct stream_row *queue, struct json_s
     return 0;
 }
 
-static void list_floors(struct floors_ctx *ctx)
+static void list_floors(struct floors_ctx *ctx, bool has_deleted)
 {
     const struct consumer_row *rows = ctx->model->consumers;
     for (uint32_t i = ctx->queue->first_consumer; i != ROW_NONE; i = rows[i].next) {
         struct json_span config = json_span_text(rows[i].raw);
         if (queue_consumer_covers(config, NULL) &&
+            (has_deleted || rows[i].lists < LISTS_OF_DELETED) &&
             !is_of_predecessor(ctx->queue, rows[i].created_ns)) {
             uint64_t earlier = rows[i].ack_seq == 0 ? find_earlier_floor(ctx->queue, config) : 0;
             put_floor(ctx, config, earlier, &rows[i]);
@@ -199,6 +238,27 @@ static bool has_floor(void *floors, const char *subject)
     return queue_floors_find(json_span_buf(floors), subject, &seq);
 }
 
+static void open_floors(struct floors_ctx *ctx, int64_t since_ns, struct baseline baseline)
+{
+    json_open(&ctx->json, NULL, '{');
+    JSON_ADD(&ctx->json, JSON_INT("since_ns", since_ns),
+             JSON_IF(baseline.known_ns != 0, JSON_INT("known_ns", baseline.known_ns)),
+             JSON_IF(baseline.settled_seq != 0, JSON_UINT("settled_seq", baseline.settled_seq)));
+    json_open(&ctx->json, "consumers", '[');
+}
+
+static void close_floors(struct floors_ctx *ctx)
+{
+    json_close(&ctx->json, ']');
+    json_close(&ctx->json, '}');
+}
+
+static void store_floors(struct model *model, struct stream_row *queue, const char *floors)
+{
+    model_set_raw(model, &queue->taken.floors, NULL);
+    model_set_raw(model, &queue->taken.floors, floors);
+}
+
 /* Call it before the cause is stored. A list that is too large for the model leaves only after_seq. */
 static void note_floors(struct model *model, struct stream_row *queue,
                         const struct consumer_row *replaced)
@@ -206,49 +266,129 @@ static void note_floors(struct model *model, struct stream_row *queue,
     char subject[QUEUE_SUBJECT_BYTES];
     struct json_span floors = json_span_text(queue->taken.floors);
     bool is_known = queue->taken.is_suspect || is_raised(model, queue);
-    bool is_listed = is_known && floors.length > 0;
+    bool is_listed = is_known ? floors.length > 0 : find_baseline(queue) != NULL;
     struct strbuf text;
     strbuf_init(&text, model->alloc);
     struct floors_ctx ctx = {model, queue, replaced, json_out(&text),
                              is_known ? queue->taken.after_seq : UINT64_MAX};
-    json_open(&ctx.json, NULL, '{');
-    JSON_ADD(&ctx.json,
-             JSON_INT("since_ns", is_listed ? queue_floors_since_ns(floors) : model->at_ns));
-    json_open(&ctx.json, "consumers", '[');
     if (is_listed) {
+        open_floors(&ctx, queue_floors_since_ns(floors), read_baseline(queue->taken.floors));
         advance_floors(&ctx, floors);
     } else {
-        list_floors(&ctx);
+        open_floors(&ctx, model->at_ns, (struct baseline){0});
+        list_floors(&ctx, true);
     }
-    json_close(&ctx.json, ']');
-    json_close(&ctx.json, '}');
+    close_floors(&ctx);
     queue->taken.after_seq = ctx.after_seq != UINT64_MAX ? ctx.after_seq : 0;
     if (is_listed || !is_known) {
         if (queue_find_uncovered(json_span_text(queue->raw_config), has_floor, &text, subject)) {
             queue->taken.after_seq = 0; /* as when the queue has got another subject */
         }
-        model_set_raw(model, &queue->taken.floors, NULL);
-        model_set_raw(model, &queue->taken.floors, text.has_failed ? NULL : text.text);
+        store_floors(model, queue, text.has_failed ? NULL : text.text);
     }
     strbuf_destroy(&text);
+}
+
+/* ---- the baseline ---- */
+
+static uint64_t find_settled_seq(const struct model *model, const struct stream_row *queue)
+{
+    for (uint32_t m = queue->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *copy = &model->streams[model->mirrors[m].stream];
+        if (copy->gone_mono_ns == NEVER && copy->last_seq < queue->last_seq) {
+            return 0;
+        }
+    }
+    int64_t sampled_ns = wide_minus(model->at_ns, model_age(model, queue->sample_mono_ns));
+    return wide_minus(sampled_ns, queue->last_ts_ns) >= SETTLED_NS ? queue->last_seq : 0;
+}
+
+static void renew_baseline(struct model *model, struct stream_row *queue)
+{
+    const struct consumer_row *rows = model->consumers;
+    struct baseline baseline = {.settled_seq = find_settled_seq(model, queue)};
+    for (uint32_t i = queue->first_consumer; i != ROW_NONE; i = rows[i].next) {
+        int64_t seen_ns = wide_minus(model->at_ns, model_age(model, rows[i].mono_ns));
+        int64_t created_ns = rows[i].created_ns;
+        baseline.known_ns = wide_later(
+            baseline.known_ns, wide_clamp(seen_ns, created_ns, wide_add(created_ns, BLUR_NS)));
+    }
+    struct strbuf text;
+    strbuf_init(&text, model->alloc);
+    struct floors_ctx ctx = {model, queue, NULL, json_out(&text), UINT64_MAX};
+    open_floors(&ctx, model->at_ns, baseline);
+    list_floors(&ctx, false);
+    close_floors(&ctx);
+    store_floors(model, queue, text.has_failed ? NULL : text.text);
+    strbuf_destroy(&text);
+}
+
+/* This process may have begun its own list after a release, so the older one counts. */
+static void inherit_baseline(struct model *model, struct stream_row *queue, const char *floors)
+{
+    int64_t since_ns = queue_floors_since_ns(json_span_text(floors));
+    if (read_baseline(floors).known_ns != 0 && since_ns >= queue->created_ns &&
+        (queue->taken.floors == NULL ||
+         since_ns < queue_floors_since_ns(json_span_text(queue->taken.floors)))) {
+        store_floors(model, queue, floors);
+    }
+}
+
+struct release_ctx {
+    const struct stream_row *queue;
+    const struct consumer_row *worker;
+    uint64_t settled_seq;
+};
+
+/* False if the worker has taken the subject over from a consumer that may have left jobs. */
+static bool is_subject_safe(void *context, const char *subject)
+{
+    const struct release_ctx *ctx = context;
+    uint64_t floor = 0;
+    return !queue_consumer_covers(json_span_text(ctx->worker->raw), subject) ||
+           !queue_floors_find(json_span_text(ctx->queue->taken.floors), subject, &floor) ||
+           ctx->queue->last_seq <= floor || ctx->queue->last_seq <= ctx->settled_seq;
+}
+
+/* When the last release since the baseline ended that the hold did not cover; 0 if there was none. */
+static int64_t find_unheld_release(const struct model *model, const struct stream_row *queue)
+{
+    char subject[QUEUE_SUBJECT_BYTES];
+    const struct consumer_row *rows = model->consumers;
+    const struct stream_row *mirror = find_mirror(model, queue);
+    const struct baseline baseline = read_baseline(find_baseline(queue));
+    int64_t ended_ns = 0;
+    if (baseline.known_ns == 0 || mirror == NULL) {
+        return 0;
+    }
+    for (uint32_t i = queue->first_consumer; i != ROW_NONE; i = rows[i].next) {
+        struct release_ctx ctx = {queue, &rows[i], baseline.settled_seq};
+        if (rows[i].created_ns > wide_later(baseline.known_ns, mirror->created_ns) &&
+            !was_held(model, queue, rows[i].created_ns) &&
+            queue_find_uncovered(json_span_text(queue->raw_config), is_subject_safe, &ctx,
+                                 subject)) {
+            ended_ns = wide_later(ended_ns, rows[i].created_ns);
+        }
+    }
+    return ended_ns;
 }
 
 /* The process that saw the alarm begin has the older list. */
 void taken_jobs_inherit(struct model *model, struct stream_row *queue,
                         const struct evt_past_stream *event)
 {
-    if (event->taken_at_ns <= model->acknowledged_ns) {
-        return;
-    }
     bool is_known = queue->taken.is_suspect || is_raised(model, queue);
-    if (!is_known || queue_floors_since_ns(json_span_text(event->taken_floors)) <=
-                         queue_floors_since_ns(json_span_text(queue->taken.floors))) {
+    if (event->taken_at_ns <= model->acknowledged_ns) {
+        inherit_baseline(model, queue, event->taken_floors);
+    } else if (!is_known || queue_floors_since_ns(json_span_text(event->taken_floors)) <=
+                                queue_floors_since_ns(json_span_text(queue->taken.floors))) {
         queue->taken.after_seq = event->taken_after_seq;
-        model_set_raw(model, &queue->taken.floors, NULL);
-        model_set_raw(model, &queue->taken.floors, event->taken_floors);
+        store_floors(model, queue, event->taken_floors);
     }
-    queue->taken.at_ns = wide_later(queue->taken.at_ns, event->taken_at_ns);
-    stream_mark(model, queue);
+    if (event->taken_at_ns > queue->taken.at_ns) {
+        queue->taken.at_ns = event->taken_at_ns;
+        stream_mark(model, queue);
+    }
 }
 
 /* ---- the alarm ---- */
@@ -364,6 +504,10 @@ static void evaluate_queue(struct model *model, uint32_t index, struct alarm_log
     queue->taken.is_suspect = is_uncovered;
     const struct hold_position hold = hold_of(model, queue);
     if (hold.may_have_missed) {
+        if (hold.parked_ns > wide_later(queue->taken.at_ns, model->acknowledged_ns) &&
+            find_baseline(queue) != NULL) {
+            note_floors(model, queue, NULL);
+        }
         queue->taken.at_ns = wide_later(queue->taken.at_ns, hold.parked_ns);
     }
     /* The lists may still lack the consumer for which the hold was parked. */
@@ -383,6 +527,31 @@ static void evaluate_queue(struct model *model, uint32_t index, struct alarm_log
     if (!was_raised) {
         alarms_log_each(model, log, ALARM_JOBS_TAKEN, index);
     }
+}
+
+/* Return whether the baseline has been compared with every consumer, and may be renewed. */
+static bool compare_with_baseline(struct model *model, uint32_t index, struct alarm_log *log)
+{
+    struct stream_row *queue = &model->streams[index];
+    if (!is_hold_reported(model, queue) || queue->is_past || queue->raw_config == NULL) {
+        return false;
+    }
+    int64_t ended_ns = find_unheld_release(model, queue);
+    if (ended_ns <= queue->taken.at_ns) {
+        return !hold_of(model, queue).is_armed;
+    }
+    /* A replica's report from before the arming may have arrived last. */
+    if (wide_minus(queue->taken.hold_at_ns, ended_ns) >= BLUR_NS) {
+        bool was_raised = is_raised(model, queue);
+        note_floors(model, queue, NULL);
+        /* An `acknowledge` from before this moment has not shown the alarm. */
+        queue->taken.at_ns = model->at_ns;
+        stream_mark(model, queue);
+        if (!was_raised) {
+            alarms_log_each(model, log, ALARM_JOBS_TAKEN, index);
+        }
+    }
+    return false;
 }
 
 /* The owner has given up the jobs with their queue, and `requeue` puts none into a new one. */
@@ -408,11 +577,20 @@ void taken_jobs_evaluate(struct model *model)
         if (!is_near_run) {
             forget_predecessor(model, row);
         }
+        if (alarms_has_move(model, row) && !is_raised(model, row) && find_baseline(row) != NULL) {
+            store_floors(model, row, NULL); /* the run may give the queue new consumers */
+        }
         if (is_near_run || !is_mirrored_queue(model, row)) {
             row->taken.is_suspect = false;
             model_free_text(model, &row->taken.uncovered);
-        } else if (are_consumers_known(model, row)) {
+            continue;
+        }
+        bool may_renew = compare_with_baseline(model, i, &log);
+        if (are_consumers_known(model, row)) {
             evaluate_queue(model, i, &log);
+            if (may_renew && !row->taken.is_suspect && !is_raised(model, row)) {
+                renew_baseline(model, row);
+            }
         }
     }
     alarms_log_rest(model, &log);

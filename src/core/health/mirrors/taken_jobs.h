@@ -20,6 +20,9 @@ void taken_jobs_note_consumer(struct model *model, const struct consumer_row *ro
 /* The queue's hold is reported with this ack floor. */
 void taken_jobs_note_hold(const struct model *model, struct stream_row *queue, uint64_t ack_floor);
 
+/* The floors that the next observer needs to find a release that was not watched; NULL none. */
+const char *taken_jobs_baseline(const struct stream_row *queue);
+
 /* Take over what another process has seen. */
 void taken_jobs_inherit(struct model *model, struct stream_row *queue,
                         const struct evt_past_stream *event);

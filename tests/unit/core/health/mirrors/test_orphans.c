@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/core/events/handover.h"
 #include "farshore/core/formats/orphan.h"
 #include "farshore/core/formats/queue_floors.h"
 #include "farshore/core/formats/queue_hold.h"
@@ -278,17 +279,22 @@ static void taken_jobs_are_critical_until_they_are_acknowledged(void **state)
     assert_int_equal(alarms().all, 0);
 }
 
+static void post_hold(struct hold_position position)
+{
+    struct event event = {.type = EVT_CONSUMER,
+                          .u.consumer = {.server = "rg1-n1",
+                                         .cluster = "rg1",
+                                         .account = "APP",
+                                         .stream = "ORDERS",
+                                         .consumer = QUEUE_HOLD,
+                                         .ack_seq = queue_hold_seq(position) - 1}};
+    world_post(&world, &event);
+}
+
 static void pass_with_hold(struct hold_position position, unsigned seconds)
 {
     for (; seconds > 0; seconds--) {
-        struct event event = {.type = EVT_CONSUMER,
-                              .u.consumer = {.server = "rg1-n1",
-                                             .cluster = "rg1",
-                                             .account = "APP",
-                                             .stream = "ORDERS",
-                                             .consumer = QUEUE_HOLD,
-                                             .ack_seq = queue_hold_seq(position) - 1}};
-        world_post(&world, &event);
+        post_hold(position);
         pass(1);
     }
 }
@@ -335,6 +341,7 @@ static void a_parked_hold_covers_no_subject(void **state)
 static struct worker {
     int64_t created_ns;
     uint64_t ack_seq;
+    const char *name; /* NULL: a or b */
 } workers[2];
 
 static void pass_with_workers(unsigned seconds)
@@ -349,7 +356,10 @@ static void pass_with_workers(unsigned seconds)
                                                  .cluster = "rg1",
                                                  .account = "APP",
                                                  .stream = "ORDERS",
-                                                 .consumer = i == 0 ? "a" : "b",
+                                                 .consumer = workers[i].name != NULL
+                                                                 ? workers[i].name
+                                                             : i == 0 ? "a"
+                                                                      : "b",
                                                  .is_leader = true,
                                                  .created_ns = workers[i].created_ns,
                                                  .ack_seq = workers[i].ack_seq,
@@ -367,8 +377,8 @@ static void begin_workers(uint64_t floor_a, uint64_t floor_b)
 {
     streams[ORIGIN].consumer = NULL;
     streams[ORIGIN].subjects = "orders.a\",\"orders.b";
-    workers[0] = (struct worker){world.at_ns, floor_a};
-    workers[1] = (struct worker){world.at_ns, floor_b};
+    workers[0] = (struct worker){world.at_ns, floor_a, NULL};
+    workers[1] = (struct worker){world.at_ns, floor_b, NULL};
     pass_with_workers(20);
     streams[ORIGIN].more = ",\"retention\":\"workqueue\"";
     pass_with_workers(3);
@@ -377,7 +387,7 @@ static void begin_workers(uint64_t floor_a, uint64_t floor_b)
 
 static void recreate_worker(size_t index, uint64_t floor)
 {
-    workers[index] = (struct worker){world.at_ns, floor};
+    workers[index] = (struct worker){world.at_ns, floor, NULL};
     pass_with_workers(3);
 }
 
@@ -436,6 +446,158 @@ static void a_subject_that_never_had_a_consumer_has_no_floor(void **state)
     assert_floors(1, 90, 100);
     assert_false(queue_floors_find(json_span_text(alarms().first[ALARM_JOBS_TAKEN].floors),
                                    "orders.c", &floor));
+}
+
+/* ---- a release that no observer watched ---- */
+
+static struct {
+    struct evt_past_stream queue;
+    char floors[1024];
+} saved;
+
+static void save_queue(void *context, const struct event *event)
+{
+    const struct evt_past_stream *past = &event->u.past_stream;
+    (void)context;
+    if (event->type == EVT_PAST_STREAM && strcmp(past->stream, "ORDERS") == 0) {
+        (void)snprintf(saved.floors, sizeof(saved.floors), "%s",
+                       past->taken_floors != NULL ? past->taken_floors : "");
+        saved.queue = (struct evt_past_stream){.account = "APP",
+                                               .stream = "ORDERS",
+                                               .cluster = "rg1",
+                                               .age_ns = NS_PER_MINUTE,
+                                               .config_age_ns = -1,
+                                               .created_ns = past->created_ns,
+                                               .last_seq = past->last_seq,
+                                               .taken_at_ns = past->taken_at_ns,
+                                               .taken_after_seq = past->taken_after_seq,
+                                               .taken_floors = saved.floors};
+    }
+}
+
+static void watch(int64_t parked_ns, unsigned seconds)
+{
+    for (; seconds > 0; seconds--) {
+        pass_with_workers(1);
+        post_hold((struct hold_position){.parked_ns = parked_ns});
+    }
+}
+
+static void stop_observer(void)
+{
+    hand_over_emit(world.model, HAND_OVER_STREAMS, &(struct event_sink){.put = save_queue});
+    world.at_ns += NS_PER_MINUTE;
+    start_later();
+}
+
+static void read_saved_state(void)
+{
+    world_post(&world, &(struct event){.type = EVT_PAST_STREAM, .u.past_stream = saved.queue});
+}
+
+/* The consumer of orders.a is replaced while no observer runs. */
+static void release_unwatched(const char *name, uint64_t last_seq)
+{
+    begin_workers(90, 100);
+    watch(0, 10);
+    stop_observer();
+    workers[0] = (struct worker){world.at_ns - 10 * NS_PER_S, last_seq, name};
+    streams[ORIGIN].seq = streams[MIRROR].seq = last_seq;
+}
+
+static void the_next_observer_finds_an_unwatched_release(void **state)
+{
+    (void)state;
+    release_unwatched(NULL, 200);
+    read_saved_state();
+    watch(0, 5);
+    assert_floors(91, 90, 100);
+    recreate_worker(0, 200);
+    watch(0, 3);
+    assert_floors(91, 90, 100);
+    acknowledge();
+    read_saved_state();
+    watch(0, 5);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+}
+
+static void a_renamed_consumer_is_found_even_if_the_state_is_read_late(void **state)
+{
+    (void)state;
+    release_unwatched("a2", 200);
+    watch(0, 10);
+    read_saved_state();
+    watch(0, 2);
+    assert_floors(91, 90, 100);
+}
+
+static void an_observer_that_stops_at_once_passes_the_floors_on(void **state)
+{
+    (void)state;
+    release_unwatched(NULL, 200);
+    read_saved_state();
+    stop_observer();
+    read_saved_state();
+    watch(0, 5);
+    assert_floors(91, 90, 100);
+}
+
+static void assert_no_alarm_after_start(int64_t parked_ns)
+{
+    read_saved_state();
+    watch(parked_ns, 10);
+    streams[ORIGIN].seq = streams[MIRROR].seq = 300;
+    watch(parked_ns, 10);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+}
+
+static void only_an_acknowledgement_after_the_alarm_ends_it(void **state)
+{
+    (void)state;
+    release_unwatched(NULL, 200);
+    acknowledge();
+    read_saved_state();
+    watch(0, 5);
+    assert_floors(91, 90, 100);
+    stop_observer();
+    acknowledge();
+    assert_no_alarm_after_start(0);
+}
+
+static void an_unwatched_release_without_a_job_is_no_alarm(void **state)
+{
+    (void)state;
+    release_unwatched(NULL, 107);
+    assert_no_alarm_after_start(0);
+}
+
+static void a_release_that_another_observer_held_is_no_alarm(void **state)
+{
+    (void)state;
+    release_unwatched(NULL, 200);
+    assert_no_alarm_after_start(workers[0].created_ns + NS_PER_S);
+}
+
+static void the_consumers_of_a_moved_queue_are_no_release(void **state)
+{
+    (void)state;
+    release_unwatched(NULL, 200);
+    streams[ORIGIN].created_ns = workers[0].created_ns - NS_PER_S;
+    assert_no_alarm_after_start(0);
+}
+
+static void a_consumer_for_a_new_subject_is_no_release(void **state)
+{
+    (void)state;
+    begin_workers(90, 107);
+    streams[ORIGIN].subjects = "orders.a";
+    workers[1].created_ns = 0;
+    watch(0, 10);
+    stop_observer();
+    streams[ORIGIN].subjects = "orders.a\",\"orders.b";
+    streams[ORIGIN].seq = streams[MIRROR].seq = 200;
+    workers[1].created_ns = world.at_ns - 10 * NS_PER_S;
+    assert_no_alarm_after_start(0);
 }
 
 static void a_run_may_delete_a_queues_consumers(void **state)
@@ -580,6 +742,14 @@ int main(void)
         TEST(a_consumer_that_finished_no_job_gets_all_its_jobs_back),
         TEST(a_consumer_that_was_recreated_without_a_loss_keeps_its_floor),
         TEST(a_subject_that_never_had_a_consumer_has_no_floor),
+        TEST(the_next_observer_finds_an_unwatched_release),
+        TEST(a_renamed_consumer_is_found_even_if_the_state_is_read_late),
+        TEST(an_observer_that_stops_at_once_passes_the_floors_on),
+        TEST(only_an_acknowledgement_after_the_alarm_ends_it),
+        TEST(an_unwatched_release_without_a_job_is_no_alarm),
+        TEST(a_release_that_another_observer_held_is_no_alarm),
+        TEST(the_consumers_of_a_moved_queue_are_no_release),
+        TEST(a_consumer_for_a_new_subject_is_no_release),
         TEST(a_run_may_delete_a_queues_consumers),
         TEST(a_list_that_lacks_the_queue_too_is_no_alarm),
         TEST(a_new_queue_does_not_inherit_the_alarm_of_a_deleted_one),
