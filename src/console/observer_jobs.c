@@ -115,13 +115,11 @@ static void note_erased(void *context, enum severity severity, const char *text)
     note(context, severity, "mirrors", text);
 }
 
-/* After JOBS TAKEN, a mirror has jobs that look finished, and that no other stream has. */
 static bool may_erase(const struct observer_jobs *self)
 {
     struct alarms_view alarms;
     view_alarms(session_model(self->session), &alarms);
-    return alarms.counts[ALARM_UNFINISHED] + alarms.counts[ALARM_JOBS_TAKEN] == 0 &&
-           !is_locked(self);
+    return alarms.counts[ALARM_UNFINISHED] == 0 && !is_locked(self);
 }
 
 /* ---- mirrors of deleted streams, and their snapshots ---- */

@@ -4,6 +4,7 @@
 #include "farshore/core/views/view_copies.h"
 
 #include "core/health/mirrors/origin_break.h"
+#include "core/health/mirrors/taken_jobs.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/hash.h"
 #include "farshore/core/formats/tail_mirror.h"
@@ -57,6 +58,10 @@ static bool may_be_erased(const struct model *model, const struct mirror_row *ro
     if (!mirror->traits.is_auto || !is_sampled(mirror) || mirror->msgs <= 0 ||
         mirror->region == ROW_NONE || mirror_is_foreign(model, row) ||
         model->streams[row->origin].successor != NULL) {
+        return false;
+    }
+    /* Jobs that a mirror has taken look finished, and no other stream has them. */
+    if (taken_jobs_holder(model, &model->streams[row->origin]) != NULL) {
         return false;
     }
     enum origin_break broken = origin_break_of(model, row);

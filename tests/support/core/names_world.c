@@ -51,6 +51,8 @@ static void post_config(const struct replicas *stream, unsigned server)
 static void post_stream(const struct replicas *stream, unsigned server)
 {
     struct event state = world_stream("APP", stream->name, server, stream->seq);
+    state.u.stream.first_seq += stream->removed;
+    state.u.stream.msgs -= (int64_t)stream->removed;
     state.u.stream.is_leader = stream->leader == (int)server;
     state.u.stream.leader =
         stream->leader >= 0 ? world_server_name((unsigned)stream->leader) : NULL;

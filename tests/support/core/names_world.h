@@ -22,6 +22,7 @@ struct replicas {
     int leader;       /* a server; -1 none */
     int64_t created_ns;
     uint64_t seq;
+    uint64_t removed; /* of its oldest messages */
     const char *subjects, *origin, *sources;
     const char *more;     /* members of its raw config, each after a comma; NULL none */
     const char *consumer; /* NULL none */

@@ -328,6 +328,18 @@ static void a_hold_that_was_armed_too_late_is_an_alarm(void **state)
     assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
 }
 
+static void a_mirror_that_has_taken_jobs_is_not_offered_for_erasing(void **state)
+{
+    (void)state;
+    streams[MIRROR].more = ",\"mirror\":{},\"metadata\":{\"farshore.auto\":\"true\"}";
+    release_with_hold(true);
+    streams[ORIGIN].removed = 120;
+    pass(2);
+    assert_false(has_surplus(NULL));
+    acknowledge();
+    assert_true(has_surplus(NULL));
+}
+
 static void a_parked_hold_covers_no_subject(void **state)
 {
     (void)state;
@@ -737,6 +749,7 @@ int main(void)
         TEST(taken_jobs_are_critical_until_they_are_acknowledged),
         TEST(a_release_under_the_hold_is_no_alarm),
         TEST(a_hold_that_was_armed_too_late_is_an_alarm),
+        TEST(a_mirror_that_has_taken_jobs_is_not_offered_for_erasing),
         TEST(a_parked_hold_covers_no_subject),
         TEST(each_subject_keeps_the_floor_of_its_first_deleted_consumer),
         TEST(a_consumer_that_finished_no_job_gets_all_its_jobs_back),
