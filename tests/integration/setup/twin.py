@@ -5,6 +5,9 @@ Usage: twin.py FARSHORE [SEED [ROUNDS]]
 
 Two equal deployments of two regions of three run the seeded applications in twin_app. One of them has been set up by the commands of
 docs/start/setup.md. A round takes about 5 s.
+
+A mirror acknowledges a second after the last job, and a delete at that moment can precede the hold. With a SEED, releases come at any
+moment, so that race can fail the test. Without one, each waits until the acknowledgement has passed.
 """
 import collections
 import concurrent.futures
@@ -24,6 +27,7 @@ from servers import die_with_parent
 
 SEED = sys.argv[2] if len(sys.argv) > 2 else "1"
 ROUNDS = sys.argv[3] if len(sys.argv) > 3 else "8"
+QUIET_BEFORE_RELEASE = "0s" if len(sys.argv) > 2 else "2.5s"
 ROUND_TRIP_S = 0.03
 BILLING_BYTES = 30_000_000  # less than the application writes in seven rounds, and over ten times what it keeps
 MIRRORED = {"shop": ("JOBS", "PRINTS", "KV_CARTS", "KV_FLAGS", "EVENTS", "CLICKS"), "billing": ("OBJ_REPORTS",)}
@@ -41,8 +45,8 @@ class Site(Distant, manual_steps.Site):
     def play(self, command):
         """Returns each application's observations."""
         program = go_programs.build(pathlib.Path(__file__).with_name("twin_app"))
-        done = subprocess.run([program, command, SEED, ROUNDS, self.urls("rg1")[0], self.urls("rg2")[0], self.ca, self.dir],
-                              capture_output=True, text=True, preexec_fn=die_with_parent, check=False)
+        done = subprocess.run([program, command, SEED, ROUNDS, self.urls("rg1")[0], self.urls("rg2")[0], self.ca, self.dir,
+                               QUIET_BEFORE_RELEASE], capture_output=True, text=True, preexec_fn=die_with_parent, check=False)
         check(f"the applications end their {command}", done.returncode == 0, done.stderr)
         observations = collections.defaultdict(list)
         for line in done.stdout.splitlines():
@@ -60,6 +64,8 @@ def install(site):
     for account, streams in MIRRORED.items():
         names = site.api(account, "rg2", "STREAM.NAMES")["streams"]
         check(f"the streams of {account} have mirrors", all(stream + "_MIRROR" in names for stream in streams), names)
+    retry("the observer's connection for the holds",
+          lambda: any("work queues" in row.get("name", "") for name in site.running for row in site.monitor(name, "connz")["connections"]))
     retry("a running observer", lambda: "observer: on" in site.reader.shell("farshore status").stdout)
 
 

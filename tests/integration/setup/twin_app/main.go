@@ -1,6 +1,6 @@
 // Seeded nats.go applications that print what they observe, so that twin.py can compare two deployments.
 //
-// Usage: twin_app declare|day SEED ROUNDS PRIMARY_URL STANDBY_URL CA CREDS_FOLDER
+// Usage: twin_app declare|day SEED ROUNDS PRIMARY_URL STANDBY_URL CA CREDS_FOLDER QUIET_BEFORE_RELEASE
 //
 // Each line of the output is an application's name, a tab and one observation. What an application does depends only on the seed.
 package main

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"slices"
 	"strconv"
 	"time"
@@ -51,6 +52,7 @@ func (q *queue) playRound(p *pod) {
 	p.pause(time.Second)
 	q.work(p, p.random.Intn(q.waiting+1))
 	p.pause(2 * time.Second)
+	time.Sleep(must(time.ParseDuration(os.Args[8])))
 	q.release(p)
 	q.work(p, q.waiting-p.random.Intn(1+q.waiting/2))
 }

@@ -100,7 +100,7 @@ static void the_mirror_of_a_recreated_origin_is_replaced(void **state)
     streams[ORIGIN].seq = 1;
     pass(15);
     assert_non_null(strstr(step().text, "its origin was recreated"));
-    assert_non_null(strstr(step().cost, "`farshore setup --mirrors`"));
+    assert_non_null(strstr(step().cost, "`farshore setup --mirrors --yes`"));
     post_run("switchover", ACT_RUNNING, (const char *const[]){"move.ORDERS", NULL});
     assert_null(strstr(step().cost, "delete"));
 }
