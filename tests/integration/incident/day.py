@@ -120,6 +120,8 @@ class Day:
         retry(f"an empty {QUEUE}", lambda: self.site.pause(0.5) or self.site.info(QUEUE, "east")["state"]["messages"] == 0)
         self.workload.kill(worker)
         self.delete(QUEUE)
+        if self.site.is_one_namespace:  # across domains, the observer mirrors no queue unasked
+            self.site.deleted_queues.append(QUEUE)
 
     def reserve(self):
         self.delete(RESERVED)

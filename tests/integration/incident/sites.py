@@ -55,6 +55,7 @@ class Site(Incident):
                                          "auto_mirror_share": self.share}}
         self.disturbances, self.ends = [], []  # as in audit.Evidence
         self.tenants = self.starvation = None  # the story sets them
+        self.deleted_queues = []  # the observer has mirrored them, and keeps their copies for copies.keep_deleted
         self.is_calm = is_calm  # between runs
         self.sourcing = SOURCING if has_sourcing else {}
         self.modes = ("service", "pod") if has_pods else ("service",)
@@ -347,6 +348,7 @@ class SuperClusterSite(Site):
         found = []
         try:
             wanted, optional = self.all_names | self.all_regional, self.tenants.own_names(goal)
+            optional |= {copy for name in self.deleted_queues for copy in (name + self.suffix, TAIL + name)}
             tails = {TAIL + name for name in (*self.origins, *self.sourcing)}
             optional |= tails if optional else set()  # a tenant in memory gets one, and `setup` then all others
             present = set(self.read("STREAM.NAMES")["streams"])
