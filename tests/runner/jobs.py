@@ -21,6 +21,7 @@ from usage import Meter
 PASS, FLAKY, FAIL, SKIP = "PASS", "FLAKY", "FAIL", "SKIP"
 EXIT_GRACE_S = 20  # how long after a job its processes may take to exit; a fence watchdog may first await a reply
 SECOND_LOOK_S = 0.02
+STACKS_S = 1
 
 SANITIZER_REPORT = re.compile(r"ERROR: [A-Z][a-z]+Sanitizer|WARNING: ThreadSanitizer|runtime error: ")
 SANITIZER_OPTIONS = ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")
@@ -102,7 +103,7 @@ def describe(pid):
 
 def environment(job, mark, reports):
     """Sanitizers write to files: tests discard the standard error of many processes, such as observers and keepers."""
-    env = {**os.environ, **job.env, "FARSHORE_TEST_RUN": mark}
+    env = {**os.environ, **job.env, "FARSHORE_TEST_RUN": mark, "PYTHONFAULTHANDLER": "1"}
     if job.is_lab:
         env.update({name: f"{env[name]}:log_path='{reports}'" for name in SANITIZER_OPTIONS if name in env})
     return env
@@ -120,14 +121,21 @@ def execute(job, env, log):
     timed_out = threading.Event()
 
     def stop():
+        """The log gets the processes that still ran, and Python's stacks, which it prints on SIGABRT."""
         timed_out.set()
+        running = [describe(pid) for pid in marked(env["FARSHORE_TEST_RUN"] + "\0")]
         with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGABRT)
+            time.sleep(STACKS_S)
             os.killpg(process.pid, signal.SIGKILL)
+        with log.open("a", encoding="utf-8") as out:
+            out.writelines(f"still ran: {command}\n" for command in running)
     timer = threading.Timer(job.timeout_s, stop)
     timer.daemon = True
     timer.start()
     _, status, usage = os.wait4(process.pid, 0)
     timer.cancel()
+    timer.join()
     process.returncode = os.waitstatus_to_exitcode(status)
     return None if timed_out.is_set() else process.returncode, usage.ru_utime + usage.ru_stime
 

@@ -87,6 +87,10 @@ class Verdicts(Case):
         self.assertEqual(self.summary(self.job("slow", "setsid sleep 600", timeout_s=0.3))[0], "FAIL  slow: timed out after 0.3 s")
         self.assertEqual(jobs.marked(self.scheduler.mark), [])
 
+    def test_a_timeout_shows_where_the_job_waited(self):
+        self.summary(Job("stuck", [sys.executable, "-c", "import time\ndef stuck(): time.sleep(600)\nstuck()"], timeout_s=3))
+        self.assertRegex((self.folder / "stuck.log").read_text(), r"(?s)line 2 in stuck.*still ran: .*time.sleep")
+
     @mock.patch("jobs.EXIT_GRACE_S", 0.2)
     def test_a_process_left_running_fails_and_is_ended(self):
         lines = self.summary(self.job("leak", LEAVES_A_PROCESS))
