@@ -89,7 +89,7 @@ def overheard(site):
         client.send("SUB $JS.API.CONSUMER.CREATE.* 2\r\nSUB $JS.API.CONSUMER.DELETE.*.* 3\r\n")
         yield subjects
         client.send("PING\r\n")
-        while (line := client.file.readline().decode()) != "PONG\r\n":
+        while (line := client.file.readline().decode()) not in ("PONG\r\n", ""):
             if line.startswith("MSG"):
                 subjects.append(line.split()[1])
 

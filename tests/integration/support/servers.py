@@ -89,9 +89,12 @@ def urls(ports):
     return json.dumps([f"nats://127.0.0.1:{port}" for port in ports])
 
 
+PRCTL = ctypes.CDLL(None).prctl  # looked up here, because the child of a process with threads may find the loader locked
+
+
 def die_with_parent():
     """In the child before exec: a test that is killed leaves no server behind (Linux)."""
-    ctypes.CDLL(None).prctl(1, signal.SIGKILL)
+    PRCTL(1, signal.SIGKILL)
 
 
 def wait_for_port(port, seconds=60):
