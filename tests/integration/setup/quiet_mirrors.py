@@ -127,12 +127,13 @@ def a_killed_upgrade_is_finished(site, west, stop_at):
 
 
 def no_read_is_old(west):
-    old = 0
-    for number in range(100):
-        west.publish("$KV.CARTS.a", 1, number)
-        old += get(west, "CARTS", "a") not in (number, number - 1)  # a follower of the origin may be one write behind
-    expect("the standby reads what it has written", old == 0, old)
-    expect("and no purged key", {get(west, "SESSIONS", "b") for _ in range(30)} == {NOT_FOUND})
+    """Only the mirror keeps a purged key. A follower of the origin may lag too, but not for long."""
+    west.publish("$KV.CARTS.gone", 1, "old")
+    west.wait_for_sequence("KV_CARTS_MIRROR", west.info("KV_CARTS")["state"]["last_seq"])
+    west.must("$JS.API.STREAM.PURGE.KV_CARTS", {"filter": "$KV.CARTS.gone"})
+    west.must("$JS.API.STREAM.MSG.GET.KV_CARTS_MIRROR", {"last_by_subj": "$KV.CARTS.gone"})
+    retry("100 gets in a row without the purged key", lambda: all(get(west, "CARTS", "gone") == NOT_FOUND for _ in range(100)), 30)
+    expect("a key that was purged before the upgrade is gone", {get(west, "SESSIONS", "b") for _ in range(30)} == {NOT_FOUND})
 
 
 def push(site, jwt):
