@@ -151,14 +151,20 @@ static void follow_applications(const struct stage_ctx *ctx)
     if (is_done(row, STAGE_APPLICATIONS) && row->stages[STAGE_APPLICATIONS].at_ns == 0 && is_ours) {
         row->stages[STAGE_APPLICATIONS].at_ns = view.working_at_ns;
     }
+    if (is_ours && ctx->now->service.left_behind > 0) { /* even if it was found only later */
+        set_stage(row, STAGE_APPLICATIONS, STAGE_PARTIAL, 0);
+        return;
+    }
     if (is_done(row, STAGE_APPLICATIONS) || !is_done(row, STAGE_FAILED_OVER) ||
         (!is_ours && row->stages[STAGE_APPLICATIONS].state != STAGE_PENDING)) {
         return;
     }
     enum stage_state state = view.back > 0 ? STAGE_PARTIAL : STAGE_PENDING;
     state = view.is_working ? STAGE_DONE : state;
+    /* A stream that stayed behind works only since its region's return. */
+    int64_t served_at_ns = ctx->region->has_origins ? ctx->seen_at_ns : 0;
     set_stage(row, STAGE_APPLICATIONS, is_ours && view.is_known ? state : STAGE_UNKNOWN,
-              view.working_at_ns);
+              wide_later(view.working_at_ns, served_at_ns));
 }
 
 /* A region is back once no server there can accept writes for a stream that has moved. */

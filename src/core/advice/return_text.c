@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
+#include "farshore/core/health/view_still_down.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_return.h"
 
@@ -48,6 +49,28 @@ static void put_streams(const struct model *model, size_t region, const struct r
         STRBUF_PUT(out, " and ");
         strbuf_put_u64(out, view->streams - count);
         STRBUF_PUT(out, " more");
+    }
+}
+
+static void put_still_down(const struct model *model, const char *region, struct strbuf *out)
+{
+    struct still_down down;
+    uint32_t count = 0;
+    for (size_t at = 0; view_still_down_next(model, &at, &down);) {
+        if (strcmp(down.region, region) == 0 && count++ < NAMES_MOST) {
+            STRBUF_PUT(out,
+                       count > 1 ? ", " : "STILL DOWN, because the failover did not move them: ",
+                       down.stream);
+        }
+    }
+    if (count > NAMES_MOST) {
+        STRBUF_PUT(out, " and ");
+        strbuf_put_u64(out, count - NAMES_MOST);
+        STRBUF_PUT(out, " more");
+    }
+    if (count > 0) {
+        STRBUF_PUT(out, "\nThey work again when ", region,
+                   " is back. `farshore status` shows whether you can restore them sooner.\n\n");
     }
 }
 
@@ -402,6 +425,7 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
         }
         STRBUF_PUT(out, "\n\n");
     }
+    put_still_down(model, view.region, out);
     put_servers(model, region, &view, out);
     if (view.moment == RETURN_READY || view.moment == RETURN_UNDER_WAY) {
         (view.is_domain   ? put_domain_procedure

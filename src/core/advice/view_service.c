@@ -8,15 +8,11 @@
 
 #include <string.h>
 
-#include "core/health/judge.h"
 #include "core/health/loss/fate_impl.h"
-#include "core/health/sourcing/sourcing.h"
 #include "core/health/stream_life.h"
-#include "core/model/wiring.h"
 #include "core/util/line.h"
 #include "farshore/core/health/fate.h"
 #include "farshore/core/health/view_alarms.h"
-#include "farshore/core/health/view_coverage.h"
 #include "farshore/core/health/view_moved.h"
 #include "farshore/core/views/view_account.h"
 #include "service.h"
@@ -24,12 +20,6 @@
 #define NAME_BYTES (SERVICE_NAMES_BYTES - 24) /* leaves room for the count */
 #define NAMED_MOST 3
 #define LIST_BYTES 32 /* a longer list would push the loss out of the headline */
-
-bool service_depends_on(const struct stream_row *row, uint32_t region)
-{
-    return row->stream != NULL && row->region == region && row->mirror == ROW_NONE &&
-           row->successor == NULL && row->gone_mono_ns == NEVER && !coverage_is_own(row->stream);
-}
 
 bool service_can_create_empty(const struct model *model, uint32_t stream, const char *to)
 {
@@ -63,7 +53,8 @@ static void add_region(const struct model *model, uint32_t region, struct servic
     bool has_failed_over = view_has_failed_over(model, region);
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (service_depends_on(row, region)) {
+        if (service_depends_on(row, region) &&
+            (!has_failed_over || stream_is_still_down(model, row))) {
             add_down(model, row->account, row->stream, 1, out);
             out->in_outage++;
             out->left_behind += has_failed_over ? 1 : 0;
@@ -83,12 +74,7 @@ void view_service(const struct model *model, const struct alarms_view *alarms,
 {
     *out = (struct service_view){0};
     for (uint32_t i = 0; i < model->region_count; i++) {
-        const struct region_row *row = &model->regions[i];
-        /* A process that starts after the failover must not wait for the hold again. */
-        bool is_down =
-            row->verdict == VERDICT_DOWN || (judge_is_dying(row) && row->moved == MOVED_AWAY);
-        /* Replicas in a stretch cluster span regions, and a virtual stream has a writer in each. */
-        if (is_down && !wiring_is_stretched(model) && !sourcing_is_virtual(model)) {
+        if (service_is_out(model, i)) {
             add_region(model, i, out);
         }
     }

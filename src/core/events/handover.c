@@ -13,6 +13,7 @@
 #include "core/health/mirrors/origin_break.h"
 #include "core/health/mirrors/taken_jobs.h"
 #include "core/model/model_impl.h"
+#include "core/model/wiring.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -22,6 +23,7 @@
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/formats/watcher_report.h"
 #include "farshore/core/health/view_coverage.h"
+#include "farshore/core/health/view_still_down.h"
 #include "farshore/core/health/witness.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account.h"
@@ -150,6 +152,30 @@ static void emit_return(const struct model *model, const struct stream_row *row,
                           .past_writes = row->past_harm.writes,
                           .past_written_ns = row->past_harm.written_ns}};
     emit(model, out, &event);
+}
+
+/* Only the name, so that a failover does not take a dead region's mirror for a stream that is down. */
+static void emit_mirror_names(const struct model *model, const struct event_sink *out)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->mirror == ROW_NONE || row->region == ROW_NONE || row->gone_mono_ns != NEVER ||
+            is_handed_on(model, row) || coverage_is_own(row->stream) ||
+            model_is_across_domains(model)) {
+            continue;
+        }
+        const char *region = model->regions[row->region].name;
+        if (!view_is_named_as_mirror(model, row->account, row->stream, region)) {
+            emit(model, out,
+                 &(struct event){.type = EVT_PAST_STREAM,
+                                 .u.past_stream = {.account = row->account,
+                                                   .account_key = key_of(model, row),
+                                                   .stream = row->stream,
+                                                   .cluster = region,
+                                                   .age_ns = -1,
+                                                   .config_age_ns = -1}});
+        }
+    }
 }
 
 static void emit_streams(const struct model *model, const struct event_sink *out)
@@ -323,6 +349,7 @@ void hand_over_emit(const struct model *model, enum hand_over_part part,
         return;
     case HAND_OVER_STREAMS:
         emit_streams(model, out);
+        emit_mirror_names(model, out);
         hand_over_sources(model, out);
         return;
     case HAND_OVER_CONSUMERS:

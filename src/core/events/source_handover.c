@@ -203,10 +203,11 @@ static void apply_past_stream(struct model *model, const struct event *any)
     int64_t at_ns = time_of(model, event->age_ns);
     int64_t config_ns = time_of(model, event->config_age_ns);
     uint32_t region = model_region(model, event->cluster);
-    uint32_t stream = region != ROW_NONE && at_ns != NEVER
-                          ? stream_take(model, event->account, event->stream)
-                          : ROW_NONE;
-    if (stream == ROW_NONE || !identity_accepts_handover(model, stream, region, event)) {
+    uint32_t stream =
+        region != ROW_NONE ? stream_take(model, event->account, event->stream) : ROW_NONE;
+    /* Without an age it is only a mirror's name, and the row stays in no region. */
+    if (stream == ROW_NONE || at_ns == NEVER ||
+        !identity_accepts_handover(model, stream, region, event)) {
         return;
     }
     struct stream_row *row = &model->streams[stream];

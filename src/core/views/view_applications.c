@@ -11,6 +11,7 @@
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/health/view_still_down.h"
 #include "farshore/core/util/name_fit.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account.h"
@@ -212,17 +213,12 @@ static void add_missing(const struct model *model, int64_t missing, int64_t name
     add_count(out, named > 0 ? " and " : "; ", missing - named, named > 0 ? " more" : " missing");
 }
 
-enum severity view_applications_text(const struct model *model, int64_t names,
-                                     char out[APPLICATIONS_TEXT_BYTES])
+static enum severity print_comparison(const struct model *model, int64_t names, char *out)
 {
     struct applications_view view;
     view_applications(model, &view);
     const struct application_counts *consumers = &view.consumers, *clients = &view.clients;
     int64_t missing = view.missing;
-    out[0] = '\0';
-    if (!view.has_move) {
-        return SEV_OK;
-    }
     if (!consumers->is_known && !clients->is_known) {
         ADD("unknown: there is no sample of ", view.from, " from before the move");
         return SEV_UNKNOWN;
@@ -256,4 +252,17 @@ enum severity view_applications_text(const struct model *model, int64_t names,
         : view.edges.is_partial ? "; only some edges were compared"
                                 : "");
     return missing > 0 ? SEV_WARN : view.is_working ? SEV_OK : SEV_UNKNOWN;
+}
+
+enum severity view_applications_text(const struct model *model, int64_t names,
+                                     char out[APPLICATIONS_TEXT_BYTES])
+{
+    out[0] = '\0';
+    if (shown_move(model) == NULL) {
+        return SEV_OK;
+    }
+    enum severity severity = print_comparison(model, names, out);
+    uint32_t down = view_still_down(model, NULL);
+    add_count(out, "; ", down, down == 1 ? " stream is still down" : " streams are still down");
+    return down > 0 ? SEV_WARN : severity;
 }

@@ -4,7 +4,8 @@
  * Why:   a stream that was created just before the outage, or after the observer died, is in no model.
  *        It stays down, and without its row every screen would say that the applications are served.
  * How:   the meta leader lists all streams of an account. The run's stored state takes the unknown ones
- *        to the other processes (handover.h).
+ *        to the other processes (handover.h). That list has only names, so a mirror is recognized by
+ *        the name that farshore gave it, or else by the row that the observer has handed over.
  * See:   tests/integration/failover/old_evidence.py
  */
 #include <stdio.h>
@@ -15,6 +16,7 @@
 #include "farshore/core/events/handover.h"
 #include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/health/view_coverage.h"
+#include "farshore/core/health/view_still_down.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/stream_ref.h"
 #include "farshore/core/views/view_account.h"
@@ -45,7 +47,8 @@ static void take_listing(struct live_run *live, void *context)
                                 .account_key = account != listing->key ? listing->key : NULL,
                                 .cluster = live->plan->from}};
         if (coverage_is_own(name) || rehearsal_hides(name) ||
-            view_knows_stream(model, &event.u.unseen_stream)) {
+            view_knows_stream(model, &event.u.unseen_stream) ||
+            view_is_named_as_mirror(model, account, name, live->plan->from)) {
             continue;
         }
         if (listing->earlier == NULL) {

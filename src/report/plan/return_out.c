@@ -7,9 +7,11 @@
 #include "farshore/report/return_out.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/core/advice/return_text.h"
+#include "farshore/core/health/view_still_down.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_return.h"
@@ -101,6 +103,22 @@ static void put_streams(struct json_out *out, const struct model *model, size_t 
     json_close(out, ']');
 }
 
+static void put_still_down(struct json_out *out, const struct model *model, const char *region)
+{
+    struct still_down down;
+    json_open(out, "still_down", '[');
+    for (size_t at = 0; view_still_down_next(model, &at, &down);) {
+        if (strcmp(down.region, region) == 0) {
+            json_open(out, NULL, '{');
+            json_text(out, "account", down.account);
+            json_text(out, "account_key", view_account_key(model, down.account));
+            json_text(out, "stream", down.stream);
+            json_close(out, '}');
+        }
+    }
+    json_close(out, ']');
+}
+
 static void put_json(const struct model *model, size_t region, int code, struct strbuf *line)
 {
     struct return_view view;
@@ -122,6 +140,7 @@ static void put_json(const struct model *model, size_t region, int code, struct 
                                  : "each-alone");
     json_tri(&out, "quorum", view.has_quorum);
     put_streams(&out, model, region);
+    put_still_down(&out, model, view.region);
     put_servers(&out, model, region);
     json_open(&out, "commands", '{');
     for (unsigned host = 0; host < RETURN_HOSTS; host++) {

@@ -3,6 +3,7 @@
  *
  * It never changes the exit code: an application may be missing for reasons of its own.
  */
+#include "farshore/core/health/view_still_down.h"
 #include "farshore/core/views/view_applications.h"
 #include "section.h"
 
@@ -57,7 +58,8 @@ static void json_applications(const struct status_input *in, struct json_out *ou
         json_text(out, "applications", NULL);
         return;
     }
-    bool is_missing = view.missing > 0;
+    uint32_t down = view_still_down(in->model, NULL);
+    bool is_missing = view.missing > 0 || down > 0;
     json_open(out, "applications", '{');
     json_text(out, "state", is_missing ? "MISSING" : view.is_working ? "WORKING" : "UNKNOWN");
     json_text(out, "run", view.run);
@@ -78,6 +80,7 @@ static void json_applications(const struct status_input *in, struct json_out *ou
     json_int(out, "not_listed", count > JSON_ROWS_MOST ? count - JSON_ROWS_MOST : 0);
     json_counts("edges", &view.edges, out);
     json_counts("edge_copies", &view.copies, out);
+    json_int(out, "streams_down", down);
     json_close(out, '}');
 }
 

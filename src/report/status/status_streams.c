@@ -8,6 +8,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/advice/advice.h"
 #include "farshore/core/health/view_coverage.h"
+#include "farshore/core/health/view_still_down.h"
 #include "farshore/core/util/name_fit.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_kept.h"
@@ -254,6 +255,7 @@ static void put_coverage(struct json_out *out, const struct model *model)
     json_text(out, "account", coverage.account);
     json_text(out, "account_key", view_account_key(model, coverage.account));
     json_text(out, "stream", coverage.stream);
+    json_int(out, "still_down", view_still_down(model, NULL));
     json_close(out, '}');
 }
 

@@ -5,6 +5,7 @@ usage: old_evidence.py FARSHORE
 """
 import json
 import os
+import re
 import subprocess
 
 import parts
@@ -90,6 +91,12 @@ def check_unseen_stream(nats):
     status = nats.farshore("status")
     check("status names the stream that is still down", status.returncode == 2 and "still down after the failover: NEWS" in status.stdout,
           status.stdout)
+    found = nats.status()
+    check("its JSON says so", (found["applications"]["state"], found["coverage"]["still_down"]) == ("MISSING", 1), found)
+    found = json.loads(nats.farshore("plan", "return", "--json").stdout)
+    check("plan return says so", [row["stream"] for row in found["still_down"]] == ["NEWS"], found)
+    found = nats.farshore("check")
+    check("check says so", found.returncode == 2 and re.search(r"failover has left .*NEWS", found.stdout), found.stdout)
     nats.carry_out("offline", *DEATH)
     nats.carry_out("failover", "--keep-names", "--create-empty", "NEWS", *DEATH)
     check("it accepts writes once it is created empty", nats.publish("ORDERS", "west", "news.a").get("stream") == "NEWS")
@@ -141,6 +148,8 @@ def last_moment():
     with Site() as nats:
         nats.add_stream("ORDERS", "east", "ORDERS", subjects=["orders.>"])
         nats.add_stream("ORDERS", "west", "ORDERS_MIRROR", mirror={"name": "ORDERS"})
+        nats.add_stream("ORDERS", "west", "REPORTS", subjects=["reports.>"])
+        nats.add_stream("ORDERS", "east", "ARCHIVE", mirror={"name": "REPORTS"})
         nats.add_consumer("ORDERS", "kept")
         nats.init()
         check("setup creates the buckets", nats.farshore("setup", "--yes").returncode == 0)
@@ -151,10 +160,11 @@ def last_moment():
                 observer.kill()
         nats.add_stream("ORDERS", "east", "NEWS", subjects=["news.>"])
         nats.add_consumer("NEWS", "reader")
+        nats.add_stream("ORDERS", "east", "REPORTS_MIRROR", mirror={"name": "REPORTS"})
         nats.kill("east")
         nats.wait_for_meta_leader()
         lines = nats.carry_out("failover", "--keep-names", *DEATH)
-        check("the outcome counts the stream", "STILL DOWN: 1 stream" in lines[-1]["text"], lines[-1])
+        check("the outcome counts the stream, and neither mirror", "STILL DOWN: 1 stream" in lines[-1]["text"], lines[-1])
         check_unseen_stream(nats)
 
 

@@ -12,8 +12,7 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
-
-#define MIRROR_SUFFIX "_MIRROR" /* where a mirror cannot have its origin's name */
+#include "farshore/core/formats/mirror_name.h"
 
 struct mirror_spec {
     const char *origin, *config; /* the origin's name and raw config */

@@ -60,7 +60,7 @@ struct applications_view {
     uint32_t missing, back; /* of all kinds */
     /* The consumers have a baseline; if none was in use, the clients have one too. */
     bool is_known;
-    bool is_working;       /* is_known, and no application is missing or unknown */
+    bool is_working;       /* is_known, none is missing or unknown, and no stream is still down */
     int64_t working_at_ns; /* since when; 0 unless is_working */
     bool is_recent;        /* worth a line: for an hour after is_working, or a day after the move */
 };

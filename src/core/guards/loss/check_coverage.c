@@ -8,6 +8,7 @@
  */
 #include "core/guards/readiness_impl.h"
 #include "core/health/judge.h"
+#include "core/health/recovery/still_down.h"
 #include "core/health/stream_life.h"
 #include "core/plan/moves/plan_relocate.h"
 #include "core/util/versions.h"
@@ -89,7 +90,8 @@ static void judge_primary(struct ready_ctx *ctx, struct coverage *all)
     char name[READY_NAME_BYTES];
     struct stream_fate fate;
     for (size_t at = 0; fate_next(ctx->model, &ctx->failover, &at, &fate);) {
-        if (fate.region != NULL) {
+        if (fate.region != NULL &&
+            !stream_is_still_down(ctx->model, &ctx->model->streams[at - 1])) {
             judge_fate(ctx, &fate, all);
         }
     }
@@ -228,6 +230,27 @@ static void judge_waiting_messages(struct ready_ctx *ctx)
              ctx->check->item_count > before ? "; messages of an earlier outage still wait" : "");
 }
 
+static void judge_still_down(struct ready_ctx *ctx)
+{
+    struct ready_number number;
+    struct still_down down;
+    uint32_t count = 0;
+    for (size_t at = 0; view_still_down_next(ctx->model, &at, &down); count++) {
+        char name[READY_NAME_BYTES];
+        ctx->cause = (struct ready_cause){
+            .consequence = "The failover has left {streams} down.",
+            .fix = "run `farshore status`, whose NEXT line has the command that restores service"};
+        ITEM(ctx, READY_STOP,
+             ready_name_item(ctx, name, ready_account_key(ctx, down.account), down.stream),
+             "still down: the failover has left it in ", down.region);
+    }
+    if (count > 0) {
+        EVIDENCE(ctx, "; ", ready_print(&number, count), " still down after the failover");
+        ADD_REMEDY(ctx,
+                   "NEXT in `farshore status` has the command for a stream that is still down");
+    }
+}
+
 static void report_primary(struct ready_ctx *ctx, const struct coverage *all)
 {
     struct ready_number count, stops;
@@ -279,6 +302,7 @@ static void check_coverage(struct ready_ctx *ctx)
                    " is back, `farshore plan failback` moves the unprotected streams there, ",
                    "and `farshore plan demote` their mirrors");
     }
+    judge_still_down(ctx);
     judge_waiting_messages(ctx);
 }
 

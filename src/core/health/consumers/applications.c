@@ -23,6 +23,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/health/view_coverage.h"
+#include "farshore/core/health/view_still_down.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account.h"
 
@@ -861,8 +862,8 @@ void applications_evaluate(struct model *model)
     compare(model, move);
     log_missing(model, move);
     const struct application_counts total = applications_total(move);
-    bool is_working =
-        move->is_shown && applications_are_known(move) && total.missing + total.unknown == 0;
+    bool is_working = move->is_shown && applications_are_known(move) &&
+                      total.missing + total.unknown == 0 && view_still_down(model, NULL) == 0;
     bool was_working = move->working_at_ns > 0;
     move->working_at_ns = is_working ? wide_later(total.last_at_ns, move->ended_at_ns) : 0;
     if (is_working && !was_working && total.before > 0) {

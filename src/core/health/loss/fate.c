@@ -127,7 +127,8 @@ static bool is_recent(const struct model *model, const struct stream_row *row)
 {
     int64_t bare_ns = row->bare_mono_ns != NEVER ? model_age(model, row->bare_mono_ns) : 0;
     int64_t age_ns = row->created_ns > 0 ? wide_add(model->at_ns, -row->created_ns) : 0;
-    return bare_ns < model->interval_ns || wide_later(bare_ns, age_ns) < MIRROR_DUE_NS;
+    return (bare_ns < model->interval_ns || wide_later(bare_ns, age_ns) < MIRROR_DUE_NS) &&
+           !stream_is_only_listed(row);
 }
 
 /* Returns false unless the region `to` sources the stream's messages. */
