@@ -2,12 +2,13 @@
 """What a reconcile costs after few and after many new messages, for each kind of stream.
 
 Each stream has one replica, and its stranded messages are imported from a gate's export. Publishers with ids retry some of them after all
-the new messages. The server is FARSHORE_NATS_SERVER.
+the new messages, or on one subject after the first 50,000. The server is FARSHORE_NATS_SERVER.
 
   plain     no ids, and one subject
   entities  ids, and a subject for each message
   bucket    a key for each message; the new writes replace some stranded values
-  ids       ids, and one subject: any new message may be a retry, so all are read
+  ids       ids, and one subject, so that the first 100,000 new messages are read
+  events    as entities, in a stream that allows schedules, and each message expects its subject to be empty
 """
 import argparse
 import collections
@@ -26,18 +27,20 @@ from gate import export, fail_over, pass_gates, unreplicated  # noqa: E402
 from guards import AFTER_RESTART  # noqa: E402
 from measuring import UNDER_LOAD, cpu_seconds, judge  # noqa: E402
 
-KINDS = ("plain", "entities", "bucket", "ids")
+KINDS = ("plain", "entities", "bucket", "ids", "events")
 TARGET_RATIO, AGAIN, BATCH = 1.5, 100, 20000
 Cost = collections.namedtuple("Cost", "seconds cpu servers_cpu requests")
 
 
 def config_of(kind, name):
-    return {"subjects": [name + ".>"], "duplicate_window": 10**9, **({"max_msgs_per_subject": 5, **BUCKET} if kind == "bucket" else {})}
+    more = {"bucket": {"max_msgs_per_subject": 5, **BUCKET}, "events": {"allow_msg_schedules": True, "allow_rollup_hdrs": True}}
+    return {"subjects": [name + ".>"], "duplicate_window": 10**9, **more.get(kind, {})}
 
 
 def line_of(kind, name, number):
-    subject = f"{name}.{number if kind in ('entities', 'bucket') else 0}".encode()
-    headers = b"NATS/1.0\r\nNats-Msg-Id: %d\r\n\r\n" % number if kind in ("entities", "ids") else b""
+    subject = f"{name}.{number if kind in ('entities', 'bucket', 'events') else 0}".encode()
+    condition = b"Nats-Expected-Last-Subject-Sequence: 0\r\n" if kind == "events" else b""
+    headers = b"NATS/1.0\r\nNats-Msg-Id: %d\r\n%s\r\n" % (number, condition) if kind in ("entities", "ids", "events") else b""
     body = b"%020d" % number
     return b"HPUB %s %d %d\r\n%s%s\r\n" % (subject, len(headers), len(headers) + len(body), headers, body)
 
@@ -91,8 +94,9 @@ def prepare(site, streams, stranded):
             publish(site, kind, name, range(stranded), "east")
     fail_over(site, waive=["G13"])
     for (kind, new), name in streams.items():
-        publish(site, kind, name, range(stranded, stranded + new), "west")
-        publish(site, kind, name, range(0 if kind == "plain" else AGAIN), "west")
+        retried_after = stranded + (min(new, 50000) if kind == "ids" else new)
+        for numbers in (range(stranded, retried_after), range(0 if kind == "plain" else AGAIN), range(retried_after, stranded + new)):
+            publish(site, kind, name, numbers, "west")
     pass_gates(site)
     site.start("east")
     site.wait_for_meta_leader()
@@ -116,7 +120,7 @@ def compare(args):
             show("  a second time", cost)
     few, many = args.new
     return all([judge(f"{kind}, CPU after {many}", costs[kind, many].cpu / costs[kind, few].cpu, TARGET_RATIO, f"times that after {few}")
-                for kind in args.kinds if kind != "ids"])
+                for kind in args.kinds])
 
 
 def main():

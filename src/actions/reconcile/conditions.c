@@ -341,6 +341,23 @@ void conditions_note(struct conditions *conditions, const char *subject, uint64_
     }
 }
 
+const char *conditions_next_scope(const struct conditions *conditions, size_t *at)
+{
+    while (*at < conditions->row_count) {
+        const struct scope *scope = conditions->rows[(*at)++].scope;
+        if (scope != NULL) {
+            return scope->text;
+        }
+    }
+    return NULL;
+}
+
+bool conditions_is_written(const struct conditions *conditions, const char *scope)
+{
+    const struct scope *found = find_scope(conditions, hash_of(scope));
+    return found != NULL && found->is_written;
+}
+
 void conditions_note_end(struct conditions *conditions, uint64_t last_seq)
 {
     struct scope *stream = find_scope(conditions, hash_of(CONDITION_WHOLE_STREAM));

@@ -49,6 +49,12 @@ bool conditions_exist(const struct conditions *conditions);
 void conditions_note(struct conditions *conditions, const char *subject, uint64_t seq,
                      bool is_foreign);
 
+/* The scope of each conditional message in turn, so some are repeated. *at starts at 0; NULL at the end. */
+const char *conditions_next_scope(const struct conditions *conditions, size_t *at);
+
+/* True if a foreign message was noted in this scope. Its other messages then change nothing. */
+bool conditions_is_written(const struct conditions *conditions, const char *scope);
+
 /* All of the new stream's messages up to this sequence were noted. */
 void conditions_note_end(struct conditions *conditions, uint64_t last_seq);
 

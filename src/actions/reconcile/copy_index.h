@@ -102,6 +102,7 @@ void copy_index_put_conflicts(const struct copy_index *index, struct strbuf *out
 struct copy_counts {
     uint64_t all, missing, there, old, expired;
     uint64_t conflicting, unkept; /* unkept: those of them that are COPY_CONFLICT */
+    uint64_t in_doubt;            /* of `missing`: the successor may have a retry of them */
 };
 void copy_index_count(const struct copy_index *index, struct copy_counts *out);
 size_t copy_index_size(const struct copy_index *index); /* `all`, without counting */
@@ -129,6 +130,11 @@ void copy_index_settle(struct copy_index *index, uint64_t seq, uint64_t stored_s
  * id. False if it already gets one. */
 bool copy_index_rename(struct copy_index *index, uint64_t seq);
 bool copy_index_is_renamed(const struct copy_index *index, uint64_t seq);
+
+/* The successor may have a retry of this message, or with COPY_ALL_WITH_IDS of any that has an id. */
+#define COPY_ALL_WITH_IDS 0
+void copy_index_doubt(struct copy_index *index, uint64_t seq);
+bool copy_index_is_in_doubt(const struct copy_index *index, uint64_t seq);
 
 /* With keeps_newest: the successor's last sequence on this message's subject; 0 if none. */
 uint64_t copy_index_newest(const struct copy_index *index, uint64_t seq);

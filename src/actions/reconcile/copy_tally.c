@@ -14,6 +14,7 @@ struct copy_tally copy_tally_of(const struct copying_state *state)
     int64_t missing = wide_signed(recovery->missing);
     return (struct copy_tally){
         .recovered = wide_signed(state->copied),
+        .in_doubt = wide_signed(state->copied_in_doubt),
         .present = wide_minus(wide_signed(counts->there), wide_signed(state->copied)),
         .not_needed = wide_signed(counts->old + counts->expired + state->finished),
         .refused = wide_signed(counts->missing),
@@ -46,6 +47,7 @@ struct step_counts copy_step_counts(const struct copying_state *state, bool is_c
 void copy_tally_add(struct copy_tally *sum, const struct copy_tally *step, enum copy_turn turn)
 {
     sum->recovered = wide_add(sum->recovered, step->recovered);
+    sum->in_doubt = wide_add(sum->in_doubt, step->in_doubt);
     sum->refused = wide_add(sum->refused, step->refused);
     if (turn != COPY_SECOND) {
         sum->present = wide_add(sum->present, step->present);

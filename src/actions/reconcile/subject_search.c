@@ -3,6 +3,7 @@
  *
  * How:   the first round requests each subject's last message. Most subjects have no new one, and are
  *        done. Each further round requests the next message of the others, until it is their last.
+ *        A filter is only followed forward: servers find no last message for ">" after a gap.
  * Why:   a consumer with thousands of filters may run on a replica that lags, and then only a request
  *        for each filter would prove its end.
  * See:   subject_search.h; tests/unit/actions/reconcile/test_copying_search.c
@@ -32,7 +33,7 @@
 struct subject_search {
     struct strbuf texts; /* each subject with a zero byte */
     size_t count, last_at;
-    bool is_unfit;
+    bool is_unfit, has_wildcard;
 };
 
 struct cursor {
@@ -68,11 +69,11 @@ void subject_search_free(struct subject_search *search)
     }
 }
 
-/* A lookup would take a wildcard for a filter, and JSON cannot carry every other byte. */
-static bool is_literal(const char *subject)
+/* JSON cannot carry every byte. */
+static bool is_ascii(const char *subject)
 {
     for (const char *at = subject; *at != '\0'; at++) {
-        if (*at == '*' || *at == '>' || (unsigned char)*at > '~') {
+        if ((unsigned char)*at > '~') {
             return false;
         }
     }
@@ -88,8 +89,9 @@ void subject_search_add(struct subject_search *search, const char *subject)
     search->last_at = search->texts.length;
     search->count++;
     strbuf_put_bytes(&search->texts, subject, strlen(subject) + 1);
+    search->has_wildcard = search->has_wildcard || strpbrk(subject, "*>") != NULL;
     search->is_unfit =
-        !is_literal(subject) || search->texts.has_failed || search->texts.length > TEXT_BYTES_MOST;
+        !is_ascii(subject) || search->texts.has_failed || search->texts.length > TEXT_BYTES_MOST;
 }
 
 static int compare_cursors(const void *a, const void *b)
@@ -104,9 +106,14 @@ static bool make_cursors(const struct subject_search *search, struct walk *walk)
     if (cursors == NULL) {
         return false;
     }
+    const struct subject_query *query = walk->query;
     const char *subject = search->texts.text;
     for (size_t i = 0; i < search->count; i++, subject += strlen(subject) + 1) {
         cursors[i] = (struct cursor){.subject = subject, .from = BULK_LAST};
+        if (query->is_decided != NULL) {
+            cursors[i].from = query->first;
+            cursors[i].is_done = query->is_decided(query->context, subject);
+        }
     }
     qsort(cursors, search->count, sizeof(*cursors), compare_cursors);
     for (size_t i = 0; i < search->count; i++) {
@@ -125,6 +132,15 @@ static bool take_reply(struct walk *walk, struct cursor *cursor, const struct na
     if (!stored_message_decode(reply, &walk->storage, &message)) {
         cursor->is_done = true;
         return json_u64(reply, "error.err_code") == JS_ERR_NO_MESSAGE;
+    }
+    if (query->is_decided != NULL) {
+        if (message.seq <= query->last) {
+            query->take(query->context, &message);
+        }
+        cursor->from = message.seq + 1;
+        cursor->is_done =
+            message.seq >= query->last || query->is_decided(query->context, cursor->subject);
+        return true;
     }
     if (message.seq != cursor->last_seq) {
         query->take(query->context, &message);
@@ -207,7 +223,8 @@ bool subject_search_run(struct subject_search *search, const struct subject_quer
     struct walk walk = {.query = query};
     strbuf_init(&walk.storage, alloc_heap());
     bool is_good =
-        search != NULL && !search->is_unfit && make_cursors(search, &walk) &&
+        search != NULL && !search->is_unfit &&
+        (!search->has_wildcard || query->is_decided != NULL) && make_cursors(search, &walk) &&
         bulk_open_writer(query->api, query->region, walk.count, &walk.bulk, NULL) == ST_OK;
     for (size_t round = 0, open = walk.count; is_good && open > 0; open = count_open(&walk)) {
         is_good = round++ < ROUNDS_MOST && can_afford(&walk, open) && run_round(&walk);

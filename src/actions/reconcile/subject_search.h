@@ -32,6 +32,10 @@ struct subject_query {
     const atomic_bool *is_stopping; /* may be NULL */
     /* Gets each subject's last message, also if it is not new, and then its other new ones. */
     void (*take)(void *context, const struct stream_message *message);
+    /* If set, a subject may be a filter. `take` then gets its messages from `first` to `last` in order,
+     * and only until this returns true. */
+    bool (*is_decided)(void *context, const char *subject);
+    uint64_t last;
     void *context;
 };
 

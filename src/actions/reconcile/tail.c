@@ -126,6 +126,7 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
         copying_state(copying, &state);
         out->messages = state.counts.all;
         out->missing = state.counts.missing;
+        out->in_doubt = state.counts.in_doubt;
         out->there = state.counts.there;
         out->old = state.counts.old;
         out->expired = state.counts.expired;
@@ -144,7 +145,7 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
     if (unfetched > 0) {
         out->is_unfetched = true;
         out->messages = out->missing = unfetched > out->messages ? unfetched : out->messages;
-        out->there = out->old = out->expired = out->finished = out->conflicting = 0;
+        out->there = out->old = out->expired = out->finished = out->conflicting = out->in_doubt = 0;
     }
     uint64_t repeats = json_u64(json_span_text(plan_step_value(step, PLAN_REPEATS)), "");
     repeats = repeats > out->finished ? repeats - out->finished : 0;

@@ -273,6 +273,11 @@ enum fs_status schedule_table_of_successor(struct api *api, const struct stream_
     return schedule_table_read(*out, api, written, err);
 }
 
+bool schedule_is_changed_by(const struct stream_message *message)
+{
+    return stream_message_header(message, SCHEDULE_HEADER) != NULL || is_ending(message);
+}
+
 enum schedule_need schedule_table_decide(struct schedule_table *table,
                                          const struct stream_message *message)
 {

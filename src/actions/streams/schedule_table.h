@@ -75,6 +75,9 @@ enum fs_status schedule_table_of_successor(struct api *api, const struct stream_
                                            struct json_span config, uint64_t first_seq,
                                            struct schedule_table **out, struct err *err);
 
+/* True if the message sets or ends a schedule. */
+bool schedule_is_changed_by(const struct stream_message *message);
+
 /* Decide about an unreplicated message of the old origin. Call it for each one, in order. */
 enum schedule_need schedule_table_decide(struct schedule_table *table,
                                          const struct stream_message *message);

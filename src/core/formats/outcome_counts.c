@@ -38,6 +38,7 @@ void copy_tally_print(const struct copy_tally *tally, struct strbuf *out)
     char number[NUMBER_TEXT_BYTES];
     number_print_grouped(number, tally->recovered);
     STRBUF_PUT(out, number, tally->recovered == 1 ? " message" : " messages", " recovered");
+    put_if_any(tally->in_doubt, "of them possibly a second time", out);
     put_if_any(tally->present, "already present", out);
     put_if_any(tally->not_needed, "not needed", out);
     put_if_any(tally->refused, "refused", out);
@@ -76,6 +77,7 @@ static struct message_range read_range(struct json_span object)
 static struct copy_tally read_tally(struct json_span object)
 {
     return (struct copy_tally){.recovered = read_count(object, "recovered"),
+                               .in_doubt = read_count(object, "in_doubt"),
                                .present = read_count(object, "present"),
                                .not_needed = read_count(object, "not_needed"),
                                .refused = read_count(object, "refused"),
@@ -92,7 +94,8 @@ const char *copy_tally_json(const struct copy_tally *tally, char out[COUNTS_BYTE
                  JSON_INT("not_needed", tally->not_needed), JSON_INT("refused", tally->refused),
                  JSON_INT("conflicting", tally->conflicting), JSON_INT("stranded", tally->stranded),
                  JSON_INT("lost", tally->lost), JSON_BOOL("has_unread", tally->has_unread),
-                 JSON_BOOL("is_open", tally->is_open));
+                 JSON_BOOL("is_open", tally->is_open),
+                 JSON_IF(tally->in_doubt > 0, JSON_INT("in_doubt", tally->in_doubt)));
 }
 
 bool copy_tally_read(const char *json, struct copy_tally *out)

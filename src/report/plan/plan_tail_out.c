@@ -49,6 +49,9 @@ void plan_tails_json(const struct plan *plan, struct json_out *out)
         json_int_or_null(out, "unaccounted", is_known && !tail->is_continued,
                          (int64_t)tail->recovery.unknown);
         json_int_or_null(out, "finished", is_compared, (int64_t)tail->finished);
+        if (tail->in_doubt > 0) {
+            json_uint(out, "in_doubt", tail->in_doubt);
+        }
         if (tail->repeats > 0) {
             json_uint(out, "repeats_at_most", tail->repeats);
         }
@@ -268,6 +271,10 @@ void plan_tails_text(const struct plan *plan, struct strbuf *out)
             strbuf_put(out, "no message was found");
         } else {
             STRBUF_PUT(out, missing, " of ", all, " messages");
+        }
+        if (tail->in_doubt > 0) {
+            number_print_grouped(missing, (int64_t)tail->in_doubt);
+            STRBUF_PUT(out, ", of which ", missing, " may duplicate a late retry");
         }
         print_left_out(tail->expired, "expired", out);
         print_left_out(tail->old, "superseded by newer messages on their subjects", out);

@@ -17,9 +17,10 @@
 #define COUNTS_BYTES 768
 #define LEFT_OUT_BYTES 80
 
-/* What became of unreplicated messages. No message is in two counts. */
+/* What became of unreplicated messages. No message is in two counts, apart from `in_doubt`. */
 struct copy_tally {
     int64_t recovered;   /* copied by the process that finished the step */
+    int64_t in_doubt;    /* of those: the promoted stream may have had a retry of them */
     int64_t present;     /* the promoted stream had them before that */
     int64_t not_needed;  /* expired, superseded or acknowledged */
     int64_t refused;     /* by the promoted stream, and saved elsewhere */

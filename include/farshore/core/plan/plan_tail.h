@@ -29,6 +29,7 @@ struct plan_tail {
     uint64_t by_server; /* skipped, and not in `messages`: written by the old region's server */
     uint64_t finished;  /* skipped, and not in `messages`: jobs that the old region acknowledged */
     uint64_t repeats;   /* at most so many of `missing` were finished by a consumer */
+    uint64_t in_doubt;  /* of `missing`: the successor may have a retry of them that was not read */
     uint64_t conflicting; /* not copied: their conditions have failed, or an earlier message's */
     uint64_t others;      /* messages of subjects that are not listed */
     struct plan_tail_subject *subjects; /* sorted by message count, descending */

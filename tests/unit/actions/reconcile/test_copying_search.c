@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "actions/client/bulk.h"
-#include "actions/reconcile/copying.h"
+#include "actions/reconcile/copying_impl.h"
 #include "actions/reconcile/import_file.h"
 #include "actions/reconcile/refused_stream.h"
 #include "actions/reconcile/short_range.h"
@@ -21,8 +21,9 @@
 
 #define REPLICATED 100
 #define STRANDED 50
-#define LAST 100000 /* of the successor, which stores a message each second */
-#define FEW 2000    /* messages and lookups */
+#define LAST 300000  /* of the successor, which stores a message each second */
+#define EARLY 100000 /* messages that are read for retries on a busy subject */
+#define FEW 2000     /* messages and lookups */
 #define DEATH_S 1000
 
 /* Differs from the ordinary messages. */
@@ -32,11 +33,14 @@ struct special {
 };
 
 static struct {
-    bool is_bucket, has_ids, shares_subject, is_resumed, refuses_lookups;
+    bool is_bucket, has_ids, shares_subject, is_resumed, refuses_lookups, allows_schedules;
+    const char *header, *value; /* of each stranded message */
+    int64_t window_s;
     struct tail_record record;
     struct special specials[STRANDED + 1];
     size_t special_count;
     uint64_t next, last, work;
+    uint64_t conflicting; /* as expected */
     struct nats_event *replies[STRANDED];
     size_t reply_count;
 } world;
@@ -57,7 +61,16 @@ static struct stream_message stranded(uint64_t seq)
     (void)snprintf(subject, sizeof(subject), "s.%d", world.shares_subject ? 0 : (int)seq);
     (void)snprintf(id, sizeof(id), "id-%d", (int)seq);
     (void)snprintf(body, sizeof(body), "v%d", (int)seq);
-    return make(seq, DEATH_S, subject, world.has_ids ? id : NULL, body);
+    struct stream_message message = make(seq, DEATH_S, subject, world.has_ids ? id : NULL, body);
+    if (world.header != NULL) {
+        static char headers[160];
+        memcpy(headers, message.headers, message.header_bytes);
+        message.header_bytes += (size_t)snprintf(headers + message.header_bytes, 96, "%s%c%s",
+                                                 world.header, 0, world.value) +
+                                1;
+        message.headers = headers;
+    }
+    return message;
 }
 
 static struct stream_message stored(uint64_t seq)
@@ -76,7 +89,7 @@ static struct stream_message stored(uint64_t seq)
 static uint64_t look_up(const char *subject, uint64_t from)
 {
     uint64_t found = 0;
-    if (strcmp(subject, "s.0") == 0) {
+    if (strcmp(subject, "s.0") == 0 || strcmp(subject, ">") == 0) {
         return from == BULK_LAST ? LAST : from;
     }
     for (size_t i = 0; i < world.special_count && (found == 0 || from == BULK_LAST); i++) {
@@ -140,7 +153,9 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
 {
     struct strbuf config;
     const char *plain = JSON_BODY(JSON_TEXT("retention", "limits"),
-                                  JSON_INT("max_msgs_per_subject", world.is_bucket ? 5 : -1));
+                                  JSON_INT("max_msgs_per_subject", world.is_bucket ? 5 : -1),
+                                  JSON_INT("duplicate_window", world.window_s * NS_PER_S),
+                                  JSON_BOOL("allow_msg_schedules", world.allows_schedules));
     strbuf_init(&config, alloc_heap());
     if (strstr(request->subject, "MIRROR") != NULL) {
         assert_int_equal(tail_record_store(&world.record, json_span_text(plain), &config, NULL),
@@ -305,19 +320,23 @@ static void store_copies(uint64_t first, int count)
     }
 }
 
+static struct copying *new_copying(void)
+{
+    return copying_new(&(struct copying_options){.stream = "S",
+                                                 .region = "rg1",
+                                                 .successor = "S",
+                                                 .successor_region = "rg2",
+                                                 .successor_seq = REPLICATED,
+                                                 .imports = "[{\"last_seq\":150}]",
+                                                 .recorded_in = "S_MIRROR",
+                                                 .holds_conflicts = true,
+                                                 .is_resumed = world.is_resumed});
+}
+
 /* Compare twice, as a run does. */
 static void expect(uint64_t there, uint64_t old, uint64_t most_work)
 {
-    struct copying *copying =
-        copying_new(&(struct copying_options){.stream = "S",
-                                              .region = "rg1",
-                                              .successor = "S",
-                                              .successor_region = "rg2",
-                                              .successor_seq = REPLICATED,
-                                              .imports = "[{\"last_seq\":150}]",
-                                              .recorded_in = "S_MIRROR",
-                                              .holds_conflicts = true,
-                                              .is_resumed = world.is_resumed});
+    struct copying *copying = new_copying();
     world.work = 0;
     assert_int_equal(copying_compare(copying, NULL), ST_OK);
     assert_int_equal(copying_compare(copying, NULL), ST_OK);
@@ -325,7 +344,8 @@ static void expect(uint64_t there, uint64_t old, uint64_t most_work)
     copying_free(copying);
     assert_int_equal(state.counts.there, there);
     assert_int_equal(state.counts.old, old);
-    assert_int_equal(state.counts.missing, STRANDED - there - old);
+    assert_int_equal(state.counts.missing, STRANDED - there - old - world.conflicting);
+    assert_int_equal(state.counts.conflicting, world.conflicting);
     assert_in_range(world.work, 0, most_work);
 }
 
@@ -382,15 +402,90 @@ static void a_late_retry_is_found_by_its_subject(void **unused)
     store(80000, "s.101", "id-8", "v008");
     expect(1, 0, FEW);
     world.refuses_lookups = true;
-    expect(1, 0, LAST + FEW);
+    assert_int_equal(state.counts.in_doubt, 0);
+    expect(1, 0, EARLY + FEW);
 }
 
-static void a_late_retry_is_found_on_a_busy_subject(void **unused)
+static void a_retry_is_found_among_the_first_messages_of_a_busy_subject(void **unused)
 {
     (void)unused;
     world.has_ids = world.shares_subject = true;
     store(70000, "s.0", "id-101", "v101");
+    store(200000, "s.0", "id-102", "v102");
+    expect(1, 0, EARLY + FEW);
+    assert_int_equal(state.counts.in_doubt, STRANDED - 1);
+    world.window_s = 250000;
+    expect(2, 0, LAST);
+    world.window_s = LAST;
+    expect(2, 0, LAST + FEW);
+    assert_int_equal(state.counts.in_doubt, 0);
+}
+
+static void a_skipped_retry_is_found_when_the_successor_names_it(void **unused)
+{
+    (void)unused;
+    world.has_ids = world.shares_subject = true;
+    store(LAST - 5, "s.0", "id-102", "v102");
+    struct copying *copying = new_copying();
+    assert_int_equal(copying_compare(copying, NULL), ST_OK);
+    assert_int_equal(copy_index_fate(copying->index, 102), COPY_MISSING);
+    copying_note_duplicate(copying, 102, LAST - 5);
+    assert_int_equal(copying_compare(copying, NULL), ST_OK);
+    assert_int_equal(copy_index_fate(copying->index, 102), COPY_THERE);
+    copying_free(copying);
+}
+
+static void a_later_run_finds_retries_and_copies_without_reading_what_followed(void **unused)
+{
+    static char ids[STRANDED][32], bodies[STRANDED][32];
+    (void)unused;
+    world.has_ids = world.shares_subject = true;
+    world.record.copies_from = 150000;
+    for (int i = 0; i < STRANDED; i++) {
+        (void)snprintf(ids[i], sizeof(ids[i]), "id-%d", REPLICATED + 1 + i);
+        (void)snprintf(bodies[i], sizeof(bodies[i]), "v%d", REPLICATED + 1 + i);
+        store(i == 0 ? 500 : 150000 + (uint64_t)i, "s.0", ids[i], bodies[i]);
+    }
+    expect(STRANDED, 0, EARLY + 20000 + FEW);
+}
+
+static void a_conditions_subject_is_looked_up(void **unused)
+{
+    (void)unused;
+    world.header = CONDITION_OF_SUBJECT;
+    world.value = "0";
+    store(90, "s.101", NULL, "replicated");
+    store(250000, "s.102", NULL, "newer");
+    world.conflicting = 1;
+    expect(0, 0, FEW);
+    world.has_ids = true;
+    store(260000, "s.103", "id-103", "v103");
+    expect(1, 0, FEW);
+    world.refuses_lookups = true;
     expect(1, 0, LAST + FEW);
+    assert_int_equal(state.counts.in_doubt, 0);
+}
+
+static void a_condition_on_the_whole_stream_fails_with_the_first_write(void **unused)
+{
+    (void)unused;
+    world.header = CONDITION_OF_STREAM;
+    world.value = "100";
+    world.conflicting = STRANDED;
+    expect(0, 0, FEW);
+    world.has_ids = world.shares_subject = true;
+    expect(0, 0, EARLY + FEW);
+}
+
+static void schedules_are_read_only_for_a_stranded_schedule(void **unused)
+{
+    (void)unused;
+    world.allows_schedules = true;
+    expect(0, 0, FEW);
+    world.header = "Nats-Schedule";
+    world.value = "@every 1h";
+    expect(0, 0, LAST + FEW);
+    assert_true(world.work > LAST - REPLICATED);
 }
 
 static void only_a_buckets_stranded_keys_are_read(void **unused)
@@ -418,7 +513,12 @@ int main(void)
         TEST(a_killed_runs_copies_are_found),
         TEST(copies_that_an_earlier_release_did_not_note_are_found),
         TEST(a_late_retry_is_found_by_its_subject),
-        TEST(a_late_retry_is_found_on_a_busy_subject),
+        TEST(a_retry_is_found_among_the_first_messages_of_a_busy_subject),
+        TEST(a_skipped_retry_is_found_when_the_successor_names_it),
+        TEST(a_later_run_finds_retries_and_copies_without_reading_what_followed),
+        TEST(a_conditions_subject_is_looked_up),
+        TEST(a_condition_on_the_whole_stream_fails_with_the_first_write),
+        TEST(schedules_are_read_only_for_a_stranded_schedule),
         TEST(only_a_buckets_stranded_keys_are_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
