@@ -44,7 +44,8 @@ struct entry {
     uint64_t is_renamed : 1; /* its id collides, so its copy gets a "recon:" id */
     uint64_t is_expired : 1;
     uint64_t has_origin : 1; /* its origin's sequence is known, and ascends */
-    uint32_t offset;         /* sequence minus first_seq */
+    uint64_t is_in_doubt : 1;
+    uint32_t offset; /* sequence minus first_seq */
     uint32_t next;
 };
 
@@ -531,7 +532,7 @@ void copy_index_compare(struct copy_index *index, const struct stream_message *m
     if (index->options.keeps_newest) {
         note_subject(index, message, found);
     }
-    if (conditions_exist(index->options.conditions)) {
+    if (!is_replicated && conditions_exist(index->options.conditions)) {
         bool is_foreign = found == 0 && !copy_is_by_server(message) &&
                           !subject_is_parking(message->subject, strlen(message->subject));
         conditions_note(index->options.conditions, message->subject, message->seq, is_foreign);
@@ -649,10 +650,12 @@ void copy_index_put_conflicts(const struct copy_index *index, struct strbuf *out
     }
 }
 
-static void count_fate(struct copy_counts *counts, enum copy_fate fate)
+static void count_fate(struct copy_counts *counts, const struct copy_index *index, size_t at)
 {
+    enum copy_fate fate = fate_of(index, at);
     counts->all++;
     counts->missing += fate == COPY_MISSING ? 1 : 0;
+    counts->in_doubt += fate == COPY_MISSING && index->entries[at].is_in_doubt ? 1 : 0;
     counts->there += fate == COPY_THERE ? 1 : 0;
     counts->old += fate == COPY_OLD ? 1 : 0;
     counts->expired += fate == COPY_EXPIRED ? 1 : 0;
@@ -664,7 +667,7 @@ void copy_index_count(const struct copy_index *index, struct copy_counts *out)
 {
     *out = (struct copy_counts){0};
     for (size_t i = 0; i < index->count; i++) {
-        count_fate(out, fate_of(index, i));
+        count_fate(out, index, i);
     }
 }
 
@@ -676,7 +679,7 @@ size_t copy_index_size(const struct copy_index *index)
 void copy_index_count_labels(const struct copy_index *index, struct copy_counts *out)
 {
     for (size_t i = 0; i < index->count; i++) {
-        count_fate(&out[index->entries[i].label], fate_of(index, i));
+        count_fate(&out[index->entries[i].label], index, i);
     }
 }
 
@@ -768,6 +771,23 @@ bool copy_index_is_renamed(const struct copy_index *index, uint64_t seq)
 {
     const struct entry *entry = entry_of(index, seq);
     return entry != NULL && entry->is_renamed;
+}
+
+void copy_index_doubt(struct copy_index *index, uint64_t seq)
+{
+    struct entry *entry = entry_of(index, seq);
+    if (entry != NULL) {
+        entry->is_in_doubt = 1;
+    }
+    for (size_t i = 0; seq == COPY_ALL_WITH_IDS && i < index->count; i++) {
+        index->entries[i].is_in_doubt = index->entries[i].has_id;
+    }
+}
+
+bool copy_index_is_in_doubt(const struct copy_index *index, uint64_t seq)
+{
+    const struct entry *entry = entry_of(index, seq);
+    return entry != NULL && entry->is_in_doubt;
 }
 
 uint64_t copy_index_newest(const struct copy_index *index, uint64_t seq)

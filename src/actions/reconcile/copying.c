@@ -450,6 +450,11 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
     if (copying->after_ns != 0 && message->at_ns <= copying->after_ns) {
         return ST_OK;
     }
+    if (copying->defers_schedules && schedule_is_changed_by(message)) {
+        copying->needs_schedules = true;
+        return err_set(err, ST_AGAIN, "the schedules of %s were not read",
+                       copying->options.successor);
+    }
     struct stream_message dated = *message;
     enum fs_status status = copying->options.is_tail_mirror
                                 ? tail_filter_take(&copying->filter, message, &dated.at_ns, err)
@@ -672,6 +677,24 @@ static void begin_part(void *context, size_t part)
     }
 }
 
+/* Any subject may have a message that ends a schedule, so a large successor is read only if needed. */
+static enum fs_status read_schedules(struct copying *copying, const struct stream_state *successor,
+                                     struct err *err)
+{
+    const struct copying_options *options = &copying->options;
+    const struct stream_range written = {.region = options->successor_region,
+                                         .stream = options->successor,
+                                         .first = options->successor_seq + 1,
+                                         .last = successor->last_seq,
+                                         .is_bare = true};
+    copying->defers_schedules = copying->search != NULL && !copying->needs_schedules;
+    return copying->defers_schedules
+               ? ST_OK
+               : schedule_table_of_successor(options->api, &written,
+                                             json_span_buf(&copying->config), successor->first_seq,
+                                             &copying->schedules, err);
+}
+
 static enum fs_status begin(struct copying *copying, const struct queried_stream *own,
                             const struct queried_stream *successors, struct err *err)
 {
@@ -689,7 +712,7 @@ static enum fs_status begin(struct copying *copying, const struct queried_stream
     copying->most_bytes = bulk_payload(options->api, options->successor_region);
     copying->by_server = copying->passed = copying->mirrored_last = 0;
     copying->max_age_ns = (int64_t)stream_config_of(json_span_buf(&copying->config)).max_age_ns;
-    copying->is_compared = false;
+    copying->is_compared = copying->has_skipped = false;
     copying->has_sources =
         copying_is_of_deleted(copying) ? successors->has_sources : own->has_sources;
     copying->is_queue = !own->keeps_all;
@@ -705,13 +728,7 @@ static enum fs_status begin(struct copying *copying, const struct queried_stream
         copying_find_copies(copying, successors->state.last_seq);
     }
     copying->search = copying_may_search(copying, &successors->state) ? subject_search_new() : NULL;
-    const struct stream_range written = {.region = options->successor_region,
-                                         .stream = options->successor,
-                                         .first = options->successor_seq + 1,
-                                         .last = successors->state.last_seq,
-                                         .is_bare = true};
-    status = schedule_table_of_successor(options->api, &written, json_span_buf(&copying->config),
-                                         successors->state.first_seq, &copying->schedules, err);
+    status = read_schedules(copying, &successors->state, err);
     if (status != ST_OK) {
         copying_forget(copying);
         return status;
@@ -793,7 +810,7 @@ static enum fs_status read_new(struct copying *copying, struct err *err)
     return status;
 }
 
-enum fs_status copying_compare(struct copying *copying, struct err *err)
+static enum fs_status compare(struct copying *copying, struct err *err)
 {
     const struct copying_options *options = &copying->options;
     struct queried_stream own = {.config = &copying->own_config},
@@ -829,6 +846,16 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
     copying->is_fenced = own.is_fenced;
     copying->successor_state = successors.state;
     return read_new(copying, err);
+}
+
+enum fs_status copying_compare(struct copying *copying, struct err *err)
+{
+    enum fs_status status = compare(copying, err);
+    if (copying->defers_schedules && copying->needs_schedules) {
+        copying_forget(copying);
+        status = compare(copying, err);
+    }
+    return status;
 }
 
 void copying_forget(struct copying *copying)
@@ -884,6 +911,7 @@ void copying_state(const struct copying *copying, struct copying_state *out)
     *out = (struct copying_state){.by_server = copying->by_server,
                                   .echoed = filter->copies,
                                   .copied = copying->copied,
+                                  .copied_in_doubt = copying->copied_in_doubt,
                                   .renamed = copying->renamed,
                                   .overtaken = copying->overtaken,
                                   .is_refused_by_config = copying->is_refused_by_config,

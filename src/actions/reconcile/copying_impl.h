@@ -32,16 +32,24 @@ struct copying {
     struct schedule_table *schedules; /* likewise: the successor's; NULL if it cannot have any */
     struct conditions *conditions;    /* likewise; NULL for a bucket, or without holds_conflicts */
     struct subject_search
-        *search;             /* until the first comparison ends; NULL: read all of the successor */
-    int64_t span_end_ns;     /* of the span that the search is reading */
-    uint64_t copies_from;    /* as in the record of the tail, which may not have it yet */
-    struct held_range *held; /* of the fenced stream, until the next copy; may be NULL */
+        *search;         /* until the first comparison ends; NULL: read all of the successor */
+    int64_t span_end_ns; /* of the span that the search is reading */
+    uint64_t early_count, early_seq; /* how many first messages the search has read, and the last */
+    struct {
+        uint64_t first, last;
+    } duplicates;     /* the successor's messages that acks have named since the comparison */
+    bool has_skipped; /* the search has left out messages that may be retries */
+    bool
+        defers_schedules; /* `schedules` is not read, because no unreplicated message needs it so far */
+    bool needs_schedules;         /* one does */
+    uint64_t copies_from;         /* as in the record of the tail, which may not have it yet */
+    struct held_range *held;      /* of the fenced stream, until the next copy; may be NULL */
     uint64_t earlier_refused_seq; /* the last refused message of an earlier failover; 0 if none */
     struct stream_state state, successor_state;
     uint64_t replicated_seq; /* messages up to this sequence were replicated */
     int64_t after_ns;        /* if not 0, this time marks the replicated ones instead */
     uint64_t stream_read, successor_read; /* the last sequences that were read */
-    uint64_t read, copied, renamed, overtaken, by_server;
+    uint64_t read, copied, copied_in_doubt, renamed, overtaken, by_server;
     int64_t reported_ns;
     size_t most_bytes; /* the max_payload of the successor's servers */
     bool is_fenced;
@@ -110,6 +118,9 @@ bool copying_may_search(const struct copying *copying, const struct stream_state
 /* Compare as the scan of the successor would, but with copying->search read only what can matter. */
 enum fs_status copying_search(struct copying *copying, const struct copy_scan *whole,
                               struct err *err);
+
+/* The successor has rejected the copy of message seq, because its message stored_seq has that id. */
+void copying_note_duplicate(struct copying *copying, uint64_t seq, uint64_t stored_seq);
 
 /* Before the first comparison with a successor that is no bucket or queue: set copying->copies_from. */
 void copying_find_copies(struct copying *copying, uint64_t successor_last);

@@ -134,6 +134,9 @@ static enum fs_status handle_ack(struct sender *sender, const struct nats_event 
         bool may_differ = !copying->is_successor_queue || copying->options.has_dropped;
         bool is_renamed = may_differ && copy_index_rename(copying->index, seq);
         copying->renamed += is_renamed ? 1 : 0;
+        if (is_renamed && !copying->is_successor_queue) {
+            copying_note_duplicate(copying, seq, json_u64(ack, "seq"));
+        }
         if (copying->is_successor_queue && !is_renamed) {
             copy_index_settle(copying->index, seq, 0);
         }
@@ -144,6 +147,7 @@ static enum fs_status handle_ack(struct sender *sender, const struct nats_event 
         conditions_note(copying->conditions, key, json_u64(ack, "seq"), false);
     }
     copying->copied++;
+    copying->copied_in_doubt += copy_index_is_in_doubt(copying->index, seq) ? 1 : 0;
     sender->copied++;
     return ST_OK;
 }

@@ -370,6 +370,20 @@ static void add_replays(struct summary *summary)
     }
 }
 
+static void add_duplicates(struct summary *summary)
+{
+    int64_t count = 0;
+    for (size_t i = 0; i < summary->plan->tail_count; i++) {
+        count = wide_add(count, wide_signed(summary->plan->tails[i].in_doubt));
+    }
+    if (count > 0) {
+        strbuf_put(&summary->text, "up to ");
+        phase_put_count(count, "message", &summary->text);
+        strbuf_put(&summary->text, ", if publishers retried after the duplicate window");
+        summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "Duplicates");
+    }
+}
+
 /* Consumers get the messages after their saved positions again, and the copies that a reconcile makes. */
 void summary_add_repeats(struct summary *summary)
 {
@@ -397,6 +411,7 @@ void summary_add_repeats(struct summary *summary)
     if (out->length > 0) {
         summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "Consumers");
     }
+    add_duplicates(summary);
     add_replays(summary);
 }
 
