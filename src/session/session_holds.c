@@ -3,7 +3,8 @@
  *
  * How:    while any queue has a hold, or copies.auto_mirror may give it one, each `observe` login of
  *         one living region has a connection that listens for requests to delete a consumer, and for
- *         the advisories. A hold_keeper for each queue decides what to send.
+ *         the advisories, and for the acknowledgements of those queues' workers. A hold_keeper for each
+ *         queue decides what to send.
  * Rules:  an observer that stands by leaves the holds alone.
  * Thread: the loop's, except for on_message() and on_reply().
  * See:    farshore/core/health/hold_keeper.h; tests/integration/keep_names/queue_hold.py
@@ -16,6 +17,7 @@
 
 #include <ev.h>
 
+#include "farshore/actions/ack_subject.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -25,6 +27,7 @@
 #include "farshore/core/health/hold_keeper.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/feeds/state_store.h"
+#include "farshore/net/nats_listen.h"
 #include "farshore/session/session_state.h"
 #include "observe_logins.h"
 
@@ -32,6 +35,7 @@
 #define CLOSE_NS NS_PER_S /* from stopping the connections until they are closed without a wait */
 #define FORGET_NS (60 * NS_PER_S) /* after the model last had a queue's hold */
 #define QUEUED_MSGS 4096
+#define QUEUED_ACKS 65536
 #define QUEUED_BYTES (8 << 20)
 #define HISTORY 256
 
@@ -102,15 +106,12 @@ static void send_request(struct account_link *link, const char *subject, const c
     }
 }
 
-static void send_acks(const struct queue *queue, const struct hold_request *request)
+static void send_ack(const struct queue *queue, uint64_t seq)
 {
     char subject[NATS_SUBJECT_BYTES];
-    for (uint64_t i = 0; i <= request->last_seq - request->seq; i++) {
-        (void)snprintf(subject, sizeof(subject), JS_ACK "%s." QUEUE_HOLD ".1.%" PRIu64 ".1.0.0",
-                       queue->stream, request->seq + i);
-        (void)nats_conn_publish(queue->link->nats.conn,
-                                &(struct nats_outgoing){.subject = subject});
-    }
+    (void)snprintf(subject, sizeof(subject), JS_ACK "%s." QUEUE_HOLD ".1.%" PRIu64 ".1.0.0",
+                   queue->stream, seq);
+    (void)nats_conn_publish(queue->link->nats.conn, &(struct nats_outgoing){.subject = subject});
 }
 
 /* The keeper asks again for whatever was not sent, or gets no reply. */
@@ -119,13 +120,41 @@ static void serve(struct queue *queue)
     for (struct hold_request request;
          (request = hold_keeper_next(&queue->keeper, clock_mono_ns())).kind != HOLD_SEND_NOTHING;) {
         const struct request_tag tag = {queue->id, request.kind, request.turn};
-        if (request.kind == HOLD_SEND_RESET) {
+        switch (request.kind) {
+        case HOLD_SEND_RESET:
             send_request(queue->link, JS_SUBJECT(JS_CONSUMER_RESET, queue->stream, QUEUE_HOLD),
                          JSON_BODY(JSON_UINT("seq", request.seq)), tag);
-        } else if (request.kind == HOLD_SEND_LIST) {
+            break;
+        case HOLD_SEND_LIST:
+        case HOLD_SEND_AUDIT_LIST:
             send_request(queue->link, JS_SUBJECT(JS_CONSUMER_LIST, queue->stream), NULL, tag);
+            break;
+        case HOLD_SEND_INFO:
+        case HOLD_SEND_DETAILS:
+            send_request(queue->link, JS_SUBJECT(JS_STREAM_INFO, queue->stream),
+                         JSON_BODY(JSON_BOOL("deleted_details", request.kind == HOLD_SEND_DETAILS)),
+                         tag);
+            break;
+        case HOLD_SEND_ACK:
+            send_ack(queue, request.seq);
+            break;
+        case HOLD_SEND_NOTHING:
+            break;
+        }
+    }
+}
+
+/* In both forms of the ack subject. Without them, the audit counts finished jobs as taken. */
+static void listen_for_acks(const struct queue *queue, bool is_wanted)
+{
+    static const char *const prefixes[] = {JS_ACK, JS_ACK "*.*."};
+    for (size_t i = 0; i < ARRAY_COUNT(prefixes); i++) {
+        const struct nats_subscription acks = {JS_SUBJECT(prefixes[i], queue->stream, ">"),
+                                               QUEUED_ACKS, QUEUED_BYTES};
+        if (is_wanted) {
+            (void)nats_listen_begin(queue->link->nats.conn, subscriptions[DELETED].subject, &acks);
         } else {
-            send_acks(queue, &request);
+            nats_listen_end(queue->link->nats.conn, acks.subject);
         }
     }
 }
@@ -152,6 +181,8 @@ static struct queue *add_queue(struct listener *listener, struct account_link *l
                                 .seen_ns = clock_mono_ns()};
         text_copy(queue->stream, sizeof(queue->stream), stream);
         strbuf_init(&queue->config, alloc_heap());
+        hold_keeper_init(&queue->keeper, alloc_heap());
+        listen_for_acks(queue, true);
         listener->queues = queue;
     }
     return queue;
@@ -159,13 +190,44 @@ static struct queue *add_queue(struct listener *listener, struct account_link *l
 
 /* ---- on nats.c's threads ---- */
 
+static void take_ack(struct listener *listener, const struct account_link *link,
+                     const struct ack_subject *ack, const struct nats_message *message)
+{
+    char stream[STREAM_NAME_BYTES], consumer[STREAM_NAME_BYTES];
+    (void)snprintf(stream, sizeof(stream), "%.*s", (int)ack->stream_bytes, ack->stream);
+    (void)snprintf(consumer, sizeof(consumer), "%.*s", (int)ack->consumer_bytes, ack->consumer);
+    pthread_mutex_lock(&listener->mutex);
+    struct queue *queue =
+        queue_is_own_consumer(consumer) ? NULL : find_queue(listener, link, stream);
+    if (queue != NULL) {
+        job_audit_note_ack(&queue->keeper.audit, ack->seq, message->data, message->length);
+    }
+    pthread_mutex_unlock(&listener->mutex);
+}
+
+/* The model has it only seconds later. What a keeper knows of an earlier hold no longer applies. */
+static void take_new_hold(struct listener *listener, struct account_link *link, const char *stream)
+{
+    struct queue *queue = add_queue(listener, link, stream);
+    if (queue != NULL) {
+        queue->id = ++listener->last_id;
+        hold_keeper_destroy(&queue->keeper);
+        hold_keeper_init(&queue->keeper, alloc_heap());
+        serve(queue);
+    }
+}
+
 static void on_message(void *context, struct nats_link *link, size_t subscription,
                        const struct nats_message *message, struct loop_queue_writer *writer)
 {
     struct listener *listener = context;
     char stream[STREAM_NAME_BYTES];
-    int64_t at_ns = 0;
+    struct ack_subject ack;
     (void)writer;
+    if (ack_subject_read(message->subject, &ack)) {
+        take_ack(listener, link->context, &ack, message);
+        return;
+    }
     if (!js_subject_stream(message->subject,
                            TEXT_PARTS(JS_CONSUMER_DELETE, JS_CONSUMER_DELETED, JS_CONSUMER_CREATED),
                            stream)) {
@@ -174,7 +236,7 @@ static void on_message(void *context, struct nats_link *link, size_t subscriptio
     const char *consumer = strrchr(message->subject, '.') + 1;
     pthread_mutex_lock(&listener->mutex);
     if (subscription == CREATED && strcmp(consumer, QUEUE_HOLD) == 0) {
-        (void)add_queue(listener, link->context, stream); /* the model has it only seconds later */
+        take_new_hold(listener, link->context, stream);
     }
     struct queue *queue =
         queue_is_own_consumer(consumer) ? NULL : find_queue(listener, link->context, stream);
@@ -182,8 +244,7 @@ static void on_message(void *context, struct nats_link *link, size_t subscriptio
         if (subscription == DELETE_REQUESTS) {
             hold_keeper_note_request(&queue->keeper, message->mono_ns);
         } else if (subscription == DELETED) {
-            (void)json_get_time(json_span(message->data, message->length), "timestamp", &at_ns);
-            hold_keeper_note_deleted(&queue->keeper, at_ns, message->mono_ns);
+            hold_keeper_note_deleted(&queue->keeper, message->mono_ns);
         } else {
             hold_keeper_note_created(&queue->keeper, message->mono_ns);
         }
@@ -195,14 +256,25 @@ static void on_message(void *context, struct nats_link *link, size_t subscriptio
 
 static void take_reply(struct queue *queue, struct request_tag tag, struct json_span body)
 {
+    struct hold_keeper *keeper = &queue->keeper;
     struct hold_list list;
-    int64_t at_ns = 0;
-    if (tag.kind == HOLD_SEND_RESET && json_get_time(body, "ts", &at_ns) &&
-        !json_has(body, "error")) {
-        hold_keeper_note_reset(&queue->keeper, tag.turn, at_ns, clock_mono_ns());
-    } else if (tag.kind == HOLD_SEND_LIST &&
-               hold_list_read(body, json_span_buf(&queue->config), &list)) {
-        hold_keeper_note_list(&queue->keeper, tag.turn, &list, clock_mono_ns());
+    if (tag.kind == HOLD_SEND_RESET) {
+        if (json_has(body, "ts") && !json_has(body, "error")) {
+            hold_keeper_note_reset(keeper, tag.turn, clock_mono_ns());
+        }
+    } else if (tag.kind == HOLD_SEND_INFO || tag.kind == HOLD_SEND_DETAILS) {
+        const struct stream_info info = stream_info_of(body);
+        if (info.has_config) { /* the model may not have the queue yet */
+            strbuf_reset(&queue->config);
+            strbuf_put_bytes(&queue->config, info.config.raw.text, info.config.raw.length);
+        }
+        job_audit_note_info(&keeper->audit, tag.turn, &info, clock_mono_ns());
+    } else if (hold_list_read(body, json_span_buf(&queue->config), &list)) {
+        if (tag.kind == HOLD_SEND_LIST) {
+            hold_keeper_note_list(keeper, tag.turn, &list, clock_mono_ns());
+        } else {
+            hold_keeper_note_audit_list(keeper, tag.turn, &list, clock_mono_ns());
+        }
     }
     serve(queue);
 }
@@ -222,6 +294,7 @@ static void on_reply(void *context, const struct nats_reply *reply)
     for (struct queue *queue = listener->queues; queue != NULL; queue = queue->next) {
         if (queue->id == tag.queue) {
             take_reply(queue, tag, json_span(message->data, message->length));
+            ev_async_send(listener->loop, &listener->wake);
         }
     }
     pthread_mutex_unlock(&listener->mutex);
@@ -276,7 +349,8 @@ static void take_queue(struct listener *listener, const struct held_queue *held)
     while (link < end && !text_equal(link->account, held->account_key)) {
         link++;
     }
-    struct queue *queue = link < end ? add_queue(listener, link, held->stream) : NULL;
+    struct queue *queue =
+        link < end && link->nats.conn != NULL ? add_queue(listener, link, held->stream) : NULL;
     if (queue != NULL) {
         queue->seen_ns = clock_mono_ns();
         strbuf_reset(&queue->config);
@@ -291,6 +365,8 @@ static void forget_queues(struct listener *listener, int64_t before_ns)
         struct queue *queue = *at;
         if (queue->seen_ns < before_ns) {
             *at = queue->next;
+            listen_for_acks(queue, false);
+            hold_keeper_destroy(&queue->keeper);
             strbuf_destroy(&queue->config);
             free(queue);
         } else {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "actions/streams/ack_subject.h"
+#include "farshore/actions/ack_subject.h"
 #include "farshore/base/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,5 +1,6 @@
 /*
- * fuzz_core_hold_list.c - any two lines as the CONSUMER.LIST of a work queue, and as its config.
+ * fuzz_core_hold_list.c - any two lines as the CONSUMER.LIST of a work queue, and as its config. The
+ * first is also given to the audit, as an acknowledgement and as a STREAM.INFO.
  */
 #include <stdint.h>
 #include <string.h>
@@ -19,5 +20,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (hold_list_read(json_span(text, length), config, &list)) {
         FS_ASSERT(!list.is_covered || end != NULL);
     }
+    struct job_audit audit;
+    const struct stream_info info = stream_info_of(json_span(text, length));
+    job_audit_init(&audit, alloc_heap());
+    job_audit_note_ack(&audit, size, text, length);
+    for (int64_t round = 0; round < 2; round++) {
+        job_audit_note_info(&audit, audit.turn, &info, round);
+        (void)job_audit_note_list(&audit, audit.turn, round, true, round);
+    }
+    job_audit_destroy(&audit);
     return 0;
 }

@@ -5,7 +5,7 @@
  *        end. The short form has 9 tokens, and the long form 11 or more.
  * See:   stream_reader.c; tests/fuzz/fuzz_actions_ack_subject.c
  */
-#include "ack_subject.h"
+#include "farshore/actions/ack_subject.h"
 
 #include <string.h>
 
@@ -46,6 +46,8 @@ bool ack_subject_read(const char *subject, struct ack_subject *out)
         return false;
     }
     const struct token *numbers = &tokens[count == SHORT_TOKENS ? SHORT_SEQ : LONG_SEQ];
+    out->stream = numbers[-3].text;
+    out->stream_bytes = numbers[-3].length;
     out->consumer = numbers[-2].text;
     out->consumer_bytes = numbers[-2].length;
     return read_number(&numbers[0], &out->seq) && read_number(&numbers[1], &out->consumed) &&

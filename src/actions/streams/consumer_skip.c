@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ack_subject.h"
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
+#include "farshore/actions/ack_subject.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/js_api.h"

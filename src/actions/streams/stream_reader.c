@@ -18,9 +18,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "ack_subject.h"
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
+#include "farshore/actions/ack_subject.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"

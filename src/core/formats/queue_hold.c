@@ -18,6 +18,11 @@
 
 #define PARKED_FLOOR (UINT64_C(1) << 50)
 
+/* A parked floor has these bits, and above them the time in milliseconds. */
+#define MISSED 1
+#define UNAUDITED 2
+#define MILLISECOND 4
+
 bool queue_is_own_consumer(const char *name)
 {
     return text_equal(name, QUEUE_HOLD) ||
@@ -37,7 +42,9 @@ void queue_put_hold_request(const char *queue, struct strbuf *out)
 uint64_t queue_hold_seq(struct hold_position position)
 {
     uint64_t parked_ms = (uint64_t)(wide_count(position.parked_ns) / NS_PER_MS);
-    uint64_t floor = PARKED_FLOOR + 2 * parked_ms + (position.may_have_missed ? 1 : 0);
+    uint64_t floor = PARKED_FLOOR + MILLISECOND * parked_ms +
+                     (position.may_have_missed ? MISSED : 0) +
+                     (position.is_unaudited ? UNAUDITED : 0);
     return position.is_armed ? QUEUE_HOLD_ARMED_SEQ : floor + 1;
 }
 
@@ -47,6 +54,8 @@ struct hold_position queue_hold_position(uint64_t ack_floor)
         return (struct hold_position){.is_armed = true};
     }
     uint64_t mark = ack_floor - PARKED_FLOOR;
-    return (struct hold_position){.may_have_missed = mark % 2 == 1,
-                                  .parked_ns = wide_scale(wide_signed(mark / 2), NS_PER_MS, 1)};
+    return (struct hold_position){.may_have_missed = (mark & MISSED) != 0,
+                                  .is_unaudited = (mark & UNAUDITED) != 0,
+                                  .parked_ns =
+                                      wide_scale(wide_signed(mark / MILLISECOND), NS_PER_MS, 1)};
 }

@@ -7,6 +7,7 @@ fs_lab_test(keep_names_moved_mirrors moved_mirrors.py RUNS farshore stop_at PART
 fs_lab_test(keep_names_move_declaring move_declaring.py RUNS farshore PARTS
             EXTENDED release:switchovers_of_one_replica@2.12 release:read_objects@2.12)
 fs_lab_test(keep_names_queue_hold queue_hold.py RUNS farshore PARTS DEFAULT release)
+fs_lab_test(keep_names_queue_race queue_race.py RUNS farshore PARTS)
 fs_lab_test(keep_names_bridge bridge.py RUNS farshore stop_at PARTS EXTENDED asan:faults)
 fs_lab_test(keep_names_reservation reservation.py RUNS farshore stop_at)
 fs_lab_test(keep_names_distance distance.py RUNS farshore DEFAULT release)

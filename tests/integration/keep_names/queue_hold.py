@@ -17,6 +17,7 @@ from matrix_client import Connection
 from servers import server_version
 
 HOLD, WINDOW = "FARSHORE_HOLD", 64
+PARKED_FLOOR, VERDICTS = 2**50, {0: "clean", 1: "missed"}
 QUEUE = {"retention": "workqueue", "num_replicas": 3}
 ORIGINS = {"JOBS": {"subjects": ["jobs.>"], "max_consumers": 1, **QUEUE}}
 
@@ -70,6 +71,13 @@ class Queues(Deployment):
         """A request to delete a consumer that does not exist shows that the observer guards the queue."""
         retry("an armed hold", lambda: self.request("$JS.API.CONSUMER.DELETE.JOBS.missing") and self.is_armed())
         retry("a parked hold", lambda: not self.is_armed())
+
+    def wait_for_verdict(self):
+        """Of the observer's audit of the last release, which it stores in the hold's position."""
+        def verdict():
+            floor = self.ask("CONSUMER.INFO.JOBS." + HOLD)["ack_floor"]["stream_seq"]
+            return floor >= PARKED_FLOOR and VERDICTS.get(floor % 4)
+        return retry("the audit of the release", verdict, 90)
 
     def wait_until_empty(self):
         retry("an empty queue", lambda: self.info("JOBS")["state"]["messages"] == 0, 60)

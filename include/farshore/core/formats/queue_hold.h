@@ -6,7 +6,7 @@
  * queue's end, it needs no job. *Armed* at sequence 1, it needs them all.
  *
  * The observer arms it while a worker's consumer is missing. Its parked position also records when that
- * ended, and whether the mirror may have taken a job first, so that every process can read it.
+ * ended, and whether a job was taken first (health/job_audit.h), so that every process can read it.
  *
  * Source  docs/variants/special-streams.md "A release that recreates a consumer"
  */
@@ -26,7 +26,8 @@ void queue_put_hold_request(const char *queue, struct strbuf *out);
 
 struct hold_position {
     bool is_armed;
-    bool may_have_missed; /* it was armed too late, or parked while a consumer was missing */
+    bool may_have_missed; /* a job was taken, or that cannot be ruled out */
+    bool is_unaudited;    /* the audit of the last release has not ended */
     int64_t parked_ns;    /* UTC, in whole milliseconds; 0 if it was never armed */
 };
 

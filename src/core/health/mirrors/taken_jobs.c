@@ -5,10 +5,11 @@
  *        that was deleted and created between two rounds shows in its creation time. The jobs at risk
  *        follow the ack floor that it had last. So the consumers are listed with their floors when the
  *        alarm begins. No consumer is added later, because its floor passes the jobs that were taken.
- *        Neither raises the alarm if the hold was armed meanwhile, unless its position says it was late.
+ *        Neither raises the alarm if the hold was armed meanwhile, unless its position reports taken jobs.
  *        A queue with a hold has that list at all times, as its *baseline*, which the observer saves.
  *        A subject whose consumer is younger than the baseline has had a release, however long ago.
- * Rules: a baseline is renewed only after it was compared with the consumers, and never during a release.
+ * Rules: a baseline is renewed only after it was compared with the consumers, and never during a release
+ *        or its audit.
  *        Runs delete and create consumers too, so nothing is concluded near one. Nor is it while a queue
  *        is being created or deleted. A new queue may inherit an old mirror, but not its alarm.
  * See:   src/actions/upkeep/requeue.c; tests/unit/core/health/mirrors/test_orphans.c
@@ -28,7 +29,6 @@
 #define DECLARING_NS (2 * NS_PER_S)    /* from the creation of a queue to that of its consumers */
 #define HOLD_REPORT_NS (30 * NS_PER_S) /* three rounds of a console */
 #define BLUR_NS (2 * NS_PER_S)         /* between what the replicas of a queue report */
-#define SETTLED_NS (5 * NS_PER_S)      /* from the last job until the copies acknowledge it */
 #define LISTS_OF_DELETED 2 /* consumer_row.lists, once a list has left the consumer out */
 
 static const struct stream_row *find_mirror(const struct model *model,
@@ -101,6 +101,12 @@ static bool was_held(const struct model *model, const struct stream_row *queue, 
     return hold.is_armed || (hold.parked_ns != 0 && hold.parked_ns >= since_ns);
 }
 
+bool taken_jobs_is_undecided(const struct model *model, const struct stream_row *queue)
+{
+    const struct hold_position hold = hold_of(model, queue);
+    return hold.is_armed || hold.is_unaudited;
+}
+
 bool view_held_queue(const struct model *model, size_t *index, struct held_queue *out)
 {
     while (*index < model->stream_count) {
@@ -111,7 +117,9 @@ bool view_held_queue(const struct model *model, size_t *index, struct held_queue
                                        .stream = row->stream,
                                        .config = row->raw_config,
                                        .first_seq = row->first_seq,
-                                       .is_armed = hold_of(model, row).is_armed,
+                                       .removed = row->last_seq - (uint64_t)row->msgs,
+                                       .hold = hold_of(model, row),
+                                       .acknowledged_ns = model->acknowledged_ns,
                                        .has_workers = row->first_consumer != ROW_NONE,
                                        .is_uncovered = row->taken.is_suspect};
             return true;
@@ -125,7 +133,7 @@ bool view_held_queue(const struct model *model, size_t *index, struct held_queue
 /* What a baseline has besides its floors. */
 struct baseline {
     int64_t known_ns;     /* it lists no consumer that was created later; 0 if it is no baseline */
-    uint64_t settled_seq; /* the copies had acknowledged the jobs up to this one; 0 unknown */
+    uint64_t settled_seq; /* the queue was empty after this job; 0 unknown */
 };
 
 static struct baseline read_baseline(const char *floors)
@@ -275,7 +283,9 @@ static void note_floors(struct model *model, struct stream_row *queue,
         open_floors(&ctx, queue_floors_since_ns(floors), read_baseline(queue->taken.floors));
         advance_floors(&ctx, floors);
     } else {
-        open_floors(&ctx, model->at_ns, (struct baseline){0});
+        bool has_baseline = replaced != NULL && has_hold(queue);
+        open_floors(&ctx, model->at_ns,
+                    (struct baseline){.known_ns = has_baseline ? replaced->created_ns : 0});
         list_floors(&ctx, true);
     }
     close_floors(&ctx);
@@ -291,22 +301,10 @@ static void note_floors(struct model *model, struct stream_row *queue,
 
 /* ---- the baseline ---- */
 
-static uint64_t find_settled_seq(const struct model *model, const struct stream_row *queue)
-{
-    for (uint32_t m = queue->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
-        const struct stream_row *copy = &model->streams[model->mirrors[m].stream];
-        if (copy->gone_mono_ns == NEVER && copy->last_seq < queue->last_seq) {
-            return 0;
-        }
-    }
-    int64_t sampled_ns = wide_minus(model->at_ns, model_age(model, queue->sample_mono_ns));
-    return wide_minus(sampled_ns, queue->last_ts_ns) >= SETTLED_NS ? queue->last_seq : 0;
-}
-
 static void renew_baseline(struct model *model, struct stream_row *queue)
 {
     const struct consumer_row *rows = model->consumers;
-    struct baseline baseline = {.settled_seq = find_settled_seq(model, queue)};
+    struct baseline baseline = {.settled_seq = queue->msgs == 0 ? queue->last_seq : 0};
     for (uint32_t i = queue->first_consumer; i != ROW_NONE; i = rows[i].next) {
         int64_t seen_ns = wide_minus(model->at_ns, model_age(model, rows[i].mono_ns));
         int64_t created_ns = rows[i].created_ns;
@@ -415,7 +413,9 @@ void taken_jobs_note_consumer(struct model *model, const struct consumer_row *ro
         return;
     }
     note_floors(model, queue, row);
-    if (queue->last_seq <= row->ack_seq || was_held(model, queue, created_ns)) {
+    /* The hold's report may be older than this one, and compare_with_baseline() waits for the next. */
+    bool is_compared = is_hold_reported(model, queue) && find_baseline(queue) != NULL;
+    if (queue->last_seq <= row->ack_seq || was_held(model, queue, created_ns) || is_compared) {
         return;
     }
     bool was_raised = is_raised(model, queue);
@@ -538,7 +538,7 @@ static bool compare_with_baseline(struct model *model, uint32_t index, struct al
     }
     int64_t ended_ns = find_unheld_release(model, queue);
     if (ended_ns <= queue->taken.at_ns) {
-        return !hold_of(model, queue).is_armed;
+        return !taken_jobs_is_undecided(model, queue);
     }
     /* A replica's report from before the arming may have arrived last. */
     if (wide_minus(queue->taken.hold_at_ns, ended_ns) >= BLUR_NS) {

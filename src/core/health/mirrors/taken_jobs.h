@@ -13,6 +13,9 @@
 const struct stream_row *taken_jobs_holder(const struct model *model,
                                            const struct stream_row *queue);
 
+/* A release is running, or its audit is. The alarm may yet claim any job that the queue has removed. */
+bool taken_jobs_is_undecided(const struct model *model, const struct stream_row *queue);
+
 /* A consumer is reported with this creation time. Call it before the row takes the report. */
 void taken_jobs_note_consumer(struct model *model, const struct consumer_row *row,
                               int64_t created_ns);

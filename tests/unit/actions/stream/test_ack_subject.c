@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "actions/streams/ack_subject.h"
+#include "farshore/actions/ack_subject.h"
 
 static void assert_read(const char *subject)
 {

@@ -1,2 +1,3 @@
 fs_test(hold_keeper)
+fs_test(job_audit)
 fs_test(orphans SUPPORT core/names_world core/world)

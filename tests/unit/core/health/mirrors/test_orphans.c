@@ -340,6 +340,25 @@ static void a_mirror_that_has_taken_jobs_is_not_offered_for_erasing(void **state
     assert_true(has_surplus(NULL));
 }
 
+static void nothing_is_erased_or_renewed_until_a_release_is_audited(void **state)
+{
+    (void)state;
+    streams[MIRROR].more = ",\"mirror\":{},\"metadata\":{\"farshore.auto\":\"true\"}";
+    begin_queue("{\"ack_policy\":\"explicit\"}");
+    pass_with_hold((struct hold_position){0}, 10);
+    streams[ORIGIN].consumer = NULL;
+    streams[ORIGIN].seq = streams[MIRROR].seq = 127;
+    streams[ORIGIN].removed = 120;
+    pass_with_hold((struct hold_position){.is_armed = true}, 40);
+    assert_false(has_surplus(NULL));
+    streams[ORIGIN].consumer = "new";
+    pass_with_hold((struct hold_position){.is_unaudited = true, .parked_ns = world.at_ns}, 40);
+    assert_false(has_surplus(NULL));
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+    pass_with_hold((struct hold_position){.may_have_missed = true, .parked_ns = world.at_ns}, 5);
+    assert_int_equal(alarms().first[ALARM_JOBS_TAKEN].from_seq, 108);
+}
+
 static void a_parked_hold_covers_no_subject(void **state)
 {
     (void)state;
@@ -576,9 +595,20 @@ static void only_an_acknowledgement_after_the_alarm_ends_it(void **state)
     assert_no_alarm_after_start(0);
 }
 
+/* The servers' periodic check removes them, long after the mirror's acknowledgement. */
+static void an_unwatched_release_with_waiting_jobs_is_an_alarm(void **state)
+{
+    (void)state;
+    release_unwatched(NULL, 107);
+    read_saved_state();
+    watch(0, 5);
+    assert_floors(91, 90, 100);
+}
+
 static void an_unwatched_release_without_a_job_is_no_alarm(void **state)
 {
     (void)state;
+    streams[ORIGIN].removed = 107;
     release_unwatched(NULL, 107);
     assert_no_alarm_after_start(0);
 }
@@ -750,6 +780,7 @@ int main(void)
         TEST(a_release_under_the_hold_is_no_alarm),
         TEST(a_hold_that_was_armed_too_late_is_an_alarm),
         TEST(a_mirror_that_has_taken_jobs_is_not_offered_for_erasing),
+        TEST(nothing_is_erased_or_renewed_until_a_release_is_audited),
         TEST(a_parked_hold_covers_no_subject),
         TEST(each_subject_keeps_the_floor_of_its_first_deleted_consumer),
         TEST(a_consumer_that_finished_no_job_gets_all_its_jobs_back),
@@ -759,6 +790,7 @@ int main(void)
         TEST(a_renamed_consumer_is_found_even_if_the_state_is_read_late),
         TEST(an_observer_that_stops_at_once_passes_the_floors_on),
         TEST(only_an_acknowledgement_after_the_alarm_ends_it),
+        TEST(an_unwatched_release_with_waiting_jobs_is_an_alarm),
         TEST(an_unwatched_release_without_a_job_is_no_alarm),
         TEST(a_release_that_another_observer_held_is_no_alarm),
         TEST(the_consumers_of_a_moved_queue_are_no_release),

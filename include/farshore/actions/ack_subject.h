@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 struct ack_subject {
-    const char *consumer; /* points into the subject; not NUL-terminated */
-    size_t consumer_bytes;
+    const char *stream, *consumer; /* point into the subject; not NUL-terminated */
+    size_t stream_bytes, consumer_bytes;
     uint64_t seq;      /* stream sequence */
     uint64_t consumed; /* consumer sequence, from 1 */
     int64_t at_ns;     /* UTC, when the stream stored it */
