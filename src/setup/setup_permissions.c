@@ -50,7 +50,7 @@
 #define HOLDING JS_CONSUMER_RESET "*." QUEUE_HOLD "\n" JS_ACK "*." QUEUE_HOLD ".>\n"
 #define CONSUMER_EVENTS                                                                            \
     "$JS.EVENT.ADVISORY.CONSUMER.CREATED.*.*\n$JS.EVENT.ADVISORY.CONSUMER.DELETED.*.*\n"           \
-    JS_API_CONSUMER "DELETE.*.*\n"
+    JS_API_CONSUMER "DELETE.*.*\n" JS_ACK ">\n"
 /* clang-format on */
 #define REHEARSING                                                                                 \
     CANARY_RESULT_SUBJECT "\n" CANARY_RESULT_GET "\n" REHEARSAL_LOCK_SUBJECT                       \

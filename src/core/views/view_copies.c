@@ -61,7 +61,8 @@ static bool may_be_erased(const struct model *model, const struct mirror_row *ro
         return false;
     }
     /* Jobs that a mirror has taken look finished, and no other stream has them. */
-    if (taken_jobs_holder(model, &model->streams[row->origin]) != NULL) {
+    if (taken_jobs_holder(model, &model->streams[row->origin]) != NULL ||
+        taken_jobs_is_undecided(model, &model->streams[row->origin])) {
         return false;
     }
     enum origin_break broken = origin_break_of(model, row);

@@ -33,6 +33,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/login_refusal.h"
 #include "farshore/net/nats_lib.h"
+#include "farshore/net/nats_listen.h"
 #include "nats_publish.h"
 #include "nats_sender.h"
 #include "net/login/nats_options.h"
@@ -61,6 +62,7 @@
 #endif
 
 struct conn_subscription {
+    _Atomic(struct conn_subscription *) next; /* the list only grows, under the mutex */
     struct nats_conn *conn;
     size_t index;
     char *subject;
@@ -91,8 +93,7 @@ struct nats_conn {
     struct nats_login_source source; /* supplies the next login */
     unsigned refusals;               /* owner thread: logins refused in a row */
     bool is_login_old;               /* owner thread: fetch it before the next attempt */
-    struct conn_subscription *subscriptions;
-    size_t subscription_count;
+    _Atomic(struct conn_subscription *) subscriptions;
     struct nats_conn_handler handler;
 
     struct sender_task task;
@@ -111,7 +112,7 @@ struct nats_conn {
     pthread_cond_t wake;   /* wakes the owner on close or stop */
     pthread_cond_t done;
     struct publish_queue queue;
-    bool has_unwanted; /* a subscription may have to be ended */
+    bool has_changes;  /* a subscription may have to be begun or ended */
     bool is_scheduled; /* the task is queued, runs, or has finished for good */
     bool is_closed;    /* nats.c gave the connection up, or we closed it */
     bool is_outdated;  /* a redial failed in TLS, so the files must be read again */
@@ -279,8 +280,7 @@ static int64_t conn_take_drops(struct nats_conn *conn, natsSubscription *subscri
     if (natsSubscription_GetDropped(subscription, &count) != NATS_OK || subject == NULL) {
         return 0;
     }
-    for (size_t i = 0; i < conn->subscription_count; i++) {
-        struct conn_subscription *own = &conn->subscriptions[i];
+    for (struct conn_subscription *own = conn->subscriptions; own != NULL; own = own->next) {
         if (strcmp(own->subject, subject) == 0) {
             pthread_mutex_lock(&conn->mutex);
             int64_t fresh = count > own->drops_reported ? count - own->drops_reported : 0;
@@ -619,9 +619,8 @@ static natsStatus set_callbacks(natsOptions *options, struct conn_attempt *attem
 
 static natsStatus subscribe(struct nats_conn *conn)
 {
-    for (size_t i = 0; i < conn->subscription_count; i++) {
-        struct conn_subscription *own = &conn->subscriptions[i];
-        if (own->has_ended) {
+    for (struct conn_subscription *own = conn->subscriptions; own != NULL; own = own->next) {
+        if (own->has_ended || own->handle != NULL) {
             continue;
         }
         natsStatus status =
@@ -666,9 +665,9 @@ static void tear_down(struct nats_conn *conn)
     }
     conn->has_abandoned = conn->has_abandoned || timed_out != 0;
     pthread_mutex_unlock(&conn->mutex);
-    for (size_t i = 0; timed_out == 0 && i < conn->subscription_count; i++) {
-        natsSubscription_Destroy(conn->subscriptions[i].handle);
-        conn->subscriptions[i].handle = NULL;
+    for (struct conn_subscription *own = conn->subscriptions; own != NULL; own = own->next) {
+        natsSubscription_Destroy(timed_out == 0 ? own->handle : NULL);
+        own->handle = NULL;
     }
     if (timed_out == 0) {
         natsConnection_Destroy(conn->handle);
@@ -757,10 +756,10 @@ static void send_message(struct nats_conn *conn, struct publish *message)
     }
 }
 
-static void end_unwanted(struct nats_conn *conn)
+static void change_subscriptions(struct nats_conn *conn)
 {
-    for (size_t i = 0; i < conn->subscription_count; i++) {
-        struct conn_subscription *own = &conn->subscriptions[i];
+    report_send_failure(conn, subscribe(conn));
+    for (struct conn_subscription *own = conn->subscriptions; own != NULL; own = own->next) {
         if (atomic_load(&own->is_unwanted) && !own->has_ended) {
             own->has_ended = true;
             (void)natsSubscription_Unsubscribe(own->handle);
@@ -776,10 +775,10 @@ static bool drain_queue(struct nats_conn *conn)
         pthread_mutex_lock(&conn->mutex);
         bool is_serving =
             !conn->is_closed && !conn->is_outdated && !atomic_load(&conn->is_stopping);
-        if (is_serving && conn->has_unwanted) {
-            conn->has_unwanted = false;
+        if (is_serving && conn->has_changes) {
+            conn->has_changes = false;
             pthread_mutex_unlock(&conn->mutex);
-            end_unwanted(conn);
+            change_subscriptions(conn);
             continue;
         }
         struct publish *next = is_serving ? publish_queue_take(&conn->queue) : NULL;
@@ -801,8 +800,10 @@ static void conn_free(struct nats_conn *conn)
         }
         free(conn->urls[i]);
     }
-    for (size_t i = 0; i < conn->subscription_count; i++) {
-        free(conn->subscriptions[i].subject);
+    for (struct conn_subscription *own = conn->subscriptions, *next; own != NULL; own = next) {
+        next = own->next;
+        free(own->subject);
+        free(own);
     }
     while (conn->queue.count > 0) { /* queued while the connection was closing */
         destroy_publish(publish_queue_take(&conn->queue));
@@ -810,7 +811,6 @@ static void conn_free(struct nats_conn *conn)
     file_close(conn->keys_fd);
     free(conn->attempt);
     free(conn->urls);
-    free(conn->subscriptions);
     free(conn->name);
     nats_login_clear(&conn->login);
     pthread_cond_destroy(&conn->wake);
@@ -882,6 +882,27 @@ static void run_task(void *context)
 
 /* ---- open and close ---- */
 
+/* Under the mutex, once the connection is open. */
+static bool append_subscription(struct nats_conn *conn, size_t index,
+                                const struct nats_subscription *wanted)
+{
+    struct conn_subscription *own = calloc(1, sizeof(*own));
+    if (own == NULL || (own->subject = strdup(wanted->subject)) == NULL) {
+        free(own);
+        return false;
+    }
+    own->conn = conn;
+    own->index = index;
+    own->max_msgs = wanted->max_msgs;
+    own->max_bytes = wanted->max_bytes;
+    _Atomic(struct conn_subscription *) *end = &conn->subscriptions;
+    while (*end != NULL) {
+        end = &(*end)->next;
+    }
+    *end = own;
+    return true;
+}
+
 static bool conn_copy_options(struct nats_conn *conn, const struct nats_conn_options *options)
 {
     bool is_complete = nats_login_copy(&conn->login, &options->login);
@@ -892,8 +913,7 @@ static bool conn_copy_options(struct nats_conn *conn, const struct nats_conn_opt
     conn->gathers_writes = options->gathers_writes;
     conn->name = strdup(options->name);
     conn->urls = calloc(options->url_count, sizeof(*conn->urls));
-    conn->subscriptions = calloc(options->subscription_count + 1, sizeof(*conn->subscriptions));
-    if (conn->name == NULL || conn->urls == NULL || conn->subscriptions == NULL) {
+    if (conn->name == NULL || conn->urls == NULL) {
         return false;
     }
     for (size_t i = 0; i < options->url_count; i++) {
@@ -901,13 +921,7 @@ static bool conn_copy_options(struct nats_conn *conn, const struct nats_conn_opt
         is_complete = is_complete && conn->urls[i] != NULL;
     }
     for (size_t i = 0; i < options->subscription_count; i++) {
-        struct conn_subscription *copy = &conn->subscriptions[conn->subscription_count++];
-        copy->conn = conn;
-        copy->index = i;
-        copy->subject = strdup(options->subscriptions[i].subject);
-        copy->max_msgs = options->subscriptions[i].max_msgs;
-        copy->max_bytes = options->subscriptions[i].max_bytes;
-        is_complete = is_complete && copy->subject != NULL;
+        is_complete = is_complete && append_subscription(conn, i, &options->subscriptions[i]);
     }
     return is_complete;
 }
@@ -976,16 +990,49 @@ enum fs_status nats_conn_publish(struct nats_conn *conn, const struct nats_outgo
     return ST_OK;
 }
 
-void nats_conn_unsubscribe(struct nats_conn *conn, size_t subscription)
+static void submit_changes(struct nats_conn *conn)
 {
-    atomic_store(&conn->subscriptions[subscription].is_unwanted, true);
     pthread_mutex_lock(&conn->mutex);
-    conn->has_unwanted = true;
+    conn->has_changes = true;
     bool must_submit = claim_task(conn);
     pthread_mutex_unlock(&conn->mutex);
     if (must_submit) {
         sender_submit(&conn->task);
     }
+}
+
+void nats_conn_unsubscribe(struct nats_conn *conn, size_t subscription)
+{
+    for (struct conn_subscription *own = conn->subscriptions; own != NULL; own = own->next) {
+        if (own->index == subscription) {
+            atomic_store(&own->is_unwanted, true);
+        }
+    }
+    submit_changes(conn);
+}
+
+enum fs_status nats_listen_begin(struct nats_conn *conn, const char *sibling,
+                                 const struct nats_subscription *subscription)
+{
+    const struct conn_subscription *own = conn->subscriptions;
+    while (strcmp(own->subject, sibling) != 0) {
+        own = own->next;
+    }
+    pthread_mutex_lock(&conn->mutex);
+    bool is_added = append_subscription(conn, own->index, subscription);
+    pthread_mutex_unlock(&conn->mutex);
+    submit_changes(conn);
+    return is_added ? ST_OK : ST_NO_MEMORY;
+}
+
+void nats_listen_end(struct nats_conn *conn, const char *subject)
+{
+    for (struct conn_subscription *own = conn->subscriptions; own != NULL; own = own->next) {
+        if (strcmp(own->subject, subject) == 0) {
+            atomic_store(&own->is_unwanted, true);
+        }
+    }
+    submit_changes(conn);
 }
 
 void nats_conn_stop(struct nats_conn *conn)
