@@ -313,8 +313,13 @@ static bool is_uninterrupted(void *pace, struct json_span info)
 static enum fs_status await_copy(struct mirror_ctx *ctx, struct err *err)
 {
     const struct setup_mirror *mirror = ctx->mirror;
-    if (ctx->facts->far != NULL ||
-        mirror_direct_await(ctx->api, mirror->region, mirror->name, is_uninterrupted, ctx->pace)) {
+    const struct mirror_direct_wait wait = {.api = ctx->api,
+                                            .region = mirror->region,
+                                            .mirror = mirror->name,
+                                            .origin = mirror->origin->name,
+                                            .goes_on = is_uninterrupted,
+                                            .context = ctx->pace};
+    if (ctx->facts->far != NULL || mirror_direct_await(&wait) != MIRROR_DIRECT_INTERRUPTED) {
         return ST_OK;
     }
     /* api_change() verifies that the mirror is not ahead of its origin. A kill before the delete

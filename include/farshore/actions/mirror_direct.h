@@ -21,11 +21,22 @@ bool mirror_direct_copies_alone(struct json_span origin_config, uint64_t message
  * origin_config must be from STREAM.INFO, whose metadata shows the server's version. */
 bool mirror_direct_fails_alone(struct json_span origin_config);
 
-/*
- * Wait until the mirror has caught up, has stalled for 30 s, or turns out to answer no direct gets.
- * goes_on() receives each STREAM.INFO, which is empty without a response. False if it ended the wait.
- */
-bool mirror_direct_await(struct api *api, const char *region, const char *mirror,
-                         bool (*goes_on)(void *context, struct json_span info), void *context);
+enum mirror_direct_end {
+    MIRROR_DIRECT_SAFE,   /* it has caught up, or it answers no direct gets */
+    MIRROR_DIRECT_BEHIND, /* one replica will not get it there */
+    MIRROR_DIRECT_INTERRUPTED,
+};
+
+struct mirror_direct_wait {
+    struct api *api;
+    const char *region, *mirror, *origin;
+    bool is_brief; /* only look, and do not wait */
+    /* Receives each STREAM.INFO, which is empty without a response. False interrupts the wait. */
+    bool (*goes_on)(void *context, struct json_span info);
+    void *context;
+};
+
+/* Wait for a mirror with one replica for as long as its backlog shrinks, or for 30 s if it copies nothing. */
+enum mirror_direct_end mirror_direct_await(const struct mirror_direct_wait *options);
 
 #endif

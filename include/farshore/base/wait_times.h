@@ -177,6 +177,10 @@ struct wait_time {
 #define WAIT_MIRROR_LINK WAIT_UP_TO(30000, 50)
 /* Without progress, for a mirror that answers direct gets to catch up. */
 #define WAIT_MIRROR_DIRECT WAIT_UP_TO(30000, 100)
+/* For a copy's new replicas to join it, while its origin answers no direct gets. */
+#define WAIT_CLONE_JOINED WAIT_UP_TO(30000, 20)
+/* For a bucket's watchers to retry, which nats.go and nats.py do every 10 s, and to get a heartbeat. */
+#define WAIT_WATCHES WAIT_UP_TO(20000, 300)
 /* Without progress, for a mirror to catch up: it waits up to two minutes between attempts. */
 #define WAIT_MIRROR_RECONNECT WAIT_UP_TO(180000, 100)
 /* For the mirrors of a planned move to follow their origins. The run then ends without them. */

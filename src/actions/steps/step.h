@@ -396,8 +396,13 @@ bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum 
                          bool *takes_window);
 /* Wait until the step's mirror has its first message, or has skipped to the end of `expect`. */
 void step_await_mirror_start(struct step_ctx *ctx, int64_t wait_ns);
-/* Before the step's mirror gets more replicas: if it answers direct gets, wait until it has caught up. */
-enum fs_status step_await_direct_copy(struct step_ctx *ctx, struct err *err);
+/* Before the step's mirror gets more replicas: if it answers direct gets, wait while it catches up.
+ * is_behind, which may be NULL, is set if it has not got there. */
+enum fs_status step_await_direct_copy(struct step_ctx *ctx, bool *is_behind, struct err *err);
+/* Is `expect` a failover's interim stream, and so farshore's own? */
+bool step_copies_interim(const struct step_ctx *ctx);
+/* Set allow_direct of that stream. */
+enum fs_status step_allow_direct(struct step_ctx *ctx, bool is_allowed, struct err *err);
 
 /* ---- step_fence.c ---- */
 

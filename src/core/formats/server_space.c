@@ -12,7 +12,8 @@ struct server_space server_space_read(struct json_span data, bool is_in_memory)
     return (struct server_space){
         wide_signed(json_u64(data, is_in_memory ? "memory" : "storage")),
         wide_unwrapped(json_u64(data, is_in_memory ? "reserved_memory" : "reserved_storage")),
-        wide_signed(json_u64(data, is_in_memory ? "config.max_memory" : "config.max_storage"))};
+        wide_signed(json_u64(data, is_in_memory ? "config.max_memory" : "config.max_storage")),
+        !is_in_memory && json_is_true(data, "config.sync_always")};
 }
 
 int64_t server_space_taken(const struct server_space *space)

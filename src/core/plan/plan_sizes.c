@@ -10,6 +10,7 @@
 #include "core/plan/names/plan_bridge.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/scaling.h"
 #include "farshore/core/formats/step_stream.h"
 #include "farshore/core/plan/pull_bridge.h"
 #include "farshore/core/util/wide.h"
@@ -53,8 +54,9 @@ static bool waits_for_copy(const struct model *model, const struct plan_step *st
         return step->kind != DO_COPY;
     }
     /* A mirror that answers direct gets catches up before it gets its replicas. */
-    return plan_recorded_origin(stream).allow_direct &&
-           stream_config_of_text(step->body).num_replicas > 1;
+    const struct stream_config mirror = stream_config_of_text(step->body);
+    return plan_recorded_origin(stream).allow_direct && mirror.num_replicas > 1 &&
+           !mirror.mirror.is_quiet;
 }
 
 /* 0 if unknown. A mirror's row has them only in its config. */
@@ -148,6 +150,18 @@ static const char *list_waiting(struct plan_ctx *ctx, const struct plan_stream *
     return plan_array_end(&waiting);
 }
 
+static bool syncs_always(const struct plan_ctx *ctx)
+{
+    const struct server_stores servers = ctx->facts->room.servers;
+    for (size_t i = 0; i < servers.count; i++) {
+        if (servers.rows[i].space[0].is_synced &&
+            text_equal(servers.rows[i].cluster, ctx->plan->to)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void plan_take_sizes(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
@@ -156,6 +170,7 @@ void plan_take_sizes(struct plan_ctx *ctx)
         plan->rates.measured = *ctx->facts->measured;
     }
     take_round_trips(model, plan);
+    bool is_synced = syncs_always(ctx);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         plan->streams[i].waiting = list_waiting(ctx, &plan->streams[i]);
     }
@@ -166,6 +181,9 @@ void plan_take_sizes(struct plan_ctx *ctx)
             step->copy = at < plan->stream_count
                              ? find_copy(model, step, &plan->streams[at])
                              : (struct copy_size){.replicas = 1, .bytes = -1, .messages = -1};
+            step_add_flag(plan, step, PLAN_SYNCED,
+                          is_synced && step->kind == DO_CLONE &&
+                              !stream_config_of_text(step->body).is_in_memory);
         } else if (step_kind_has(step->kind, STEP_CREATES_CONSUMER) && step->consumer != NULL) {
             uint32_t at = plan_stream_of_step(plan, step, &cursor);
             int64_t replicas =

@@ -13,6 +13,10 @@
 /* A value of a step that creates a mirror: it must not begin with one replica. */
 #define PLAN_STARTS_WHOLE "starts_whole"
 
+/* Likewise: its servers have `sync_interval: always`. One replica then makes an fsync for each message,
+ * whereas several sync their Raft log in batches. */
+#define PLAN_SYNCED "synced"
+
 /* The versions of the oldest server of the stream's region, and of the newest server of all regions. False
  * if either is NULL or no version. */
 bool scaling_is_ignored(const char *oldest_in_region, const char *newest);

@@ -9,6 +9,7 @@
 /* Of its disk or of its memory. A limit of 0 was not reported. */
 struct server_space {
     int64_t used_bytes, reserved_bytes, limit_bytes;
+    bool is_synced; /* a disk with `sync_interval: always` */
 };
 
 /* data: of a JSZ reply. */

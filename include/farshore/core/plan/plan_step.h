@@ -89,7 +89,7 @@ struct plan_value {
     const char *json; /* one JSON value: "12762" */
 };
 
-#define PLAN_VALUES_MOST 10
+#define PLAN_VALUES_MOST 12
 #define PLAN_READER "reader" /* marks a CONSUMER step that recreates a consumer lost in REMOVE */
 #define PLAN_READERS_OF "readers"     /* REMOVE: the names of those consumers */
 #define PLAN_SUCCESSOR_SEQ "heir_seq" /* COPY, REMOVE: the successor's last sequence */

@@ -13,6 +13,7 @@
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/formats/scaling.h"
+#include "farshore/core/util/edit.h"
 
 bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum mirror_start *start,
                          bool *takes_window)
@@ -88,11 +89,52 @@ static bool goes_on(void *context, struct json_span info)
 }
 
 /* A mirror that has stalled is left to the step's own check, which reports it. */
-enum fs_status step_await_direct_copy(struct step_ctx *ctx, struct err *err)
+enum fs_status step_await_direct_copy(struct step_ctx *ctx, bool *is_behind, struct err *err)
 {
-    struct copy_wait wait = {ctx, clock_mono_ns()};
-    return mirror_direct_await(ctx->api, ctx->step->region, ctx->step->stream, goes_on, &wait)
+    const struct mirror_direct_wait wait = {.api = ctx->api,
+                                            .region = ctx->step->region,
+                                            .mirror = ctx->step->stream,
+                                            .origin = ctx->step->expect,
+                                            .is_brief = step_has_planned(ctx, PLAN_SYNCED) &&
+                                                        step_copies_interim(ctx),
+                                            .goes_on = goes_on,
+                                            .context = &(struct copy_wait){ctx, clock_mono_ns()}};
+    enum mirror_direct_end end = mirror_direct_await(&wait);
+    if (is_behind != NULL) {
+        *is_behind = end == MIRROR_DIRECT_BEHIND;
+    }
+    return end != MIRROR_DIRECT_INTERRUPTED
                ? ST_OK
                : err_set(err, ST_REFUSED, "interrupted while %.255s caught up with one replica",
                          ctx->step->stream);
+}
+
+bool step_copies_interim(const struct step_ctx *ctx)
+{
+    return json_is_text(step_planned(ctx, PLAN_INTERIM), "", ctx->step->expect);
+}
+
+enum fs_status step_allow_direct(struct step_ctx *ctx, bool is_allowed, struct err *err)
+{
+    const struct edit edit = {"allow_direct", is_allowed ? "true" : "false"};
+    const char *subject = JS_SUBJECT(JS_STREAM_UPDATE, ctx->step->expect);
+    struct api_reply reply = {0};
+    struct stream_info info;
+    struct strbuf body;
+    enum fs_status status = ST_OK;
+    strbuf_init(&body, alloc_heap());
+    if (step_query_info(ctx, ctx->step->expect, &reply, &info) != STEP_CHECK_YES) {
+        status = err_set(err, ST_TIMEOUT, "%s", ctx->text);
+    } else if (info.config.allow_direct != is_allowed) {
+        status = edit_object(info.config.raw.text, info.config.raw.length, &edit, 1, &body, err);
+        status = status == ST_OK ? step_change(ctx, subject, body.text, &reply, err) : status;
+    }
+    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+        status =
+            err_set(err, ST_REFUSED, "the servers did not confirm allow_direct on %.200s: %.200s",
+                    ctx->step->expect, reply.text);
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    return status;
 }

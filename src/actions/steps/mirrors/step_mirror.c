@@ -197,7 +197,7 @@ static enum fs_status add_replicas(struct step_ctx *ctx, struct api_reply *reply
     const struct plan_step *step = ctx->step;
     step_await_mirror_start(ctx, WAIT_MIRROR_CREATE.limit_ns);
     api_reply_end(reply);
-    enum fs_status status = step_await_direct_copy(ctx, err);
+    enum fs_status status = step_await_direct_copy(ctx, NULL, err);
     if (status == ST_OK && is_before_2_10(ctx)) {
         status = resend_promoted_config(ctx, err);
     }

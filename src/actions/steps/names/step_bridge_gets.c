@@ -5,34 +5,7 @@
  * Rules: the steps never fail.
  * See:   core/plan/names/plan_bridge.c; tests/integration/keep_names/bridge.py
  */
-#include "farshore/core/util/edit.h"
 #include "step_bridge.h"
-
-/* A mirror answers for its origin without allow_direct, which it needs under its own name. */
-static enum fs_status allow_direct(struct step_ctx *ctx, struct err *err)
-{
-    const struct edit edit = {"allow_direct", "true"};
-    const char *subject = JS_SUBJECT(JS_STREAM_UPDATE, ctx->step->expect);
-    struct api_reply reply = {0};
-    struct stream_info info;
-    struct strbuf body;
-    enum fs_status status = ST_OK;
-    strbuf_init(&body, alloc_heap());
-    if (step_query_info(ctx, ctx->step->expect, &reply, &info) != STEP_CHECK_YES) {
-        status = err_set(err, ST_TIMEOUT, "%s", ctx->text);
-    } else if (!info.config.allow_direct) {
-        status = edit_object(info.config.raw.text, info.config.raw.length, &edit, 1, &body, err);
-        status = status == ST_OK ? step_change(ctx, subject, body.text, &reply, err) : status;
-    }
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        status =
-            err_set(err, ST_REFUSED, "the servers did not confirm allow_direct on %.200s: %.200s",
-                    ctx->step->expect, reply.text);
-    }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    return status;
-}
 
 static enum fs_status execute_bridge(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
@@ -47,7 +20,8 @@ static enum fs_status execute_bridge(struct step_ctx *ctx, struct api_reply *rep
     struct stream_bridge *bridge = NULL;
     struct err why = {0};
     (void)err;
-    enum fs_status status = allow_direct(ctx, &why);
+    /* A mirror answers for its origin without allow_direct, which it needs under its own name. */
+    enum fs_status status = step_allow_direct(ctx, true, &why);
     status = status == ST_OK ? stream_bridge_open(ctx->bridges, &options, &bridge, &why) : status;
     return status == ST_OK
                ? step_done(reply, "%.200s answers them for as long as this process runs",

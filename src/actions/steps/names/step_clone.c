@@ -412,17 +412,50 @@ static enum fs_status restore_link(struct step_ctx *ctx, struct err *err)
     return status;
 }
 
+static void await_joining(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    struct stream_info info;
+    struct wait wait = wait_begin_stoppable(WAIT_CLONE_JOINED, ctx->is_stopping);
+    while ((step_query_info(ctx, ctx->step->stream, &reply, &info) != STEP_CHECK_YES ||
+            info.cluster.is_moving || info.config.num_replicas < planned_replicas(ctx)) &&
+           wait_retry(&wait)) {
+    }
+    api_reply_end(&reply);
+}
+
+/*
+ * The followers of a copy that is still behind would answer the interim stream's direct gets, and miss
+ * keys. Each server takes that from the interim stream's allow_direct when it applies the copy's config,
+ * so that is off meanwhile. If the run dies here, the next one's BRIDGE_GETS turns it on again.
+ */
+static enum fs_status scale_up(struct step_ctx *ctx, const char *config, bool is_behind,
+                               struct api_reply *reply, struct err *err)
+{
+    const char *subject = JS_SUBJECT(JS_STREAM_UPDATE, ctx->step->stream);
+    if (!is_behind || !step_copies_interim(ctx)) {
+        return step_change(ctx, subject, config, reply, err);
+    }
+    enum fs_status status = step_allow_direct(ctx, false, err);
+    status = status == ST_OK ? step_change(ctx, subject, config, reply, err) : status;
+    if (status == ST_OK && reply->outcome != OUTCOME_REFUSED) {
+        await_joining(ctx);
+    }
+    enum fs_status restored = step_allow_direct(ctx, true, status == ST_OK ? err : NULL);
+    return status == ST_OK ? restored : status;
+}
+
 static enum fs_status add_replicas(struct step_ctx *ctx, uint64_t first_seq,
                                    struct api_reply *reply, struct err *err)
 {
-    const char *subject = JS_SUBJECT(JS_STREAM_UPDATE, ctx->step->stream);
     struct strbuf body;
+    bool is_behind = false;
     strbuf_init(&body, alloc_heap());
     step_await_mirror_start(ctx, BEGIN_NS);
     bool is_quick = state_of(ctx)->has_origin && state_of(ctx)->start != MIRROR_COPIES_SINGLE;
-    enum fs_status status = is_quick ? ST_OK : step_await_direct_copy(ctx, err);
+    enum fs_status status = is_quick ? ST_OK : step_await_direct_copy(ctx, &is_behind, err);
     status = status == ST_OK ? put_config(ctx, first_seq, false, &body, err) : status;
-    status = status == ST_OK ? step_change(ctx, subject, body.text, reply, err) : status;
+    status = status == ST_OK ? scale_up(ctx, body.text, is_behind, reply, err) : status;
     strbuf_destroy(&body);
     return status == ST_OK && reply->outcome != OUTCOME_REFUSED ? restore_link(ctx, err) : status;
 }

@@ -5,8 +5,11 @@
 
 #include <string.h>
 
+#include "farshore/core/formats/scaling.h"
+#include "farshore/core/plan/estimate.h"
 #include "farshore/core/plan/plan_permissions.h"
 #include "support/core/plan_world.h"
+#include "support/core/stores.h"
 
 #define ORIGIN(more) "{\"name\":\"X\",\"subjects\":[\"s.X\"],\"allow_direct\":true" more "}"
 #define MIRROR "{\"name\":\"X_M\",\"mirror\":{\"name\":\"X\"},\"allow_direct\":true}"
@@ -190,6 +193,26 @@ static void a_login_that_may_not_subscribe_gets_no_bridge(void **state)
     assert_null(strstr(plan_world_ids(plan), "bridge"));
 }
 
+static int64_t estimate_with(const char *server_config)
+{
+    struct estimate estimate;
+    facts.room.servers = stores_of(server_config);
+    fail_over();
+    estimate_plan(plan, &estimate_default_limits, alloc_heap(), &estimate);
+    return estimate.total.ns;
+}
+
+static void the_plan_knows_that_the_standby_syncs_each_write(void **state)
+{
+    (void)state;
+    put_pair("2.15.3", ORIGIN(",\"num_replicas\":3"), LARGE);
+    int64_t usual_ns = estimate_with("[{\"cluster\":\"rg2\",\"config\":{}}]");
+    assert_false(mentions("mirror.X", PLAN_SYNCED, "true"));
+    int64_t synced_ns = estimate_with("[{\"cluster\":\"rg2\",\"config\":{\"sync_always\":true}}]");
+    assert_true(mentions("mirror.X", PLAN_SYNCED, "true"));
+    assert_true(synced_ns > 2 * usual_ns);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, end)
 
 int main(void)
@@ -197,6 +220,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_bridge_spans_the_time_without_the_name),
         TEST(a_quiet_mirror_comes_back_quiet_and_the_copy_needs_no_import),
+        TEST(the_plan_knows_that_the_standby_syncs_each_write),
         TEST(a_small_stream_has_no_bridge),
         TEST(an_untested_server_has_no_bridge),
         TEST(a_consumer_that_could_skip_messages_waits),
