@@ -9,6 +9,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/scaling.h"
 #include "farshore/core/health/view_coverage.h"
 #include "farshore/core/util/wide.h"
 
@@ -73,13 +74,15 @@ static const int64_t copy_bytes_per_s[COPY_ROUTES] = {
     [COPY_THROUGH_FARSHORE] = 150 * MB,
 };
 
-#define MESSAGE_BYTES 1000         /* storing a message costs at least as much as so many bytes */
-#define REPUBLISHED_PER_S 3000     /* messages of a reconcile */
-#define GAP_PER_S 50000            /* sequences that a FILL uses up, with three replicas */
-#define CHANGE_NS (2 * NS_PER_MS)  /* of one change by the meta group, */
-#define CHANGE_PER_STREAM_NS 3000  /* plus this for each stream, as it searches them all */
-#define REPLICA_NS (8 * NS_PER_MS) /* to start one member of a consumer's Raft group */
-#define WINDOW_BYTES (4 * MB)      /* per round trip: Linux's default limit of a TCP send buffer */
+#define MESSAGE_BYTES 1000           /* storing a message costs at least as much as so many bytes */
+#define SYNCED_BYTES_PER_S (15 * MB) /* of a copy whose replicas sync each batch */
+#define SYNC_NS (2 * NS_PER_MS)      /* one replica syncs each message instead */
+#define REPUBLISHED_PER_S 3000       /* messages of a reconcile */
+#define GAP_PER_S 50000              /* sequences that a FILL uses up, with three replicas */
+#define CHANGE_NS (2 * NS_PER_MS)    /* of one change by the meta group, */
+#define CHANGE_PER_STREAM_NS 3000    /* plus this for each stream, as it searches them all */
+#define REPLICA_NS (8 * NS_PER_MS)   /* to start one member of a consumer's Raft group */
+#define WINDOW_BYTES (4 * MB) /* per round trip: Linux's default limit of a TCP send buffer */
 #define ASSUMED_RTT_NS (30 * NS_PER_MS)
 #define LARGE_BYTES (32 * MB)
 
@@ -151,6 +154,11 @@ static void price_copy(const struct plan *plan, const struct plan_step *step,
     }
     cost->copy_ns =
         wide_scale(weigh(&step->copy), NS_PER_S, measured > 0 ? measured : copy_bytes_per_s[route]);
+    if (plan_step_value(step, PLAN_SYNCED) != NULL && step->copy.replicas == 1) {
+        cost->copy_ns = wide_later(cost->copy_ns, wide_scale(step->copy.messages, SYNC_NS, 1));
+    } else if (plan_step_value(step, PLAN_SYNCED) != NULL && measured == 0) {
+        cost->copy_ns = wide_scale(weigh(&step->copy), NS_PER_S, SYNCED_BYTES_PER_S);
+    }
     if (measured == 0 && route != COPY_WITHIN_REGION) {
         /* The leader of a moving stream sends each new replica a copy of its own. */
         int64_t copies = step_kind_has(step->kind, STEP_MOVES_STREAM) ? step->copy.replicas : 1;
