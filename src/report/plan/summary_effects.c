@@ -89,17 +89,23 @@ static void put_counted(const char *before, uint32_t count, const char *noun, st
 }
 
 /* Append "14 of 40 streams" if the phrase counts more streams than `count`. */
-static void put_share(const struct plan *plan, const char *before, uint32_t count,
-                      struct strbuf *out)
+static void put_share_of(const struct plan *plan, const char *before, uint32_t count,
+                         const char *noun, struct strbuf *out)
 {
     uint32_t all = plan_count_phrase_streams(plan);
     if (count > 0 && count < all) {
         strbuf_put(out, before);
         plan_put_range(count, count, out);
-        put_counted(" of ", all, "stream", out);
+        put_counted(" of ", all, noun, out);
     } else {
-        put_counted(before, count, "stream", out);
+        put_counted(before, count, noun, out);
     }
+}
+
+static void put_share(const struct plan *plan, const char *before, uint32_t count,
+                      struct strbuf *out)
+{
+    put_share_of(plan, before, count, "stream", out);
 }
 
 /* Append "move 5 streams, 4 consumers and 3 DNS records to rg2". */
@@ -189,6 +195,8 @@ static void put_effect(const struct summary *summary, enum phase phase, struct s
         put_share(plan, "recover any stranded messages in ", count_reconciled(summary), out);
     } else if (phase == PHASE_NAMES) {
         put_share(plan, "restore the original name of ", count, out);
+    } else if (phase == PHASE_REPAIR) {
+        put_share_of(plan, "repair ", count, "mirror", out);
     } else if (phase == PHASE_MOVE && !verb_has(plan->verb, VERB_MOVES_LIVE)) {
         put_counted("move ", count, "mirror", out);
         strbuf_printf(out, " to %s", plan->from);

@@ -88,6 +88,22 @@ static void it_counts_repeats_and_says_who_gets_a_history_again(void **state)
                         "up to 40 finished messages; their set-aside folders stay");
 }
 
+static void a_repair_shows_the_count_of_its_phrase(void **state)
+{
+    struct plan_step step = {.id = "repair.A_MIRROR"};
+    struct plan_stream streams[] = {{.name = "A_MIRROR"}, {.name = "B_MIRROR"}};
+    struct plan plan = {.strategy = &strategy_names_kept,
+                        .verb = VERB_REPAIR,
+                        .streams = streams,
+                        .stream_count = 2,
+                        .steps = &step,
+                        .step_count = 1};
+    (void)state;
+    assert_string_equal(row_of(&plan, NULL, "This will"), "repair 1 of 2 mirrors");
+    plan.stream_count = 1;
+    assert_string_equal(row_of(&plan, NULL, "This will"), "repair 1 mirror");
+}
+
 static void with_kept_names_it_says_what_really_moves(void **state)
 {
     struct plan_step steps[] = {{.id = "move.A"}, {.id = "move-mirror.A"}, {.id = "mirror.A"}};
@@ -502,6 +518,7 @@ int main(void)
         cmocka_unit_test(no_loss_is_promised_beside_a_finding_that_can_lose_messages),
         cmocka_unit_test(each_verb_says_what_it_does),
         cmocka_unit_test(it_counts_repeats_and_says_who_gets_a_history_again),
+        cmocka_unit_test(a_repair_shows_the_count_of_its_phrase),
         cmocka_unit_test(with_kept_names_it_says_what_really_moves),
         cmocka_unit_test(a_stream_with_two_kinds_of_steps_is_counted_once),
         cmocka_unit_test(folders_without_a_proof_are_a_permanent_loss),
