@@ -81,8 +81,10 @@ static void set_fault_time(const struct review_incident *incident, struct review
                        "or earlier: the outage began before the recording");
         break;
     case FAULT_UNHEALTHY:
-        (void)snprintf(out->how, sizeof(out->how),
-                       "the first unhealthy verdict; the region kept responding");
+        (void)snprintf(out->how, sizeof(out->how), "the first unhealthy verdict; %s",
+                       review_is_life(main_region(incident)->worst)
+                           ? "the region kept responding"
+                           : "the last sign of life is unknown");
         break;
     }
 }

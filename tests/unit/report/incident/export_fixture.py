@@ -21,9 +21,9 @@ SECTIONS = ["Impact", "Times and objectives", "Net loss", "Causes and actions", 
 STEPS = ["fault", "detected", "declared", "fenced", "promoted", "dns", "verified", "api", "well"]
 
 
-def export(*words, code=0):
+def export(*words, code=0, recording=RECORDING):
     """What an export prints."""
-    done = subprocess.run([PROGRAM, "export", RECORDING, *words], capture_output=True, text=True, timeout=60,
+    done = subprocess.run([PROGRAM, "export", recording, *words], capture_output=True, text=True, timeout=60,
                           check=False, stdin=subprocess.DEVNULL)
     if done.returncode != code:
         raise AssertionError(f"{words}: ended with {done.returncode}: {done.stderr}")
@@ -115,6 +115,13 @@ class Data(unittest.TestCase):
         self.assertEqual(len(whole["marks"]), 3)
         for stream in incident["loss"]["streams"]:
             self.assertLessEqual(stream["low"], stream["high"])
+
+    def test_a_suspect_region_is_not_said_to_have_responded(self):
+        """All its servers were killed. The recorded verdict was SUSPECT, but today's rules find no silence of every signal."""
+        recording = os.path.join(os.path.dirname(RECORDING), "..", "situations", "nats-gone.frec")
+        incident = json.loads(export("--format", "json", recording=recording))["incidents"][0]
+        self.assertEqual((incident["worst"], incident["times"]["fault"]["how"]),
+                         ("SUSPECT", "the first unhealthy verdict; the last sign of life is unknown"))
 
     def test_a_span_is_cut_out(self):
         """Before the fault nothing happened; a time outside of the recording is refused."""
