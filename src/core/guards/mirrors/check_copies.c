@@ -20,9 +20,6 @@
     "copies.archives"
 #define ALLOW_ERASING                                                                              \
     "run `farshore setup logins --yes`, which lets the observer erase from today's mirrors"
-#define RETIRE                                                                                     \
-    "if the stream was created again, run `farshore setup --mirrors --yes`, which saves its old "  \
-    "mirror as a snapshot, and replaces it; an observer does that only with the operator's logins"
 
 /* The reports of a stream's leader. */
 struct samples {
@@ -194,6 +191,17 @@ static void warn_of_denial(struct ready_ctx *ctx, const char *name)
     ctx->cause = usual;
 }
 
+/* The check `complete` may name the same stream, so both have one remedy. */
+static void warn_of_break(struct ready_ctx *ctx, const char *name, const char *origin,
+                          enum fate_reason reason)
+{
+    ctx->cause.fix = fate_remedy(reason);
+    ITEM(ctx, READY_WARN, name, origin,
+         " was recreated or has lost messages, so a repair leaves the mirror alone unless their "
+         "messages agree");
+    ready_add_remedy_once(ctx, fate_remedy(reason));
+}
+
 static void judge_copy(struct ready_ctx *ctx, const struct ready_stream *stream)
 {
     char name[READY_NAME_BYTES];
@@ -215,11 +223,8 @@ static void judge_copy(struct ready_ctx *ctx, const struct ready_stream *stream)
     } else if (may_be_of_predecessor(&origin, &mirror) ||
                (origin.last->is_second &&
                 mirror.first->state.last_seq > origin.last->state.last_seq)) {
-        ITEM(ctx, READY_WARN, name, stream->origin,
-             " was recreated or has lost messages, so a repair leaves the mirror alone unless "
-             "their messages agree");
-        ready_add_remedy_once(ctx, REPAIR);
-        ready_add_remedy_once(ctx, auto_mark_is_set(mirror.config) ? RETIRE : NULL);
+        warn_of_break(ctx, name, stream->origin,
+                      may_be_of_predecessor(&origin, &mirror) ? FATE_RECREATED : FATE_ROLLED_BACK);
     } else {
         compare(ctx, &origin, &mirror, name);
     }

@@ -3,6 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
+#include "farshore/core/health/fate.h"
 #include "support/core/ready_world.h"
 
 #define PLAIN "{\"retention\":\"limits\"}"
@@ -79,6 +80,20 @@ static void a_mirror_is_compared_with_the_stream_of_its_name_in_the_other_domain
     }
     ready_facts_settle(&facts);
     expect_text("copies", READY_WARN, "at least 1 message that");
+}
+
+static void a_broken_origin_has_the_remedy_of_its_fate_and_no_other(void **state)
+{
+    (void)state;
+    PUT("AGENTESE", "a", PLAIN, 5, 5, 5, 5);
+    PUT("AGENTESE_MIRROR", "b", MIRROR(""), 9, 9, 9, 9);
+    expect_text("copies", READY_WARN, fate_remedy(FATE_ROLLED_BACK));
+    for (uint32_t i = 0; i < facts.replicas.count; i++) {
+        struct ready_replica *row = &facts.replicas.rows[i];
+        row->state.first_ns = HOUR_NS;
+        row->state.created_ns = row->server[0] == 'a' ? 2 * HOUR_NS : 1;
+    }
+    expect_text("copies", READY_WARN, fate_remedy(FATE_RECREATED));
 }
 
 static void a_delete_shows_in_a_busy_stream_with_limits(void **state)
@@ -192,6 +207,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             a_mirror_is_compared_with_the_stream_of_its_name_in_the_other_domain, begin, end),
         cmocka_unit_test_setup_teardown(limits_and_removed_messages_warn_unless_it_is_an_archive,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(a_broken_origin_has_the_remedy_of_its_fate_and_no_other,
                                         begin, end),
         cmocka_unit_test_setup_teardown(a_delete_shows_in_a_busy_stream_with_limits, begin, end),
         cmocka_unit_test_setup_teardown(replaced_objects_warn_only_if_a_failover_keeps_their_chunks,
