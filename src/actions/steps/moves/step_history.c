@@ -135,6 +135,10 @@ static enum fs_status compare_messages(struct step_ctx *ctx, const struct histor
         origin->has_all_consumers ? ST_OK : count_by_consumer(ctx, ORIGIN, first, last, &all, err);
     uint64_t reported = count_by_state(&origin->state, first, last);
     all = reported > all ? reported : all; /* the counting replica may lag */
+    /* Such a limit drops a message only for a new one. The sequences may have a gap, and say more. */
+    if (status == ST_OK && successor->has_limit) {
+        status = require_count(step, "messages", successor->state.messages, all, err);
+    }
     all = all > dropped ? all - dropped : 0;
     found = count_by_state(&successor->state, first, last);
     if (status == ST_OK && found < all) {

@@ -19,6 +19,7 @@
 #include "core/plan/recovery/plan_clear.h"
 #include "core/plan/sourcing/plan_sources.h"
 #include "core/util/store.h"
+#include "core/util/versions.h"
 #include "farshore/base/array.h"
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/closed_mirror.h"
@@ -471,8 +472,9 @@ void plan_add_demotions(struct plan_ctx *ctx)
         old.mirror = stream->origin; /* plan_add_snapshot() snapshots `mirror` */
         old.mirror_region = stream->origin_region;
         ctx->way = plan->from; /* a snapshot through a gateway starts 2 s late */
-        if (!stream_config_of_text(plan_raws_of(ctx, stream).now).is_in_memory) {
-            plan_add_snapshot(ctx, &old); /* servers cannot snapshot a memory stream */
+        if (!stream_config_of_text(plan_raws_of(ctx, stream).now).is_in_memory ||
+            versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) == TRI_YES) {
+            plan_add_snapshot(ctx, &old); /* older servers cannot snapshot a stream in memory */
         }
         ctx->way = plan->to;
         const struct plan_value had = successor_seq_value(ctx, stream);

@@ -173,7 +173,12 @@ static void of_a_log_with_a_limit_the_messages_count(void **state)
     assert_int_equal(check(origin, heir), ST_OK); /* fifty were pushed out at most */
     heir.lost = 51;
     assert_int_equal(check(origin, heir), ST_REFUSED);
+    heir.lost = 1;
+    heir.last = 101000; /* a gap in the sequences, and no new message */
+    heir.later_lost = 100000;
+    assert_int_equal(check(origin, heir), ST_REFUSED);
     heir.lost = 0;
+    assert_int_equal(check(origin, heir), ST_OK);
     heir.subjects = 2;
     assert_int_equal(check(origin, heir), ST_REFUSED);
 }

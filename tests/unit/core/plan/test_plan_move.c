@@ -297,6 +297,24 @@ static void before_2_12_a_stream_in_memory_can_only_be_demoted(void **state)
     assert_non_null(strstr(lack_of_return(HEIR), "message schedules"));
 }
 
+static void from_2_15_on_a_demote_saves_a_stream_in_memory_too(void **state)
+{
+    static const char *const versions[] = {"2.14.7", "2.15.2"};
+    const struct plan_original config = {"APP", "AGENTESE_MIRROR", HEIR, NULL};
+    const struct plan_facts facts = {.configs = &config, .config_count = 1};
+    for (size_t i = 0; i < 2; i++) {
+        plan_world_begin(versions[i], 7);
+        plan_world_config("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", HEIR);
+        plan_world_config("AGENTESE", "rg1-n1", NULL, "_FENCED.AGENTESE.>",
+                          "{\"subjects\":[\"_FENCED.AGENTESE.>\"],\"storage\":\"memory\"}");
+        struct plan *plan = plan_world_make(VERB_DEMOTE, &facts);
+        assert_non_null(strstr(plan_world_ids(plan), "remove.AGENTESE"));
+        assert_int_equal(strstr(plan_world_ids(plan), "snapshot.") != NULL, i == 1);
+        plan_destroy(plan);
+        (void)plan_world_end(state);
+    }
+}
+
 static void a_fenced_origin_comes_home(void **state)
 {
     (void)state;
@@ -345,6 +363,7 @@ int main(void)
         cmocka_unit_test_teardown(an_old_origin_mirrors_its_successor, plan_world_end),
         cmocka_unit_test_teardown(what_no_mirror_may_have_moves_along, plan_world_end),
         cmocka_unit_test_teardown(what_a_mirror_cannot_go_on_with_stays, plan_world_end),
+        cmocka_unit_test(from_2_15_on_a_demote_saves_a_stream_in_memory_too),
         cmocka_unit_test_teardown(before_2_12_a_stream_in_memory_can_only_be_demoted,
                                   plan_world_end),
         cmocka_unit_test_teardown(a_promoted_mirror_acknowledges_if_its_origin_did, plan_world_end),
