@@ -22,6 +22,7 @@
 #include "farshore/config/state_folder.h"
 #include "farshore/connect/operator.h"
 #include "farshore/core/formats/lock_value.h"
+#include "farshore/core/formats/observer_warning.h"
 #include "farshore/core/views/view.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_copies.h"
@@ -31,12 +32,15 @@
 #define REASON "the observer's copies.keep_deleted"
 #define CONFIRMATION "yes"
 #define RETRY_NS NS_PER_MINUTE /* after the logins could not be read */
+#define EARLY_SHOWN_NS (24 * 60 * NS_PER_MINUTE)
 
 struct observer_erase {
     const struct config *config;
     void (*note)(void *context, enum severity severity, const char *text);
     void *context;
     char user[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES], folder[FILE_PATH_BYTES];
+    char shown_early[OBSERVER_WARNING_BYTES];
+    int64_t shown_until_ns;
     int cancel_fd;
     pthread_t thread;
     bool is_running; /* then the members after has_ended are the thread's */
@@ -47,6 +51,7 @@ struct observer_erase {
     struct eraser_mirror *mirrors;
     size_t mirror_count, mirror_capacity, server_count;
     struct strbuf info, warnings;
+    char early[OBSERVER_WARNING_BYTES];
     struct err login_error;
     int64_t due_ns;
 };
@@ -122,7 +127,8 @@ static int64_t take_turn(struct observer_erase *self)
                  .operator_ = self->user,
                  .host = self->host},
         .info = &self->info,
-        .warnings = &self->warnings};
+        .warnings = &self->warnings,
+        .early = self->early};
     return eraser_take_turn(self->eraser, &turn);
 }
 
@@ -188,6 +194,21 @@ static void log_lines(struct observer_erase *self, enum severity severity, struc
     strbuf_reset(lines);
 }
 
+static void take_early(struct observer_erase *self)
+{
+    if (self->early[0] != '\0') {
+        (void)text_clean(self->shown_early, sizeof(self->shown_early), self->early,
+                         strlen(self->early));
+        self->shown_until_ns = clock_mono_ns() + EARLY_SHOWN_NS;
+        self->early[0] = '\0';
+    }
+}
+
+const char *observer_erase_early(const struct observer_erase *self)
+{
+    return clock_mono_ns() < self->shown_until_ns ? self->shown_early : "";
+}
+
 void observer_erase_tick(struct observer_erase *self, const struct model *model, bool may_erase)
 {
     /* A turn that was paused stays so, because its comparisons are from before the cause. */
@@ -199,6 +220,7 @@ void observer_erase_tick(struct observer_erase *self, const struct model *model,
         self->is_running = false;
         log_lines(self, SEV_INFO, &self->info);
         log_lines(self, SEV_WARN, &self->warnings);
+        take_early(self);
     }
     if (self->is_running || !may_erase || clock_mono_ns() < self->due_ns) {
         return;

@@ -21,6 +21,9 @@ struct observer_erase *observer_erase_open(const struct config *config,
 /* Call it every second. Without may_erase, a turn in progress sends nothing more. */
 void observer_erase_tick(struct observer_erase *self, const struct model *model, bool may_erase);
 
+/* The latest erasure before copies.keep_deleted, as an observer's warning; "" after a day without one. */
+const char *observer_erase_early(const struct observer_erase *self);
+
 /* Waits for the requests in flight. Call it before session_close(). NULL is fine. */
 void observer_erase_close(struct observer_erase *self);
 

@@ -103,7 +103,7 @@ static void finish_mirror(struct observer_jobs *self)
     if (observer_mirror_finish(&self->mirror, clock_mono_ns())) {
         self->is_link_due = config_is_across_domains(self->config);
     }
-    for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
+    for (enum observer_warning kind = 0; kind < AUTO_MIRROR_WARNINGS; kind++) {
         state_store_warn(session_store(self->session), kind, self->mirror.warnings[kind]);
     }
 }
@@ -319,6 +319,8 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     bool is_free = is_free_to_act(self);
     if (self->erase != NULL) {
         observer_erase_tick(self->erase, session_model(self->session), is_free && may_erase(self));
+        state_store_warn(session_store(self->session), WARNING_ERASED_EARLY,
+                         observer_erase_early(self->erase));
     }
     if (!config_has_operator_login(self->config)) {
         return;

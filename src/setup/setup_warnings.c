@@ -72,7 +72,7 @@ void setup_report_warnings(const struct setup_state *state, struct strbuf *out)
             }
         }
     }
-    for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
+    for (enum observer_warning kind = 0; kind < AUTO_MIRROR_WARNINGS; kind++) {
         STRBUF_PUT(out, OBSERVER_WARNING_LINE, name_of(&names_observer_warning, kind));
         if (kind == WARNING_OVER_BUDGET) {
             put_excess(state, out);

@@ -37,6 +37,7 @@ struct eraser_turn {
     const char *journal_folder;
     struct journal_head head;       /* its run is not used */
     struct strbuf *info, *warnings; /* get lines for the log */
+    char *early; /* OBSERVER_WARNING_BYTES; gets the warning of an erasure before keep_ns */
 };
 
 /* NULL without memory. */

@@ -9,6 +9,7 @@
 #include "farshore/actions/eraser.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,6 +19,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/auto_mark.h"
+#include "farshore/core/formats/observer_warning.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
 
@@ -271,6 +273,12 @@ static void report_erased(const struct eraser_turn *turn, struct watched *row)
                   row->mirror.account, row->mirror.name, row->unreported,
                   row->unreported == 1 ? "message" : "messages", is_early ? "before" : "after",
                   is_early ? ", because " : "", row->cause);
+    if (is_early) {
+        (void)snprintf(turn->early, OBSERVER_WARNING_BYTES,
+                       "removed messages of %.200s/%.255s were erased before copies.keep_deleted: "
+                       "%.400s; raise that limit to keep them",
+                       row->mirror.account, row->mirror.name, row->cause);
+    }
     row->unreported = 0;
     row->next_report_ns[is_early] = clock_mono_ns() + REPORT_NS;
 }

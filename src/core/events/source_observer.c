@@ -17,8 +17,10 @@ static bool has_same_headline(const char *a, const char *b)
 }
 
 /* A line of the log is short, so the headline, the cause and the remedy each get their own. */
-static void take_warning(struct model *model, char **slot, const char *text)
+static void take_warning(struct model *model, enum observer_warning kind, const char *text)
 {
+    char **slot = &model->observer.warnings[kind];
+    const char *source = kind < AUTO_MIRROR_WARNINGS ? "auto_mirror" : "mirrors";
     bool is_new = text != NULL && !has_same_headline(text, *slot);
     model_set_text(model, slot, text);
     for (const char *at = is_new ? *slot : NULL; at != NULL && *at != '\0';) {
@@ -26,7 +28,7 @@ static void take_warning(struct model *model, char **slot, const char *text)
         size_t length = strcspn(at, at == *slot ? ":" : ";");
         length += at[length] != '\0' ? 1 : 0;
         text_copy(part, length < sizeof(part) ? length + 1 : sizeof(part), at);
-        CHANGE(model, SEV_WARN, "auto_mirror", at == *slot ? ": " : LOG_CONTINUED, part);
+        CHANGE(model, SEV_WARN, source, at == *slot ? ": " : LOG_CONTINUED, part);
         at += length;
         at += strspn(at, " ");
     }
@@ -51,7 +53,7 @@ static void apply_observer(struct model *model, const struct event *any)
     model_set_text(model, &row->also, event->also);
     model_set_text(model, &row->trouble, event->trouble);
     for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
-        take_warning(model, &row->warnings[kind], event->warnings[kind]);
+        take_warning(model, kind, event->warnings[kind]);
     }
     row->has_seen_watcher = event->has_seen_watcher;
     model_set_text(model, &row->serving_standby, event->serving_standby);
@@ -87,6 +89,7 @@ static const struct event_field observer_fields[] = {
     TEXT("check_problem", observer.check.problem),
     BOOL("is_check_stop", observer.check.is_stop),
     TEXT("failing_webhook", observer.failing_webhook),
+    TEXT("erased_early", observer.warnings[WARNING_ERASED_EARLY]),
 };
 
 static const struct event_info events[] = {

@@ -320,6 +320,7 @@ static const struct state_field model_columns[] = {
     COLUMN_ADDED("observer_is_check_stop", observer.is_check_stop, STATE_BOOL),
     COLUMN_ADDED("observer_failing_webhook", observer.failing_webhook, STATE_TEXT),
     COLUMN_ADDED("accept_two_regions", accept_two_regions, STATE_TEXT),
+    COLUMN_ADDED("observer_erased_early", observer.warnings[WARNING_ERASED_EARLY], STATE_TEXT),
 };
 #undef ROW
 

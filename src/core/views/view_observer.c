@@ -32,6 +32,7 @@ static const char *const warning_names[] = {
     [WARNING_NO_ROOM] = "no-room",
     [WARNING_WORK_QUEUE] = "work-queue",
     [WARNING_OVER_BUDGET] = "over-budget",
+    [WARNING_ERASED_EARLY] = "erased-early",
 };
 
 const struct name_table names_observer_warning = {warning_names, OBSERVER_WARNINGS};

@@ -103,7 +103,7 @@ static void evaluate_observer(const struct model *model, struct judgement *out)
                        observer.host);
         status_raise(out, STATUS_WARNING, what, "");
     }
-    for (enum observer_warning kind = 0; kind < OBSERVER_WARNINGS; kind++) {
+    for (enum observer_warning kind = 0; kind < AUTO_MIRROR_WARNINGS; kind++) {
         const char *text = observer.warnings[kind];
         if (text != NULL) {
             (void)snprintf(what, sizeof(what), "%.*s", (int)strcspn(text, ":"), text);

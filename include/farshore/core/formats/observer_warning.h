@@ -18,11 +18,13 @@
 #define OBSERVER_WARNING_LINE "finding  " /* begins it in the output of `setup --unattended` */
 
 enum observer_warning {
-    WARNING_NO_ROOM,     /* a stream gets no mirror or tail mirror, because that does not fit */
-    WARNING_WORK_QUEUE,  /* the same, because copies.auto_mirror_may_take_jobs does not name it */
-    WARNING_OVER_BUDGET, /* farshore uses more than copies.auto_mirror_share of a limit */
+    WARNING_NO_ROOM,      /* a stream gets no mirror or tail mirror, because that does not fit */
+    WARNING_WORK_QUEUE,   /* the same, because copies.auto_mirror_may_take_jobs does not name it */
+    WARNING_OVER_BUDGET,  /* farshore uses more than copies.auto_mirror_share of a limit */
+    WARNING_ERASED_EARLY, /* the eraser did not wait for copies.keep_deleted; no one has to act */
     OBSERVER_WARNINGS,
 };
+#define AUTO_MIRROR_WARNINGS WARNING_ERASED_EARLY /* those before it are of copies.auto_mirror */
 extern const struct name_table names_observer_warning; /* in JSON: "no-room" */
 
 /* A scheduled check that has been paused for longer is itself a warning. */
