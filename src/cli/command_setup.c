@@ -51,7 +51,7 @@
 struct setup_args {
     bool yes, repair, mirrors, tail_mirrors, unattended, erase_replaced, extra_server;
     bool needed_tail_mirrors, with_operator;
-    struct option_list streams, accounts;
+    struct option_list streams, adopt, accounts;
     const char *tail_mirror_size, *region, *store;
     struct option_number max_erase;
 };
@@ -75,6 +75,11 @@ static const struct option_spec own_table[] = {
      OWN(tail_mirror_size)},
     {"--streams", "A,B", "mirror only these, as ACCOUNT/STREAM; a final * matches any ending",
      OWN(streams)},
+    {"--adopt", "A,B",
+     "with --mirrors: mark and upgrade these unmarked mirrors, as ACCOUNT/MIRROR; a final * "
+     "matches "
+     "any ending",
+     OWN(adopt)},
     {"--unattended", NULL, "with --mirrors --yes: one turn of the observer's copies.auto_mirror",
      OWN(unattended)},
     {"--erase-replaced", NULL,
@@ -648,7 +653,7 @@ static enum fs_status find_upgrades(struct setup_ctx *ctx)
 {
     struct setup_state *state = &ctx->state;
     if (!setup_upgrades_find(&state->facts, &ctx->config->copies.archives, &state->patterns,
-                             &state->upgrades)) {
+                             &state->adopted, &state->upgrades)) {
         return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
     }
     setup_upgrades_query(ctx->api, &state->facts, &state->upgrades);
@@ -970,6 +975,9 @@ static int check_work(const struct setup_args *args, const char *word)
         return usage_error(
             "setup: --streams needs --mirrors or --tail-mirrors, and excludes --repair");
     }
+    if (args->adopt.count > 0 && (!args->mirrors || args->unattended)) {
+        return usage_error("setup: --adopt needs --mirrors, and excludes --unattended");
+    }
     if (args->unattended &&
         (!args->mirrors || !args->yes || args->repair || args->streams.count > 0)) {
         return usage_error(
@@ -984,25 +992,34 @@ static int check_work(const struct setup_args *args, const char *word)
     return 0;
 }
 
-/* Split the values of --streams at their commas, into texts that the caller frees. Returns 0 or EXIT_USAGE. */
-static int take_patterns(const struct option_list *values, char *rows[OPTIONS_LIST], size_t *count)
+/* Split an option's values at their commas, into a list of OPTIONS_LIST rows. Returns 0 or EXIT_USAGE. */
+static int take_patterns(const char *option, const struct option_list *values,
+                         struct config_list *out)
 {
+    char **rows = (char **)out->rows;
     for (size_t i = 0; i < values->count; i++) {
         for (const char *at = values->rows[i]; at != NULL;) {
             size_t length = strcspn(at, ",");
-            char *pattern = *count < OPTIONS_LIST ? strndup(at, length) : NULL;
+            char *pattern = out->count < OPTIONS_LIST ? strndup(at, length) : NULL;
             if (pattern == NULL) {
-                return usage_error("setup: --streams takes at most %d patterns", OPTIONS_LIST);
+                return usage_error("setup: %s takes at most %d patterns", option, OPTIONS_LIST);
             }
-            rows[(*count)++] = pattern;
+            rows[out->count++] = pattern;
             const char *problem = config_value_problem(KIND_STREAM, pattern, length);
             if (problem != NULL) {
-                return usage_error("setup: --streams '%s': %s", pattern, problem);
+                return usage_error("setup: %s '%s': %s", option, pattern, problem);
             }
             at = at[length] == ',' ? at + length + 1 : NULL;
         }
     }
     return 0;
+}
+
+static void free_patterns(const struct config_list *patterns)
+{
+    for (size_t i = 0; i < patterns->count; i++) {
+        free(((char **)patterns->rows)[i]);
+    }
 }
 
 static void end_state(struct setup_state *state)
@@ -1083,8 +1100,7 @@ static int run_setup(const struct options *options)
         return print_unit(options->operand_count > 1 ? options->operands[1] : NULL);
     }
     struct config config = {0};
-    char *patterns[OPTIONS_LIST];
-    size_t pattern_count = 0;
+    char *patterns[OPTIONS_LIST], *adopted[OPTIONS_LIST];
     struct setup_ctx ctx = {
         .options = options,
         .args = args,
@@ -1093,17 +1109,18 @@ static int run_setup(const struct options *options)
                   .is_unattended = args->unattended,
                   .wants_tails = args->tail_mirrors || args->needed_tail_mirrors,
                   .skips_optional_tails = args->needed_tail_mirrors && !args->tail_mirrors,
-                  .tail_bytes = tail_bytes}};
+                  .tail_bytes = tail_bytes,
+                  .patterns.rows = (void *)patterns,
+                  .adopted.rows = (void *)adopted}};
     strbuf_init(&ctx.out, alloc_heap());
-    code = take_patterns(&args->streams, patterns, &pattern_count);
-    ctx.state.patterns = (struct config_list){patterns, pattern_count};
+    code = take_patterns("--streams", &args->streams, &ctx.state.patterns);
+    code = code == 0 ? take_patterns("--adopt", &args->adopt, &ctx.state.adopted) : code;
     code = code == 0 ? load_config(options, &config) : code;
     code = code == 0 ? run_with_config(&ctx, &config, word) : code;
     end_state(&ctx.state);
     end_state(&ctx.far);
-    while (pattern_count > 0) {
-        free(patterns[--pattern_count]);
-    }
+    free_patterns(&ctx.state.patterns);
+    free_patterns(&ctx.state.adopted);
     strbuf_destroy(&ctx.out);
     config_destroy(&config);
     return code;
@@ -1122,8 +1139,8 @@ const struct command cmd_setup = {
         "region.\n"
         "Creates it after --yes, or after \"yes\" is typed on a terminal. It is safe to run "
         "again.\n"
-        "--mirrors also lists and replaces the mirrors of an older farshore. Other existing\n"
-        "streams change only with --repair or --erase-replaced.\n"
+        "--mirrors also lists and replaces farshore's outdated or stalled mirrors. Other existing\n"
+        "streams change only with --adopt, --repair or --erase-replaced.\n"
         "Two subcommands write into farshore.d, beside farshore.yaml:\n"
         "  logins   farshore's own users; with --yes, create them with nsc, test them, put them\n"
         "           into the configuration, and write the folders\n"

@@ -199,12 +199,13 @@ static void report_upgrade(const struct setup_upgrade *row, struct strbuf *out)
                                         [SETUP_MIRROR_UNKNOWN] = "unknown",
                                         [SETUP_MIRROR_CREATED] = "replaced"};
     bool stays = row->state != SETUP_MIRROR_MISSING && row->state != SETUP_MIRROR_CREATED;
-    strbuf_printf(out, LINE "mirror %s/%s of %s (%s)%s: %s\n", words[row->state],
-                  row->account->name, row->name, row->origin->name, row->region,
-                  stays ? " is not upgraded" : "", row->why);
+    bool is_adopted = row->state == SETUP_MIRROR_CREATED && !row->is_tail && row->copy[0] == '\0';
+    strbuf_printf(out, LINE "mirror %s/%s of %s (%s)%s: %s\n",
+                  is_adopted ? "adopted" : words[row->state], row->account->name, row->name,
+                  row->origin->name, row->region, stays ? " is not upgraded" : "", row->why);
 }
 
-/* Those that only get the mark share a line. */
+/* The tail mirrors that only get the mark share a line. */
 static void report_upgrades(const struct setup_upgrades *upgrades, struct strbuf *out)
 {
     size_t unmarked = 0, marked = 0;
@@ -219,15 +220,12 @@ static void report_upgrades(const struct setup_upgrades *upgrades, struct strbuf
         }
     }
     if (unmarked > 0) {
-        strbuf_printf(
-            out,
-            LINE
-            "%zu %s farshore's mark, with which the observer erases what an origin has removed\n",
-            "outdated", unmarked, unmarked == 1 ? "mirror lacks" : "mirrors lack");
+        strbuf_printf(out, LINE "%zu %s farshore's mark\n", "outdated", unmarked,
+                      unmarked == 1 ? "tail mirror lacks" : "tail mirrors lack");
     }
     if (marked > 0) {
         strbuf_printf(out, LINE "%zu %s as farshore's\n", "marked", marked,
-                      marked == 1 ? "mirror" : "mirrors");
+                      marked == 1 ? "tail mirror" : "tail mirrors");
     }
 }
 
@@ -542,6 +540,14 @@ static void put_way_out(const struct setup_state *state, struct strbuf *out)
 }
 
 /* The command that creates what this one has only listed. */
+static void put_patterns(const char *option, const struct config_list *patterns, struct strbuf *out)
+{
+    for (size_t i = 0; i < patterns->count; i++) {
+        STRBUF_PUT(out, " ", option, " ");
+        strbuf_put_shell(out, ((const char *const *)patterns->rows)[i]);
+    }
+}
+
 static void put_creation(const struct setup_state *state, const char *config, struct strbuf *out)
 {
     struct strbuf words;
@@ -555,10 +561,8 @@ static void put_creation(const struct setup_state *state, const char *config, st
         strbuf_printf(&words, " --tail-mirror-size %" PRId64 "%s",
                       is_mib ? state->tail_bytes / MIB : state->tail_bytes, is_mib ? "MiB" : "B");
     }
-    for (size_t i = 0; i < state->patterns.count; i++) {
-        strbuf_put(&words, " --streams ");
-        strbuf_put_shell(&words, ((const char *const *)state->patterns.rows)[i]);
-    }
+    put_patterns("--streams", &state->patterns, &words);
+    put_patterns("--adopt", &state->adopted, &words);
     put_command(out, config, words.text,
                 setup_missing_upgrades(state) > 0
                     ? "create what is missing, and upgrade what is outdated"
@@ -578,9 +582,22 @@ static void put_catchup_advice(const struct setup_state *state, struct strbuf *o
     }
 }
 
+static void put_adoption_advice(const struct setup_state *state, struct strbuf *out)
+{
+    if (state->upgrades.unadopted > 0) {
+        strbuf_put(out,
+                   "\nIf an older farshore created a mirror that lacks the mark, add --adopt "
+                   "ACCOUNT/MIRROR; a final * matches any ending.\n"
+                   "setup may then replace that mirror, and the observer erases from it what its "
+                   "origin has removed.\n"
+                   "List a mirror that must keep those messages under copies.archives.\n");
+    }
+}
+
 void setup_report_next(const struct setup_state *state, const char *config, struct strbuf *out)
 {
     put_way_out(state, out);
+    put_adoption_advice(state, out);
     put_catchup_advice(state, out);
     if (setup_is_missing(state)) {
         strbuf_put(out, "\nNothing was changed. Next:\n");

@@ -1,8 +1,8 @@
 /*
  * upgrade_find.c - decide which mirrors `farshore setup --mirrors` marks or replaces.
  *
- * Rules: older releases marked only the observer's mirrors. So an unmarked mirror counts as farshore's if
- *        it has the name and the settings that setup gives one.
+ * Rules: older releases marked only the observer's mirrors, and a team's own may have the same name and
+ *        settings as one of setup's. So an unmarked mirror is changed only if --adopt names it.
  * See:   setup_upgrade.h; tests/unit/setup/test_setup_upgrade.c
  */
 #include "upgrade_find.h"
@@ -16,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/copy_compare.h"
+#include "farshore/core/formats/full_mirror.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/util/wide.h"
@@ -127,6 +128,8 @@ static void judge_replacement(const struct setup_facts *facts, struct setup_upgr
         (void)snprintf(row->why, sizeof(row->why), "its origin is %.480s", obstacle);
     } else if (is_read_by_stream(row->account, row->name)) {
         setup_upgrade_skip(row, "another stream mirrors or sources it");
+    } else if (row->stalled_ns != 0) {
+        text_copy(row->why, sizeof(row->why), "it is full, and has stopped copying");
     } else if (setup_is_queue(row->origin)) {
         text_copy(row->why, sizeof(row->why), TAKES_NO_JOBS);
     } else {
@@ -141,7 +144,7 @@ static void judge_replacement(const struct setup_facts *facts, struct setup_upgr
 
 struct search {
     const struct setup_facts *facts;
-    const struct config_list *archives;
+    const struct config_list *archives, *adopted;
     const struct setup_account *account;
     struct setup_upgrades *out;
 };
@@ -196,6 +199,52 @@ static bool choose_quiet(const struct search *search, const struct ready_stream 
             search->account->has_quiet_import == TRI_YES);
 }
 
+static struct stream_state state_of(const struct ready_stream *stream)
+{
+    return (struct stream_state){.messages = (uint64_t)wide_count(stream->msgs),
+                                 .bytes = (uint64_t)wide_count(stream->bytes),
+                                 .last_seq = stream->last_seq};
+}
+
+static int64_t find_stall(const struct ready_stream *origin, const struct ready_stream *mirror)
+{
+    const struct stream_config config = stream_config_of_text(mirror->config);
+    const struct stream_state own = state_of(mirror), of_origin = state_of(origin);
+    return full_mirror_has_refused(&config, &own, &of_origin) ? mirror->created_ns : 0;
+}
+
+/* Add the row, unless the mirror needs nothing. */
+static void judge_mirror(const struct search *search, struct setup_upgrade *row,
+                         const struct ready_stream *existing)
+{
+    const struct stream_config config = stream_config_of_text(existing->config);
+    const char *own_kind = find_own_kind(row->origin, existing);
+    bool is_marked = auto_mark_is_set(config.raw);
+    if (!row->is_begun && row->stalled_ns == 0 && upgrade_is_current(row, &config)) {
+        row->copy[0] = '\0';
+        row->takes_window = false;
+        if (is_marked || own_kind != NULL) {
+            return;
+        }
+    }
+    if (upgrade_is_in_run(search->facts, row, row->why)) {
+        row->state = SETUP_MIRROR_SKIPPED;
+    } else if (own_kind != NULL && !row->is_begun) {
+        setup_upgrade_skip(row, own_kind);
+    } else if (!is_marked && !row->is_begun &&
+               !setup_is_listed(search->adopted, search->account, row->name)) {
+        setup_upgrade_skip(row, "it lacks farshore's mark, so it may be your own");
+        search->out->unadopted++;
+    } else if (row->copy[0] != '\0') {
+        judge_replacement(search->facts, row);
+    } else {
+        (void)snprintf(row->why, sizeof(row->why),
+                       "with farshore's mark, the observer erases from it what %.255s has removed",
+                       row->origin->name);
+    }
+    search->out->rows[search->out->count++] = *row;
+}
+
 static void find_mirror(const struct search *search, const struct ready_stream *origin)
 {
     const struct setup_facts *facts = search->facts;
@@ -221,33 +270,19 @@ static void find_mirror(const struct search *search, const struct ready_stream *
     }
     row.is_quiet = choose_quiet(search, origin, existing);
     row.takes_window = takes_window(origin);
-    const struct stream_config config = stream_config_of_text(existing->config);
-    const char *own_kind = find_own_kind(origin, existing);
-    if (!row.is_begun && upgrade_is_current(&row, &config)) {
-        row.copy[0] = '\0';
-        row.takes_window = false;
-        if (auto_mark_is_set(config.raw) || own_kind != NULL) {
-            return;
-        }
-    }
-    if (upgrade_is_in_run(facts, &row, row.why)) {
-        row.state = SETUP_MIRROR_SKIPPED;
-    } else if (own_kind != NULL && !row.is_begun) {
-        setup_upgrade_skip(&row, own_kind);
-    } else if (row.copy[0] != '\0') {
-        judge_replacement(facts, &row);
-    }
-    search->out->rows[search->out->count++] = row;
+    row.stalled_ns = find_stall(origin, existing);
+    judge_mirror(search, &row, existing);
 }
 
 bool setup_upgrades_find(const struct setup_facts *facts, const struct config_list *archives,
-                         const struct config_list *patterns, struct setup_upgrades *out)
+                         const struct config_list *patterns, const struct config_list *adopted,
+                         struct setup_upgrades *out)
 {
     *out = (struct setup_upgrades){
         .rows = calloc(2 * (size_t)facts->inventory.stream_count + 1, sizeof(*out->rows)),
         .found_ns = clock_wall_ns()};
     for (size_t i = 0; out->rows != NULL && i < facts->account_count; i++) {
-        const struct search search = {facts, archives, &facts->accounts[i], out};
+        const struct search search = {facts, archives, adopted, &facts->accounts[i], out};
         const struct setup_account *account = search.account;
         bool is_known = setup_supports_quiet_mirrors(facts) && account->list_error[0] == '\0';
         for (size_t k = 0; is_known && k < account->stream_count; k++) {

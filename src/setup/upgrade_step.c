@@ -114,7 +114,8 @@ struct upgrade_step upgrade_next_step(const struct setup_upgrade *row,
         return now->copy.has_config ? (struct upgrade_step){UPGRADE_CREATE, false, NULL}
                                     : (struct upgrade_step){UPGRADE_STOP, false, "it was deleted"};
     }
-    bool is_current = upgrade_is_current(row, &now->mirror.config);
+    bool is_stalled = row->stalled_ns != 0 && now->mirror.created_ns == row->stalled_ns;
+    bool is_current = !is_stalled && upgrade_is_current(row, &now->mirror.config);
     const char *why = is_current ? NULL : find_obstacle(row, origin, &now->mirror);
     if (now->copy.has_config) {
         /* A mirror that has to stay needs no copy either. */

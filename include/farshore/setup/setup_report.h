@@ -45,6 +45,7 @@ struct setup_state {
     bool lacks_catchup_limit;          /* link.max_outstanding_catchup is not set */
     int64_t tail_bytes;                /* --tail-mirror-size; 0 not given */
     struct config_list patterns;       /* --streams; none: every stream */
+    struct config_list adopted;        /* --adopt */
     struct accept_list accept;         /* failover.accept */
     const char *folders;               /* where `setup folders` has written; NULL: it has not */
     /* From setup_fit(). */

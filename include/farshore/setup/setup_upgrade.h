@@ -23,7 +23,8 @@ struct setup_upgrade {
     bool is_quiet;                /* the kind that it should have */
     bool takes_window;            /* likewise; see core/formats/queue_window.h */
     bool is_tail;
-    bool is_begun;                 /* an earlier setup has left the move copy */
+    int64_t stalled_ns; /* `created` of a mirror that has refused messages; 0: it has not */
+    bool is_begun;      /* an earlier setup has left the move copy */
     enum setup_mirror_state state; /* MISSING: still to do; CREATED: done; SKIPPED: it must stay */
     char why[ERR_TEXT_BYTES];      /* the reason for the state, or what the replacement changes */
 };
@@ -31,6 +32,7 @@ struct setup_upgrade {
 struct setup_upgrades {
     struct setup_upgrade *rows;
     size_t count;
+    size_t unadopted; /* the rows that are SKIPPED only because --adopt does not name them */
     int64_t found_ns; /* UTC */
 };
 
@@ -38,10 +40,12 @@ struct setup_upgrades {
  * List the outdated mirrors and tail mirrors by the facts alone. Those that must stay are SKIPPED.
  *
  * patterns  of --streams; none: every stream.
+ * adopted   of --adopt: the mirrors without farshore's mark that may be marked and replaced.
  * Returns   false without memory. The caller frees out->rows in any case; they borrow the facts.
  */
 bool setup_upgrades_find(const struct setup_facts *facts, const struct config_list *archives,
-                         const struct config_list *patterns, struct setup_upgrades *out);
+                         const struct config_list *patterns, const struct config_list *adopted,
+                         struct setup_upgrades *out);
 
 /* Ask the servers whether each replacement is safe now, and add what its old mirror alone holds. */
 void setup_upgrades_query(struct api *api, const struct setup_facts *facts,

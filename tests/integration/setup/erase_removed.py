@@ -138,7 +138,7 @@ def after_keep_deleted(site, east):
 
 def near_a_limit(site, east):
     """OLD's mirror takes a third of the account, and a failover would copy it once more."""
-    site.start_observer("7d")
+    observer = site.start_observer("7d")
     for count in (8, 2, 2):
         fill(east, "FULL", count)
         purge(east, "FULL")
@@ -153,11 +153,32 @@ def near_a_limit(site, east):
     expect("below the limit nothing is erased", held(east, "OLD") == 320)
     fill(east, "OLD", 85, PART)
     retry("the report", lambda: "before copies.keep_deleted, because account APP has reached" in site.log())
+    done = retry("the report in status", lambda: "were erased before copies.keep_deleted: account APP has reached" in
+                 (one := site.farshore("status")).stdout and one)
+    expect("an early erasure is no problem of status", "erased" not in done.stdout.splitlines()[0], done.stdout)
     time.sleep(5)
     state = east.info("OLD_MIRROR")["state"]
     expect("only as many of the oldest removals go as are needed", 250 < state["messages"] < 405 and held(east, "RECENT") == 40, state)
     expect("the mirror has all of its origin's messages", state["first_seq"] <= 321 and state["last_seq"] == 405, state)
     expect("a queue's mirror keeps only the waiting jobs", held(east, "JOBS") == 8, (east.info("JOBS_MIRROR"), site.log()))
+    observer.kill()
+
+
+def a_stalled_mirror(site, east):
+    """No observer makes space, so the mirror refuses the last two messages."""
+    fill(east, "FULL", 10 - held(east, "FULL"))
+    purge(east, "FULL")
+    east.publish("full.a", 2)
+    done = retry("the stalled mirror in setup's list", lambda: "FULL_MIRROR" in (one := site.farshore("setup", "--mirrors")).stdout
+                 and "has stopped copying" in one.stdout and one)
+    expect("setup says that it is outdated", done.returncode == 1, done.stdout)
+
+
+def the_new_mirror_copies(east):
+    fill(east, "FULL", 1)
+    mirror, origin = (east.info(name)["state"] for name in ("FULL_MIRROR", "FULL"))
+    expect("the new mirror has its origin's messages, under their sequences",
+           all(mirror[key] == origin[key] for key in ("messages", "first_seq", "last_seq", "last_ts")), mirror, origin)
 
 
 def retired_by_a_person(site, east):
@@ -173,7 +194,9 @@ def main():
         east = set_up(site)
         after_keep_deleted(site, east)
         near_a_limit(site, east)
+        a_stalled_mirror(site, east)
         retired_by_a_person(site, east)
+        the_new_mirror_copies(east)
         for name in site.ports:
             with open(f"{site.dir}/{name}.log", encoding="utf-8") as log:
                 denied = [line for line in log if "Violation" in line]

@@ -28,6 +28,7 @@
 
 static struct setup_facts facts;
 static struct setup_upgrades upgrades;
+static const char *adopted; /* by --adopt */
 static char texts[16][1024];
 static size_t text_count;
 
@@ -67,6 +68,7 @@ static int begin(void **state)
     ready_facts_begin(&facts.inventory, alloc_heap());
     setup_account_of(&facts, "APP")->has_quiet_import = TRI_YES;
     add_stream("east", ORIGIN);
+    adopted = "APP/A_MIRROR";
     return 0;
 }
 
@@ -83,9 +85,9 @@ static int end(void **state)
 static const struct setup_upgrade *find(const char *archive)
 {
     free(upgrades.rows);
-    assert_true(setup_upgrades_find(&facts,
-                                    &(struct config_list){(void *)&archive, archive != NULL},
-                                    &(struct config_list){0}, &upgrades));
+    assert_true(setup_upgrades_find(
+        &facts, &(struct config_list){(void *)&archive, archive != NULL}, &(struct config_list){0},
+        &(struct config_list){(void *)&adopted, 1}, &upgrades));
     assert_true(upgrades.count <= 1);
     return upgrades.count > 0 ? upgrades.rows : NULL;
 }
@@ -105,6 +107,21 @@ static void a_plain_mirror_is_replaced_only_if_a_quiet_one_is_possible_and_wante
     assert_int_equal(upgrades.rows->state, SETUP_MIRROR_MISSING); /* it gets the mark */
     strcpy(facts.lowest_version, "2.14.9");
     assert_null(find(NULL));
+}
+
+static void an_unmarked_mirror_is_changed_only_if_it_is_adopted(void **state)
+{
+    static const char *const kinds[] = {PLAIN, QUIET}; /* to be replaced, and to be marked */
+    for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
+        add_stream("west", kinds[i]);
+        assert_int_equal(find(NULL)->state, SETUP_MIRROR_MISSING);
+        assert_string_not_equal(upgrades.rows->why, ""); /* so it is listed by name */
+        adopted = "APP/B_MIRROR";
+        assert_int_equal(find(NULL)->state, SETUP_MIRROR_SKIPPED);
+        assert_int_equal(upgrades.unadopted, 1);
+        (void)end(state);
+        (void)begin(state);
+    }
 }
 
 static void a_quiet_mirror_is_replaced_only_for_the_teams_reads(void **state)
@@ -198,6 +215,28 @@ static void a_stream_is_deleted_only_when_the_other_is_as_good(void **state)
     expect_step(&now, UPGRADE_DONE, false);
 }
 
+#define LIMITED ",`discard`:`new`,`max_msgs`:9"
+
+static void a_full_mirror_that_has_refused_messages_is_replaced_once(void **state)
+{
+    (void)state;
+    add_stream("west", QUIET_OF("A_MIRROR", 1) LIMITED MARK);
+    struct ready_stream *origin = &facts.inventory.streams[0];
+    origin->config = info_of("east", ORIGIN LIMITED, 1, 9, CREATED).config.raw.text;
+    assert_null(find(NULL));
+    origin->last_seq = 12;
+    assert_true(setup_upgrade_replaces(find(NULL)));
+    struct upgrade_streams now = {
+        .origin = info_of("east", ORIGIN LIMITED, 10, 12, CREATED),
+        .mirror = info_of("west", QUIET_OF("A_MIRROR", 1) LIMITED, 1, 9, LINKED)};
+    expect_step(&now, UPGRADE_CREATE, true);
+    now.copy = info_of("west", COPY_WITH(1), 10, 12, LINKED);
+    expect_step(&now, UPGRADE_DELETE, false);
+    now.mirror = info_of("west", QUIET_OF("A_MIRROR", 1) LIMITED, 10, 12,
+                         "`mirror`:{`active`:1000,`lag`:0},`created`:`2026-02-01T00:00:00Z`");
+    expect_step(&now, UPGRADE_DELETE, true);
+}
+
 static void a_changed_origin_or_a_new_consumer_ends_the_replacement(void **state)
 {
     (void)state;
@@ -248,11 +287,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_plain_mirror_is_replaced_only_if_a_quiet_one_is_possible_and_wanted),
+        TEST(an_unmarked_mirror_is_changed_only_if_it_is_adopted),
         TEST(a_quiet_mirror_is_replaced_only_for_the_teams_reads),
         TEST(a_teams_own_kind_and_a_mirror_in_use_stay),
         TEST(a_queues_mirror_without_a_window_is_replaced_and_never_quiet),
         TEST(a_copy_without_its_mirror_is_continued),
         TEST(a_stream_is_deleted_only_when_the_other_is_as_good),
+        TEST(a_full_mirror_that_has_refused_messages_is_replaced_once),
         TEST(a_changed_origin_or_a_new_consumer_ends_the_replacement),
         TEST(the_new_streams_keep_the_old_mirrors_settings),
     };

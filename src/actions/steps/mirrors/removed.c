@@ -9,6 +9,7 @@
 #include "removed.h"
 
 #include "farshore/base/wait.h"
+#include "farshore/core/formats/full_mirror.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/small_json.h"
@@ -38,18 +39,6 @@ static bool has_other_history(const struct copy_state *origin, const struct copy
     return origin->msgs > 0 && mirror->msgs > 0 && (starts_otherwise || ends_otherwise);
 }
 
-/* Once it had space again, a single replica would store the next messages under the refused ones' sequences. */
-static bool has_refused(struct json_span origin_info, struct json_span mirror_info)
-{
-    const struct stream_state origin = stream_info_of(origin_info).state;
-    const struct stream_info mirror = stream_info_of(mirror_info);
-    uint64_t next_bytes = wide_mul_div(origin.bytes, 1, origin.messages, 0);
-    return mirror.config.num_replicas <= 1 && origin.messages > 0 &&
-           mirror.state.last_seq < origin.last_seq &&
-           stream_config_refuses(&mirror.config, mirror.state.messages + 1,
-                                 mirror.state.bytes + next_bytes);
-}
-
 const char *removed_find_doubt(struct json_span origin_info, struct json_span mirror_info)
 {
     struct copy_state origin, mirror;
@@ -61,9 +50,11 @@ const char *removed_find_doubt(struct json_span origin_info, struct json_span mi
     if (!is_plain_mirror(&config)) {
         return "it has a filter or a transform";
     }
-    if (has_refused(origin_info, mirror_info)) {
-        return "it is full, and has refused messages. Delete it, and run \"farshore setup "
-               "--mirrors\"";
+    const struct stream_state own = stream_info_of(mirror_info).state;
+    const struct stream_state of_origin = stream_info_of(origin_info).state;
+    if (full_mirror_has_refused(&config, &own, &of_origin)) {
+        return "it is full, and has refused messages. Run \"farshore setup --mirrors\", and "
+               "delete it first unless that offers to replace it";
     }
     (void)copy_state_read(origin_info, &origin);
     (void)copy_state_read(mirror_info, &mirror);
