@@ -20,6 +20,7 @@ from testbed import Testbed
 PREFIX = "$NRG.FARSHORE"
 BUCKET = {"allow_direct": True, "max_msgs_per_subject": 1, "discard": "new", "allow_rollup_hdrs": True, "deny_delete": True}
 COPY = "FARSHORE_COPY_west_KV_CARTS"
+UPGRADE = ("setup", "--mirrors", "--adopt", "SHOP/*,BARE/KV_FLAGS_MIRROR")
 SILENT, NOT_FOUND = "no reply", "not found"
 
 
@@ -86,14 +87,17 @@ def deploy_as_before(site):
 
 def the_upgrade_is_listed(site, west):
     retry("a purged key from the old mirror", lambda: get(west, "SESSIONS", "b") == "old")
-    done = site.farshore("setup", "--mirrors")
+    done = site.farshore("setup", "--mirrors", "--yes")
+    check("unasked, setup takes over no mirror", "farshore.auto" not in west.info("ORDERS_MIRROR")["config"]["metadata"] and
+          has_line(done, "^skipped  mirror SHOP/KV_CARTS_MIRROR .* may be your own") and "--adopt" in done.stdout, done)
+    done = site.farshore(*UPGRADE)
     check("setup lists what is outdated", done.returncode == 1, done)
     for what, pattern in {
         "the reads that end": r"^outdated mirror SHOP/KV_CARTS_MIRROR .* answers no gets of KV_CARTS",
         "the messages that go": r"^outdated mirror SHOP/KV_SESSIONS_MIRROR .* about 2$",
         "a mirror with a consumer": r"^skipped  mirror SHOP/KV_READ_MIRROR .* it has consumers",
         "the mirror of a recreated bucket": r"^skipped  mirror SHOP/KV_AGAIN_MIRROR .* was recreated",
-        "the mirrors that only lack the mark": r"^outdated 3 mirrors lack",
+        "a mirror that only lacks the mark": r"^outdated mirror SHOP/ORDERS_MIRROR .* erases from it",
         "the account without the import": r"^warning  account BARE lacks the import",
     }.items():
         expect("the list has " + what, has_line(done, pattern), done.stdout)
@@ -103,13 +107,13 @@ def the_upgrade_is_listed(site, west):
 def a_killed_upgrade_is_finished(site, west, stop_at):
     untouched = {name: west.info(name)["created"] for name in ("KV_READ_MIRROR", "KV_AUDIT_MIRROR", "KV_AGAIN_MIRROR", "KV_PRICES_MIRROR")}
     kill = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": '"subject":"$JS.API.STREAM.CREATE.KV_CARTS_MIRROR"', "FS_STOP_WHERE": "before"}
-    done = site.farshore("setup", "--mirrors", "--yes", env=kill)
+    done = site.farshore(*UPGRADE, "--yes", env=kill)
     check("setup is killed between a mirror's delete and its create", done.returncode == -KILL, done)
     copy = west.info(COPY)
     check("the copy protects the bucket", "KV_CARTS_MIRROR" not in names(west) and copy["state"]["messages"] == 2 and
           copy["config"]["num_replicas"] == 3 and copy["cluster"]["name"] == "west", copy)
     done = retry("the end of its lock",
-                 lambda: "holds the lock" not in (one := site.farshore("setup", "--mirrors", "--yes")).stderr and one)
+                 lambda: "holds the lock" not in (one := site.farshore(*UPGRADE, "--yes")).stderr and one)
     check("the next setup finishes", done.returncode == 0 and has_line(done, "^replaced mirror SHOP/KV_CARTS_MIRROR"), done)
     expect("no copy is left", not [name for name in names(west) if name.startswith("FARSHORE_COPY")], names(west))
     for name in ("KV_CARTS_MIRROR", "KV_SESSIONS_MIRROR"):
@@ -123,7 +127,7 @@ def a_killed_upgrade_is_finished(site, west, stop_at):
     expect("the others were not replaced", untouched == {name: west.info(name)["created"] for name in untouched})
     marked = {name for name in (*untouched, "ORDERS_MIRROR") if "farshore.auto" in west.info(name)["config"]["metadata"]}
     expect("only farshore's mirrors are marked", marked == {"KV_PRICES_MIRROR", "ORDERS_MIRROR"}, marked)
-    expect("nothing is outdated any more", site.farshore("setup", "--mirrors").returncode == 0)
+    expect("nothing is outdated any more", site.farshore(*UPGRADE).returncode == 0)
 
 
 def no_read_is_old(west):
