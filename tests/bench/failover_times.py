@@ -101,7 +101,7 @@ class Outage:
         async def fill_one(name: str) -> Stream:
             origin, mirror = [(await nats.until("$JS.API.STREAM.INFO." + each))["config"] for each in (name, name + "_MIRROR")]
             consumers = (await nats.until("$JS.API.CONSUMER.LIST." + name))["consumers"]
-            stream = Stream(origin, mirror, [consumer["config"] for consumer in consumers])
+            stream = Stream(origin, mirror, [row["config"] for row in consumers if not row["name"].startswith("FARSHORE_")])
             if self.row.keeps_names:
                 stream.tail_mirror = (await nats.until("$JS.API.STREAM.INFO.FARSHORE_TAIL_" + name))["config"]
             for number in range(MESSAGES):

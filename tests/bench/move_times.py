@@ -143,7 +143,7 @@ class Site:
             await nats.until(f"$JS.API.STREAM.INFO.{name}_MIRROR", None, lambda reply: reply["state"]["last_seq"] >= ack["seq"])
             consumers = (await nats.until("$JS.API.CONSUMER.LIST." + name))["consumers"]
             self.before[name] = {**(await nats.until("$JS.API.STREAM.INFO." + name))["state"],
-                                 "durables": [row["name"] for row in consumers if not row["name"].startswith("JS_")
+                                 "durables": [row["name"] for row in consumers if not row["name"].startswith(("JS_", "FARSHORE_"))
                                               and "durable_name" in row["config"]]}
 
         async with Connection(self.port) as nats:
