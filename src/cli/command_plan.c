@@ -355,6 +355,9 @@ static const struct option_spec plan_table[] = {
      "for a stream that a failover created empty, leave out the messages that all its consumers "
      "had acknowledged",
      SHARED(skip_finished)},
+    {"--keep-removed", NULL,
+     "bring back the purged and deleted messages that the mirrors still have",
+     SHARED(keep_removed)},
     {"--unknown-floors", "WHAT",
      "for a consumer whose ack floor is unknown: redeliver every message (default), or skip them",
      SHARED(unknown_floors)},

@@ -472,6 +472,9 @@ static int check_options(const struct options *options)
         return usage_error("%s is only for a new run",
                            options->skip_finished ? "--skip-finished" : "--append-conflicts");
     }
+    if (options->resume != NULL && options->keep_removed) {
+        return usage_error("--keep-removed is only for a new run");
+    }
     if (options->resume != NULL && options->max_erase.is_given) {
         return usage_error("--max-erase is only for a new repair");
     }

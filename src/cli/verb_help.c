@@ -111,8 +111,8 @@ static const struct verb_page pages[] = {
      .docs = "guide/dns.md", .example = "--to rg2", .operands = "[RECORD...]"},
 
     {"repair",
-     "NATS replicates no purge, message delete or changed limit to a mirror, so a failover would "
-     "bring erased data back. This verb erases only from the copies, and erased messages "
+     "NATS replicates no purge, message delete or changed limit to a mirror, so erased data "
+     "stays there for days. This verb erases only from the copies, and erased messages "
      "cannot be restored. In an origin's config, it reverts what an earlier run has set and the "
      "stream no longer needs.",
      .docs = "tasks/repair.md", .example = "--streams ORDERS",

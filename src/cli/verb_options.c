@@ -40,6 +40,7 @@ static const struct verb_option table[] = {
     {"--import", .with = VERB_AFTER_FAILOVER},
     {"--append-conflicts", .with = VERB_AFTER_FAILOVER},
     {"--skip-finished", .with = VERB_AFTER_FAILOVER},
+    {"--keep-removed", .with = VERB_RECLAIMS, .verb = "failover"},
     {"--unknown-floors", .with = VERB_RECREATES_CONSUMERS},
     {"--without-dns", .with = VERB_CHANGES_DNS, .without = VERB_ONLY_DNS},
     {"--without-kubernetes", .with = VERB_MOVES_WORKLOADS},

@@ -3,8 +3,9 @@
  *
  * Facts: o.dat is 22, 2, then varints: the ack floor and the last delivery (consumer and stream
  *        sequence each), the count of pending messages, a time, and for each its stream sequence less
- *        the floor, its consumer sequence and a time. The server writes it late, so it shows too
- *        few acknowledgements and never too many.
+ *        the floor, its consumer sequence and a time. The redelivered messages follow, each as its
+ *        sequence less the floor and a count. One of those that is not pending was given up.
+ *        The server writes the file late, so it shows too few acknowledgements and never too many.
  * See:   tests/unit/store/test_store.c; tests/fuzz/fuzz_store_files.c
  */
 #include "store_consumers.h"
@@ -24,7 +25,8 @@
 #define SEQ_LIMIT (UINT64_C(1) << 56)
 
 /* Returns the last delivered sequence, or 0 if the state is malformed. */
-static uint64_t parse_state(struct store_bytes in, struct store_deleted *pending)
+static uint64_t parse_state(struct store_bytes in, struct store_deleted *pending,
+                            struct store_deleted *given_up)
 {
     bool is_known = store_take_number(&in, 2) == STATE_MAGIC_AND_VERSION;
     (void)store_take_varint(&in);
@@ -40,21 +42,40 @@ static uint64_t parse_state(struct store_bytes in, struct store_deleted *pending
         (void)store_take_varint(&in);
         store_deleted_add(pending, seq, seq);
     }
-    (void)store_take_varint(&in); /* the count of redelivered messages, which a cut file lacks */
+    for (count = store_take_varint(&in); count > 0 && !in.has_failed; count--) {
+        uint64_t seq = floor + store_take_varint(&in);
+        (void)store_take_varint(&in);
+        if (!in.has_failed && seq < SEQ_LIMIT && !store_deleted_has(pending, seq)) {
+            store_deleted_add(given_up, seq, seq);
+        }
+    }
     return is_known && !in.has_failed && !pending->has_failed && delivered < SEQ_LIMIT ? delivered
                                                                                        : 0;
 }
 
-static void put_acked(const struct store_folder *folder, struct json_out *out)
+static void put_given_up(const struct store_deleted *own, struct json_out *out,
+                         struct store_deleted *all)
+{
+    json_open(out, "given_up", '[');
+    for (const struct store_range *run = own->ranges; run < own->ranges + own->count; run++) {
+        JSON_ADD(out, JSON_LIST(NULL, JSON_UINT(NULL, run->first), JSON_UINT(NULL, run->last)));
+        store_deleted_add(all, run->first, run->last);
+    }
+    json_close(out, ']');
+    all->has_failed = all->has_failed || own->has_failed;
+}
+
+static void put_acked(const struct store_folder *folder, struct json_out *out,
+                      struct store_deleted *given_up)
 {
     struct store_cipher cipher = {0};
-    struct store_deleted pending = {0};
+    struct store_deleted pending = {0}, own = {0};
     struct strbuf data;
     strbuf_init(&data, alloc_heap());
     bool is_read = store_read_file(folder->path, "o.dat", &data, NULL) == ST_OK &&
                    store_cipher_open(&cipher, folder, "meta.key", "", NULL) == ST_OK &&
                    store_cipher_unseal(&cipher, &data);
-    uint64_t delivered = is_read ? parse_state(store_bytes_of(&data), &pending) : 0;
+    uint64_t delivered = is_read ? parse_state(store_bytes_of(&data), &pending, &own) : 0;
     json_open(out, "acked", '[');
     for (struct store_range range = {0};
          store_deleted_find_rest(&pending, range.last + 1, delivered, &range);) {
@@ -64,6 +85,10 @@ static void put_acked(const struct store_folder *folder, struct json_out *out)
         json_close(out, ']');
     }
     json_close(out, ']');
+    if (given_up != NULL && delivered > 0 && own.count > 0) {
+        put_given_up(&own, out, given_up);
+    }
+    store_deleted_destroy(&own);
     store_deleted_destroy(&pending);
     store_cipher_close(&cipher);
     strbuf_destroy(&data);
@@ -93,7 +118,7 @@ static void put_config(struct strbuf *config, struct json_out *out)
 }
 
 static void put_consumer(const struct store_folder *stream, const char *parent, const char *name,
-                         struct json_out *out)
+                         struct json_out *out, struct store_deleted *given_up)
 {
     char path[FILE_PATH_BYTES], key_name[2 * STORE_NAME_BYTES];
     const struct store_folder folder = {path, stream->owner, key_name, stream->key};
@@ -108,14 +133,16 @@ static void put_consumer(const struct store_folder *stream, const char *parent, 
         json_text(out, "name", name);
         if (is_read) {
             put_config(&config, out);
-            put_acked(&folder, out);
+            put_acked(&folder, out,
+                      json_u64(json_span_buf(&config), "max_deliver") > 0 ? given_up : NULL);
         }
         json_close(out, '}');
     }
     strbuf_destroy(&config);
 }
 
-static void put_list(const struct store_folder *stream, const char *key, struct json_out *out)
+static void put_list(const struct store_folder *stream, const char *key, struct json_out *out,
+                     struct store_deleted *given_up)
 {
     char path[FILE_PATH_BYTES];
     struct store_list list = {0};
@@ -123,16 +150,17 @@ static void put_list(const struct store_folder *stream, const char *key, struct 
     if (path_join(path, sizeof(path), stream->path, "obs", NULL) == ST_OK &&
         store_list_open(&list, path, NULL) == ST_OK) {
         for (size_t i = 0; i < list.count; i++) {
-            put_consumer(stream, path, list.entries[i]->d_name, out);
+            put_consumer(stream, path, list.entries[i]->d_name, out, given_up);
         }
     }
     json_close(out, ']');
     store_list_close(&list);
 }
 
-void store_consumers_put(const struct store_folder *stream, struct json_out *out)
+void store_consumers_put(const struct store_folder *stream, struct json_out *out,
+                         struct store_deleted *given_up)
 {
-    put_list(stream, "consumers", out);
+    put_list(stream, "consumers", out, given_up);
 }
 
 /* How many sequences from first to last it has acknowledged. *highest rises to the last of them. */
@@ -153,7 +181,7 @@ void store_readers_put(const struct store_folder *stream, uint64_t first, uint64
                        struct json_out *out)
 {
     int64_t sum = 0, least = INT64_MAX, highest = 0, consumers = 0;
-    put_list(stream, "readers", out);
+    put_list(stream, "readers", out, NULL);
     for (struct json_list rows = json_list(json_span_buf(out->buf), "readers");
          json_list_object(&rows); consumers++) {
         struct json_span config = json_get(rows.item, "config");

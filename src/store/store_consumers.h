@@ -6,12 +6,16 @@
 
 #include "farshore/core/util/json_out.h"
 #include "store_cipher.h"
+#include "store_deleted.h"
 
 /*
  * Write the member "consumers" of docs/reference/formats.md "The gate export", without those of mirrors. A
  * consumer whose files cannot be read is listed as having acknowledged nothing.
+ *
+ * given_up  gets the messages that have exceeded a consumer's max_deliver.
  */
-void store_consumers_put(const struct store_folder *stream, struct json_out *out);
+void store_consumers_put(const struct store_folder *stream, struct json_out *out,
+                         struct store_deleted *given_up);
 
 /*
  * For a stream that keeps acknowledged messages, write the same list as "readers", and in "finished" how

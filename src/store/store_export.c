@@ -44,6 +44,7 @@ struct stream_export {
     struct store_blocks blocks;
     size_t first_block; /* the first one that can have a message after after_seq */
     struct store_deleted deleted;
+    struct store_deleted given_up; /* of a work queue: these jobs are exported at any sequence */
     struct strbuf purges;
     struct store_log stored; /* what the blocks show; each log's replay starts from a copy */
     struct {
@@ -268,7 +269,8 @@ static void write_as_ascii(const struct strbuf *line, FILE *out)
 static void write_line(struct stream_export *export)
 {
     if (export->line.has_failed || export->published.has_failed || export->subject.has_failed ||
-        export->headers.has_failed || export->purges.has_failed || export->deleted.has_failed) {
+        export->headers.has_failed || export->purges.has_failed || export->deleted.has_failed ||
+        export->given_up.has_failed) {
         note(export, err_set(&export->err, ST_NO_MEMORY, "out of memory"));
     } else if (export->summary == NULL) {
         write_as_ascii(&export->line, export->out);
@@ -397,6 +399,42 @@ static void export_proposed(void *context, const struct store_record *record)
     export_record(export, record, export->dest);
 }
 
+static void note_tombstone(void *context, const struct store_record *record)
+{
+    struct stream_export *export = context;
+    note_record(export);
+    if (record->kind == STORE_TOMBSTONE) {
+        store_deleted_add(&export->deleted, record->seq, record->seq);
+    }
+}
+
+static void export_if_given_up(void *context, const struct store_record *record)
+{
+    struct stream_export *export = context;
+    if (store_deleted_has(&export->given_up, record->seq)) {
+        export_stored(export, record);
+    }
+}
+
+/* A job that was given up stays in its queue for longer than in the mirror. The survey has passed over it. */
+static void export_older_jobs(struct stream_export *export)
+{
+    const struct store_deleted surveyed = export->deleted;
+    if (export->given_up.count == 0 || surveyed.after_seq == 0) {
+        return;
+    }
+    export->deleted = (struct store_deleted){0};
+    store_deleted_add(&export->deleted, surveyed.after_seq + 1, UINT64_MAX);
+    read_index(export);
+    (void)store_blocks_visit(&export->blocks, 0, export->blocks.count,
+                             (struct store_visitor){note_tombstone, export}, NULL);
+    note(export,
+         store_blocks_visit(&export->blocks, 0, export->blocks.count,
+                            (struct store_visitor){export_if_given_up, export}, &export->err));
+    store_deleted_destroy(&export->deleted);
+    export->deleted = surveyed;
+}
+
 /* Distinguishes the folder from those of other servers, which have the same path. */
 static uint64_t folder_id(const struct stream_export *export)
 {
@@ -418,7 +456,8 @@ static void put_progress(struct stream_export *export, struct json_out *json)
     struct store_extent *extent = &export->extent;
     if (json_is_text(config, "retention", "workqueue") ||
         json_is_text(config, "retention", "interest")) {
-        store_consumers_put(&export->folder, json);
+        bool is_queue = json_is_text(config, "retention", "workqueue");
+        store_consumers_put(&export->folder, json, is_queue ? &export->given_up : NULL);
         extent->consumers = json_get(json_span_buf(&export->line), "consumers");
     } else {
         uint64_t first_seq = export->deleted.after_seq + 1;
@@ -460,6 +499,7 @@ static void write_stream(struct stream_export *export)
     put_progress(export, &json);
     end_line(export, &json);
 
+    export_older_jobs(export);
     export->written_seq = export->deleted.after_seq;
     note(export, store_blocks_visit(&export->blocks, export->first_block, export->blocks.count,
                                     (struct store_visitor){export_stored, export}, &export->err));
@@ -555,6 +595,7 @@ static void export_folder(struct tree_walk *walk, const char *path)
         strbuf_destroy(buffers[i]);
     }
     store_deleted_destroy(&export->deleted);
+    store_deleted_destroy(&export->given_up);
     store_blocks_close(&export->blocks);
     free(export);
 }

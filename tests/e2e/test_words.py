@@ -80,7 +80,7 @@ class Words(unittest.TestCase):
                   "--except": "failover, switchover, demote and failback",
                   "--import": "reconcile, demote and failback", "--unknown-floors": "consumers, failover and reclaim",
                   "--without-dns": moves, "--without-kubernetes": moves, "--without-steps": moves, "--max-erase": "repair",
-                  "--without-workloads": "failover", "--skip-finished": "reconcile, demote and failback",
+                  "--without-workloads": "failover", "--keep-removed": "failover and reclaim", "--skip-finished": "reconcile, demote and failback",
                   "--backup": "failover, switchover, failback and restore", "--keep-names": names, "--no-keep-names": names}
         values = {"--recipe": "restore", "--unknown-floors": "skip", "--for": "1s"}
         every = options_in(run("help", "plan").stdout)

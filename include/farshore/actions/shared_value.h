@@ -19,6 +19,7 @@ enum shared_key {
     SHARED_KEY_APPROVAL, /* "approval", in FARSHORE_LOCK, which the observer cannot write: approval.h */
     SHARED_KEY_MOVES,   /* "moves": the streams whose moves are unfinished */
     SHARED_KEY_REMOVED, /* "removed": since when the origins have lacked their mirrors' messages */
+    SHARED_KEY_HOLES,   /* "holes": core/formats/saved_holes.h */
 };
 
 const char *shared_subject(enum shared_key key);

@@ -48,7 +48,7 @@ struct options {
     struct option_number max_erase;
     bool without_dns, without_kubernetes, without_workloads, without_steps;
     bool keep_names, no_keep_names;
-    bool append_conflicts, skip_finished;
+    bool append_conflicts, skip_finished, keep_removed;
 
     /* run and keep */
     const char *confirm, *reason, *hash, *resume, *export_file;

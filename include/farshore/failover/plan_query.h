@@ -44,8 +44,11 @@ struct plan_live_facts {
     struct plan_copies copies;   /* replan */
     struct plan_copy *copy_rows; /* storage for `copies` */
     struct plan_overridden *overridden_rows;
-    struct plan_moves moves;           /* unfinished moves; replan */
-    struct plan_move *move_rows;       /* storage for `moves` */
+    struct plan_moves moves;     /* unfinished moves; replan */
+    struct plan_move *move_rows; /* storage for `moves` */
+    struct plan_holes *holes;    /* replan */
+    size_t hole_count;
+    char *holes_text;                  /* storage for `holes` */
     struct plan_membership membership; /* replan */
     struct plan_assigned *assigned;    /* storage for `membership` */
     struct kube_facts *kube;           /* the caller sets it from plan_kube_finish(); replan */
@@ -100,6 +103,9 @@ void plan_fetch_capacity(struct api *api, const struct plan *plan,
 void plan_fetch_usage_after_rescue(struct api *api, const struct plan *plan,
                                    const struct plan_live_facts *planned,
                                    struct plan_live_facts *received);
+
+/* Read what the origins had removed, if the verb fails over. Part of plan_fetch(). */
+void plan_fetch_holes(struct api *api, enum plan_verb verb, struct plan_live_facts *received);
 
 /* Fetch the stored test of the link, for a failover across domains. Part of plan_fetch(). */
 void plan_fetch_link(struct api *api, const struct plan *plan, struct plan_live_facts *received);

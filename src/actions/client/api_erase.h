@@ -8,6 +8,10 @@
 #define FARSHORE_ACTIONS_API_ERASE_H
 
 #include "farshore/actions/api.h"
+#include "farshore/core/formats/js_api.h"
+
+#define JS_ERR_NO_SEQUENCE 10043
+#define JS_ERR_DELETE_FAILED 10057 /* the message is gone already, or the stream denies deletes */
 
 struct api_erasure {
     const char *region, *stream;
@@ -15,6 +19,13 @@ struct api_erasure {
     bool is_purge;       /* also erase all messages before it */
     const char *subject; /* of a purge: only those of this literal subject; NULL: all */
 };
+
+#define API_ERASURE_SUBJECT(erasure)                                                               \
+    JS_SUBJECT((erasure)->is_purge ? JS_STREAM_PURGE : JS_MSG_DELETE, (erasure)->stream)
+
+/* Append the request's body. ST_INVALID for sequence 0 or a wildcard; ST_NO_MEMORY. */
+enum fs_status api_put_erasure(const struct api_erasure *erasure, struct strbuf *body,
+                               struct err *err);
 
 /*
  * The caller has journaled what it erases.

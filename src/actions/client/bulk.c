@@ -312,6 +312,20 @@ enum fs_status bulk_get(struct bulk *bulk, const char *stream, const char *subje
     return status;
 }
 
+enum fs_status bulk_erase(struct bulk *bulk, const struct api_right *right,
+                          const struct api_erasure *erasure, uint64_t number, struct err *err)
+{
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status = api_put_erasure(erasure, &body, err);
+    const struct nats_outgoing message = {
+        .subject = API_ERASURE_SUBJECT(erasure), .body = body.text, .body_bytes = body.length};
+    status = status == ST_OK ? api_check_request(right, message.subject, body.text, err) : status;
+    status = status == ST_OK ? publish(bulk, &message, number, err) : status;
+    strbuf_destroy(&body);
+    return status;
+}
+
 enum fs_status bulk_publish(struct bulk *bulk, const struct nats_outgoing *message, uint64_t number,
                             struct err *err)
 {

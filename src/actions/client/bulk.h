@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "api_erase.h"
 #include "farshore/actions/api.h"
 #include "farshore/net/nats_queue.h"
 
@@ -86,6 +87,10 @@ enum fs_status bulk_pull_to(struct bulk *bulk, const char *stream, const char *c
  * from the stream's leader. The reply arrives under `number`. */
 enum fs_status bulk_get(struct bulk *bulk, const char *stream, const char *subject, uint64_t from,
                         uint64_t number, struct err *err);
+
+/* Send one of many erasures that the run's plan lists. The reply arrives under `number`. */
+enum fs_status bulk_erase(struct bulk *bulk, const struct api_right *right,
+                          const struct api_erasure *erasure, uint64_t number, struct err *err);
 
 /*
  * Publish one of many messages that form one change. The caller journals the intent and checks the

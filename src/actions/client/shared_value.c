@@ -30,6 +30,7 @@ static const struct {
     [SHARED_KEY_ENDS] = {SUBJECT "ends", JS_KV_GET("FARSHORE_STATE") "ends"},
     [SHARED_KEY_MOVES] = {SUBJECT "moves", JS_KV_GET("FARSHORE_STATE") "moves"},
     [SHARED_KEY_REMOVED] = {SUBJECT "removed", JS_KV_GET("FARSHORE_STATE") "removed"},
+    [SHARED_KEY_HOLES] = {SUBJECT "holes", JS_KV_GET("FARSHORE_STATE") "holes"},
     [SHARED_KEY_DNS] = {JOURNAL_SUBJECT_PREFIX "dns",
                         JS_DIRECT_GET "FARSHORE_JOURNAL." JOURNAL_SUBJECT_PREFIX "dns"},
     [SHARED_KEY_APPROVAL] = {"$KV.FARSHORE_LOCK.approval", JS_KV_GET("FARSHORE_LOCK") "approval"}};

@@ -133,6 +133,20 @@ bool queue_is_finished(struct json_span consumers, bool is_exclusive,
     return is_acked && (is_exclusive || is_passed || !is_needed);
 }
 
+bool queue_has_given_up(struct json_span consumers, uint64_t seq)
+{
+    uint64_t first = 0, last = 0;
+    for (struct json_list rows = json_list(consumers, ""); json_list_object(&rows);) {
+        for (struct json_list list = json_list(rows.item, "given_up");
+             json_list_next(&list) && tail_read_range(list.item, &first, &last);) {
+            if (first <= seq && seq <= last) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void queue_group_consumers(struct json_span consumers, struct strbuf *out)
 {
     struct json_out json = json_out(out);

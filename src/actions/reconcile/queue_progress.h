@@ -34,6 +34,9 @@ enum fs_status queue_progress_store(const struct queue_progress *progress, struc
 bool queue_is_finished(struct json_span consumers, bool is_exclusive,
                        const struct stream_message *message);
 
+/* Does one of those consumers, from the head of a gate export, list the job as given up? */
+bool queue_has_given_up(struct json_span consumers, uint64_t seq);
+
 /* Append a list of consumers to a JSON array, with those of the same name adjacent. */
 void queue_group_consumers(struct json_span consumers, struct strbuf *out);
 

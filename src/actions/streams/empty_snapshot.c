@@ -12,6 +12,7 @@
 #include "actions/client/bulk.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/number.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/util/small_json.h"
 
@@ -111,20 +112,45 @@ static void put_consumer_file(struct strbuf *out, const char *name, const char *
     put_entry(out, '0', path, bytes, length);
 }
 
+static void put_varint(struct strbuf *out, uint64_t number)
+{
+    unsigned char bytes[VARINT_BYTES];
+    strbuf_put_bytes(out, (const char *)bytes, write_varint(bytes, number));
+}
+
+/* The servers store a redelivered sequence as its distance from the ack floor, and drop a distance of 0. */
+static uint64_t ack_floor_of(const struct snapshot_position *position)
+{
+    const struct seq_set *jobs = &position->given_up;
+    return jobs->count > 0 && jobs->ranges[jobs->count - 1].last == position->floor
+               ? jobs->ranges[jobs->count - 1].first - 1
+               : position->floor;
+}
+
 void empty_snapshot_add_consumer(struct strbuf *snapshot, const char *name, struct json_span config,
-                                 uint64_t floor)
+                                 const struct snapshot_position *position)
 {
     /* The magic and the version; the ack floor and the last delivery, each as a consumer sequence
-     * and a stream sequence; no pending messages; no redelivered ones. */
-    unsigned char state[32] = {22, 2};
-    size_t length = 2;
-    for (int i = 0; i < 2; i++) {
-        length += write_varint(state + length, 0);
-        length += write_varint(state + length, floor);
+     * and a stream sequence; the numbers of pending messages and of redelivered ones. */
+    const struct seq_set *jobs = &position->given_up;
+    const uint64_t head[] = {22, 2, 0, ack_floor_of(position), 0, position->floor, 0, jobs->total};
+    uint64_t deliveries = json_u64(config, "max_deliver");
+    struct strbuf state;
+    strbuf_init(&state, alloc_heap());
+    for (size_t i = 0; i < ARRAY_COUNT(head); i++) {
+        put_varint(&state, head[i]);
+    }
+    for (size_t i = 0; i < jobs->count; i++) {
+        for (uint64_t seq = jobs->ranges[i].first; seq <= jobs->ranges[i].last; seq++) {
+            put_varint(&state, seq - ack_floor_of(position)); /* wraps, as in the server */
+            put_varint(&state, deliveries);
+        }
     }
     put_consumer_file(snapshot, name, "meta.inf", config.text, config.length);
     put_consumer_file(snapshot, name, "meta.sum", "", 0); /* only has to exist */
-    put_consumer_file(snapshot, name, "o.dat", (const char *)state, length + 2);
+    put_consumer_file(snapshot, name, "o.dat", state.text, state.length);
+    snapshot->has_failed = snapshot->has_failed || state.has_failed;
+    strbuf_destroy(&state);
 }
 
 void empty_snapshot_finish(struct strbuf *snapshot, const char *stream, const char *created)
@@ -164,15 +190,31 @@ void empty_archive_begin(struct strbuf *snapshot, uint64_t first_seq, uint64_t c
 }
 
 void empty_archive_add_consumer(struct strbuf *snapshot, const char *name, struct json_span config,
-                                uint64_t floor)
+                                const struct snapshot_position *position)
 {
-    char path[PATH_BYTES];
+    const struct seq_set *jobs = &position->given_up;
+    uint64_t deliveries = json_u64(config, "max_deliver");
+    char path[PATH_BYTES], key[NUMBER_TEXT_BYTES];
     struct strbuf content;
     strbuf_init(&content, alloc_heap());
     (void)snprintf(path, sizeof(path), "consumers/%s", name);
-    JSON_PUT(&content, JSON_SPAN("config", config),
-             JSON_NESTED("state", JSON_NESTED("delivered", JSON_UINT("stream_seq", floor)),
-                         JSON_NESTED("ack_floor", JSON_UINT("stream_seq", floor))));
+    struct json_out out = json_out_object(&content);
+    json_raw_span(&out, "config", config);
+    json_open(&out, "state", '{');
+    JSON_ADD(&out, JSON_NESTED("delivered", JSON_UINT("stream_seq", position->floor)),
+             JSON_NESTED("ack_floor", JSON_UINT("stream_seq", ack_floor_of(position))));
+    if (jobs->count > 0) {
+        json_open(&out, "redelivered", '{');
+        for (size_t i = 0; i < jobs->count; i++) {
+            for (uint64_t seq = jobs->ranges[i].first; seq <= jobs->ranges[i].last; seq++) {
+                number_print_u64(key, seq);
+                json_uint(&out, key, deliveries);
+            }
+        }
+        json_close(&out, '}');
+    }
+    json_close(&out, '}');
+    json_close(&out, '}');
     put_archive_entry(snapshot, path, json_span_buf(&content));
     snapshot->has_failed = snapshot->has_failed || content.has_failed;
     strbuf_destroy(&content);

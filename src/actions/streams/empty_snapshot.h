@@ -18,11 +18,18 @@
 #include <stdint.h>
 
 #include "farshore/actions/api.h"
+#include "farshore/actions/copy_scan.h"
 #include "farshore/core/util/json_decode.h"
 
-/* Append a consumer that is done with the messages up to `floor`. config includes "Created". */
+struct snapshot_position {
+    uint64_t floor; /* the consumer is done with the messages up to this one */
+    struct seq_set
+        given_up; /* those of them that have exceeded max_deliver, so that a queue keeps them */
+};
+
+/* Append a consumer. config includes "Created". */
 void empty_snapshot_add_consumer(struct strbuf *snapshot, const char *name, struct json_span config,
-                                 uint64_t floor);
+                                 const struct snapshot_position *position);
 
 /*
  * Append the stream's name, which completes the snapshot. The restore request has its config. created is
@@ -36,7 +43,7 @@ void empty_snapshot_finish(struct strbuf *snapshot, const char *stream, const ch
  */
 void empty_archive_begin(struct strbuf *snapshot, uint64_t first_seq, uint64_t consumer_count);
 void empty_archive_add_consumer(struct strbuf *snapshot, const char *name, struct json_span config,
-                                uint64_t floor);
+                                const struct snapshot_position *position);
 void empty_archive_finish(struct strbuf *snapshot);
 
 /* Send the snapshot to the subject that STREAM.RESTORE returned, and end the restore. */

@@ -2,7 +2,7 @@
  * forms_words.c - parse the arguments of a console command such as `:failover`.
  *
  * How:   [waive IDS] [create-empty STREAMS] [except STREAMS] [import FILES] [[from] REGION]
- *        [without-kubernetes] [without-steps] [append-conflicts] [skip-finished]
+ *        [without-kubernetes] [without-steps] [append-conflicts] [skip-finished] [keep-removed]
  *        [dead REASON | STREAMS | OBJECTS | BACKUP].
  *        Without "from", REGION is the one that the confirmation phrase names.
  *        Before all that may come the marked streams, ended by a line feed.
@@ -101,7 +101,9 @@ static char *take_flags(struct plan_request *request, char *words)
 {
     bool moves = verb_has(request->verb, VERB_MOVES_WORKLOADS);
     bool reconciles = verb_has(request->verb, VERB_AFTER_FAILOVER);
+    bool erases = request->verb == VERB_FAILOVER || verb_has(request->verb, VERB_RECLAIMS);
     for (int i = 0; i < 4; i++) {
+        words = take_flag(erases, "keep-removed", &request->keeps_removed, words);
         words = take_flag(moves, "without-kubernetes", &request->is_without_kubernetes, words);
         words = take_flag(moves, "without-steps", &request->is_without_steps, words);
         words = take_flag(reconciles, "append-conflicts", &request->appends_conflicts, words);

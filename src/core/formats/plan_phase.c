@@ -75,6 +75,8 @@ static const struct step_prefix {
     {"supersede", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"erase", PHASE_NAMES, true, STEP_ROLE_ERASES_ORIGIN},
     {"prune", PHASE_NAMES, false, STEP_ROLE_NONE},
+    {"holes", PHASE_NAMES, false, STEP_ROLE_NONE},
+    {"holes-first", PHASE_PROMOTE, false, STEP_ROLE_NONE},
     {"align", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"unreserve", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"pause-source", PHASE_NAMES, false, STEP_ROLE_NONE},

@@ -181,15 +181,19 @@ DECLARE(clone,
              LISTS(SOMETIMES, "{stream}"), JSZ(SOMETIMES)),
         .reclaim = ORIGIN);
 DECLARE(prune, LIST(READS_BOTH, FETCHES("{stream}"), STREAM(SOMETIMES, "PURGE.{stream}")));
+DECLARE(apply_holes,
+        LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(SOMETIMES, "MSG.DELETE.{stream}"),
+             STREAM(SOMETIMES, "MSG.GET.{stream}"), STREAM(SOMETIMES, "PURGE.{stream}")),
+        .reclaim = MIRROR);
 DECLARE(schedules,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), FETCHES("{stream}"),
              STREAM(SOMETIMES, "PURGE.{stream}")),
         .republishes = true);
-DECLARE(align,
-        LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
-             APP(SOMETIMES, SUBJECT_PARKING "{stream}.align"), STREAM(SOMETIMES, "PURGE.{expect}"),
-             STREAM(SOMETIMES, "PURGE.{stream}"), STREAM(SOMETIMES, "UPDATE.{expect}"),
-             LISTS(SOMETIMES, "{expect}"), CONSUMER(SOMETIMES, "PAUSE.{expect}.*")));
+DECLARE(align, LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
+                    APP(SOMETIMES, SUBJECT_PARKING "{stream}.align"),
+                    STREAM(SOMETIMES, "PURGE.{expect}"), STREAM(SOMETIMES, "MSG.DELETE.{expect}"),
+                    STREAM(SOMETIMES, "PURGE.{stream}"), STREAM(SOMETIMES, "UPDATE.{expect}"),
+                    LISTS(SOMETIMES, "{expect}"), CONSUMER(SOMETIMES, "PAUSE.{expect}.*")));
 DECLARE(unreserve,
         LIST(UPDATES, STREAM(SOMETIMES, "INFO.{expect}"), FETCHES("{stream}"), FETCHES("{expect}"),
              CONSUMER(SOMETIMES, "INFO.{expect}.*")),
@@ -316,6 +320,7 @@ const struct step_subjects step_subjects_of_run = {
          OWN(SOMETIMES, "$KV.FARSHORE_STATE.run"), OWN(SOMETIMES, "$KV.FARSHORE_STATE.ends"),
          OWN(SOMETIMES, JS_KV_GET("FARSHORE_STATE") "run"),
          OWN(SOMETIMES, JS_KV_GET("FARSHORE_STATE") "ends"),
+         OWN(SOMETIMES, JS_KV_GET("FARSHORE_STATE") "holes"),
          OWN(SOMETIMES, "$KV.FARSHORE_STATE.moves"), OWN(SOMETIMES, "farshore.journal.*"),
          OWN(SOMETIMES, JS_MSG_GET "FARSHORE_JOURNAL"),
          OWN(SOMETIMES, JS_STREAM_INFO "FARSHORE_JOURNAL"),

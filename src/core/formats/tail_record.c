@@ -172,6 +172,7 @@ bool tail_record_parse(struct json_span object, struct tail_record *out)
     static const struct json_field fields[] = {
         {"after_seq", JSON_AS_U64(struct tail_record, after_seq)},
         {"gap_seq", JSON_AS_U64(struct tail_record, gap_seq)},
+        {"given_up_until", JSON_AS_U64(struct tail_record, given_up_until)},
         {"lost_at_least", JSON_AS_U64(struct tail_record, lost_at_least)},
         {"origin_created", JSON_AS_TIME(struct tail_record, origin_created_ns)},
         {"gates", JSON_AS_BOOL(struct tail_record, has_gates)},
@@ -231,6 +232,9 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
     json_uint(&json, "lost_at_least", record->lost_at_least);
     if (record->gap_seq > 0) {
         json_uint(&json, "gap_seq", record->gap_seq);
+    }
+    if (record->given_up_until > 0) {
+        json_uint(&json, "given_up_until", record->given_up_until);
     }
     if (record->origin_created_ns > 0) {
         json_time(&json, "origin_created", record->origin_created_ns);

@@ -9,6 +9,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/formats/scaling.h"
 #include "farshore/core/health/view_coverage.h"
 #include "farshore/core/util/wide.h"
@@ -35,6 +36,7 @@ static const struct kind_rate {
     [DO_WAKE_CLIENTS] = {10, 2, 0},
     [DO_VERIFY] = {10, 1, 0},
     [DO_HOLD] = {30, 3, 1},
+    [DO_APPLY_HOLES] = {20, 2, 0},
     [DO_TRIAL] = {130, 6, 6},
     [DO_ERASE] = {270, 8, 1},
     [DO_CLONE] = {160, 4, 3},
@@ -79,6 +81,7 @@ static const int64_t copy_bytes_per_s[COPY_ROUTES] = {
 #define SYNC_NS (2 * NS_PER_MS)      /* one replica syncs each message instead */
 #define REPUBLISHED_PER_S 3000       /* messages of a reconcile */
 #define GAP_PER_S 50000              /* sequences that a FILL uses up, with three replicas */
+#define ERASED_PER_S 3000            /* holes */
 #define CHANGE_NS (2 * NS_PER_MS)    /* of one change by the meta group, */
 #define CHANGE_PER_STREAM_NS 3000    /* plus this for each stream, as it searches them all */
 #define REPLICA_NS (8 * NS_PER_MS)   /* to start one member of a consumer's Raft group */
@@ -217,6 +220,10 @@ struct step_cost rates_price(const struct plan *plan, const struct plan_step *st
                 : rate->changes * (CHANGE_NS + CHANGE_PER_STREAM_NS * (int64_t)plan->stream_count),
         .uses_measured = measured_ns > 0,
         .uses_built_in = measured_ns == 0 && !copies_nothing};
+    if (step->kind == DO_APPLY_HOLES) {
+        uint64_t holes = json_u64(json_span_text(plan_step_value(step, HOLES_COUNT)), "");
+        cost.own_ns = wide_add(cost.own_ns, wide_scale(wide_signed(holes), NS_PER_S, ERASED_PER_S));
+    }
     if (step->kind == DO_DELETE_MIRROR && measured_ns == 0 && is_one_jetstream &&
         step->stream != NULL && !coverage_is_own(step->stream)) {
         cost.own_ns += PLAN_LINGER_S * NS_PER_S;

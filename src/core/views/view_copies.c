@@ -7,6 +7,7 @@
 #include "core/health/mirrors/taken_jobs.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/hash.h"
+#include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view.h"
@@ -75,6 +76,19 @@ static uint64_t hash_messages(uint64_t hash, const struct stream_row *row)
     return hash_u64(hash_u64(hash, (uint64_t)row->msgs), is_sampled(row));
 }
 
+/* 0 unless a consumer may have given up a job. Its queue's own consumers pass that job later. */
+static uint64_t hash_given_up(const struct model *model, const struct stream_row *queue)
+{
+    uint64_t hash = HASH_SEED;
+    bool has_any = false;
+    for (uint32_t at = queue->first_consumer; at != ROW_NONE; at = model->consumers[at].next) {
+        const struct consumer_row *row = &model->consumers[at];
+        hash = hash_u64(hash_u64(hash, row->ack_seq), row->unacked > 0 ? 0 : row->delivered_seq);
+        has_any = has_any || holes_may_be_given_up(row->raw, row->redelivered);
+    }
+    return has_any ? hash : 0;
+}
+
 bool view_surplus(const struct model *model, const struct stream_priority *archives, size_t *at,
                   struct surplus_view *out)
 {
@@ -85,19 +99,21 @@ bool view_surplus(const struct model *model, const struct stream_priority *archi
         }
         const struct stream_row *mirror = &model->streams[row->stream];
         const struct stream_row *origin = &model->streams[row->origin];
-        if (!has_surplus(origin, mirror) ||
+        uint64_t given_up = origin->traits.drops_consumed ? hash_given_up(model, origin) : 0;
+        if ((!has_surplus(origin, mirror) && given_up == 0) ||
             priority_lists(model, archives, mirror->account, mirror->stream) ||
             !are_regions_ok(model, origin, mirror)) {
             continue;
         }
         uint32_t origin_region = origin->region != ROW_NONE ? origin->region : mirror->region;
-        *out = (struct surplus_view){.account = mirror->account,
-                                     .stream = mirror->stream,
-                                     .region = model->regions[mirror->region].name,
-                                     .origin = origin->stream,
-                                     .origin_region = model->regions[origin_region].name,
-                                     .digest =
-                                         hash_messages(hash_messages(HASH_SEED, mirror), origin)};
+        *out = (struct surplus_view){
+            .account = mirror->account,
+            .stream = mirror->stream,
+            .region = model->regions[mirror->region].name,
+            .origin = origin->stream,
+            .origin_region = model->regions[origin_region].name,
+            .digest = hash_messages(hash_messages(HASH_SEED ^ given_up, mirror), origin),
+            .is_of_queue = origin->traits.drops_consumed};
         return true;
     }
     return false;

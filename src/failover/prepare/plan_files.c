@@ -117,6 +117,7 @@ static void put_options(const struct options *options, struct strbuf *out)
     put_text(out, "--remove-server", options->remove_server);
     strbuf_put(out, options->append_conflicts ? " --append-conflicts" : "");
     strbuf_put(out, options->skip_finished ? " --skip-finished" : "");
+    strbuf_put(out, options->keep_removed ? " --keep-removed" : "");
     put_text(out, "--unknown-floors", options->unknown_floors);
     if (options->parallel_moves.is_given) {
         strbuf_printf(out, " --parallel-moves %d", options->parallel_moves.value);
@@ -150,6 +151,7 @@ enum fs_status plan_files_read(const struct options *options, struct plan_reques
     request->import_count = files->imports.count;
     request->appends_conflicts = options->append_conflicts;
     request->skips_finished = options->skip_finished;
+    request->keeps_removed = options->keep_removed;
     request->parallel_moves = (uint32_t)options->parallel_moves.value;
     request->floors = (enum plan_floors)floors;
     request->mirrors = options->mirrors.rows;

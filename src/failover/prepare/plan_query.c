@@ -284,6 +284,8 @@ static void fetch_part(void *context, size_t part)
         if (lock_read(fetch->api, out->lock_region, fetch->run, &out->lock, NULL) != ST_OK) {
             out->lock = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
         }
+    } else if (part == 2) {
+        plan_fetch_holes(fetch->api, fetch->plan->verb, out);
     } else if (fetch->stream != NULL) {
         /* Check every subject. Otherwise a stream with many subjects could be fenced, but then not
          * be promoted because some owners are unknown. */
@@ -300,7 +302,7 @@ void plan_fetch(struct api *api, const struct plan *plan, const char *lock_regio
     plan_live_facts_end(out);
     ready_facts_begin(&out->texts, alloc_heap());
     out->lock_region = lock_region;
-    api_together(api, 2, fetch_part, &fetch);
+    api_together(api, stream == NULL ? 3 : 2, fetch_part, &fetch);
     if (out->lock.state == LOCK_OURS) { /* a run tests permissions only before locking */
         out->logins.permissions = NULL;
         out->logins.permission_count = 0;
@@ -346,6 +348,8 @@ void plan_live_facts_end(struct plan_live_facts *received)
     free(received->copy_rows);
     free(received->overridden_rows);
     free(received->move_rows);
+    free(received->holes);
+    free(received->holes_text);
     free(received->origins);
     free(received->owners);
     free(received->configs);
@@ -400,6 +404,8 @@ void plan_take_live_facts(const struct plan_live_facts *received, struct plan_fa
                                            received->watcher_notes, received->deletable,
                                            received->deletable_count};
     facts->moves = received->moves;
+    facts->holes = received->holes;
+    facts->hole_count = received->hole_count;
     facts->membership = received->membership;
     facts->copies = received->copies;
     facts->kube = received->kube;

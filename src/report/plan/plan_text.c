@@ -9,6 +9,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/config/options.h"
+#include "farshore/core/formats/saved_holes.h"
 #include "farshore/report/guard_groups.h"
 #include "farshore/report/guard_words.h"
 #include "farshore/report/plan_out.h"
@@ -306,6 +307,9 @@ static bool is_worth_showing(const struct plan_step *step, size_t value)
     if (plan_step_value(step, PLAN_INTERIM) !=
         NULL) { /* only its floor means something to a reader */
         return strcmp(step->values[value].name, "ack_seq") == 0;
+    }
+    if (strcmp(step->values[value].name, HOLES_SAMPLE) == 0) { /* it may fill pages */
+        return false;
     }
     bool has_floor = strcmp(step->values[step->value_count - 1].name, PLAN_FLOOR) != 0;
     return has_floor || (strcmp(step->values[value].name, "start_seq") == 0 && step->body != NULL &&

@@ -5,6 +5,7 @@
  * See:   tests/unit/report/plan/test_plan_summary.c
  */
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/report/plan_out.h"
@@ -287,6 +288,52 @@ static bool put_no_loss(struct summary *summary)
     return risk != NULL;
 }
 
+/* The mirrors may have the last copies of messages that were removed by accident. */
+static void add_holes(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    int64_t count = 0, unlisted = 0;
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        const struct plan_step *step = &plan->steps[i];
+        if (step->kind == DO_APPLY_HOLES) {
+            struct json_span sample = json_span_text(plan_step_value(step, HOLES_SAMPLE));
+            count = wide_add(count, wide_signed(json_u64(
+                                        json_span_text(plan_step_value(step, HOLES_COUNT)), "")));
+            unlisted = wide_add(unlisted, wide_signed(json_u64(sample, "unlisted")));
+        }
+    }
+    if (count == 0) {
+        return;
+    }
+    strbuf_put(&summary->text, "up to ");
+    phase_put_count(count, "removed message", &summary->text);
+    strbuf_put(&summary->text, "; --keep-removed keeps them");
+    if (unlisted > 0) {
+        strbuf_put(&summary->text, "; too many to list, and back: ");
+        plan_put_range(unlisted, unlisted, &summary->text);
+    }
+    summary_end_row(summary, SUMMARY_FACT, unlisted > 0 ? SEV_WARN : SEV_INFO, "Erases");
+}
+
+static void add_given_up(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    int64_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan->streams[i].naming.leaves_given_up && count++ == 0) {
+            STRBUF_PUT(&summary->text, "given-up jobs of ", plan->streams[i].name);
+        }
+    }
+    if (count > 1) {
+        strbuf_put(&summary->text, " and ");
+        phase_put_count(count - 1, "other queue", &summary->text);
+    }
+    if (count > 0) {
+        strbuf_put(&summary->text, plan->has_gates ? ", until a reconcile" : ", PERMANENTLY");
+        summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "May lack");
+    }
+}
+
 void summary_add_loss(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
@@ -338,6 +385,8 @@ void summary_add_loss(struct summary *summary)
     if (has_left_behind) {
         add_left_behind(summary);
     }
+    add_holes(summary);
+    add_given_up(summary);
 }
 
 /* The streams that were created empty, and whose consumers get their whole history again. */

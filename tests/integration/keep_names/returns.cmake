@@ -14,6 +14,7 @@ fs_lab_test(keep_names_restored restored.py RUNS farshore PARTS EXTENDED tsan:ga
 fs_lab_test(keep_names_conflicts conflicts.py RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_unrecovered unrecovered.py RUNS farshore PARTS)
 fs_lab_test(keep_names_reconcile_far reconcile_far.py RUNS farshore DEFAULT release)
+fs_lab_test(keep_names_removed removed.py RUNS farshore EXTENDED release)
 fs_lab_test(keep_names_reconcile_special reconcile_special.py RUNS farshore EXTENDED release)
 fs_lab_test(keep_names_watcher watcher.py RUNS farshore PARTS)
 fs_lab_test(keep_names_disks disks.py RUNS farshore)

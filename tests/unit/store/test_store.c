@@ -461,6 +461,22 @@ static void a_queue_lists_what_its_consumers_acknowledged(void **state)
     expect_head(fixture, queue, "gaps", "[" UNKNOWN_GAP(1, 6) "]");
 }
 
+static void a_queue_exports_its_given_up_jobs_although_they_were_replicated(void **state)
+{
+    /* The ack floor is 1, and 3 is pending. The jobs 2, 3 and 4 were redelivered. */
+    static const char position[] = {22, 2, 1, 1, 9, 5, 1, 0, 2, 2, 0, 3, 1, 3, 2, 1, 3, 3};
+    struct fixture *fixture = *state;
+    const uint64_t records[] = {1, 2, 3, 4, 5, 6, 4 | TOMBSTONE};
+    for (size_t i = 0; i < ARRAY_COUNT(records); i++) {
+        store(fixture, records[i], 1);
+    }
+    save_text(fixture, FOLDER "replaced.json", "{\"version\":1,\"after_seq\":5}");
+    save_text(fixture, FOLDER "stream/meta.inf", "{\"retention\":\"workqueue\"}");
+    save_text(fixture, FOLDER "stream/obs/A/meta.inf", "{\"max_deliver\":3}");
+    save(fixture, FOLDER "stream/obs/A/o.dat", position, sizeof(position));
+    expect(fixture, ST_OK, "2:s 6:s .");
+}
+
 static void another_stream_counts_what_its_consumers_finished(void **state)
 {
     /* A has acknowledged up to 9, except 7 and 5, and B all up to 11. */
@@ -503,6 +519,7 @@ int main(void)
         TEST(absent_blocks_are_gaps_unless_the_server_deleted_their_messages),
         TEST(the_records_that_a_damaged_block_lacks_are_a_gap),
         TEST(a_queue_lists_what_its_consumers_acknowledged),
+        TEST(a_queue_exports_its_given_up_jobs_although_they_were_replicated),
         TEST(another_stream_counts_what_its_consumers_finished),
         TEST(transforms_substitute_wildcards),
     };

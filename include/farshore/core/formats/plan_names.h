@@ -127,7 +127,8 @@
     STEP_KIND(DO_REJOIN, rejoin, "REJOIN")                                                         \
     STEP_KIND(DO_ADMIT, admit, "ADMIT")                                                            \
     STEP_KIND(DO_REVERT, revert, "REVERT")                                                         \
-    STEP_KIND(DO_AWAIT_MIRRORS, await_mirrors, "AWAIT_MIRRORS")
+    STEP_KIND(DO_AWAIT_MIRRORS, await_mirrors, "AWAIT_MIRRORS")                                    \
+    STEP_KIND(DO_APPLY_HOLES, apply_holes, "APPLY_HOLES")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -60,6 +60,7 @@ struct tail_record {
     int64_t origin_created_ns; /* UTC; 0 if unknown */
     bool has_gates;            /* the failover counted on gates to set the origin's files aside */
     bool has_earlier;          /* the promoted mirror is known to have had all up to after_seq */
+    uint64_t given_up_until;   /* the new queue may lack the given-up jobs up to this one; or 0 */
 
     /* Set by reconcile. */
     bool is_reconciled;    /* a run has copied all that it was given */

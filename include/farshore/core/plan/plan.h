@@ -81,6 +81,7 @@ struct plan_request {
     size_t import_count;
     bool appends_conflicts; /* --append-conflicts */
     bool skips_finished;    /* --skip-finished */
+    bool keeps_removed;     /* --keep-removed */
     enum plan_floors floors;
     struct stream_priority priority;
     struct accept_list accept;

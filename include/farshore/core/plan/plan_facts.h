@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/core/formats/account.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/names_run.h"
 #include "farshore/core/formats/server_space.h"
@@ -22,6 +23,7 @@
 #include "farshore/core/plan/plan_record.h"
 #include "farshore/core/plan/plan_repair.h"
 #include "farshore/core/plan/plan_retire.h"
+#include "farshore/core/util/stream_ref.h"
 
 struct plan_lock {
     enum lock_state state;
@@ -115,6 +117,12 @@ struct plan_moves {
     const char *error; /* why move records cannot be read or stored, or NULL */
 };
 
+/* A sample that the observer has saved: core/formats/saved_holes.h. */
+struct plan_holes {
+    char account_key[ACCOUNT_BYTES], mirror[STREAM_NAME_BYTES];
+    struct json_span sample;
+};
+
 struct plan_waiver {
     const char *id; /* e.g. "G4", or "G23:JOBS" for one stream */
 };
@@ -171,6 +179,8 @@ struct plan_facts {
     struct plan_room room;
     bool is_after_rescue; /* for the first change after a rescue: room has only the accounts */
     struct plan_moves moves;
+    const struct plan_holes *holes; /* in their stored order */
+    size_t hole_count;
     struct plan_watched watched;
     const char *link_result;              /* the stored test of the link (leaf_link.h), or NULL */
     struct plan_copies copies;            /* queried only for `repair` */

@@ -73,6 +73,7 @@ struct plan_naming {
     const char *copies; /* the origin's other copies, as JSON for the move record; NULL if none */
     const char *ahead;  /* how one of them is harmed although the run repairs them, or NULL */
     int64_t older; /* upper bound for messages that the mirror has and the origin had dropped */
+    bool leaves_given_up; /* the queue may have given-up jobs that only a reconcile brings back */
     bool is_in_memory;
     int64_t replicas;
     int64_t bytes, max_bytes; /* of one replica of the new stream; max_bytes 0: no limit */

@@ -17,10 +17,12 @@ struct copies_view {
 };
 void view_copies(const struct model *model, struct copies_view *out);
 
-/* A mirror of farshore's that seems to have messages which its origin has removed. Texts are borrowed. */
+/* A mirror of farshore's that seems to have messages which its origin has removed, or jobs that were given
+ * up. Texts are borrowed. */
 struct surplus_view {
     const char *account, *stream, *region, *origin, *origin_region;
-    uint64_t digest; /* changes with the messages of either stream */
+    uint64_t digest; /* changes with the messages of either stream, and when a job is given up */
+    bool is_of_queue;
 };
 
 /*

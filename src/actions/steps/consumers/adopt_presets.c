@@ -21,12 +21,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/steps/mirrors/repair_impl.h"
 #include "actions/steps/names/step_bridge.h"
 #include "actions/steps/promotion/step_snapshot.h"
 #include "actions/streams/empty_snapshot.h"
+#include "actions/streams/stream_reader.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/plan/preset.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/json_lines.h"
@@ -120,6 +123,32 @@ static size_t list_presetting(const struct adoption *adoption, bool is_archived,
     return is_open && count == 1 ? 0 : count;
 }
 
+/* List the consumer's jobs up to its floor. The finished ones were erased from the interim stream. */
+static enum fs_status read_given_up(const struct adoption *adoption, struct snapshot_position *out)
+{
+    struct step_ctx *ctx = adoption->ctx;
+    struct stream_reader *reader = NULL;
+    struct stream_message job;
+    const struct stream_range range = {.region = ctx->step->region,
+                                       .stream = adoption->interim,
+                                       .first = adoption->given_up_from,
+                                       .last = adoption->floor,
+                                       .is_bare = true,
+                                       .filters_of = adoption->config};
+    if (range.first == 0 || range.first > range.last) {
+        return ST_OK;
+    }
+    enum fs_status status = stream_reader_open(&reader, ctx->api, &range, adoption->err);
+    while (status == ST_OK && (status = stream_reader_next(reader, &job, adoption->err)) == ST_OK) {
+        seq_set_add(&out->given_up, (struct seq_range){job.seq, job.seq, job.seq});
+    }
+    stream_reader_close(reader);
+    if (out->given_up.has_failed) {
+        return err_set(adoption->err, ST_NO_MEMORY, "out of memory");
+    }
+    return status == ST_END ? ST_OK : status;
+}
+
 /* Add a recorded consumer to the snapshot. */
 static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
                                  struct snapshot *snapshot, struct err *err)
@@ -133,6 +162,7 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
                                 .config = json_get(row, "config"),
                                 .start = json_get(row, PLAN_START),
                                 .floor = json_u64(row, "ack_seq"),
+                                .given_up_from = json_u64(row, HOLES_GIVEN_UP_FROM),
                                 .may_reuse = stream_config_of(step_body(ctx)).allow_msg_ttl,
                                 .err = err};
     (void)json_get_text(row, "name", name, sizeof(name));
@@ -151,14 +181,17 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
     edits[count++] = (struct edit){"Created", created.text};
     /* The interim stream's consumer of that name may be a reader, so it is ignored until ADOPT. */
     enum fs_status status = adopt_find_floor(&adoption, true);
+    struct snapshot_position position = {.floor = adoption.floor};
+    status = status == ST_OK ? read_given_up(&adoption, &position) : status;
     if (status == ST_OK) {
         status =
             edit_object(adoption.config.text, adoption.config.length, edits, count, &config, err);
     }
     if (status == ST_OK) {
         (snapshot->is_archive ? empty_archive_add_consumer : empty_snapshot_add_consumer)(
-            &snapshot->bytes, name, json_span_buf(&config), adoption.floor);
+            &snapshot->bytes, name, json_span_buf(&config), &position);
     }
+    seq_set_end(&position.given_up);
     strbuf_destroy(&config);
     strbuf_destroy(&created);
     return status;

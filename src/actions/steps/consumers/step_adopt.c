@@ -30,6 +30,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/small_json.h"
@@ -631,8 +632,9 @@ static enum fs_status purge_filter(const struct adoption *adoption, struct json_
 enum fs_status adopt_purge_finished(const struct adoption *adoption)
 {
     struct json_list filters = json_list(adoption->config, "filter_subjects");
-    if (!adoption->is_queue || adoption->floor == 0 || adoption->state.messages == 0 ||
-        adoption->floor < adoption->state.first_seq || !has_interim(adoption)) {
+    if (!adoption->is_queue || adoption->given_up_from > 0 || adoption->floor == 0 ||
+        adoption->state.messages == 0 || adoption->floor < adoption->state.first_seq ||
+        !has_interim(adoption)) {
         return ST_OK;
     }
     if (!json_has(adoption->config, "filter_subjects")) {
@@ -947,6 +949,7 @@ static enum fs_status execute_adopt(struct step_ctx *ctx, struct api_reply *repl
                                 .config = json_get(step_body(ctx), "config"),
                                 .start = step_planned(ctx, PLAN_START),
                                 .floor = step_planned_u64(ctx, "ack_seq"),
+                                .given_up_from = step_planned_u64(ctx, HOLES_GIVEN_UP_FROM),
                                 .reply = reply,
                                 .err = err};
     (void)step_planned_text(ctx, PLAN_INTERIM, adoption.interim, sizeof(adoption.interim));

@@ -18,6 +18,7 @@ struct adoption {
     struct json_span config;
     struct json_span start;    /* PLAN_START, if the floor of 0 is not where it started */
     uint64_t floor;            /* the consumer's ack floor */
+    uint64_t given_up_from;    /* HOLES_GIVEN_UP_FROM, or 0 */
     struct stream_state state; /* of the new stream */
     bool is_queue, is_in_memory;
     bool is_parked;   /* the stream has no subjects yet, so no message arrives meanwhile */
@@ -48,7 +49,7 @@ enum fs_status adopt_existing(struct step_ctx *ctx, struct json_span config, uin
                               struct api_reply *reply, struct err *err);
 /* The number of consumers in the PLAN_PRESETS of the step. */
 uint64_t adopt_count_presets(const struct step_ctx *ctx);
-/* Purge a work queue's jobs up to the floor. */
+/* Purge a work queue's jobs up to the floor, unless those that are left were given up. */
 enum fs_status adopt_purge_finished(const struct adoption *adoption);
 
 #endif

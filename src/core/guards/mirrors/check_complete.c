@@ -8,6 +8,8 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/auto_mark.h"
+#include "farshore/core/guards/readiness_settings.h"
 #include "farshore/core/util/wide.h"
 
 #define LEAST_REDELIVERED 100000 /* a suggested limit, which also covers the open jobs */
@@ -78,6 +80,15 @@ static void explain_acceptance(struct ready_ctx *ctx, const struct ready_stream 
     strbuf_put(&ctx->entry, ", reason: WHY}");
 }
 
+/* Does the observer sample them, and the failover erase them (core/plan/names/plan_holes.h)? */
+static bool are_holes_erased(const struct ready_ctx *ctx, const struct ready_stream *mirror)
+{
+    return strategy_erases_origins(ctx->strategy) && !mirror->is_filtered &&
+           auto_mark_is_set(ready_stream_config(ctx->facts, mirror)) &&
+           !priority_lists(ctx->model, &ctx->facts->archives,
+                           ready_account_name(ctx, mirror->account), mirror->name);
+}
+
 /* In a queue, gaps are mostly jobs that finished out of order. An accepted redelivery covers them. */
 static enum ready_result explain_finished(struct ready_ctx *ctx, const struct ready_stream *mirror,
                                           struct strbuf *text)
@@ -87,7 +98,7 @@ static enum ready_result explain_finished(struct ready_ctx *ctx, const struct re
         origin != NULL && origin->has_config && !text_equal(origin->retention, "limits");
     int64_t removed = is_queue ? count_gaps(origin) : 0;
     struct ready_number count;
-    if (removed == 0) {
+    if (removed == 0 || are_holes_erased(ctx, mirror)) {
         return READY_GO;
     }
     bool is_alone = text->length == 0;

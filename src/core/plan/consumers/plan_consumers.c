@@ -10,6 +10,7 @@
 
 #include "consumer_repeats.h"
 #include "core/plan/limits/plan_space.h"
+#include "core/plan/names/plan_holes.h"
 #include "core/plan/plan_impl.h"
 #include "core/views/saved_config.h"
 #include "farshore/base/duration.h"
@@ -409,7 +410,8 @@ void plan_put_consumers(struct plan_ctx *ctx, struct plan_stream *stream, struct
         json_open(out, NULL, '{');
         json_text(out, "name", row->name);
         json_raw(out, "config", plan_adapt_consumer(plan, &set, row));
-        json_uint(out, "ack_seq", done_seq < replicated ? done_seq : replicated);
+        done_seq = done_seq < replicated ? done_seq : replicated;
+        json_uint(out, "ack_seq", plan_put_given_up(ctx, stream, row->name, done_seq, out));
         put_start(row, origin != ROW_NONE ? ctx->model->streams[origin].created_ns : 0, replicated,
                   out);
         json_text_if_any(out, "note", describe_adapted(plan, &set, row));

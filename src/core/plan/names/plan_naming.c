@@ -19,6 +19,7 @@
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/wide.h"
+#include "plan_holes.h"
 
 #define CONSUMERS_NAMED 8
 
@@ -483,12 +484,16 @@ uint64_t plan_first_copied(const struct plan_ctx *ctx, const struct plan_stream 
     if (origin == NULL || count_skipped(ctx, stream, origin) < 0) {
         return 0;
     }
-    /* Copy everything: an old value whose replacement was lost is better than no value. */
-    bool replaces = stream_config_of_text(config).replaces_messages;
-    if (replaces && origin->last_seq > replicated && text_equal(stream->retention, "limits")) {
+    bool is_limited = text_equal(stream->retention, "limits");
+    if (is_limited && ctx->request->keeps_removed) {
         return 0;
     }
-    return origin->first_seq <= replicated ? origin->first_seq : replicated + 1;
+    /* An old value whose replacement was lost is better than no value. */
+    bool may_be_replaced = is_limited && stream_config_of_text(config).replaces_messages &&
+                           origin->last_seq > replicated;
+    uint64_t first = plan_first_unremoved(ctx, stream, config);
+    first = may_be_replaced || first > origin->first_seq ? first : origin->first_seq;
+    return first <= replicated ? first : replicated + 1;
 }
 
 static void take_size(struct plan_ctx *ctx, struct plan_stream *stream, const char *config)

@@ -37,6 +37,7 @@
 #include "farshore/core/plan/relocate.h"
 #include "farshore/core/util/wide.h"
 #include "plan_bridge.h"
+#include "plan_holes.h"
 
 #define KEEPS_PLACEMENT "keeps_placement" /* records of 0.3.0 and older lack it */
 
@@ -129,6 +130,7 @@ void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
              JSON_RAW(PLAN_COPIES, naming->copies));
     plan_put_superseded(ctx, stream, &out);
     plan_put_bridge(ctx, stream, &out);
+    plan_put_holes(ctx, stream, &out);
     plan_put_consumers(ctx, stream, &out);
     plan_put_readers(ctx, stream, true, "mirror_consumers", &out);
     plan_end_record(ctx->plan, stream, &out);
@@ -522,6 +524,10 @@ static void add_swap(struct plan_ctx *ctx, const struct plan_stream *stream,
     uint32_t first = plan->step_count;
     ctx->raws = &then;
     plan_add_drain(ctx, &pair);
+    for (uint32_t i = first; i < plan->step_count; i++) {
+        step_add_flag(plan, &plan->steps[i], "deletes_marker",
+                      plan->steps[i].kind == DO_ALIGN && plan_keeps_given_up(stream));
+    }
     plan_add_promotion(ctx, &pair);
     add_unreserve(ctx, stream);
     if (!plan->has_failed) {
@@ -569,6 +575,9 @@ struct plan_step *plan_add_adoption(struct plan_ctx *ctx, const struct plan_stre
     step_creates_consumer(plan, step, target, name, config);
     step->body = PLAN_JSON(plan, JSON_TEXT("stream_name", target), JSON_RAW("config", config));
     step_add_number(plan, step, "ack_seq", ack_seq);
+    if (json_has(row, HOLES_GIVEN_UP_FROM)) {
+        step_add_number(plan, step, HOLES_GIVEN_UP_FROM, json_u64(row, HOLES_GIVEN_UP_FROM));
+    }
     if (json_has(row, PLAN_START)) {
         step_add_json(plan, step, PLAN_START, plan_read_object(plan, row, PLAN_START));
     }
@@ -663,6 +672,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     const struct configs configs = configs_of(ctx, stream);
     const struct plan_stream pair = reversed(plan, stream);
+    plan_add_holes(ctx, stream, HOLES_BEFORE_COPY);
     if (plan_is_past_origin(stream)) {
         plan_add_bridge_of_gets(ctx, stream);
         plan_add_bridge(ctx, stream);
@@ -697,13 +707,15 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
 
 const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream)
 {
+    uint64_t given_up_until = plan_recorded(stream, HOLES_LEFT_UNTIL);
     const struct tail_record record = {
         .after_seq = plan_recorded(stream, "settled_seq"),
         .gap_seq = plan_recorded(stream, PLAN_COPIES "." PLAN_GAP_SEQ),
         .lost_at_least = plan_recorded(stream, "lost_at_least"),
         .origin_created_ns = wide_signed(plan_recorded(stream, "origin_created_ns")),
         .has_gates = stream->naming.tail == PLAN_TAIL_GATE,
-        .has_earlier = !stream->naming.has_skipped && !stream->is_partial};
+        .given_up_until = given_up_until,
+        .has_earlier = !stream->naming.has_skipped && !stream->is_partial && given_up_until == 0};
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     tail_record_put(&record, &text);

@@ -16,6 +16,7 @@
 #include "core/plan/limits/plan_space.h"
 #include "core/plan/mirrors/ack_limit.h"
 #include "core/plan/names/plan_bridge.h"
+#include "core/plan/names/plan_holes.h"
 #include "core/plan/plan_impl.h"
 #include "core/plan/plan_index.h"
 #include "farshore/base/array.h"
@@ -333,6 +334,7 @@ static void add_promotions(struct plan_ctx *ctx, struct plan_wave wave)
     const struct plan *plan = ctx->plan;
     for (uint32_t i = wave.first; i < wave.end; i++) {
         if (plan_takes_over(&plan->streams[i]) && !plan_is_past_origin(&plan->streams[i])) {
+            plan_add_holes(ctx, &plan->streams[i], HOLES_BEFORE_PROMOTION);
             plan_add_bridge_of_gets(ctx, &plan->streams[i]);
         }
         if (is_promotable(&plan->streams[i])) {
@@ -352,6 +354,7 @@ static void add_consumers(struct plan_ctx *ctx, struct plan_wave wave)
         if (plan_takes_over(stream) && !plan_has_steps(stream, STEPS_MIRROR)) {
             plan_add_consumers_of(ctx, stream);
         } else if (plan_takes_over(stream) && !plan_is_past_origin(stream)) {
+            plan_add_holes(ctx, stream, HOLES_BEFORE_BRIDGE);
             plan_add_bridge(ctx, stream);
         }
     }

@@ -22,7 +22,8 @@ static const char *block(size_t n)
 static void build(const char *name)
 {
     strbuf_init(&snapshot, alloc_heap());
-    empty_snapshot_add_consumer(&snapshot, name, json_span_text("{}"), 300);
+    empty_snapshot_add_consumer(&snapshot, name, json_span_text("{}"),
+                                &(struct snapshot_position){.floor = 300});
     empty_snapshot_finish(&snapshot, "S", NULL);
 }
 
@@ -38,6 +39,17 @@ static void it_has_the_floor_and_no_end_blocks(void **state)
     assert_string_equal(block(6), "{\"name\":\"S\"}");
     assert_int_equal(snapshot.length, 10 + 7 * 520);
     snapshot_content_free(content);
+    strbuf_destroy(&snapshot);
+}
+
+static void a_job_that_was_given_up_at_the_floor_has_a_distance_from_it(void **state)
+{
+    (void)state;
+    struct seq_range jobs[] = {{.first = 9, .last = 10}};
+    const struct snapshot_position position = {10, {.ranges = jobs, .count = 1, .total = 2}};
+    strbuf_init(&snapshot, alloc_heap());
+    empty_snapshot_add_consumer(&snapshot, "c", json_span_text("{\"max_deliver\":3}"), &position);
+    assert_memory_equal(block(4), "\x16\x02\0\x08\0\x0a\0\x02\x01\x03\x02\x03", 12);
     strbuf_destroy(&snapshot);
 }
 
@@ -85,7 +97,8 @@ static void an_archive_has_its_start_the_floor_and_an_end_mark(void **state)
     (void)state;
     strbuf_init(&snapshot, alloc_heap());
     empty_archive_begin(&snapshot, 6, 1);
-    empty_archive_add_consumer(&snapshot, "c", json_span_text("{}"), 300);
+    empty_archive_add_consumer(&snapshot, "c", json_span_text("{}"),
+                               &(struct snapshot_position){.floor = 300});
     empty_archive_finish(&snapshot);
     unframe();
     assert_int_equal(snapshot.length, sizeof(wanted) - 1);
@@ -200,6 +213,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_has_the_floor_and_no_end_blocks),
+        cmocka_unit_test(a_job_that_was_given_up_at_the_floor_has_a_distance_from_it),
         cmocka_unit_test(the_creation_time_keeps_its_nanoseconds),
         cmocka_unit_test(a_long_name_is_not_cut),
         cmocka_unit_test(an_archive_has_its_start_the_floor_and_an_end_mark),

@@ -99,6 +99,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_RENEW_TAIL] = "6 15 21 22 26",
     [DO_TRIAL] = "6 15 21 22",
     [DO_PRUNE] = "6 15 21 22",
+    [DO_APPLY_HOLES] = "6 15 22",
     [DO_INTEREST] = "6 15 21 22",
     [DO_RESIZE] = "6 15 21 22",
     [DO_ADMIT] = "6 15 21 22",

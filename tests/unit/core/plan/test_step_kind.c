@@ -65,6 +65,7 @@ static void planned_steps_agree_with_their_kind(void **state)
     bool is_seen[PLAN_KINDS] = {[DO_NUDGE] = true}; /* test_plan_leader.c has mirrors in back-off */
     is_seen[DO_ADMIT] = true;                       /* keep_names/subscribers.py */
     is_seen[DO_RESIZE] = true;                      /* test_plan_space.c */
+    is_seen[DO_APPLY_HOLES] = true;                 /* test_plan_holes.c */
     is_seen[DO_INTEREST] = is_seen[DO_DELETE_MIRROR] = is_seen[DO_HOME] = is_seen[DO_MOVE] =
         is_seen[DO_RENEW_TAIL] = is_seen[DO_AWAIT_MIRRORS] = true; /* test_plan_relocate.c */
     is_seen[DO_HOLD] = is_seen[DO_CONFIGURE] = true;               /* test_plan_reclaim.c */

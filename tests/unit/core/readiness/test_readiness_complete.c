@@ -203,6 +203,16 @@ static void finished_jobs_that_would_come_back_are_a_warning(void **state)
     expect_effect("keeps-removed", 3);
     expect_text("complete", READY_WARN, "failover.accept");
     assert_non_null(strstr(judge("complete")->items[0].entry, "AGENTESE\", risk: redelivery"));
+
+    /* The observer samples the holes of a mirror that farshore has created. */
+    facts.keeps_names = true;
+    *ready_add_replica(&facts) =
+        (struct ready_replica){.account = "APP",
+                               .stream = "AGENTESE_MIRROR",
+                               .server = "rg2-n1",
+                               .config = "{\"mirror\":{\"name\":\"AGENTESE\"},"
+                                         "\"metadata\":{\"farshore.auto\":\"true\"}}"};
+    expect("complete", READY_GO);
     ready_world_end();
 }
 

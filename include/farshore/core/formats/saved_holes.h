@@ -1,0 +1,69 @@
+/*
+ * saved_holes.h - a sample of the messages that an origin has removed and its mirror still has.
+ *
+ * The observer saves the samples in the state bucket, and a failover erases those messages. A sequence names
+ * one message for ever, so an old sample is incomplete, but never wrong.
+ *
+ *   {"account":"KEY","mirror":"JOBS_MIRROR","created_ns":N,"at_ns":N,"first_seq":8,"last_seq":65,
+ *    "holes":[1,10,1,46],"floors":{"worker":65}}
+ *
+ * The origin had nothing before first_seq. From there on, `holes` counts in turn the sequences that are not
+ * erased and those that are: here 9 to 18, and 20 to 65.
+ *
+ * Source  docs/develop/stored-formats.md "State bucket"
+ */
+#ifndef FARSHORE_CORE_SAVED_HOLES_H
+#define FARSHORE_CORE_SAVED_HOLES_H
+
+#include "farshore/core/util/json_decode.h"
+
+#define HOLES_SAMPLES "samples" /* the stored value's array; a mirror's newer sample comes first */
+
+/* The values of the step that erases them. */
+#define HOLES_SAMPLE "sample"
+#define HOLES_FROM "from_seq"
+#define HOLES_COUNT "messages"
+#define HOLES_BY_SUBJECT                                                                           \
+    "by_subject" /* the origin removed a message only with the older ones of its subject */
+
+/* In a queue's recorded consumer, and in its step: the jobs from this sequence up to its ack floor that are
+ * left after the erasing were given up. */
+#define HOLES_GIVEN_UP_FROM "given_up_from"
+
+struct holes_sample {
+    struct json_span raw;
+    int64_t created_ns, at_ns; /* UTC: of the mirror, and of the sample */
+    uint64_t first_seq;
+    uint64_t last_seq; /* of the origin's newest message, which may have replaced a removed one */
+    uint64_t unlisted; /* further holes, for which the sample had no room */
+    /* Of a work queue, by the name of each consumer with max_deliver: up to this sequence, the queue held
+     * only those of its jobs that it had given up. */
+    struct json_span floors;
+};
+
+/* False if it is no sample. It borrows the text. */
+bool holes_sample_read(struct json_span json, struct holes_sample *out);
+
+/* Was the sample taken of a mirror with this creation time? The replicas of one stream differ in it. */
+bool holes_are_of(const struct holes_sample *sample, int64_t mirror_created_ns);
+
+/* May a consumer with this config and num_redelivered have given up a job? Such a job counts as redelivered. */
+bool holes_may_be_given_up(const char *consumer_config, int64_t redelivered);
+
+/* The runs of holes, in ascending order. */
+struct hole_runs {
+    struct json_list numbers;
+    uint64_t next, from;
+    uint64_t first, last; /* the current run */
+};
+
+/* Only the sequences from `from` on are walked. The walk ends at the first number that is not valid. */
+struct hole_runs hole_runs_of(const struct holes_sample *sample, uint64_t from);
+bool hole_runs_next(struct hole_runs *runs);
+
+uint64_t holes_count(const struct holes_sample *sample, uint64_t from);
+
+/* The lowest sequence, at least `from`, from which on there are at most `most` holes. */
+uint64_t holes_find_newest(const struct holes_sample *sample, uint64_t from, uint64_t most);
+
+#endif

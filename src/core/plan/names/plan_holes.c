@@ -1,0 +1,254 @@
+/*
+ * plan_holes.c - see plan_holes.h.
+ *
+ * Why:   NATS replicates no purge and no delete. The copy leaves out what precedes the origin's first
+ *        message, so only the holes after that need a step.
+ * Rules: no request removes a range, so a hole costs a request. Writes wait for that only where a schedule
+ *        could fire or a get be answered. A queue's finished jobs can be millions, so only the newest are
+ *        erased; its consumers' floors cover the others.
+ * See:   src/actions/steps/mirrors/step_apply_holes.c; tests/unit/core/plan/names/test_plan_holes.c
+ */
+#include "plan_holes.h"
+
+#include "core/health/mirrors/origin_break.h"
+#include "core/health/mirrors/taken_jobs.h"
+#include "farshore/base/text.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/util/wide.h"
+#include "plan_bridge.h"
+
+#define RECORDED_FROM "holes_from"
+#define JOBS_MOST 50000
+#define CURRENT_NS                                                                                 \
+    (30 * NS_PER_S) /* so much of a queue's work may be repeated to tell jobs apart */
+
+static bool may_have_lost_messages(const struct model *model, const struct stream_row *origin,
+                                   const struct stream_row *mirror)
+{
+    enum origin_break broken = mirror->mirror != ROW_NONE
+                                   ? origin_break_of(model, &model->mirrors[mirror->mirror])
+                                   : origin->origin_break;
+    return broken >= ORIGIN_THROWN_BACK || taken_jobs_holder(model, origin) != NULL;
+}
+
+/* The newest sample whose last message the mirror has. A later one may list a value that a lost write replaced. */
+static bool find_saved(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                       struct holes_sample *out)
+{
+    for (size_t i = 0; i < ctx->facts->hole_count; i++) {
+        const struct plan_holes *row = &ctx->facts->holes[i];
+        if (text_equal(row->mirror, stream->mirror) &&
+            text_equal(row->account_key, stream->account_key) &&
+            holes_sample_read(row->sample, out) &&
+            out->last_seq <= plan_replicated_seq(ctx, stream)) {
+            const struct stream_row *mirror = plan_mirror_of(ctx->model, stream);
+            return mirror != NULL && holes_are_of(out, mirror->created_ns);
+        }
+    }
+    return false;
+}
+
+static bool find_sample(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                        struct holes_sample *out)
+{
+    if (ctx->request->keeps_removed || !stream->naming.is_reclaimed ||
+        !find_saved(ctx, stream, out)) {
+        return false;
+    }
+    const struct stream_row *origin = plan_origin_of(ctx->model, stream);
+    return origin != NULL &&
+           !may_have_lost_messages(ctx->model, origin, plan_mirror_of(ctx->model, stream));
+}
+
+/* The origin has none of the mirror's values. Was that a purge? A lost write replaces those of one key. */
+static bool is_bucket_purged(const struct stream_row *origin, const struct stream_row *mirror,
+                             const char *config, const struct holes_sample *sample)
+{
+    int64_t history = wide_signed(stream_config_of_text(config).max_msgs_per_subject);
+    int64_t lost = wide_signed(origin->last_seq) - wide_signed(mirror->last_seq);
+    int64_t before = wide_count(wide_signed(sample->first_seq) - wide_signed(mirror->first_seq));
+    int64_t removed = wide_add(before, wide_signed(holes_count(sample, 0)));
+    return origin->first_seq > mirror->last_seq &&
+           (origin->msgs == 0 ||
+            (history > 0 && wide_minus(mirror->msgs, removed) > wide_scale(lost, history, 1)));
+}
+
+uint64_t plan_first_unremoved(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const char *config)
+{
+    const struct stream_row *origin = plan_origin_of(ctx->model, stream);
+    const struct stream_row *mirror = plan_mirror_of(ctx->model, stream);
+    struct holes_sample sample;
+    if (!find_sample(ctx, stream, &sample)) {
+        sample = (struct holes_sample){0};
+    }
+    return origin != NULL && mirror != NULL && !stream->is_promoted &&
+                   stream_is_kv(stream->origin) && is_bucket_purged(origin, mirror, config, &sample)
+               ? origin->first_seq
+               : sample.first_seq;
+}
+
+/* ---- queues ---- */
+
+static uint64_t last_done(const struct consumer_row *consumer)
+{
+    return consumer->unacked > 0 ? consumer->ack_seq : consumer->delivered_seq;
+}
+
+/*
+ * Does the sample tell the consumer's given-up jobs from its finished ones, up to *floor? Each of the latter
+ * must be deleted, because a purge makes the consumer forget the former.
+ */
+static bool shows_given_up(const struct holes_sample *sample, const struct stream_row *queue,
+                           const struct consumer_row *consumer, uint64_t *floor)
+{
+    return holes_may_be_given_up(consumer->raw, consumer->redelivered) &&
+           json_get_u64(json_member(sample->floors, consumer->name), "", floor) &&
+           (*floor >= last_done(consumer) || queue->last_ts_ns - CURRENT_NS <= sample->at_ns) &&
+           holes_count(sample, queue->first_seq) <= JOBS_MOST &&
+           !stream_config_of_text(queue->raw_config).deny_delete;
+}
+
+/* The first sequence that is erased if it is a hole. */
+static uint64_t find_first_erased(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                  const struct holes_sample *sample)
+{
+    const struct model *model = ctx->model;
+    const struct stream_row *origin = plan_origin_of(model, stream);
+    uint64_t first = plan_first_copied(ctx, stream, plan_raws_of(ctx, stream).own);
+    uint64_t held = plan_mirror_of(model, stream)->first_seq, open = UINT64_MAX, floor = 0;
+    first = first > held ? first : held > 0 ? held : 1;
+    if (text_equal(stream->retention, "limits")) {
+        return first;
+    }
+    for (uint32_t at = origin->first_consumer; at != ROW_NONE; at = model->consumers[at].next) {
+        const struct consumer_row *row = &model->consumers[at];
+        uint64_t own = shows_given_up(sample, origin, row, &floor) ? 0 : row->ack_seq;
+        open = own < open ? own : open;
+    }
+    return holes_find_newest(sample, open != UINT64_MAX && open >= first ? open + 1 : first,
+                             JOBS_MOST);
+}
+
+uint64_t plan_put_given_up(struct plan_ctx *ctx, const struct plan_stream *stream,
+                           const char *consumer, uint64_t floor, struct json_out *out)
+{
+    const struct model *model = ctx->model;
+    struct holes_sample sample;
+    uint64_t shown = 0;
+    if (!find_sample(ctx, stream, &sample)) {
+        return floor;
+    }
+    const struct stream_row *origin = plan_origin_of(model, stream);
+    uint32_t at = origin->first_consumer;
+    while (at != ROW_NONE && !text_equal(model->consumers[at].name, consumer)) {
+        at = model->consumers[at].next;
+    }
+    if (at == ROW_NONE || !shows_given_up(&sample, origin, &model->consumers[at], &shown)) {
+        return floor;
+    }
+    uint64_t from = find_first_erased(ctx, stream, &sample);
+    json_uint(out, HOLES_GIVEN_UP_FROM, from);
+    shown = shown >= from ? shown : from - 1;
+    return shown < floor ? shown : floor;
+}
+
+/* The last job that may have been given up, and that the new queue does not get; 0 if there is none. */
+static uint64_t find_last_left(struct plan_ctx *ctx, const struct plan_stream *stream,
+                               const struct holes_sample *sample)
+{
+    const struct model *model = ctx->model;
+    const struct stream_row *queue = plan_origin_of(model, stream);
+    uint64_t last = 0, floor = 0;
+    /* `check` and the previews read no sample. */
+    if (queue == NULL || ctx->plan->assumes_death || !text_equal(stream->retention, "workqueue")) {
+        return 0;
+    }
+    for (uint32_t at = queue->first_consumer; at != ROW_NONE; at = model->consumers[at].next) {
+        const struct consumer_row *row = &model->consumers[at];
+        if (holes_may_be_given_up(row->raw, row->redelivered)) {
+            uint64_t own = sample != NULL && shows_given_up(sample, queue, row, &floor)
+                               ? find_first_erased(ctx, stream, sample) - 1
+                               : last_done(row);
+            last = own > last ? own : last;
+        }
+    }
+    return last >= queue->first_seq ? last : 0;
+}
+
+/* ---- the step ---- */
+
+/* The observer may have erased the holes since its last sample, which then is not renewed. */
+static bool has_same_messages(const struct stream_row *origin, const struct stream_row *mirror)
+{
+    return origin->first_seq == mirror->first_seq && origin->last_seq == mirror->last_seq &&
+           origin->msgs == mirror->msgs;
+}
+
+void plan_put_holes(struct plan_ctx *ctx, struct plan_stream *stream, struct json_out *out)
+{
+    const struct model *model = ctx->model;
+    struct holes_sample sample;
+    bool has_sample = find_sample(ctx, stream, &sample);
+    /* An object's chunks share a subject, so PRUNE removes them with fewer requests. */
+    bool is_object_store = stream_is_bucket(stream->origin) && !stream_is_kv(stream->origin);
+    if (has_sample && !is_object_store &&
+        !has_same_messages(plan_origin_of(model, stream), plan_mirror_of(model, stream))) {
+        uint64_t from = find_first_erased(ctx, stream, &sample);
+        json_uint(out, RECORDED_FROM, from);
+        json_uint(out, HOLES_ERASED, holes_count(&sample, from));
+    }
+    uint64_t left = find_last_left(ctx, stream, has_sample ? &sample : NULL);
+    stream->naming.leaves_given_up = left > 0;
+    JSON_ADD(out, JSON_IF(left > 0, JSON_UINT(HOLES_LEFT_UNTIL, left)));
+}
+
+/* STREAM.MSG.DELETE of each hole, or a purge of its subject where the origin denied deletes. */
+DEFINE_STEP_KIND(apply_holes, STEP_SENDS, STEP_KEEPS_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES);
+
+static enum holes_phase phase_of(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    if (plan_is_past_origin(stream)) {
+        return HOLES_BEFORE_COPY;
+    }
+    if (stream_is_kv(stream->origin) || plan_recorded_origin(stream).allow_msg_schedules) {
+        return HOLES_BEFORE_PROMOTION;
+    }
+    return plan_list_bridged(ctx, stream) != NULL ? HOLES_BEFORE_BRIDGE : HOLES_BEFORE_COPY;
+}
+
+void plan_add_holes(struct plan_ctx *ctx, const struct plan_stream *stream, enum holes_phase phase)
+{
+    struct plan *plan = ctx->plan;
+    struct holes_sample sample;
+    if (ctx->facts->hole_count == 0 || !plan_reclaims(stream) ||
+        !plan_has_steps(stream, STEPS_COPY) || !find_saved(ctx, stream, &sample)) {
+        return;
+    }
+    uint64_t from = plan_recorded(stream, RECORDED_FROM);
+    uint64_t count = from > 0 ? holes_count(&sample, from) : 0;
+    if (count == 0 || phase != phase_of(ctx, stream)) {
+        return;
+    }
+    struct plan_step *step =
+        STEP_OF(ctx, stream, DO_APPLY_HOLES, phase == HOLES_BEFORE_COPY ? "holes" : "holes-first",
+                "erase from ", stream->mirror, " what ", stream->origin, " had removed");
+    const struct stream_config config = plan_recorded_origin(stream);
+    step->stream = stream->mirror;
+    step_add_number(plan, step, HOLES_COUNT, count);
+    step_add_number(plan, step, HOLES_FROM, from);
+    step_add_json(plan, step, HOLES_SAMPLE, plan_keep_json(plan, sample.raw));
+    step_add_flag(plan, step, HOLES_BY_SUBJECT, config.deny_delete && !config.removes_acked);
+}
+
+bool plan_keeps_given_up(const struct plan_stream *stream)
+{
+    for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
+         json_list_object(&rows);) {
+        if (json_has(rows.item, HOLES_GIVEN_UP_FROM)) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,158 @@
+"""What an origin had removed stays removed in a failover, and the jobs that were given up stay in their queues.
+
+usage: removed.py FARSHORE
+"""
+import contextlib
+import json
+import sys
+
+from checks import check, expect, retry
+from deployment import ACCOUNT, ORIGINS, Deployment
+from gate import EAST, pass_gates, unreplicated
+from guards import AFTER_LOSS, AFTER_RESTART
+from shared import Cases
+from watcher import wait_until_sound, watch
+
+HOUR = 3600 * 10**9
+QUEUES = ("JOBS", "VOLATILE", "OLD")
+STREAMS = {"ORDERS": {"subjects": ["orders.>"]}, "KV_PREFS": {**ORIGINS["KV_PREFS"], "max_msgs_per_subject": 1},
+           **{name: {"subjects": [name + ".*"], "retention": "workqueue"} for name in QUEUES}}
+CONSUMERS = {("JOBS", "worker"): {"max_deliver": 2, "filter_subject": "JOBS.*", "ack_wait": HOUR},
+             ("VOLATILE", "worker"): {"max_deliver": 1, "mem_storage": True},
+             ("OLD", "worker"): {"max_deliver": 1}}
+
+
+class Site(Deployment):
+    def add_pair(self, name, config, consumers):
+        """The mirrors are marked as those of `setup` are."""
+        self.add_stream(ACCOUNT, "east", name, **config)
+        if (name, "worker") in consumers:
+            self.add_consumer(name, "worker", **consumers[name, "worker"])
+        shared = {key: config[key] for key in ("max_msgs_per_subject", "allow_rollup_hdrs", "deny_delete") if key in config}
+        self.add_stream(ACCOUNT, "west", name + "_MIRROR", mirror={"name": name}, metadata={"farshore.auto": "true"}, **shared)
+
+    def wait_for_sample(self, name, **wanted):
+        def is_saved():
+            samples = [sample for line in self.stored_lines("holes") for sample in line["samples"] if sample["mirror"] == name + "_MIRROR"]
+            return samples and wanted.items() <= samples[0].items()
+        retry(f"a sample of {name} with {wanted}", is_saved, 90)
+
+    def work(self, name, region, count, answers=None):
+        """Takes up to so many jobs within 2 s, and acknowledges those that have no other answer."""
+        body, jobs = json.dumps({"batch": count, "expires": 2 * 10**9}), []
+        with self.client(ACCOUNT, region, headers=True) as client:
+            client.socket.settimeout(20)
+            client.send(f"SUB jobs 9\r\nPUB $JS.API.CONSUMER.MSG.NEXT.{name}.worker jobs {len(body)}\r\n{body}\r\n")
+            with contextlib.suppress(TimeoutError):
+                while len(jobs) < count and (line := client.file.readline()) and not line.startswith(b"NATS/1.0 40"):
+                    if line.startswith(b"MSG"):
+                        jobs.append(int(client.file.readline()))
+                        answer = (answers or {}).get(jobs[-1], "+ACK")
+                        client.send(f"PUB {line.split()[3].decode()} {len(answer)}\r\n{answer}\r\n")
+            client.request("$JS.API.INFO", {})
+        return jobs
+
+    def numbers(self, name, region="west"):
+        return [int(payload) for payload in self.payloads(name, region)]
+
+    def wait_for_jobs(self, name, jobs, region):
+        retry(f"{name} to hold only {jobs}", lambda: self.numbers(name, region) == jobs)
+
+
+def purged_and_deleted_messages_stay_away(site):
+    site.publish("orders.alice", [1, 2], "east")
+    site.fill("orders.bob", 1500, 10)  # more than one batch
+    site.publish("orders.alice", [3, 4, 5], "east")
+    site.wait_until_mirrored()
+    site.ask("STREAM.PURGE.ORDERS", {"filter": "orders.bob"}, "east")
+    site.ask("STREAM.MSG.DELETE.ORDERS", {"seq": 1504}, "east")
+    site.wait_for_sample("ORDERS", holes=[2, 1500, 1, 1])
+    yield
+    yield
+    expect("the plan erases them", any(step["id"] == "holes.ORDERS" for step in site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)["steps"]))
+    kept = site.plan("failover", "--keep-removed", retry_on=AFTER_LOSS + AFTER_RESTART)
+    expect("--keep-removed erases nothing", not any(step["id"].startswith("holes") for step in kept["steps"]))
+    yield
+    check("the stream has what its origin had", site.numbers("ORDERS") == [1, 2, 3, 5], site.payloads("ORDERS")[:9])
+
+
+def a_lagging_bucket_keeps_replaced_values_but_no_purged_ones(site):
+    for key in range(1, 7):
+        site.publish(f"$KV.PREFS.{key}", [key], "east")
+    site.wait_until_mirrored()
+    for key in (1, 4):
+        site.ask("STREAM.PURGE.KV_PREFS", {"filter": f"$KV.PREFS.{key}"}, "east")
+    site.wait_for_sample("KV_PREFS", first_seq=2, holes=[2, 1])
+    yield
+    site.publish("$KV.PREFS.2", [20], "east")
+    yield
+    yield
+    check("the bucket has the replicated values", sorted(site.numbers("KV_PREFS")) == [2, 3, 5, 6], site.numbers("KV_PREFS"))
+
+
+def given_up_jobs_stay_and_finished_ones_do_not_run_again(site):
+    """Job 25 is postponed, so the ack floor stays before the later ones."""
+    answers = {7: "-NAK", 18: "-NAK", 25: "+WPI"}
+    site.publish("JOBS.a", range(1, 21), "east")
+    site.work("JOBS", "east", 22, answers)
+    site.work("JOBS", "east", 2, answers)
+    for jobs in ([21], range(22, 31)):  # the ack floor passes a given-up job only at an ack that leaves none open
+        site.publish("JOBS.a", jobs, "east")
+        site.work("JOBS", "east", len(jobs), answers)
+    site.wait_for_jobs("JOBS", [7, 18, 25], "east")
+    site.wait_for_sample("JOBS", holes=[1, 10, 1, 6, 1, 5], floors={"worker": 24})
+    yield
+    yield
+    yield
+    check("the queue has the given-up jobs and the open one", site.numbers("JOBS") == [7, 18, 25], site.numbers("JOBS"))
+    check("only the open one is delivered", site.work("JOBS", "west", 30) == [25])
+    yield
+    site.wait_for_jobs("JOBS", [7, 18], "west")
+
+
+def the_last_job_of_a_consumer_in_memory_stays(site):
+    site.publish("VOLATILE.a", range(1, 6), "east")
+    site.work("VOLATILE", "east", 6, {2: "-NAK", 5: "-NAK"})
+    site.wait_for_sample("VOLATILE", holes=[1, 2], floors={"worker": 5})
+    yield
+    yield
+    yield
+    check("no job is delivered", site.work("VOLATILE", "west", 5) == [])
+    check("the queue has the given-up jobs", site.numbers("VOLATILE") == [2, 5], site.numbers("VOLATILE"))
+
+
+def the_reconcile_copies_a_job_that_the_mirror_had_dropped(site):
+    site.publish("OLD.a", range(1, 21), "east")
+    site.work("OLD", "east", 21, {3: "-NAK", 20: "-NAK"})
+    site.wait_for_jobs("OLD", [3, 20], "east")
+    site.wait_for_sample("OLD", holes=[1, 16], floors={"worker": 20})
+    site.ask("STREAM.PURGE.OLD_MIRROR", {"seq": 10})
+    yield
+    yield
+    yield
+    check("the queue has the job that the mirror had", site.numbers("OLD") == [20], site.numbers("OLD"))
+    yield
+    check("the reconcile copies only the other one", site.numbers("OLD") == [20, 3], site.numbers("OLD"))
+
+
+def main(farshore):
+    with Site(farshore, origins=STREAMS, consumers=CONSUMERS, has_tails=False) as site, \
+            Cases(site, purged_and_deleted_messages_stay_away, a_lagging_bucket_keeps_replaced_values_but_no_purged_ones,
+                  given_up_jobs_stay_and_finished_ones_do_not_run_again, the_last_job_of_a_consumer_in_memory_stays,
+                  the_reconcile_copies_a_job_that_the_mirror_had_dropped) as cases:
+        with unreplicated(site):
+            cases.resume()
+        cases.resume()
+        site.finish("failover", waive=["G4", "G23:*", "G33:*"], retry_on=AFTER_LOSS + AFTER_RESTART)
+        cases.resume()
+        pass_gates(site)
+        site.start("east")
+        site.wait_for_meta_leader()
+        watch(site, EAST)
+        wait_until_sound(site)
+        site.finish("reconcile", retry_on=AFTER_RESTART)
+        cases.resume()
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])

@@ -1,0 +1,279 @@
+/*
+ * test_plan_holes.c - which of the observer's samples a failover uses, and what it makes of them.
+ */
+#include "core/model/model_impl.h"
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/core/formats/saved_holes.h"
+#include "support/core/plan_world.h"
+
+#define LIMITS "\"retention\":\"limits\""
+#define QUEUE "\"retention\":\"workqueue\""
+#define BUCKET LIMITS ",\"max_msgs_per_subject\":1,\"deny_delete\":true"
+#define CONFIG(name, more) "{\"name\":\"" name "\",\"subjects\":[\"s\"]," more "}"
+#define SAMPLE(first, last, more)                                                                  \
+    "{\"created_ns\":1,\"at_ns\":1,\"first_seq\":" #first ",\"last_seq\":" #last "," more "}"
+
+static struct plan *plan;
+static struct plan_holes saved[2];
+static struct plan_facts facts;
+static struct plan_request request;
+static const char *mirror_name;
+
+struct held {
+    uint64_t first, last;
+    int64_t count;
+};
+
+static void put_stream(const char *name, unsigned server, struct held held)
+{
+    struct event event = world_stream("APP", name, server, held.last);
+    event.u.stream.first_seq = held.first;
+    event.u.stream.msgs = held.count;
+    event.u.stream.bytes = 10 * held.count;
+    event.u.stream.last_ts_ns = (int64_t)held.last * NS_PER_S;
+    event.u.stream.created_ns = 1;
+    world_post(&world, &event);
+}
+
+/* The mirror has every message up to `mirrored`. */
+static void put_pair(const char *name, const char *config, struct held origin, uint64_t mirrored)
+{
+    bool is_bucket = strcmp(name, "X") != 0;
+    mirror_name = is_bucket ? "KV_X_M" : "X_M";
+    for (int second = 0; second < 3; second++) {
+        struct event event = world_mirror("APP", mirror_name, name, WORLD_MS);
+        world_second(&world);
+        put_stream(mirror_name, 3, (struct held){1, mirrored, (int64_t)mirrored});
+        world_post(&world, &event);
+        put_stream(name, 0, origin);
+    }
+    plan_world_config(mirror_name, "rg2-n1", name, NULL,
+                      is_bucket ? "{\"name\":\"KV_X_M\",\"mirror\":{\"name\":\"KV_X\"}}"
+                                : "{\"name\":\"X_M\",\"mirror\":{\"name\":\"X\"}}");
+    plan_world_config(name, "rg1-n1", NULL, "s", config);
+}
+
+static void put_worker(uint64_t floor, int64_t redelivered)
+{
+    struct event worker = {
+        .type = EVT_CONSUMER,
+        .u.consumer = {
+            .server = "rg1-n1",
+            .cluster = "rg1",
+            .account = "APP",
+            .stream = "X",
+            .consumer = "w",
+            .is_leader = true,
+            .ack_seq = floor,
+            .delivered_seq = floor,
+            .redelivered = redelivered,
+            .has_redelivered = true,
+            .raw = "{\"durable_name\":\"w\",\"ack_policy\":\"explicit\",\"max_deliver\":3}"}};
+    world_post(&world, &worker);
+}
+
+static void save(const char *sample)
+{
+    struct plan_holes *row = &saved[facts.hole_count++];
+    *row = (struct plan_holes){.account_key = "APP", .sample = json_span_text(sample)};
+    memcpy(row->mirror, mirror_name, strlen(mirror_name) + 1);
+}
+
+static void fail_over(void)
+{
+    world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = false;
+    world_conn(&world, "rg1", CONN_LOST);
+    world_seconds(&world, 20);
+    plan_destroy(plan);
+    plan = plan_make(world.model, &facts, &request, alloc_heap());
+    assert_false(plan->has_failed);
+    assert_true(plan->stream_count == 1 && plan->streams[0].naming.is_reclaimed);
+}
+
+static uint64_t value_of(const char *id, const char *name)
+{
+    return json_u64(json_span_text(plan_step_value(plan_world_step(plan, id), name)), "");
+}
+
+static uint64_t recorded(const char *path)
+{
+    return json_u64(json_span_text(plan->streams[0].record), path);
+}
+
+static bool has_steps(const char *ids)
+{
+    return strstr(plan_world_ids(plan), ids) != NULL;
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    world.version = "2.15.2";
+    world.leader = 6;
+    world_seconds(&world, 5);
+    facts = (struct plan_facts){.is_dry = true, .holes = saved};
+    request = (struct plan_request){.verb = VERB_FAILOVER, .keeps_names = true};
+    return 0;
+}
+
+static int end(void **state)
+{
+    plan_destroy(plan);
+    plan = NULL;
+    return plan_world_end(state);
+}
+
+static void holes_are_erased_after_writes_return_and_before_the_copy(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", LIMITS), (struct held){5, 100, 90}, 100);
+    save(SAMPLE(3, 100, "\"holes\":[1,3,10,4]"));
+    fail_over();
+    assert_true(has_steps("verify.X holes.X trial.X"));
+    assert_int_equal(value_of("holes.X", HOLES_FROM), 5);
+    assert_int_equal(value_of("holes.X", HOLES_COUNT), 6);
+
+    request.keeps_removed = true;
+    fail_over();
+    assert_false(has_steps("holes"));
+    assert_int_equal(recorded("first_seq"), 0);
+}
+
+static void a_deleted_schedule_is_erased_before_the_promotion(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", LIMITS ",\"allow_msg_schedules\":true"), (struct held){1, 9, 8}, 9);
+    save(SAMPLE(1, 9, "\"holes\":[1,1]"));
+    fail_over();
+    assert_true(has_steps("holes-first.X ended-schedules.X"));
+}
+
+static void a_sample_needs_its_mirror_and_its_last_message(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", LIMITS), (struct held){1, 100, 90}, 90);
+    save(SAMPLE(1, 91, "\"holes\":[1,10]"));
+    fail_over();
+    assert_false(has_steps("holes"));
+    save(SAMPLE(1, 90, "\"holes\":[1,7]"));
+    fail_over();
+    assert_int_equal(value_of("holes.X", HOLES_COUNT), 7);
+
+    facts.hole_count = 0;
+    save("{\"created_ns\":9000000000,\"at_ns\":1,\"first_seq\":1,\"last_seq\":90,\"holes\":[1,7]}");
+    fail_over();
+    assert_false(has_steps("holes"));
+}
+
+static void an_origin_that_was_rolled_back_proves_no_removal(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", LIMITS), (struct held){1, 100, 90}, 100);
+    save(SAMPLE(1, 50, "\"holes\":[1,10]"));
+    for (int second = 0; second < 30; second++) {
+        world_second(&world);
+        put_stream("X_M", 3, (struct held){1, 100, 100});
+        put_stream("X", 0, (struct held){1, 50, 40});
+    }
+    fail_over();
+    assert_false(has_steps("holes"));
+}
+
+static void a_lagging_bucket_keeps_replaced_values_but_no_purged_ones(void **state)
+{
+    (void)state;
+    put_pair("KV_X", CONFIG("KV_X", BUCKET), (struct held){45, 100, 50}, 90);
+    fail_over();
+    assert_int_equal(recorded("first_seq"), 0);
+    save(SAMPLE(41, 90, "\"holes\":[]"));
+    fail_over();
+    assert_int_equal(recorded("first_seq"), 41);
+}
+
+static void a_purge_of_a_lagging_bucket_needs_no_sample(void **state)
+{
+    (void)state;
+    put_pair("KV_X", CONFIG("KV_X", BUCKET), (struct held){96, 100, 5}, 90);
+    fail_over();
+    assert_int_equal(recorded("first_seq"), 91);
+}
+
+static void a_bucket_whose_keys_were_all_replaced_keeps_its_old_values(void **state)
+{
+    (void)state;
+    put_pair("KV_X", CONFIG("KV_X", BUCKET), (struct held){11, 20, 10}, 10);
+    fail_over();
+    assert_int_equal(recorded("first_seq"), 0);
+}
+
+static void a_queue_without_given_up_jobs_erases_only_after_its_floor(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", QUEUE), (struct held){8, 100, 2}, 100);
+    put_worker(50, 0);
+    save(SAMPLE(8, 100, "\"holes\":[1,42,1,49],\"floors\":{\"w\":50}"));
+    fail_over();
+    assert_int_equal(value_of("holes.X", HOLES_COUNT), 49);
+    assert_null(plan_step_value(plan_world_step(plan, "consumer.X.w"), HOLES_GIVEN_UP_FROM));
+    assert_int_equal(recorded("given_up_until"), 0);
+}
+
+static void jobs_after_the_samples_floor_come_again_instead_of_being_dropped(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", QUEUE), (struct held){8, 20, 2}, 20);
+    put_worker(20, 2);
+    save(SAMPLE(8, 15, "\"holes\":[1,7],\"floors\":{\"w\":15}"));
+    fail_over();
+    assert_int_equal(value_of("consumer.X.w", HOLES_GIVEN_UP_FROM), 8);
+    assert_int_equal(value_of("consumer.X.w", "ack_seq"), 15);
+    assert_false(plan->streams[0].naming.leaves_given_up);
+}
+
+static void an_old_sample_leaves_given_up_jobs_to_the_reconcile(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", QUEUE), (struct held){8, 100, 2}, 100);
+    put_worker(100, 2);
+    save(SAMPLE(8, 15, "\"holes\":[1,7],\"floors\":{\"w\":15}"));
+    fail_over();
+    assert_int_equal(value_of("consumer.X.w", "ack_seq"), 100);
+    assert_int_equal(recorded("given_up_until"), 100);
+    assert_true(plan->streams[0].naming.leaves_given_up);
+}
+
+static void a_day_of_finished_jobs_does_not_delay_the_failover(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", QUEUE), (struct held){8, 900008, 1}, 900008);
+    put_worker(900008, 1);
+    save(SAMPLE(8, 900008, "\"holes\":[1,900000],\"floors\":{\"w\":900008}"));
+    fail_over();
+    assert_false(has_steps("holes"));
+    assert_null(plan_step_value(plan_world_step(plan, "consumer.X.w"), HOLES_GIVEN_UP_FROM));
+    assert_int_equal(recorded("given_up_until"), 900008);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(holes_are_erased_after_writes_return_and_before_the_copy),
+        TEST(a_deleted_schedule_is_erased_before_the_promotion),
+        TEST(a_sample_needs_its_mirror_and_its_last_message),
+        TEST(an_origin_that_was_rolled_back_proves_no_removal),
+        TEST(a_lagging_bucket_keeps_replaced_values_but_no_purged_ones),
+        TEST(a_purge_of_a_lagging_bucket_needs_no_sample),
+        TEST(a_bucket_whose_keys_were_all_replaced_keeps_its_old_values),
+        TEST(a_queue_without_given_up_jobs_erases_only_after_its_floor),
+        TEST(jobs_after_the_samples_floor_come_again_instead_of_being_dropped),
+        TEST(an_old_sample_leaves_given_up_jobs_to_the_reconcile),
+        TEST(a_day_of_finished_jobs_does_not_delay_the_failover),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
