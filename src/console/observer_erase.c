@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "farshore/actions/eraser.h"
+#include "farshore/actions/hole_sampler.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
@@ -23,6 +24,7 @@
 #include "farshore/connect/operator.h"
 #include "farshore/core/formats/lock_value.h"
 #include "farshore/core/formats/observer_warning.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/core/views/view.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_copies.h"
@@ -31,6 +33,7 @@
 
 #define REASON "the observer's copies.keep_deleted"
 #define CONFIRMATION "yes"
+#define SAMPLE_NS NS_PER_S     /* the caller's tick adds up to a second */
 #define RETRY_NS NS_PER_MINUTE /* after the logins could not be read */
 #define EARLY_SHOWN_NS (24 * 60 * NS_PER_MINUTE)
 
@@ -46,6 +49,7 @@ struct observer_erase {
     bool is_running; /* then the members after has_ended are the thread's */
     atomic_bool is_paused, has_ended;
     struct eraser *eraser;
+    struct hole_sampler *sampler;
     struct permit *permit;
     struct operator_link *link;
     struct eraser_mirror *mirrors;
@@ -53,7 +57,7 @@ struct observer_erase {
     struct strbuf info, warnings;
     char early[OBSERVER_WARNING_BYTES];
     struct err login_error;
-    int64_t due_ns;
+    int64_t due_ns, eraser_due_ns;
 };
 
 struct observer_erase *observer_erase_open(const struct config *config,
@@ -80,7 +84,7 @@ struct observer_erase *observer_erase_open(const struct config *config,
     if (!state_folder(ERASER_JOURNALS_FOLDER, self->folder, sizeof(self->folder))) {
         self->folder[0] = '\0';
     }
-    if ((self->eraser = eraser_open()) == NULL ||
+    if ((self->eraser = eraser_open()) == NULL || (self->sampler = hole_sampler_open()) == NULL ||
         permit_make(&self->permit, &grounds, NULL) != ST_OK) {
         observer_erase_close(self);
         return NULL;
@@ -129,7 +133,12 @@ static int64_t take_turn(struct observer_erase *self)
         .info = &self->info,
         .warnings = &self->warnings,
         .early = self->early};
-    return eraser_take_turn(self->eraser, &turn);
+    hole_sampler_take_turn(self->sampler, &turn);
+    if (clock_mono_ns() >= self->eraser_due_ns) {
+        int64_t pause_ns = eraser_take_turn(self->eraser, &turn);
+        self->eraser_due_ns = clock_mono_ns() + pause_ns;
+    }
+    return wide_least(SAMPLE_NS, self->eraser_due_ns - clock_mono_ns());
 }
 
 static void *turn_entry(void *context)
@@ -164,6 +173,7 @@ static void add_mirror(struct observer_erase *self, const struct model *model,
     text_copy(mirror->origin, sizeof(mirror->origin), surplus->origin);
     text_copy(mirror->origin_region, sizeof(mirror->origin_region), surplus->origin_region);
     mirror->digest = surplus->digest;
+    mirror->is_of_queue = surplus->is_of_queue;
 }
 
 static void take_hints(struct observer_erase *self, const struct model *model)
@@ -244,6 +254,7 @@ void observer_erase_close(struct observer_erase *self)
     }
     operator_close(self->link);
     eraser_close(self->eraser);
+    hole_sampler_close(self->sampler);
     permit_free(self->permit);
     file_close(self->cancel_fd);
     strbuf_destroy(&self->info);

@@ -23,6 +23,7 @@ struct eraser_mirror {
     char name[STREAM_NAME_BYTES], region[STREAM_NAME_BYTES];
     char origin[STREAM_NAME_BYTES], origin_region[STREAM_NAME_BYTES];
     uint64_t digest; /* changes with the messages of either stream */
+    bool is_of_queue;
 };
 
 struct eraser_turn {

@@ -442,6 +442,13 @@ static bool is_passed_job(const struct copying *copying, const struct stream_mes
     return false;
 }
 
+/* Of the replicated jobs, the failover has left out some that were given up. The folders still have them. */
+static bool reads_given_up(const struct copying *copying)
+{
+    return copying->options.imports != NULL && !copying->options.delivers &&
+           copying->record.given_up_until > 0;
+}
+
 static enum fs_status take_own(struct copying *copying, const struct stream_message *read,
                                bool is_bare, struct err *err)
 {
@@ -454,6 +461,11 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
         copying->needs_schedules = true;
         return err_set(err, ST_AGAIN, "the schedules of %s were not read",
                        copying->options.successor);
+    }
+    if (reads_given_up(copying) && message->seq <= copying->options.successor_seq &&
+        (message->seq > copying->record.given_up_until ||
+         !queue_has_given_up(json_span_buf(&copying->consumers), message->seq))) {
+        return ST_OK;
     }
     struct stream_message dated = *message;
     enum fs_status status = copying->options.is_tail_mirror
@@ -616,7 +628,8 @@ static void find_start(struct copying *copying, const struct queried_stream *own
         uint64_t start = tail_filter_start(&copying->filter, &own->state);
         copying->replicated_seq = start > 0 ? start - 1 : 0;
     } else {
-        copying->replicated_seq = copying->after_ns == 0 ? options->successor_seq : 0;
+        copying->replicated_seq =
+            copying->after_ns == 0 && !reads_given_up(copying) ? options->successor_seq : 0;
     }
     copying->stream_read = copying->replicated_seq;
 }

@@ -11,6 +11,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "actions/client/api_erase.h"
 #include "actions/steps/consumers/marker_pause.h"
 #include "actions/streams/stored_message.h"
 #include "farshore/base/clock.h"
@@ -110,6 +111,7 @@ static bool applies_to(struct json_span rule, const char *parking)
 /* The source's last sequence, and whether a marker can and must be published, or is there already. */
 struct ending {
     uint64_t last_seq;
+    uint64_t marker_seq; /* 0 unless a server has reported it */
     bool has_expired, has_marker, can_publish, allows_ttl, has_counters;
 };
 
@@ -162,6 +164,7 @@ static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, str
     out->has_expired = status == ST_END && look.copy.last_seq < out->last_seq;
     out->has_marker =
         status == ST_OK && json_is_text(json_span_buf(&reply->body), "message.subject", parking);
+    out->marker_seq = out->has_marker ? last.seq : 0;
     return status == ST_END ? ST_OK : status;
 }
 
@@ -182,9 +185,31 @@ static enum fs_status publish_marker(struct step_ctx *ctx, const char *parking,
     do {
         status = api_change(ctx->api, &ctx->right, &marker, reply, err);
     } while (status == ST_OK && reply->status == NATS_STATUS_NO_RESPONDERS && wait_retry(&wait));
+    ending->marker_seq = json_u64(json_span_buf(&reply->body), "seq");
     ending->has_marker = reply->outcome != OUTCOME_REFUSED;
     ending->last_seq += ending->has_marker ? 1 : 0;
     return status;
+}
+
+/* A purge would make a queue's consumers forget the jobs that they gave up, and the queue would drop those. */
+static enum fs_status remove_from_copy(struct step_ctx *ctx, const char *parking,
+                                       const struct ending *ending, struct api_reply *reply,
+                                       struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    const struct api_request request = {
+        .region = step_expect_region(step),
+        .subject = JS_SUBJECT(JS_MSG_DELETE, step->expect),
+        .body = JSON_BODY(JSON_UINT("seq", ending->marker_seq), JSON_BOOL("no_erase", true))};
+    if (ending->marker_seq > 0 && step_has_planned(ctx, "deletes_marker")) {
+        enum fs_status status = api_change(ctx->api, &ctx->right, &request, reply, err);
+        bool is_gone = reply->code == JS_ERR_NO_SEQUENCE || reply->code == JS_ERR_DELETE_FAILED;
+        reply->outcome = is_gone ? OUTCOME_OK : reply->outcome;
+        if (status != ST_OK || reply->outcome == OUTCOME_OK) {
+            return status;
+        }
+    }
+    return purge(ctx, request.region, step->expect, parking, reply, err);
 }
 
 /* Publish the marker unless it is there, and remove it once the mirror has it. */
@@ -205,7 +230,7 @@ static enum fs_status pass_marker(struct step_ctx *ctx, const char *parking, str
     /* The filter matches only markers. The source is purged last, because a resume looks there to
      * see that the mirror may still have one. If the run dies before this purge, the pause can end
      * first, and the mirror's consumers then deliver the marker. */
-    status = purge(ctx, step_expect_region(step), step->expect, parking, reply, err);
+    status = remove_from_copy(ctx, parking, ending, reply, err);
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED || ending->allows_ttl) {
         return status;
     }

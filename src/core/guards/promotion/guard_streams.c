@@ -12,6 +12,7 @@
 
 #include "core/guards/consumers/guard_in_flight.h"
 #include "core/health/mirrors/origin_break.h"
+#include "core/plan/names/plan_holes.h"
 #include "core/util/versions.h"
 #include "farshore/core/events/handover.h"
 #include "farshore/core/formats/pair_notes.h"
@@ -419,7 +420,9 @@ static bool has_recent_floor(const struct model *model, const struct plan_stream
     const struct stream_row *origin = &model->streams[at];
     int64_t after_floor =
         wide_signed(origin->last_seq) - wide_signed(last_acked_seq(model, origin));
-    return origin->first_seq > 0 && wide_add(after_floor, -origin->msgs) <= OUT_OF_ORDER_MOST;
+    int64_t erased = wide_signed(json_u64(json_span_text(stream->record), HOLES_ERASED));
+    return origin->first_seq > 0 &&
+           wide_minus(wide_add(after_floor, -origin->msgs), erased) <= OUT_OF_ORDER_MOST;
 }
 
 /* True if the step to check comes after the stream's FILL, before which this guard was checked too. */
