@@ -356,6 +356,7 @@ static void take_queue(struct listener *listener, const struct held_queue *held)
         strbuf_reset(&queue->config);
         strbuf_put(&queue->config, held->config);
         hold_keeper_note_model(&queue->keeper, held, queue->seen_ns);
+        serve(queue);
     }
 }
 

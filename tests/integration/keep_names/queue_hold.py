@@ -170,6 +170,7 @@ def failover(farshore):
         site.wait_until_saved("SMALL")
         site.kill("east")
         site.finish("failover", waive=["G33:*", "G54:SMALL"], retry_on=AFTER_LOSS)
+        site.wait_until_held()  # or the audit might not receive the acknowledgement
         check("the failover keeps the waiting job", site.work() == ["waits in the failover"])
         check("the new queue has one window and a hold", site.consumers() == [HOLD, "runner", "window"], site.consumers())
         check("the small queue is created empty", site.region_of("SMALL") == "west" and site.consumers("SMALL") == ["runner"])

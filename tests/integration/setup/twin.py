@@ -6,12 +6,13 @@ Usage: twin.py FARSHORE [SEED [ROUNDS]]
 Two equal deployments of two regions of three run the seeded applications in twin_app. One of them has been set up by the commands of
 docs/start/setup.md. A round takes about 5 s.
 
-A mirror acknowledges a second after the last job, and a delete at that moment can precede the hold. With a SEED, releases come at any
-moment, so that race can fail the test. Without one, each waits until the acknowledgement has passed.
+A delete can precede the hold, so that the mirror takes jobs. That passes only if JOBS TAKEN is raised, and `requeue` returns them all.
+With a SEED, that alarm without a lost job fails too. Without one it does not, because a starved observer raises it to be safe.
 """
 import collections
 import concurrent.futures
 import itertools
+import json
 import os
 import pathlib
 import shutil
@@ -27,9 +28,10 @@ from servers import die_with_parent
 
 SEED = sys.argv[2] if len(sys.argv) > 2 else "1"
 ROUNDS = sys.argv[3] if len(sys.argv) > 3 else "8"
-QUIET_BEFORE_RELEASE = "0s" if len(sys.argv) > 2 else "2.5s"
 ROUND_TRIP_S = 0.03
 BILLING_BYTES = 30_000_000  # less than the application writes in seven rounds, and over ten times what it keeps
+HELD, HOLD = ("JOBS", "PRINTS"), "FARSHORE_HOLD"
+PARKED_FLOOR, UNAUDITED = 2**50, 2  # as in queue_hold.c
 MIRRORED = {"shop": ("JOBS", "PRINTS", "KV_CARTS", "KV_FLAGS", "EVENTS", "CLICKS"), "billing": ("OBJ_REPORTS",)}
 
 
@@ -45,8 +47,8 @@ class Site(Distant, manual_steps.Site):
     def play(self, command):
         """Returns each application's observations."""
         program = go_programs.build(pathlib.Path(__file__).with_name("twin_app"))
-        done = subprocess.run([program, command, SEED, ROUNDS, self.urls("rg1")[0], self.urls("rg2")[0], self.ca, self.dir,
-                               QUIET_BEFORE_RELEASE], capture_output=True, text=True, preexec_fn=die_with_parent, check=False)
+        done = subprocess.run([program, command, SEED, ROUNDS, self.urls("rg1")[0], self.urls("rg2")[0], self.ca, self.dir],
+                              capture_output=True, text=True, preexec_fn=die_with_parent, check=False)
         check(f"the applications end their {command}", done.returncode == 0, done.stderr)
         observations = collections.defaultdict(list)
         for line in done.stdout.splitlines():
@@ -69,6 +71,40 @@ def install(site):
     retry("a running observer", lambda: "observer: on" in site.reader.shell("farshore status").stdout)
 
 
+def jobs_in(observation):
+    """From "JOBS lost [3 4]"."""
+    return set(observation.partition("[")[2].rstrip("]").split())
+
+
+def alarmed_queues(site):
+    alarms = json.loads(site.reader.shell("farshore status --json | tail -n 1").stdout)["stream_alarms"]
+    return {alarm["stream"]: alarm["account"] for alarm in alarms if alarm["kind"] == "JOBS TAKEN"}
+
+
+def are_releases_audited(site):
+    floors = [site.api("shop", "rg1", f"CONSUMER.INFO.{queue}.{HOLD}")["ack_floor"]["stream_seq"] for queue in HELD]
+    return all(floor >= PARKED_FLOOR and not floor & UNAUDITED for floor in floors)
+
+
+def recover_jobs(site, without, installed):
+    """Does what the alarm asks for. The workers of such a queue have got its jobs in another order, so that is not compared."""
+    retry("the audit of the last releases", lambda: are_releases_audited(site))
+    losing = set()
+    for application, observations in installed.items():
+        queue = observations[-1].partition(" lost [")[0]
+        if queue not in HELD or not (lost := jobs_in(observations[-1])):
+            continue
+        losing.add(queue)
+        account = retry(f"JOBS TAKEN after {observations[-1]}", lambda name=queue: alarmed_queues(site).get(name), 60)
+        done = site.reader.shell(f"farshore requeue {account}/{queue} --yes")
+        returned = jobs_in(site.play("drain")[application][0])
+        check(f"`requeue` returns the {len(lost)} jobs that the mirror of {queue} took", lost <= returned, lost - returned, done.stdout)
+        for twin in (without, installed):
+            twin[application] = [line for line in twin[application][:-1] if not line.startswith("took ")]
+    if len(sys.argv) > 2:
+        expect("no other queue has JOBS TAKEN", alarmed_queues(site).keys() <= losing)
+
+
 def compare(without, installed):
     check("both deployments ran the same applications", len(without) > 1 and without.keys() == installed.keys(), installed.keys())
     for application, wanted in without.items():
@@ -84,7 +120,9 @@ def main():
     with Site(nsc) as installed:
         install(installed)
         with Site(nsc) as without, concurrent.futures.ThreadPoolExecutor() as threads:
-            compare(*threads.map(Site.play_day, (without, installed)))
+            days = list(threads.map(Site.play_day, (without, installed)))
+        recover_jobs(installed, *days)
+        compare(*days)
         observer = installed.reader.machines["monitor"]
         for log in pathlib.Path(observer.root).glob("*.log"):
             print(log.read_text(encoding="utf-8"))

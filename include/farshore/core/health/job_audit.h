@@ -33,8 +33,9 @@ struct job_audit {
     enum audit_step step;
     uint32_t turn; /* a reply to a request of an earlier turn is ignored */
     int64_t due_mono_ns, round_mono_ns;
-    bool is_wanted;  /* another round */
-    bool is_suspect; /* a missing job would count as taken */
+    bool is_baseline; /* this round is the first, and has begun before any release */
+    bool is_wanted;   /* another round */
+    bool is_suspect;  /* a missing job would count as taken */
     int64_t suspect_mono_ns;
 };
 

@@ -51,7 +51,7 @@ const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names
     X(RECREATED, "recreated", LOSS, "recreated",                                                   \
       "{s} was deleted and created again: {m} has the old stream's messages under its sequences",  \
       "run `farshore setup --mirrors --yes`, which saves its old mirror as a snapshot and replaces " \
-      "it; back up and delete a mirror that farshore did not create first")                        \
+      "it; if farshore did not create that mirror, " RECREATE_MIRROR)                              \
     X(ROLLED_BACK, "rolled-back", LOSS, "rolled back",                                             \
       "{s} lost its newest messages: {m} has them, and not those written in their place",          \
       RECREATE_MIRROR)                                                                             \

@@ -4,7 +4,8 @@
  * Why:   any acknowledgement can remove a job that no consumer needs, and so can the servers' periodic
  *        check. The queue's leader decides that from its own replicas of the consumers, which no reply
  *        shows. So no comparison of times can prove that a hold came soon enough.
- * Rules: a missing job is excused only by a list that was requested after it was found missing.
+ * Rules: a missing job is excused only by a list that was requested after it was found missing,
+ *        unless it was gone before the audit began.
  * See:   hold_keeper.c; tests/unit/core/health/mirrors/test_job_audit.c
  */
 #include "farshore/core/health/job_audit.h"
@@ -147,6 +148,9 @@ enum audit_step job_audit_next(struct job_audit *audit, int64_t mono_ns)
         audit->round_mono_ns = mono_ns;
         enter(audit, AUDIT_INFO, mono_ns);
     }
+    if (audit->step == AUDIT_INFO) {
+        audit->is_baseline = audit->created_ns == 0 && !audit->is_suspect;
+    }
     audit->due_mono_ns = mono_ns + (audit->step != AUDIT_IDLE ? RETRY_NS : 0);
     return audit->step;
 }
@@ -157,15 +161,14 @@ void job_audit_note_info(struct job_audit *audit, uint32_t turn, const struct st
     if (turn != audit->turn || !info->has_state || !info->has_created || !info->is_led) {
         return;
     }
-    bool is_new = info->created_ns != audit->created_ns;
-    if (is_new && audit->created_ns != 0) { /* another queue, whose sequences begin again */
+    if (audit->created_ns != 0 && audit->created_ns != info->created_ns) { /* another queue */
         strbuf_reset(&audit->fates);
         audit->base_seq = 1;
     }
     audit->created_ns = info->created_ns;
     audit->first_seq = info->state.first_seq;
     audit->gaps = info->num_deleted;
-    if (is_new && !audit->is_suspect) {
+    if (audit->is_baseline) { /* its gaps may be far from job 1 */
         settle(audit);
     }
     if (audit->step == AUDIT_INFO && audit->gaps > 0 && audit->gaps <= JOB_AUDIT_GAPS_MOST) {
@@ -178,6 +181,9 @@ void job_audit_note_info(struct job_audit *audit, uint32_t turn, const struct st
         note_gap(audit, json_u64(gaps.item, ""));
     }
     audit->is_incomplete = audit->is_incomplete || listed < audit->gaps;
+    if (audit->is_baseline) {
+        settle(audit);
+    }
     enter(audit, AUDIT_LIST, mono_ns + (has_missing(audit) ? LATE_ACK_NS : 0));
 }
 

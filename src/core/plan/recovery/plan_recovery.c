@@ -205,6 +205,19 @@ static struct plan_step *add_copy(struct plan_ctx *ctx, const struct plan_stream
     return step;
 }
 
+/* The server's count for a queue includes its hold, and a window for each of its copies. */
+static int64_t count_readers(const struct model *model, const struct stream_row *row)
+{
+    int64_t count = row->consumers - (row->taken.hold_at_ns != 0 ? 1 : 0), listed = 0;
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        count -= row->traits.drops_consumed ? 1 : 0;
+    }
+    for (uint32_t i = row->first_consumer; i != ROW_NONE; i = model->consumers[i].next) {
+        listed++;
+    }
+    return wide_later(count, listed);
+}
+
 /*
  * A copy is a new message, so consumers get it again. For a stream that was created empty that is its whole
  * history. These are only bounds, because a watcher sends messages only to a run, which decides for each.
@@ -214,16 +227,17 @@ static void mark_finished(struct plan_ctx *ctx, struct plan_stream *stream,
 {
     struct plan *plan = ctx->plan;
     const struct stream_row *row = plan_row_named(ctx->model, stream->account, stream->origin);
-    if (row == NULL || row->consumers <= 0 || stream_is_bucket(stream->origin)) {
+    int64_t readers = row != NULL ? count_readers(ctx->model, row) : 0;
+    if (readers <= 0 || stream_is_bucket(stream->origin)) {
         return;
     }
     /* A folder lacks the consumers that were in memory or on other servers, and an older export all. */
-    int64_t repeats = row->consumers <= finished->consumers ? finished->by_any : finished->messages;
+    int64_t repeats = readers <= finished->consumers ? finished->by_any : finished->messages;
     step_add_number(plan, step, PLAN_REPEATS, (uint64_t)wide_count(repeats));
     if (repeats <= 0 || home_marker_origin(stream->mirror) == NULL) {
         return;
     }
-    stream->replays_to = row->consumers == 1 && row->first_consumer != ROW_NONE
+    stream->replays_to = readers == 1 && row->first_consumer != ROW_NONE
                              ? plan_keep(plan, ctx->model->consumers[row->first_consumer].name)
                              : "all its consumers";
     if (ctx->request->skips_finished && finished->by_all > 0) {

@@ -1,6 +1,8 @@
 // Seeded nats.go applications that print what they observe, so that twin.py can compare two deployments.
 //
-// Usage: twin_app declare|day SEED ROUNDS PRIMARY_URL STANDBY_URL CA CREDS_FOLDER QUIET_BEFORE_RELEASE
+// Usage: twin_app declare|day|drain SEED ROUNDS PRIMARY_URL STANDBY_URL CA CREDS_FOLDER
+//
+// "drain" takes the jobs that are left in the queues.
 //
 // Each line of the output is an application's name, a tab and one observation. What an application does depends only on the seed.
 package main
@@ -91,9 +93,19 @@ func main() {
 			row.declare(p)
 			continue
 		}
+		q, isQueue := row.application.(*queue)
+		if os.Args[1] == "drain" {
+			if isQueue {
+				p.observe("%s has %v", q.stream, q.drain(p))
+			}
+			continue
+		}
 		running.Go(func() {
 			for range rounds {
 				row.playRound(p)
+			}
+			if isQueue {
+				q.endDay(p)
 			}
 		})
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"slices"
 	"strconv"
 	"time"
@@ -52,7 +51,6 @@ func (q *queue) playRound(p *pod) {
 	p.pause(time.Second)
 	q.work(p, p.random.Intn(q.waiting+1))
 	p.pause(2 * time.Second)
-	time.Sleep(must(time.ParseDuration(os.Args[8])))
 	q.release(p)
 	q.work(p, q.waiting-p.random.Intn(1+q.waiting/2))
 }
@@ -105,6 +103,30 @@ func (q *queue) work(p *pod, count int) {
 	}
 	q.waiting -= count
 	p.observe("took %d of %d jobs: %v", len(taken), count, taken)
+}
+
+// Finishes the jobs that wait, and returns their numbers.
+func (q *queue) drain(p *pod) []int {
+	consumer := must(p.primary.Consumer(ctx, q.stream, "worker"))
+	var numbers []int
+	for range consumer.CachedInfo().NumPending {
+		message := must(consumer.Next(jetstream.FetchMaxWait(patience)))
+		numbers = append(numbers, must(strconv.Atoi(string(message.Data()))))
+		mustSucceed(message.DoubleAck(ctx))
+	}
+	return numbers
+}
+
+func (q *queue) endDay(p *pod) {
+	left := q.drain(p)
+	var lost []int
+	for number := 1; number <= q.published; number++ {
+		isFinished := slices.ContainsFunc(q.finished, func(job finishedJob) bool { return job.number == number })
+		if !isFinished && number != q.postponed && !slices.Contains(left, number) {
+			lost = append(lost, number)
+		}
+	}
+	p.observe("%s lost %v", q.stream, lost)
 }
 
 func (q *queue) judgeRepeat(p *pod, index int) {

@@ -156,6 +156,20 @@ static void too_many_gaps_are_not_requested_and_prove_nothing(void **state)
     assert_true(finds_taken(100, JOB_AUDIT_GAPS_MOST + 1, ""));
 }
 
+static void the_first_round_is_a_baseline_only_if_it_has_begun_before_a_release(void **state)
+{
+    for (int is_late = 0; is_late < 2; is_late++) {
+        (void)end(state);
+        job_audit_init(&audit, alloc_heap());
+        audit.is_suspect = is_late;
+        assert_int_equal(job_audit_next(&audit, now_ns), AUDIT_INFO);
+        job_audit_suspect(&audit, now_ns);
+        answer_info(50000000, 1, "");
+        answer_info(50000000, 1, "50000001");
+        assert_int_equal(show_workers(true), is_late);
+    }
+}
+
 static void a_recreated_queue_does_not_inherit_finished_jobs(void **state)
 {
     (void)state;
@@ -177,6 +191,7 @@ int main(void)
         TEST(a_removal_that_shows_only_in_a_later_round_is_found),
         TEST(a_slow_reply_does_not_end_the_suspicion),
         TEST(too_many_gaps_are_not_requested_and_prove_nothing),
+        TEST(the_first_round_is_a_baseline_only_if_it_has_begun_before_a_release),
         TEST(a_recreated_queue_does_not_inherit_finished_jobs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
