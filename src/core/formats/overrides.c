@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -179,6 +180,54 @@ void overrides_record_limits(struct json_span before, struct strbuf *config)
     store_record(&record, config);
 }
 
+/* ---- room for a step's own messages ---- */
+
+/* These have their own keys, because the value to return to may itself be an override. */
+static const struct {
+    const char *key, *field;
+} rooms[] = {{"room_msgs", "max_msgs"},
+             {"room_per_subject", "max_msgs_per_subject"},
+             {"room_bytes", "max_bytes"}};
+
+void overrides_add_room(struct overrides_room room, struct strbuf *config)
+{
+    const uint64_t more[] = {room.msgs, room.per_subject, room.bytes};
+    struct strbuf record;
+    read_record(json_span_buf(config), config->alloc, &record);
+    for (size_t i = 0; i < ARRAY_COUNT(rooms); i++) {
+        uint64_t own = json_u64(json_span_buf(config), rooms[i].field);
+        if (own > 0 && own < INT64_MAX / 2 && more[i] > 0) {
+            struct json_span entry = json_span_text(
+                JSON_BODY(JSON_UINT("set", own + more[i]), JSON_UINT(rooms[i].field, own)));
+            set_member(config, rooms[i].field, json_get(entry, "set"));
+            set_member(&record, rooms[i].key, entry);
+        }
+    }
+    store_record(&record, config);
+}
+
+bool overrides_remove_room(struct strbuf *config)
+{
+    struct strbuf record;
+    bool has_room = false;
+    read_record(json_span_buf(config), config->alloc, &record);
+    for (size_t i = 0; i < ARRAY_COUNT(rooms); i++) {
+        const char *key = rooms[i].key, *field = rooms[i].field;
+        struct json_span entry = find_entry(&record, key, json_u64(json_span_buf(config), field));
+        if (json_u64(entry, field) > 0) {
+            set_member(config, field, json_get(entry, field));
+        }
+        has_room = has_room || json_has(json_span_buf(&record), key);
+        set_member(&record, key, json_span(NULL, 0));
+    }
+    if (has_room) {
+        store_record(&record, config);
+    } else {
+        strbuf_destroy(&record);
+    }
+    return has_room;
+}
+
 /* ---- the review ---- */
 
 struct review_ctx {
@@ -201,7 +250,7 @@ static void list_field(struct strbuf *list, struct json_span object, const char 
 /* A lower limit removes the excess, so half of it must be free for what arrives before the update. */
 static void review_limit(struct review_ctx *ctx, const char *field, uint64_t held)
 {
-    struct json_span config = ctx->info->config.raw;
+    struct json_span config = json_span_buf(&ctx->out->config);
     struct json_span entry = find_entry(&ctx->record, field, json_u64(config, field));
     uint64_t own = json_u64(entry, field);
     if (own > 0 && ctx->info->has_state && held <= own / 2) {
@@ -256,6 +305,9 @@ bool overrides_review(const struct stream_info *info, const struct fs_alloc *all
     read_record(config, alloc, &ctx.record);
     read_record(json_span(NULL, 0), alloc, &ctx.remaining);
 
+    if (overrides_remove_room(&out->config)) {
+        strbuf_put(&out->obsolete, "the higher limits of an interrupted run");
+    }
     review_limit(&ctx, "max_msgs", info->state.messages);
     review_limit(&ctx, "max_bytes", info->state.bytes);
     for (struct json_list list = json_list(config, "sources"); json_list_object(&list);) {

@@ -1,7 +1,7 @@
 /*
  * overrides.h - values that a run has put into an owner's stream config, and that are needed only for a time.
  *
- * They are a source's `opt_start_seq`, and a raised `max_msgs` or `max_bytes`. The update that sets one also
+ * They are a source's `opt_start_seq`, and raised limits. The update that sets one also
  * records it, with the owner's value, in the stream's metadata. A value counts as farshore's only while it
  * equals the recorded one, so whatever the owner has set before or since is never removed.
  *
@@ -23,6 +23,16 @@ void overrides_record_starts(struct json_span before, struct strbuf *config);
 
 /* Record in `config` each limit that differs from that in the config `before`. */
 void overrides_record_limits(struct json_span before, struct strbuf *config);
+
+/* By how much a step raises a stream's limits, so that its own messages displace no others. */
+struct overrides_room {
+    uint64_t msgs, per_subject, bytes;
+};
+
+/* Raise those of the limits that `config` has, and record that. */
+void overrides_add_room(struct overrides_room room, struct strbuf *config);
+/* Undo that, whichever process did it. False, with `config` unchanged, if it has no such record. */
+bool overrides_remove_room(struct strbuf *config);
 
 /* The lists are for people, as in "max_msgs 12, opt_start_seq 51 of the source ORDERS", and may be empty. */
 struct overrides_review {

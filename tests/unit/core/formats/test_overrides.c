@@ -135,6 +135,26 @@ static void a_stored_record_is_read(void **state)
     assert_string_equal(obsolete_with(LINK("\"seq\":51")), "opt_start_seq 51 of the source A");
 }
 
+static void room_returns_to_an_earlier_override_and_not_over_the_owners_change(void **state)
+{
+    (void)state;
+    owner_sets("max_msgs", "4");
+    owner_sets("max_bytes", "900");
+    run_sets("max_msgs", "6");
+    overrides_add_room((struct overrides_room){10, 10, 100}, &config);
+    assert_int_equal(stream_config_of_text(config.text).max_msgs, 16);
+    assert_int_equal(stream_config_of_text(config.text).max_msgs_per_subject, 0);
+    assert_string_equal(obsolete_with(HOLDS(6, 9)), "the higher limits of an interrupted run");
+    assert_string_equal(review.needed.text, "max_msgs 6");
+    assert_int_equal(stream_config_of_text(review.config.text).max_bytes, 900);
+    owner_sets("max_bytes", "2000");
+    assert_true(overrides_remove_room(&config));
+    assert_int_equal(stream_config_of_text(config.text).max_msgs, 6);
+    assert_int_equal(stream_config_of_text(config.text).max_bytes, 2000);
+    assert_false(overrides_remove_room(&config));
+    assert_string_equal(obsolete_with(HOLDS(1, 9)), "max_msgs 6");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -145,6 +165,7 @@ int main(void)
         TEST(a_start_without_a_matching_record_is_only_named),
         TEST(each_limit_returns_when_half_of_it_is_free),
         TEST(a_stored_record_is_read),
+        TEST(room_returns_to_an_earlier_override_and_not_over_the_owners_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
