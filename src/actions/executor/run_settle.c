@@ -112,12 +112,16 @@ static void settle_reclaim(struct settle_ctx *ctx, const struct lane *lane,
         move_state(strategy, &pair->stream_now, &pair->mirror_now, lane->interim, lane->goal);
     unsigned left = life_path(strategy, VERB_FAILOVER, state).steps, group = STEPS_PROMOTE;
     bool is_failed_back = state == LIFE_PROTECTED && has_erased(ctx, lane);
+    bool is_unopened = move_is_being_filled(json_span_text(pair->stream_now.config));
     const struct plan_step *before = NULL;
     for (size_t i = lane->first; i != RUN_NONE; before = &ctx->steps[i], i = next_of(ctx, i)) {
         group = group_of(&ctx->steps[i], before, group);
         /* An application's update also swaps the streams, and leaves these steps undone. */
         bool is_own_work = ctx->steps[i].kind == DO_UNRESERVE || ctx->steps[i].kind == DO_ADOPT ||
                            ctx->steps[i].kind == DO_UNBRIDGE;
+        /* A copy that has stopped mirroring for its ids counts as swapped too. */
+        is_own_work = is_own_work || (group == STEPS_SWAP && ctx->steps[i].kind == DO_FILL) ||
+                      (is_unopened && ctx->steps[i].kind == DO_PROMOTE && group == STEPS_SWAP);
         if (is_failed_back || (left != 0 && (left & (is_own_work ? STEPS_REMOVE : group)) == 0)) {
             set_done(ctx, i);
         } else if (ctx->is_fetched && life_is(state, LIFE_HALFWAY) && group == STEPS_SWAP) {

@@ -473,6 +473,13 @@ static bool is_in_span(const struct copy_index *index, uint64_t at_ms)
     return index->has_large;
 }
 
+/* A failover may have moved the last replicated message behind its gap. That is no newer write. */
+static bool was_replicated(const struct copy_index *index, const struct stream_message *message)
+{
+    uint64_t moved_from = copy_moved_from(message);
+    return (moved_from > 0 ? moved_from : message->seq) <= index->options.successor_seq;
+}
+
 static void note_subject(struct copy_index *index, const struct stream_message *message,
                          size_t found)
 {
@@ -488,7 +495,7 @@ static void note_subject(struct copy_index *index, const struct stream_message *
     }
     if (found > 0) {
         subject->copied = found > subject->copied ? (uint32_t)found : subject->copied;
-    } else if (message->seq > index->options.successor_seq && at_ms > subject->newest_ms &&
+    } else if (!was_replicated(index, message) && at_ms > subject->newest_ms &&
                /* a marker only expires an older value */
                stream_message_header(message, COPY_MARKER) == NULL) {
         subject->newest_ms = at_ms;
@@ -518,7 +525,7 @@ void copy_index_compare(struct copy_index *index, const struct stream_message *m
         find_subject(index, message->subject)->hash == 0) {
         return;
     }
-    bool is_replicated = message->seq <= index->options.successor_seq;
+    bool is_replicated = was_replicated(index, message);
     if (is_bare && !is_replicated && needs_payload(index, id, at_ms)) {
         bool is_first = index->again_first == 0 || message->seq < index->again_first;
         index->again_first = is_first ? message->seq : index->again_first;
@@ -532,8 +539,9 @@ void copy_index_compare(struct copy_index *index, const struct stream_message *m
     if (index->options.keeps_newest) {
         note_subject(index, message, found);
     }
-    if (!is_replicated && conditions_exist(index->options.conditions)) {
-        bool is_foreign = found == 0 && !copy_is_by_server(message) &&
+    if (message->seq > index->options.successor_seq &&
+        conditions_exist(index->options.conditions)) {
+        bool is_foreign = found == 0 && !is_replicated && !copy_is_by_server(message) &&
                           !subject_is_parking(message->subject, strlen(message->subject));
         conditions_note(index->options.conditions, message->subject, message->seq, is_foreign);
     }

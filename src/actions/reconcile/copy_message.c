@@ -19,6 +19,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/carry.h"
 
 #define PREFIX_BYTES 12 /* "NATS/1.0\r\n", and an empty line */
 #define BETWEEN_BYTES 4 /* ": " and "\r\n" of a header */
@@ -28,10 +29,11 @@ void copy_make_id(const char *stream, uint64_t seq, char out[COPY_ID_BYTES])
     (void)snprintf(out, COPY_ID_BYTES, "recon:%s:%" PRIu64, stream, seq);
 }
 
-static bool is_left_out(const char *name)
+bool copy_leaves_out(const char *name)
 {
-    static const char *const names[] = {"Nats-Stream-Source",   "Nats-Rollup", "Nats-Msg-Size",
-                                        "Nats-Counter-Sources", COPY_OF,       COPY_CONFLICT_MARK};
+    static const char *const names[] = {
+        "Nats-Stream-Source", "Nats-Rollup", "Nats-Msg-Size", "Nats-Counter-Sources", COPY_OF,
+        COPY_CONFLICT_MARK,   CARRY_MOVED};
     static const char *const families[] = {"Nats-Expected-", "Nats-Batch-", "Nats-Trace-"};
     for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         if (strcasecmp(name, names[i]) == 0) {
@@ -53,7 +55,7 @@ bool copy_has_room(const struct stream_message *message, const char *stream, siz
     copy_make_id(stream, message->seq, id);
     size_t bytes = PREFIX_BYTES + message->length + strlen(COPY_ID) + strlen(id) + BETWEEN_BYTES;
     for (size_t at = 0; stream_message_next(message, &at, &name, &value);) {
-        bytes += is_left_out(name) ? 0 : strlen(name) + strlen(value) + BETWEEN_BYTES;
+        bytes += copy_leaves_out(name) ? 0 : strlen(name) + strlen(value) + BETWEEN_BYTES;
     }
     return most_bytes == 0 || bytes <= most_bytes;
 }
@@ -108,7 +110,7 @@ void copy_put_headers(const struct stream_message *message, const char *stream, 
     char id[COPY_ID_BYTES];
     const char *name = NULL, *value = NULL;
     for (size_t at = 0; stream_message_next(message, &at, &name, &value);) {
-        if (!is_left_out(name) && !(is_renamed && strcasecmp(name, COPY_ID) == 0)) {
+        if (!copy_leaves_out(name) && !(is_renamed && strcasecmp(name, COPY_ID) == 0)) {
             copy_put_header(out, name, value);
         }
     }
@@ -147,6 +149,17 @@ bool copy_make_republished_id(const struct stream_message *message, char out[COP
     }
     copy_make_id(stream, seq, out);
     return true;
+}
+
+/* An application may pass a message's headers on, so the header counts only under the sequence that it names. */
+uint64_t copy_moved_from(const struct stream_message *message)
+{
+    const char *value = stream_message_header(message, CARRY_MOVED);
+    const char *space = value != NULL ? strchr(value, ' ') : NULL;
+    uint64_t from = 0, to = 0;
+    bool is_read = space != NULL && number_parse_u64(value, (size_t)(space - value), &from) &&
+                   number_parse_u64(space + 1, strlen(space + 1), &to);
+    return is_read && to == message->seq && from < to ? from : 0;
 }
 
 bool copy_is_by_server(const struct stream_message *message)

@@ -18,6 +18,9 @@
 /* The id of a copy whose original has none. */
 void copy_make_id(const char *stream, uint64_t seq, char out[COPY_ID_BYTES]);
 
+/* True for a header that directs how a message is stored, and that no copy gets. */
+bool copy_leaves_out(const char *name);
+
 /* True if that id fits into the message. most_bytes limits headers plus payload, unless 0. */
 bool copy_has_room(const struct stream_message *message, const char *stream, size_t most_bytes);
 
@@ -43,6 +46,9 @@ int64_t copy_expires_ns(const struct stream_message *message, int64_t max_age_ns
 
 /* If a stream's republish delivered the message, the id that the copy of its original gets. */
 bool copy_make_republished_id(const struct stream_message *message, char out[COPY_ID_BYTES]);
+
+/* The earlier sequence of a message that a failover has moved to its stream's end; otherwise 0. */
+uint64_t copy_moved_from(const struct stream_message *message);
 
 /* True for a message that a server generated: a delete marker or a scheduled message. The successor
  * generates its own, so these are not copied. */

@@ -209,6 +209,7 @@ static enum fs_status query_record(struct copying *copying, struct err *err)
                                              copying->recorded_in, true, &mirror, &why);
     if (status == ST_OK || status == ST_NOT_FOUND) {
         copying->has_mirror = status == ST_OK;
+        copying->mirror_created_ns = mirror.created_ns;
         copying->has_record = tail_record_read_any(json_span_buf(&config), &copying->record);
         if (options->delivers && copying->has_record) {
             options->successor_seq = copying->record.after_seq;

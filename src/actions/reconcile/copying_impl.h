@@ -24,7 +24,8 @@ struct copying {
     struct strbuf headers;     /* backs the result of copying_identify() */
     struct tail_record record; /* as the mirror has it */
     bool has_record, has_mirror;
-    uint64_t mirrored_last; /* the highest of the origin's sequences in a tail mirror */
+    int64_t mirror_created_ns; /* which was after the name swap */
+    uint64_t mirrored_last;    /* the highest of the origin's sequences in a tail mirror */
     int64_t max_age_ns;
     const char *read_region;          /* whose connection reads the fenced stream */
     struct copy_index *index;         /* NULL before the first comparison */

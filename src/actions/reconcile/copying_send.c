@@ -55,6 +55,7 @@
 
 struct flight {
     uint64_t number, seq;
+    int64_t at_ns;
     size_t bytes;
     char *key; /* in a bucket, or where messages have conditions: the subject */
     struct condition condition;
@@ -99,10 +100,25 @@ static void take_last_value(struct sender *sender, const struct nats_event *part
     }
 }
 
-/* ST_AGAIN: the message's key has changed since the comparison. */
-static enum fs_status handle_ack(struct sender *sender, const struct nats_event *part, uint64_t seq,
-                                 const char *key, struct err *err)
+/*
+ * True if the successor may know the message's id only because a failover has started its window again.
+ * The origin accepted the id only after its window had ended there, and that was still open at the name swap.
+ */
+static bool may_be_carried(const struct copying *copying, int64_t at_ns)
 {
+    int64_t window_ns =
+        (int64_t)stream_config_of(json_span_buf(&copying->config)).duplicate_window_ns;
+    bool is_open = !copying->has_mirror ||
+                   wall_clock_earliest_ns() <= wide_add(copying->mirror_created_ns, window_ns);
+    return copying->record.gap_seq > 0 && at_ns >= copying->filter.created_ns && is_open;
+}
+
+/* ST_AGAIN: the message's key has changed since the comparison. */
+static enum fs_status handle_ack(struct sender *sender, const struct nats_event *part,
+                                 const struct flight *flight, struct err *err)
+{
+    uint64_t seq = flight->seq;
+    const char *key = flight->key;
     struct copying *copying = sender->copying;
     const char *successor = copying->options.successor;
     struct api_reply reply = {0};
@@ -131,7 +147,8 @@ static enum fs_status handle_ack(struct sender *sender, const struct nats_event 
     /* The next comparison shows whether it was this message or another with the same id. */
     if (json_is_true(ack, "duplicate")) {
         /* A queue cannot be compared, so there a known id counts as the message. */
-        bool may_differ = !copying->is_successor_queue || copying->options.has_dropped;
+        bool may_differ = !copying->is_successor_queue || copying->options.has_dropped ||
+                          may_be_carried(copying, flight->at_ns);
         bool is_renamed = may_differ && copy_index_rename(copying->index, seq);
         copying->renamed += is_renamed ? 1 : 0;
         if (is_renamed && !copying->is_successor_queue) {
@@ -164,7 +181,7 @@ static enum fs_status take_reply(struct sender *sender, struct flight *flight,
     } else if (flight->is_overtaken) {
         take_last_value(sender, part);
     } else {
-        status = handle_ack(sender, part, flight->seq, flight->key, err);
+        status = handle_ack(sender, part, flight, err);
     }
     if (status == ST_AGAIN && flight->key != NULL) {
         sender->must_compare = sender->must_compare || scope != NULL;
@@ -445,6 +462,7 @@ static enum fs_status publish(struct sender *sender, const struct stream_message
     if (status == ST_OK) {
         sender->flights[sender->number % IN_FLIGHT_MOST] = (struct flight){.number = sender->number,
                                                                            .seq = message->seq,
+                                                                           .at_ns = message->at_ns,
                                                                            .bytes = message->length,
                                                                            .key = key,
                                                                            .condition = condition,

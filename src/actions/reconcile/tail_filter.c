@@ -13,6 +13,7 @@
 
 #include "actions/streams/stored_message.h"
 #include "farshore/base/number.h"
+#include "farshore/core/formats/carry.h"
 
 #define SKIP_LEAST 500 /* messages; fewer are read sooner than two requests are answered */
 
@@ -94,7 +95,10 @@ static enum fs_status compare(const struct tail_filter *filter,
         status = is_alike ? compare_payloads(filter, message, &other, err) : ST_OK;
     } else if (status == ST_OK || status == ST_END) {
         /* Unless the new stream never had that sequence, the message was consumed or replaced. */
-        bool is_unused = (seq > filter->after_seq && seq <= filter->gap_seq) ||
+        /* Markers with ids may follow the gap, which only the origin's own messages cross in order. */
+        bool is_next = filter->gap_seq > 0 && seq == filter->taken_seq + 1;
+        uint64_t unused = filter->gap_seq + (is_next ? CARRY_SEQUENCES_MOST : 0);
+        bool is_unused = (seq > filter->after_seq && seq <= unused) ||
                          (status == ST_END && seq > filter->last_seq);
         status = is_unused ? ST_OK : ST_AGAIN;
     }
@@ -112,9 +116,11 @@ enum fs_status tail_filter_take(struct tail_filter *filter, const struct stream_
     /* A later message's real time is unknown. In a bucket, backdate it so that it never wins. */
     *at_ns = is_old || !filter->keeps_newest ? message->at_ns : filter->last_old_ns;
     if (is_old) {
+        filter->taken_seq = seq;
         return seq != 0 && seq <= filter->after_seq ? ST_AGAIN : ST_OK;
     }
     enum fs_status status = filter->copies > 0 ? ST_AGAIN : compare(filter, message, seq, err);
+    filter->taken_seq = status == ST_OK ? seq : filter->taken_seq;
     filter->copies += status == ST_AGAIN && seq > filter->after_seq ? 1 : 0;
     return status;
 }

@@ -25,6 +25,7 @@ struct tail_filter {
     /* The members below start as zero. */
     uint64_t first_seq;  /* the origin's sequence of the first message seen */
     int64_t last_old_ns; /* the time of the last message before created_ns */
+    uint64_t taken_seq;  /* the origin's sequence of the last message that was the origin's own */
     uint64_t copies;     /* messages copied from the new stream; after the first, all are */
 };
 

@@ -3,8 +3,8 @@
  *
  * How:   the worker's ledgers are read first, then every message of the streams that now have those
  *        subjects.
- * Rules: a message that was resent after a timeout may be stored twice, because servers forget a
- *        mirror's message ids when it is promoted.
+ * Rules: a message that was resent after a timeout may be stored twice, because a failover
+ *        does not carry every message id over.
  * See:   audit_streams.c; worker_ledger.h; docs/tasks/lab.md
  */
 #include "audit.h"

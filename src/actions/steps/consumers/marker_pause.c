@@ -24,19 +24,21 @@ static bool covers(struct json_span filter, const char *subject)
            permission_covers(text, subject);
 }
 
-static bool would_deliver(const struct marker_pause *pause, struct json_span info)
+bool marker_is_for(struct json_span info, const char *subject)
 {
-    if (json_is_true(info, "paused")) {
-        return false;
-    }
     bool has_filters = false;
     for (struct json_list list = json_list(info, "config.filter_subjects"); json_list_string(&list);
          has_filters = true) {
-        if (covers(list.item, pause->subject)) {
+        if (covers(list.item, subject)) {
             return true;
         }
     }
-    return !has_filters && covers(json_get(info, "config.filter_subject"), pause->subject);
+    return !has_filters && covers(json_get(info, "config.filter_subject"), subject);
+}
+
+static bool would_deliver(const struct marker_pause *pause, struct json_span info)
+{
+    return !json_is_true(info, "paused") && marker_is_for(info, pause->subject);
 }
 
 static enum fs_status change_one(struct step_ctx *ctx, struct json_span info, void *context,

@@ -6,6 +6,9 @@
 
 #include "actions/steps/step.h"
 
+/* The year 2201: after a kill, the consumers stay paused until a run continues. */
+#define MARKER_PAUSE_LASTING_MS INT64_C(7289654400000)
+
 struct marker_pause {
     const char *region, *stream;
     const char *subject; /* under which the stream stores the markers */
@@ -19,6 +22,9 @@ static inline enum fs_status marker_failure_of(const struct api_reply *reply)
                     (reply->is_unsent && !reply->is_denied);
     return may_pass ? ST_TIMEOUT : ST_REFUSED;
 }
+
+/* True if the filters of the consumer with this CONSUMER.INFO include the subject. */
+bool marker_is_for(struct json_span info, const char *subject);
 
 /* Returns  ST_OK; ST_REFUSED if a consumer cannot be paused, as before 2.11; ST_TIMEOUT. */
 enum fs_status marker_pause_begin(struct step_ctx *ctx, const struct marker_pause *pause,

@@ -13,18 +13,22 @@
 
 #include "actions/client/api_erase.h"
 #include "actions/steps/consumers/marker_pause.h"
+#include "actions/steps/sourcing/step_newest.h"
 #include "actions/streams/stored_message.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
+#include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/permission.h"
 #include "farshore/core/health/view_subjects.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/small_json.h"
+#include "room.h"
 
 #define PAUSE_NS (30 * NS_PER_S) /* ends by itself, because a later plan may lack this step */
 #define MARKER_BYTES 512         /* at most, with the longest name and a header */
-#define OWN_LIMITS "own_limits"  /* the mirror's, journaled before they are raised */
+#define OWN_LIMITS                                                                                 \
+    "own_limits" /* the mirror's, which farshore 0.7.0 journaled before it raised them */
 
 /* True if the mirror reaches this sequence in time. */
 static bool await_sequence(struct step_ctx *ctx, uint64_t seq)
@@ -46,8 +50,9 @@ static enum fs_status purge(struct step_ctx *ctx, const char *region, const char
     return api_change(ctx->api, &ctx->right, &request, reply, err);
 }
 
-/* Send the mirror's config with the journaled limits, raised by so many markers. True if that worked. */
-static bool send_limits(struct step_ctx *ctx, uint64_t markers)
+/* Give the mirror its own limits, plus this room. False if that has failed. */
+static bool send_limits(struct step_ctx *ctx, const struct stream_info *info,
+                        struct overrides_room room)
 {
     const struct stream_config own = stream_config_of_text(step_own_value(ctx, OWN_LIMITS));
     char msgs[NUMBER_TEXT_BYTES], bytes[NUMBER_TEXT_BYTES];
@@ -55,20 +60,22 @@ static bool send_limits(struct step_ctx *ctx, uint64_t markers)
     struct strbuf config, body;
     strbuf_init(&config, alloc_heap());
     strbuf_init(&body, alloc_heap());
-    number_print_u64(msgs, own.max_msgs + markers);
-    number_print_u64(bytes, own.max_bytes + markers * MARKER_BYTES);
+    number_print_u64(msgs, own.max_msgs);
+    number_print_u64(bytes, own.max_bytes);
     const struct edit edits[] = {{"max_msgs", own.max_msgs > 0 ? msgs : "-1"},
                                  {"max_bytes", own.max_bytes > 0 ? bytes : "-1"}};
-    enum fs_status status = step_require(ctx, step_query_expected(ctx, &reply), NULL);
-    struct json_span raw = step_info_of(&reply).config.raw;
-    status = status == ST_OK ? plan_read_config(raw.text, raw.length, &config, NULL) : status;
-    status =
-        status == ST_OK ? edit_object(config.text, config.length, edits, 2, &body, NULL) : status;
+    bool is_journaled = own.raw.length > 0;
+    bool is_due = room_read_config(info, &config) || is_journaled || room.msgs > 0;
+    enum fs_status status =
+        edit_object(config.text, config.length, edits, is_journaled ? 2 : 0, &body, NULL);
+    overrides_add_room(room, &body);
     const struct api_request request = {.region = step_expect_region(ctx->step),
                                         .subject = JS_SUBJECT(JS_STREAM_UPDATE, ctx->step->expect),
                                         .body = body.text};
-    status = status == ST_OK ? api_change(ctx->api, &ctx->right, &request, &reply, NULL) : status;
-    bool has_worked = status == ST_OK && reply.outcome == OUTCOME_OK;
+    bool has_worked =
+        !is_due || (status == ST_OK && !body.has_failed &&
+                    api_change(ctx->api, &ctx->right, &request, &reply, NULL) == ST_OK &&
+                    reply.outcome == OUTCOME_OK);
     api_reply_end(&reply);
     strbuf_destroy(&body);
     strbuf_destroy(&config);
@@ -78,26 +85,17 @@ static bool send_limits(struct step_ctx *ctx, uint64_t markers)
 /*
  * A full mirror would drop its oldest message for the marker, and that may be its only one. If the
  * account refuses a higher limit, the marker goes ahead all the same: the next write would drop that
- * message too, whereas a sequence that is used again hides new messages.
+ * message too, whereas a sequence that is used again hides new messages. True if the mirror is full.
  */
-static enum fs_status make_space(struct step_ctx *ctx, struct err *err)
+static bool make_room(struct step_ctx *ctx, const struct stream_info *info)
 {
-    struct api_reply reply = {0};
-    enum fs_status status = step_require(ctx, step_query_expected(ctx, &reply), err);
-    const struct stream_info info = step_info_of(&reply);
-    uint64_t msgs = info.config.max_msgs, bytes = info.config.max_bytes;
-    bool is_full = (msgs > 0 && info.state.messages >= msgs) ||
-                   (bytes > 0 && info.state.bytes + MARKER_BYTES > bytes);
-    api_reply_end(&reply);
-    if (status == ST_OK && is_full && step_own_value(ctx, OWN_LIMITS) == NULL) {
-        status =
-            step_keep(ctx, OWN_LIMITS,
-                      JSON_BODY(JSON_UINT("max_msgs", msgs), JSON_UINT("max_bytes", bytes)), err);
+    uint64_t msgs = info->config.max_msgs, bytes = info->config.max_bytes;
+    bool is_full = (msgs > 0 && info->state.messages >= msgs) ||
+                   (bytes > 0 && info->state.bytes + MARKER_BYTES > bytes);
+    if (is_full) {
+        (void)send_limits(ctx, info, (struct overrides_room){.msgs = 1, .bytes = MARKER_BYTES});
     }
-    if (status == ST_OK && is_full) {
-        (void)send_limits(ctx, 1);
-    }
-    return status;
+    return is_full;
 }
 
 /* A transform or a republish would turn the marker into a message that clients see. */
@@ -110,16 +108,18 @@ static bool applies_to(struct json_span rule, const char *parking)
 
 /* The source's last sequence, and whether a marker can and must be published, or is there already. */
 struct ending {
+    struct api_reply mirror; /* its STREAM.INFO */
     uint64_t last_seq;
     uint64_t marker_seq; /* 0 unless a server has reported it */
+    bool is_quiet;       /* the source has not been written for a while */
+    bool has_room;       /* this attempt may have raised the mirror's limits */
     bool has_expired, has_marker, can_publish, allows_ttl, has_counters;
 };
 
 /* What the first round trip reads. Writes fail during this step, and most streams need no other. */
 struct first_look {
     const char *parking;
-    struct api_reply *source;
-    struct stream_state copy;
+    struct api_reply *source, *mirror;
     bool may_have_marker;
 };
 
@@ -127,7 +127,7 @@ static enum step_check look_at(struct step_ctx *ctx, size_t index, void *context
 {
     struct first_look *look = context;
     if (index < 2) {
-        return index == 0 ? step_query_expected_state(ctx, &look->copy)
+        return index == 0 ? step_query_expected(ctx, look->mirror)
                           : step_query_stream(ctx, ctx->step->stream, look->source);
     }
     struct api_reply reply = {0};
@@ -145,23 +145,25 @@ static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, str
 {
     const struct plan_step *step = ctx->step;
     struct stored_message last;
-    struct first_look look = {.parking = parking, .source = reply};
+    struct first_look look = {.parking = parking, .source = reply, .mirror = &out->mirror};
     if (step_check_together(ctx, 3, look_at, &look) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, "%s", ctx->text);
     }
     const struct stream_info info = step_info_of(reply);
+    uint64_t copied = step_info_of(&out->mirror).state.last_seq;
     out->last_seq = info.state.last_seq;
+    out->is_quiet = clock_wall_ns() - info.last_ns >= NEWEST_QUIET_NS;
     out->allows_ttl = info.config.allow_msg_ttl;
     out->has_counters = info.config.allow_msg_counter;
     out->can_publish = !applies_to(info.config.subject_transform, parking) &&
                        !applies_to(info.config.republish, parking);
-    if (look.copy.last_seq >= out->last_seq && !look.may_have_marker) {
+    if (copied >= out->last_seq && !look.may_have_marker) {
         return ST_OK;
     }
     enum fs_status status =
         stored_message_query(ctx->api, step->region, step->stream,
                              out->last_seq > 0 ? out->last_seq : 1, reply, &last, err);
-    out->has_expired = status == ST_END && look.copy.last_seq < out->last_seq;
+    out->has_expired = status == ST_END && copied < out->last_seq;
     out->has_marker =
         status == ST_OK && json_is_text(json_span_buf(&reply->body), "message.subject", parking);
     out->marker_seq = out->has_marker ? last.seq : 0;
@@ -217,8 +219,10 @@ static enum fs_status pass_marker(struct step_ctx *ctx, const char *parking, str
                                   struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    enum fs_status status = ending->has_marker ? ST_OK : make_space(ctx, err);
-    if (status == ST_OK && !ending->has_marker) {
+    enum fs_status status = ST_OK;
+    if (!ending->has_marker) {
+        const struct stream_info mirror = step_info_of(&ending->mirror);
+        ending->has_room = make_room(ctx, &mirror);
         status = publish_marker(ctx, parking, ending, reply, err);
     }
     if (status != ST_OK || !ending->has_marker) {
@@ -237,33 +241,53 @@ static enum fs_status pass_marker(struct step_ctx *ctx, const char *parking, str
     return purge(ctx, step->region, step->stream, parking, reply, err);
 }
 
-static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+/* The marker is purged, so this drops nothing. Any attempt finds the mirror's own limits in its config. */
+static bool remove_room(struct step_ctx *ctx, struct ending *ending)
+{
+    if (ending->has_room && step_query_expected(ctx, &ending->mirror) != STEP_CHECK_YES) {
+        return false;
+    }
+    const struct stream_info mirror = step_info_of(&ending->mirror);
+    return send_limits(ctx, &mirror, (struct overrides_room){0});
+}
+
+static enum fs_status align(struct step_ctx *ctx, struct ending *ending, struct api_reply *reply,
+                            struct err *err)
 {
     char parking[STEP_SUBJECT_BYTES];
-    struct ending ending = {0};
     (void)snprintf(parking, sizeof(parking), SUBJECT_PARKING "%s.align", ctx->step->stream);
-    enum fs_status status = read_ending(ctx, parking, &ending, reply, err);
-    if (status == ST_OK && (ending.has_marker || (ending.has_expired && ending.can_publish))) {
+    enum fs_status status = read_ending(ctx, parking, ending, reply, err);
+    if (status == ST_OK && (ending->has_marker || (ending->has_expired && ending->can_publish))) {
         const struct marker_pause pause = {step_expect_region(ctx->step), ctx->step->expect,
                                            parking, (clock_wall_ns() + PAUSE_NS) / NS_PER_MS};
         (void)marker_pause_begin(ctx, &pause, NULL);
-        status = pass_marker(ctx, parking, &ending, reply, err);
-        if (status != ST_OK || (ending.has_marker && reply->outcome == OUTCOME_REFUSED)) {
+        status = pass_marker(ctx, parking, ending, reply, err);
+        if (status != ST_OK || (ending->has_marker && reply->outcome == OUTCOME_REFUSED)) {
             return status;
         }
         (void)marker_pause_end(ctx, &pause, NULL);
     }
-    /* The marker is purged, so this drops nothing. A resume finds the limits in the journal. */
-    bool stays_raised =
-        status == ST_OK && step_own_value(ctx, OWN_LIMITS) != NULL && !send_limits(ctx, 0);
+    if (status == ST_OK && step_has_planned(ctx, CARRY_REPLICATED) &&
+        (ending->has_marker || ending->is_quiet)) {
+        newest_check_subscribers(ctx, ending->last_seq);
+    }
+    bool stays_raised = status == ST_OK && !remove_room(ctx, ending);
     reply->code = 0;
     (void)step_done(
         reply,
-        ending.has_expired && !ending.has_marker
+        ending->has_expired && !ending->has_marker
             ? "SEQUENCES UP TO %" PRIu64 " MAY BE USED AGAIN: reopen the stream's watchers%s"
             : "new messages continue after sequence %" PRIu64 "%s",
-        ending.last_seq,
+        ending->last_seq,
         stays_raised ? "; the stream's limits may be a little higher than its origin's" : "");
+    return status;
+}
+
+static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct ending ending = {0};
+    enum fs_status status = align(ctx, &ending, reply, err);
+    api_reply_end(&ending.mirror);
     return status;
 }
 

@@ -15,6 +15,7 @@
 #include "step_unreserve.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "actions/steps/moves/drain_mark.h"
 #include "actions/steps/step_state.h"
@@ -22,6 +23,7 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/stream_info.h"
@@ -184,6 +186,16 @@ static enum fs_status copy_rest(struct step_ctx *ctx, const struct stream_info *
                            : status;
 }
 
+/* A FILL begins only after a drain, and records its end. REMOVE finds any later message. */
+static bool read_mirrored(const struct stream_config *successor, uint64_t *seq)
+{
+    char text[NUMBER_TEXT_BYTES];
+    return move_is_being_filled(successor->raw) &&
+           json_get_text(json_member(successor->metadata, CARRY_MIRRORED_KEY), "", text,
+                         sizeof(text)) &&
+           number_parse_u64(text, strlen(text), seq);
+}
+
 enum fs_status step_complete_drain(struct step_ctx *ctx, const struct stream_info *fenced,
                                    struct err *err)
 {
@@ -192,11 +204,16 @@ enum fs_status step_complete_drain(struct step_ctx *ctx, const struct stream_inf
     checked = checked == STEP_CHECK_YES ? step_query_expected(ctx, &reply) : checked;
     const struct stream_info successor = step_info_of(&reply);
     enum fs_status status = step_require(ctx, checked, err);
-    if (status == ST_OK && (successor.config.is_mirror || successor.config.is_half_restored)) {
+    struct stream_state drained = fenced->state;
+    if (status == ST_OK && read_mirrored(&successor.config, &drained.last_seq)) {
+        status = step_keep_drained(ctx, &drained, drained.last_seq, err);
+    } else if (status == ST_OK &&
+               (successor.config.is_mirror || successor.config.is_half_restored)) {
         status = err_set(err, ST_REFUSED, "this run has not drained %.255s: plan again",
                          ctx->step->stream);
+    } else if (status == ST_OK) {
+        status = copy_rest(ctx, fenced, &successor, err);
     }
-    status = status == ST_OK ? copy_rest(ctx, fenced, &successor, err) : status;
     api_reply_end(&reply);
     return status;
 }

@@ -1,40 +1,49 @@
 /*
- * step_fill.c - FILL: bring a mirror up to the origin's other copies and readers, before it accepts writes.
+ * step_fill.c - FILL: give a mirror what it lacks before it accepts writes: the messages and sequences of
+ * the origin's other copies and readers, and the ids of its recent messages.
  *
  * How:   the mirror becomes a stream with one private subject, whose transform removes that prefix
  *        again. So no client can write in between, and each message gets its old subject and its
  *        old sequence. A sequence without a message is used up by a marker, which is then purged.
- * Rules: if no copy or reader may be ahead, nothing is sent. The step can be repeated from any point.
+ *        The servers remember a purged marker's Nats-Msg-Id for the duplicate window.
+ *        A name swap has a second FILL, only for the ids, because its copy is a mirror too.
+ * Rules: if there is nothing to add, nothing is sent. The step can be repeated from any point.
  *        A marker is published only after a purge has worked, into free space, and while the
  *        consumers that would deliver it are paused.
  *        Publishers wait for the promotion, so a refusal is reported and does not stop it.
- * See:   src/core/plan/sourcing/plan_fan_in.c; tests/integration/keep_names/fan_in.py, sequence_gap.py
+ * Facts: each replica applies the transform and the limits that it has when it reads a message from the
+ *        Raft log. The swap's copy stays, so it gets no transform, and higher limits only if it is full.
+ * See:   src/core/plan/sourcing/plan_fan_in.c, plan_carry.c; tests/unit/actions/steps/sourcing/test_step_fill.c
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
+#include "actions/reconcile/copy_message.h"
 #include "actions/steps/consumers/marker_pause.h"
+#include "actions/steps/mirrors/room.h"
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
+#include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/move.h"
+#include "farshore/core/health/view_subjects.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/small_json.h"
-#include "farshore/core/util/wide.h"
+#include "recent_ids.h"
 #include "surplus.h"
 
 #define MARKER "_FARSHORE_UNUSED" /* the stored subject of a marker */
 #define MARKER_BYTES 64           /* at most, in a stream's count of bytes */
 #define INCREMENT_BYTES 128       /* the same for a marker with a counter's header and value */
+#define ID_BYTES 40               /* what a header adds to that, beside the id */
 #define MARKERS_MOST (2 * (uint64_t)PLAN_GAP_ROUND) /* stored at a time */
 #define COPIES_MOST 100 /* in one place of the send queue, where other requests wait for them */
 #define ROUNDS_MOST 200 /* of markers in a stream that has little space */
 #define ACKS_MOST 512   /* that are awaited at a time */
-/* The year 2201: after a kill, the markers stay until a run continues. */
-#define PAUSED_UNTIL_MS INT64_C(7289654400000)
 #define ANSWER_NS (15 * NS_PER_S)
 #define IN_FLIGHT_BYTES ((size_t)1 << 20)
 
@@ -49,12 +58,18 @@ struct fill {
     struct err *err;
     struct err refusal; /* why the stream is not filled; its text is empty otherwise */
     struct bulk *writer;
-    char prefix[STEP_SUBJECT_BYTES];
+    struct recent_ids ids;
+    struct strbuf config; /* the stream's, without the limits that this step raises */
+    /* The private subjects, and the one to which markers are published. */
+    char prefix[STEP_SUBJECT_BYTES], pattern[2 * STEP_SUBJECT_BYTES],
+        marker[2 * STEP_SUBJECT_BYTES];
     uint64_t last_seq;      /* the stream's, as far as it has acknowledged */
     size_t pending, bytes;  /* of the publishes without an ack */
     uint64_t added, unused; /* messages and markers */
     uint64_t space;         /* for so many markers at a time */
-    bool is_open;           /* the stream may have the transform and the raised limits */
+    size_t known, carried;  /* the acks without an error, and those of them for ids */
+    bool is_swap;           /* the stream is the copy that gets the name */
+    bool is_open;           /* the stream may have the transform or the raised limits */
     bool has_markers, has_paused;
 };
 
@@ -66,7 +81,13 @@ static bool has_counters(const struct fill *fill)
 
 static uint64_t marker_bytes(const struct fill *fill)
 {
-    return has_counters(fill) ? INCREMENT_BYTES : MARKER_BYTES;
+    uint64_t with_id = MARKER_BYTES + ID_BYTES + strlen(fill->prefix) + fill->ids.longest;
+    return fill->ids.count > 0 ? with_id : has_counters(fill) ? INCREMENT_BYTES : MARKER_BYTES;
+}
+
+static const char *stored_marker(const struct fill *fill)
+{
+    return fill->is_swap ? fill->marker : MARKER;
 }
 
 static enum fs_status change(struct fill *fill, const char *prefix, const char *body)
@@ -80,44 +101,22 @@ static enum fs_status change(struct fill *fill, const char *prefix, const char *
 
 static enum fs_status purge_markers(struct fill *fill)
 {
-    return change(fill, JS_STREAM_PURGE, JSON_BODY(JSON_TEXT("filter", MARKER)));
+    return change(fill, JS_STREAM_PURGE, JSON_BODY(JSON_TEXT("filter", stored_marker(fill))));
 }
 
 static struct marker_pause pause_of(const struct fill *fill)
 {
     const struct plan_step *step = fill->ctx->step;
-    return (struct marker_pause){step->region, step->stream, MARKER, PAUSED_UNTIL_MS};
+    return (struct marker_pause){step->region, step->stream, stored_marker(fill),
+                                 MARKER_PAUSE_LASTING_MS};
 }
 
 /* ---- the config ---- */
 
-/*
- * A limit with or without space for the markers; 0 if there is none. Only the planned limit is raised,
- * so that a later attempt knows what to restore.
- */
-static uint64_t choose_limit(uint64_t planned, uint64_t present, uint64_t each, bool has_space)
+static struct overrides_room room_of(const struct fill *fill, bool has_bytes)
 {
-    uint64_t raised = planned + MARKERS_MOST * each;
-    bool can_be_raised = planned > 0 && planned < INT64_MAX / 2;
-    if (!can_be_raised || (present != planned && present != raised)) {
-        return present;
-    }
-    return has_space ? raised : planned;
-}
-
-struct limits {
-    uint64_t msgs, per_subject, bytes;
-};
-
-/* is_open raises the counts of messages, and has_bytes raises max_bytes. */
-static struct limits choose_limits(const struct fill *fill, const struct stream_config *present,
-                                   bool is_open, bool has_bytes)
-{
-    const struct stream_config *planned = &fill->planned;
-    return (struct limits){
-        choose_limit(planned->max_msgs, present->max_msgs, 1, is_open),
-        choose_limit(planned->max_msgs_per_subject, present->max_msgs_per_subject, 1, is_open),
-        choose_limit(planned->max_bytes, present->max_bytes, marker_bytes(fill), has_bytes)};
+    return (struct overrides_room){MARKERS_MOST, MARKERS_MOST,
+                                   has_bytes ? MARKERS_MOST * marker_bytes(fill) : 0};
 }
 
 /* Lower fill->space to the markers that fit under a limit, beside what the stream holds. */
@@ -127,94 +126,125 @@ static void fit_space(struct fill *fill, uint64_t limit, uint64_t held, uint64_t
     fill->space = limit > 0 && count < fill->space ? count : fill->space;
 }
 
-static void print_limit(char out[NUMBER_TEXT_BYTES], uint64_t limit)
+static void measure_space(struct fill *fill, const struct stream_state *held,
+                          struct overrides_room room)
 {
-    number_print_i64(out, limit > 0 ? wide_signed(limit) : -1);
+    const struct stream_config own = stream_config_of(json_span_buf(&fill->config));
+    uint64_t each = own.max_msgs_per_subject;
+    fill->space = MARKERS_MOST;
+    fit_space(fill, own.max_msgs > 0 ? own.max_msgs + room.msgs : 0, held->messages, 1);
+    fit_space(fill, each > 0 ? each + room.per_subject : 0, 0, 1);
+    fit_space(fill, own.max_bytes > 0 ? own.max_bytes + room.bytes : 0, held->bytes,
+              marker_bytes(fill));
 }
 
-/*
- * Give the stream the transform and higher limits or, unless is_open, take them away. No limit may remove
- * a marker either, because a server that is killed forgets such a removal.
- */
-static enum fs_status configure(struct fill *fill, const struct stream_config *config, bool is_open,
-                                bool has_bytes)
+/* farshore 0.7.0 did not record that it had raised a planned limit, and nats-server 2.9 stores no record. */
+static uint64_t lower_unrecorded(uint64_t planned, uint64_t present, uint64_t each)
 {
-    char msgs[NUMBER_TEXT_BYTES], each[NUMBER_TEXT_BYTES], bytes[NUMBER_TEXT_BYTES];
-    char pattern[STEP_SUBJECT_BYTES + 1];
-    struct strbuf subjects, fresh, body;
-    struct strbuf *const buffers[] = {&subjects, &fresh, &body};
+    return planned > 0 && present == planned + MARKERS_MOST * each ? planned : present;
+}
+
+/* Set fill->config, with the private subject. The promotion sets the origin's transform, republish and no_ack. */
+static enum fs_status read_config(struct fill *fill, const struct stream_info *info)
+{
+    char numbers[4][NUMBER_TEXT_BYTES];
+    struct strbuf lowered, corrected, subjects;
+    struct strbuf *const buffers[] = {&lowered, &corrected, &subjects};
     for (size_t i = 0; i < ARRAY_COUNT(buffers); i++) {
         strbuf_init(buffers[i], alloc_heap());
     }
-    (void)snprintf(pattern, sizeof(pattern), "%s>", fill->prefix);
+    const struct stream_config *planned = &fill->planned;
+    bool was_raised = room_read_config(info, &lowered);
+    struct json_span raw =
+        step_correct(fill->ctx, planned->raw, json_span_buf(&lowered), &corrected);
+    const struct stream_config own = stream_config_of(raw);
+    const uint64_t limits[] = {
+        lower_unrecorded(planned->max_msgs, own.max_msgs, 1),
+        lower_unrecorded(planned->max_msgs_per_subject, own.max_msgs_per_subject, 1),
+        lower_unrecorded(planned->max_bytes, own.max_bytes, marker_bytes(fill))};
+    for (size_t i = 0; i < ARRAY_COUNT(limits); i++) {
+        number_print_i64(numbers[i], limits[i] > 0 ? (int64_t)limits[i] : -1);
+    }
+    bool is_window_allowed = own.max_age_ns == 0 || planned->duplicate_window_ns <= own.max_age_ns;
+    number_print_u64(numbers[3], is_window_allowed ? planned->duplicate_window_ns : own.max_age_ns);
     strbuf_put_char(&subjects, '[');
-    strbuf_put_json(&subjects, pattern);
+    strbuf_put_json(&subjects, fill->pattern);
     strbuf_put_char(&subjects, ']');
-    const char *transform = JSON_BODY(JSON_TEXT("src", pattern), JSON_TEXT("dest", ">"));
-    const struct limits limits = choose_limits(fill, config, is_open, has_bytes);
-    print_limit(msgs, limits.msgs);
-    print_limit(each, limits.per_subject);
-    print_limit(bytes, limits.bytes);
-    /* The promotion sets the origin's transform, republish and no_ack. */
     const struct edit edits[] = {{"mirror", NULL},
                                  {"mirror_direct", "false"},
                                  {"republish", NULL},
                                  {"no_ack", NULL},
                                  {"subjects", subjects.text},
-                                 {"subject_transform", is_open ? transform : NULL},
-                                 {"max_msgs", msgs},
-                                 {"max_bytes", bytes},
-                                 {"max_msgs_per_subject", each},
+                                 {"subject_transform", NULL},
+                                 {"max_msgs", numbers[0]},
+                                 {"max_msgs_per_subject", numbers[1]},
+                                 {"max_bytes", numbers[2]},
+                                 {"duplicate_window", numbers[3]},
                                  {"allow_msg_ttl", "true"}};
-    enum fs_status status =
-        subjects.has_failed
-            ? err_set(fill->err, ST_NO_MEMORY, "out of memory")
-            : plan_read_config(config->raw.text, config->raw.length, &fresh, fill->err);
-    if (status == ST_OK) {
-        status = edit_object(fresh.text, fresh.length, edits,
-                             ARRAY_COUNT(edits) - (fill->planned.allow_msg_ttl ? 0 : 1), &body,
-                             fill->err);
-    }
-    status = status == ST_OK ? change(fill, JS_STREAM_UPDATE, body.text) : status;
+    fill->is_open = fill->is_swap ? was_raised : move_is_being_filled(info->config.raw);
+    enum fs_status status = lowered.has_failed || corrected.has_failed || subjects.has_failed
+                                ? err_set(fill->err, ST_NO_MEMORY, "out of memory")
+                                : edit_object(raw.text, raw.length, edits,
+                                              ARRAY_COUNT(edits) - (planned->allow_msg_ttl ? 0 : 1),
+                                              &fill->config, fill->err);
     for (size_t i = 0; i < ARRAY_COUNT(buffers); i++) {
         strbuf_destroy(buffers[i]);
     }
     return status;
 }
 
-/* Give the stream the transform, and set fill->space. The account may not allow a higher max_bytes. */
-static enum fs_status open_stream(struct fill *fill, const struct stream_info *info,
-                                  const struct surplus *surplus)
+/* No limit may remove a marker either, because a server that is killed forgets such a removal. */
+static enum fs_status send_open(struct fill *fill, struct overrides_room room)
 {
-    struct strbuf room;
-    strbuf_init(&room, alloc_heap());
-    const struct stream_config corrected =
-        stream_config_of(step_correct(fill->ctx, fill->planned.raw, info->config.raw, &room));
-    const struct stream_config *config = &corrected;
-    enum fs_status status = room.has_failed ? err_set(fill->err, ST_NO_MEMORY, "out of memory")
-                                            : configure(fill, config, true, true);
-    bool has_bytes = status != ST_REFUSED;
-    if (!has_bytes) {
-        err_reset(fill->err);
-        status = configure(fill, config, true, false);
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    const char *transform = JSON_BODY(JSON_TEXT("src", fill->pattern), JSON_TEXT("dest", ">"));
+    enum fs_status status = edit_object(
+        fill->config.text, fill->config.length,
+        &(struct edit){"subject_transform", fill->is_swap ? NULL : transform}, 1, &body, fill->err);
+    overrides_add_room(room, &body);
+    if (status == ST_OK) {
+        status = body.has_failed ? err_set(fill->err, ST_NO_MEMORY, "out of memory")
+                                 : change(fill, JS_STREAM_UPDATE, body.text);
     }
-    fill->is_open = fill->is_open || status != ST_REFUSED;
-    fill->space = MARKERS_MOST;
-    const struct limits limits = choose_limits(fill, config, true, has_bytes);
-    uint64_t held_bytes = info->state.bytes + (has_bytes ? 0 : surplus->bytes);
-    fit_space(fill, limits.msgs, info->state.messages, 1);
-    fit_space(fill, limits.per_subject, 0, 1);
-    fit_space(fill, limits.bytes, held_bytes, marker_bytes(fill));
-    strbuf_destroy(&room);
+    strbuf_destroy(&body);
     return status;
 }
 
-static enum fs_status await_subject(struct fill *fill)
+/* Without a wildcard nothing reserves the subjects, so the owner's update could lower the limits again. */
+static bool may_raise_in_swap(const struct fill *fill)
 {
-    char subject[2 * STEP_SUBJECT_BYTES];
-    (void)snprintf(subject, sizeof(subject), "%s" MARKER, fill->prefix);
-    return api_await_subject(fill->ctx->api, fill->ctx->step->region, subject, fill->reply,
-                             fill->err);
+    struct json_span subjects = fill->planned.subjects;
+    char reserving[SUBJECT_BYTES], subject[SUBJECT_BYTES];
+    for (struct json_list list = json_list(subjects, ""); json_list_string(&list);) {
+        if (json_get_text(list.item, "", subject, sizeof(subject)) &&
+            subject_reserve(subject, reserving)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* End the mirroring, and set fill->space. The account may not allow a higher max_bytes. */
+static enum fs_status open_stream(struct fill *fill, const struct stream_info *info,
+                                  const struct surplus *surplus)
+{
+    struct stream_state held = info->state;
+    struct overrides_room room = {0};
+    measure_space(fill, &held, room);
+    bool raises = !fill->is_swap || (fill->space < fill->ids.count && may_raise_in_swap(fill));
+    room = raises ? room_of(fill, true) : room;
+    enum fs_status status = send_open(fill, room);
+    if (status == ST_REFUSED && raises) {
+        err_reset(fill->err);
+        room = room_of(fill, false);
+        held.bytes += surplus->bytes;
+        status = send_open(fill, room);
+    }
+    fill->is_open = fill->is_open || (raises && status != ST_REFUSED);
+    measure_space(fill, &held, room);
+    return status == ST_OK && raises && fill->is_swap ? room_await_replicas(fill->ctx, fill->err)
+                                                      : status;
 }
 
 /* ---- publishing ---- */
@@ -228,9 +258,9 @@ static enum fs_status settle(struct fill *fill, uint64_t *stored)
         status = bulk_take(fill->writer, ANSWER_NS, &part, fill->err);
         struct json_span ack =
             status == ST_OK ? json_span(part->bytes, part->length) : json_span_text(NULL);
-        if (json_u64(ack, "seq") > 0 && !json_has(ack, "error") &&
-            !json_is_true(ack, "duplicate")) {
-            uint64_t seq = json_u64(ack, "seq");
+        uint64_t seq = json_has(ack, "error") ? 0 : json_u64(ack, "seq");
+        fill->known += seq > 0 ? 1 : 0;
+        if (seq > 0 && !json_is_true(ack, "duplicate")) {
             fill->last_seq = seq > fill->last_seq ? seq : fill->last_seq;
             (*stored)++;
         }
@@ -312,14 +342,12 @@ static enum fs_status send_messages(struct fill *fill, const struct surplus *sur
  */
 static enum fs_status send_markers(struct fill *fill, uint64_t goal)
 {
-    char subject[2 * STEP_SUBJECT_BYTES];
     uint64_t before = fill->last_seq, stored = 0, left = goal - before, most = fill->space / 2;
     bool has_earlier = fill->has_markers;
     if (most < PLAN_GAP_ROUND && left > most * ROUNDS_MOST) {
         return refuse_for_space(fill);
     }
-    (void)snprintf(subject, sizeof(subject), "%s" MARKER, fill->prefix);
-    struct nats_outgoing marker = {.subject = subject, .body = ""};
+    struct nats_outgoing marker = {.subject = fill->marker, .body = ""};
     enum fs_status status = api_check_right(&fill->ctx->right, fill->err);
     fill->has_markers = true;
     uint64_t rest = (left < most ? left : most) - 1;
@@ -338,6 +366,35 @@ static enum fs_status send_markers(struct fill *fill, uint64_t goal)
     return status == ST_OK && stored == 0 ? refuse_for_space(fill) : status;
 }
 
+/* Publish a marker for each id. One that an interrupted attempt has carried is a duplicate. */
+static enum fs_status send_ids(struct fill *fill)
+{
+    size_t known = fill->known;
+    uint64_t stored = 0, held = fill->space; /* the gap's last markers may still be there */
+    enum fs_status status = fill->ids.count > fill->space * ROUNDS_MOST
+                                ? refuse_for_space(fill)
+                                : api_check_right(&fill->ctx->right, fill->err);
+    for (size_t i = 0; status == ST_OK && i < fill->ids.count; i++, held++) {
+        if (held == fill->space) {
+            status = settle(fill, &stored);
+            status = status == ST_OK && fill->has_markers ? purge_markers(fill) : status;
+            held = 0;
+        }
+        const struct nats_header id = {COPY_ID, fill->ids.texts[i]};
+        const struct nats_outgoing marker = {
+            .subject = fill->marker, .body = "", .headers = &id, .header_count = 1};
+        fill->has_markers = true;
+        if (status == ST_OK) {
+            status = bulk_publish(fill->writer, &marker, fill->pending++, fill->err);
+        }
+        status = status == ST_OK && fill->pending == ACKS_MOST ? settle(fill, &stored) : status;
+    }
+    status = status == ST_OK ? settle(fill, &stored) : status;
+    fill->unused += stored;
+    fill->carried = fill->known - known;
+    return status;
+}
+
 static enum fs_status send_all(struct fill *fill, const struct stream_info *info,
                                const struct surplus *surplus)
 {
@@ -348,11 +405,14 @@ static enum fs_status send_all(struct fill *fill, const struct stream_info *info
     enum fs_status status = open_stream(fill, info, surplus);
     status = status == ST_OK ? purge_markers(fill) : status;
     if (status == ST_OK && info->consumer_count > 0 &&
-        surplus->last_seq - state.last_seq > surplus->count) {
+        (fill->ids.count > 0 || surplus->last_seq - state.last_seq > surplus->count)) {
         fill->has_paused = true;
         status = marker_pause_begin(ctx, &pause, fill->err);
     }
-    status = status == ST_OK ? await_subject(fill) : status;
+    if (status == ST_OK) {
+        status =
+            api_await_subject(ctx->api, ctx->step->region, fill->marker, fill->reply, fill->err);
+    }
     /* The mirror may have copied more until it was opened, and a message needs its exact sequence. */
     if (status == ST_OK && surplus->count > 0 &&
         step_query_state(ctx, ctx->step->stream, &state) != STEP_CHECK_YES) {
@@ -369,6 +429,7 @@ static enum fs_status send_all(struct fill *fill, const struct stream_info *info
         status = next < surplus->count ? send_messages(fill, surplus, &next)
                                        : send_markers(fill, surplus->last_seq);
     }
+    status = status == ST_OK && fill->ids.count > 0 ? send_ids(fill) : status;
     bulk_close(fill->writer);
     return status;
 }
@@ -377,18 +438,26 @@ static enum fs_status send_all(struct fill *fill, const struct stream_info *info
 
 static void report(const struct fill *fill, const struct surplus *surplus)
 {
-    struct api_reply *reply = fill->reply;
-    reply->code = 0;
-    if (fill->refusal.text[0] != '\0') {
-        (void)step_done(
-            reply, "OTHER COPIES AND READERS MAY SKIP THE NEW MESSAGES UP TO %" PRIu64 ": %.300s",
-            surplus->last_seq, fill->refusal.text);
-        return;
+    struct step_ctx *ctx = fill->ctx;
+    bool is_refused = fill->refusal.text[0] != '\0';
+    if (is_refused && fill->last_seq < surplus->last_seq) {
+        step_note(ctx, "OTHER COPIES AND READERS MAY SKIP THE NEW MESSAGES UP TO %" PRIu64,
+                  surplus->last_seq);
+    } else {
+        step_note(ctx, "messages added: %" PRIu64 "; sequences left unused: %" PRIu64 "%s",
+                  fill->added, fill->unused,
+                  surplus->is_unbounded ? "; A COPY DID NOT RESPOND, AND MAY SKIP NEW MESSAGES"
+                                        : "");
     }
-    (void)step_done(reply, "messages added: %" PRIu64 "; sequences left unused: %" PRIu64 "%s",
-                    fill->added, fill->unused,
-                    surplus->is_unbounded ? "; A COPY DID NOT RESPOND, AND MAY SKIP NEW MESSAGES"
-                                          : "");
+    if (fill->ids.count > 0) {
+        step_append(ctx, "; message ids carried over: %zu", fill->carried);
+    }
+    if (fill->ids.is_unread || fill->carried < fill->ids.count) {
+        step_append(ctx, "; A RETRY MAY BE STORED TWICE");
+    }
+    fill->reply->code = 0;
+    (void)step_done(fill->reply, "%s%s%.300s", ctx->text, is_refused ? ": " : "",
+                    fill->refusal.text);
 }
 
 /* Turn a failure into a note. A first timeout fails the step instead, which is then repeated. */
@@ -409,7 +478,7 @@ static enum fs_status tolerate(struct fill *fill, enum fs_status status)
 }
 
 /* Undo all but the sequences. A failure stops the step, because clients must not meet any of it. */
-static enum fs_status clean_up(struct fill *fill, const struct stream_config *config)
+static enum fs_status clean_up(struct fill *fill)
 {
     const struct marker_pause pause = pause_of(fill);
     /* The markers go before the consumers resume, which would deliver them. The private subject
@@ -419,13 +488,16 @@ static enum fs_status clean_up(struct fill *fill, const struct stream_config *co
         status = marker_pause_end(fill->ctx, &pause, fill->err);
         status = status == ST_REFUSED ? tolerate(fill, status) : status;
     }
-    return status == ST_OK && fill->is_open ? configure(fill, config, false, false) : status;
+    if (status == ST_OK && fill->is_open && fill->is_swap) {
+        status = tolerate(fill, room_await_replicas(fill->ctx, fill->err));
+    }
+    return status == ST_OK && fill->is_open ? change(fill, JS_STREAM_UPDATE, fill->config.text)
+                                            : status;
 }
 
 /* Remove the markers of an interrupted attempt, and read the stream without them. */
 static enum fs_status take_up(struct fill *fill, struct api_reply *reply, struct stream_info *info)
 {
-    fill->is_open = true;
     enum fs_status status = purge_markers(fill);
     if (status == ST_REFUSED && fill->reply->is_denied) {
         status = tolerate(fill, status);
@@ -438,43 +510,75 @@ static enum fs_status take_up(struct fill *fill, struct api_reply *reply, struct
     return status;
 }
 
+/* Record how far the swap's copy has mirrored, which its markers will hide from a later plan. */
+static enum fs_status mark_mirrored(struct fill *fill, uint64_t last_seq)
+{
+    char number[NUMBER_TEXT_BYTES];
+    struct strbuf unmarked = fill->config;
+    strbuf_init(&fill->config, alloc_heap());
+    number_print_u64(number, last_seq);
+    enum fs_status status = edit_with_note(unmarked.text, unmarked.length, NULL, CARRY_MIRRORED_KEY,
+                                           number, &fill->config, fill->err);
+    strbuf_destroy(&unmarked);
+    return status;
+}
+
 static enum fs_status fill_stream(struct fill *fill, struct api_reply *reply,
                                   struct surplus *surplus)
 {
     struct stream_info info = step_info_of(reply);
     if (!info.config.is_mirror && !info.config.is_half_restored) {
-        return ST_OK; /* it already accepts writes */
+        /* It already accepts writes. The owner may have promoted a swap's copy during an earlier attempt. */
+        fill->has_markers = fill->is_swap && !info.config.deny_purge;
+        fill->has_paused = fill->is_swap;
+        return clean_up(fill);
     }
     bool has_begun = move_is_being_filled(info.config.raw);
-    enum fs_status status = has_begun ? take_up(fill, reply, &info) : ST_OK;
+    enum fs_status status = read_config(fill, &info);
+    if (status == ST_OK && !has_begun && fill->is_swap) {
+        status = mark_mirrored(fill, info.state.last_seq);
+    }
+    status = status == ST_OK && has_begun ? take_up(fill, reply, &info) : status;
+    fill->last_seq = info.state.last_seq;
     /* What an interrupted attempt has added is newer than the copies' messages. */
     int64_t last_ns = !has_begun && info.state.messages > 0 ? info.last_ns : 0;
-    if (status == ST_OK) {
+    if (status == ST_OK && !fill->is_swap) {
         status = surplus_read(fill->ctx, info.state.last_seq, last_ns, surplus, fill->err);
     }
-    if (status == ST_OK && surplus->last_seq > info.state.last_seq) {
+    if (status == ST_OK) {
+        status = tolerate(fill, recent_ids_read(fill->ctx, &info, &fill->ids, fill->err));
+    }
+    if (status == ST_OK && (surplus->last_seq > info.state.last_seq || fill->ids.count > 0)) {
         status = info.config.deny_purge ? err_set(fill->err, ST_REFUSED, "%.255s has deny_purge",
                                                   fill->ctx->step->stream)
                                         : send_all(fill, &info, surplus);
         status = tolerate(fill, status);
     }
-    return status == ST_OK ? clean_up(fill, &info.config) : status;
+    return status == ST_OK ? clean_up(fill) : status;
 }
 
 static enum fs_status execute_fill(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct fill fill = {
-        .ctx = ctx, .planned = stream_config_of(step_body(ctx)), .reply = reply, .err = err};
+    struct fill fill = {.ctx = ctx,
+                        .planned = stream_config_of(step_body(ctx)),
+                        .reply = reply,
+                        .err = err,
+                        .is_swap = step_has_planned(ctx, PLAN_INTERIM)};
     struct surplus surplus = {0};
     struct api_reply info = {0};
+    strbuf_init(&fill.config, alloc_heap());
     (void)snprintf(fill.prefix, sizeof(fill.prefix), PLAN_RESTORED "%.255s" PLAN_FILLED,
                    ctx->step->stream);
+    (void)snprintf(fill.pattern, sizeof(fill.pattern), "%s>", fill.prefix);
+    (void)snprintf(fill.marker, sizeof(fill.marker), "%s" MARKER, fill.prefix);
     enum fs_status status = step_query_stream(ctx, ctx->step->stream, &info) == STEP_CHECK_YES
                                 ? fill_stream(&fill, &info, &surplus)
                                 : err_set(err, ST_TIMEOUT, "%s", ctx->text);
     if (status == ST_OK) {
         report(&fill, &surplus);
     }
+    recent_ids_end(&fill.ids);
+    strbuf_destroy(&fill.config);
     surplus_end(&surplus);
     api_reply_end(&info);
     return status;

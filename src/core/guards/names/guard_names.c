@@ -9,6 +9,7 @@
 
 #include "core/guards/sourcing/guard_sourcing.h"
 #include "core/plan/limits/plan_space.h"
+#include "core/plan/sourcing/plan_carry.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_tier.h"
@@ -543,6 +544,16 @@ static void report_conditions(struct guard_ctx *ctx, const struct plan_stream *s
     }
 }
 
+static void report_empty_end(struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    const char *why = plan_why_no_newest(stream);
+    if (why != NULL) {
+        FIND_REASON(ctx, "empty-end", stream->account, stream->origin, GUARD_GO, 0, stream->origin,
+                    " has no message at its last sequence until its next write, because ", why);
+        guard_set_note(ctx);
+    }
+}
+
 static void report_gaps(struct guard_ctx *ctx)
 {
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
@@ -552,6 +563,7 @@ static void report_gaps(struct guard_ctx *ctx)
         }
         if (stream->lack == NULL) {
             report_conditions(ctx, stream);
+            report_empty_end(ctx, stream);
         }
     }
 }

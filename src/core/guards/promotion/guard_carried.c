@@ -1,14 +1,14 @@
 /*
  * guard_carried.c - findings about what a stream does for its applications and no mirror does.
  *
- * Facts: in a cluster a mirror's duplicate_window is always 0, so it remembers no ids, and an update
- *        does not read them from the messages; a restore does.
+ * Facts: a promoted mirror knows only the message ids that the run carries over (plan_carry.h).
  *        A mirror expires messages itself, and may not write delete markers. A server removes the
  *        Nats-Expected headers of a message that it sources, so nothing stops its republish.
  * See:   docs/reference/consumers.md; tests/unit/core/plan/names/test_plan_reclaim.c
  */
 #include "guard_carried.h"
 
+#include "core/plan/sourcing/plan_carry.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -26,16 +26,25 @@ static void find_forgotten_ids(struct guard_ctx *ctx, const struct plan_stream *
 {
     char window[DURATION_TEXT_BYTES];
     int64_t window_ns = plan_read_number(config, "duplicate_window");
-    if (window_ns <= LONG_WINDOW_NS || stream->recipe != RECIPE_IN_PLACE ||
-        stream_is_bucket(stream->origin)) {
+    const char *why = plan_why_no_ids(stream);
+    bool is_long = window_ns > LONG_WINDOW_NS;
+    if ((!is_long && why == NULL) || stream->recipe != RECIPE_IN_PLACE ||
+        stream_is_bucket(stream->origin) || plan_carries_ids(stream)) {
         return;
     }
     (void)duration_print_exact(window, window_ns);
-    FIND_BY_STREAM(
-        ctx, "forgets-ids", stream, GUARD_WARN, stream->origin,
-        " forgets its message ids: a message that is resent after the failover is stored "
-        "twice, even within its duplicate_window of ",
-        window);
+    const char *text =
+        GUARD_JOIN(ctx, stream->origin, " forgets its message ids", why != NULL ? ", because " : "",
+                   why != NULL ? why : "",
+                   ": a message that is resent after the failover is stored twice, even within its "
+                   "duplicate_window of ",
+                   window);
+    if (!is_long) {
+        FIND_REASON(ctx, "forgets-ids", stream->account, stream->origin, GUARD_GO, 0, text);
+        guard_set_note(ctx);
+        return;
+    }
+    FIND_BY_STREAM(ctx, "forgets-ids", stream, GUARD_WARN, text);
     bool can_restore = !strategy_is_across_domains(ctx->plan->strategy) &&
                        !stream_config_of_text(config).is_in_memory;
     if (can_restore) {

@@ -23,10 +23,12 @@
 #include "core/plan/recovery/plan_clear.h"
 #include "core/plan/sourcing/plan_sources.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/home_marker.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/rehearsal.h"
+#include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/formats/tail_record.h"
 #include "farshore/core/plan/relocate.h"
@@ -620,6 +622,20 @@ static bool depends_on_config(const struct pair *pair)
     return may_reject || loses_rollups || own.subject_transform.length > 0;
 }
 
+/* True if the markers that carried the message ids may have needed higher limits. */
+static bool may_have_had_room(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const struct pair *pair)
+{
+    const struct stream_config own = stream_config_of_text(pair->origin.config);
+    const struct stream_row *row = plan_origin_of(ctx->model, stream);
+    if (row == NULL || stream_is_bucket(stream->origin)) {
+        return false;
+    }
+    uint64_t held = (uint64_t)wide_count(row->msgs), bytes = (uint64_t)wide_count(row->bytes);
+    return (own.max_msgs > 0 && held + CARRY_IDS_MOST > own.max_msgs) ||
+           (own.max_bytes > 0 && bytes + CARRY_IDS_BYTES > own.max_bytes);
+}
+
 /* Estimate when a failover gave the stream its final config: the mirror was recreated right
  * afterwards. */
 static void add_configured_time(struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -683,7 +699,7 @@ static void add_origin_move(struct plan_ctx *ctx, const struct plan_stream *stre
     plan_add_source_starts(ctx, stream);
     struct plan_step *step = add_move(ctx, stream, &move);
     bool returns_home = !has_marker(stream) && has_home(pair->mirror.config, region);
-    if (returns_home && depends_on_config(pair)) {
+    if (returns_home && (depends_on_config(pair) || may_have_had_room(ctx, stream, pair))) {
         add_configured_time(ctx, stream, step);
     }
     plan_add_client_wake(ctx, stream);

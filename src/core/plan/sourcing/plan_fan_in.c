@@ -30,6 +30,7 @@
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_streams.h"
+#include "plan_carry.h"
 #include "plan_gap.h"
 #include "plan_sources.h"
 
@@ -236,7 +237,8 @@ void plan_take_other_copies(struct plan_ctx *ctx, struct plan_stream *stream, in
                   JSON_RAW("importers", plan_array_end(&search.importers)),
                   plan_gap_member(ctx, stream), JSON_BOOL(PLAN_PAUSES_CONSUMERS, true),
                   JSON_BOOL("has_unreachable", search.unreachable != NULL),
-                  JSON_IF(is_bounded, JSON_INT("highest_seq", highest_seq)));
+                  JSON_IF(is_bounded, JSON_INT("highest_seq", highest_seq)),
+                  plan_carry_member(ctx, stream, has_copies));
     stream->naming.copies = has_copies || has_gap ? copies : NULL;
     stream->naming.ahead = find_harm(&search, is_bounded);
 }
@@ -277,6 +279,7 @@ void plan_add_fill(struct plan_ctx *ctx, const struct plan_stream *stream,
     step_add_json(plan, step, PLAN_COPIES, copies);
     step_add_bool(plan, step, "has_sources", plan_sets(raws->own, "sources"));
     step_add_number(plan, step, PLAN_GAP, (uint64_t)stream->naming.gap.sequences);
+    plan_put_carried_ids(plan, stream, step);
 }
 
 /* STREAM.UPDATE of a sourcing stream that changes the name of one of its sources. */

@@ -71,8 +71,7 @@ static int64_t bound_lead(const struct plan_ctx *ctx, const struct plan_stream *
                                                            : -1;
 }
 
-/* The sequences at the origin's end that have no messages, and that its mirror has therefore not reached. */
-static int64_t count_unreached(const struct plan_ctx *ctx, const struct plan_stream *stream)
+int64_t plan_count_unreached(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct model *model = ctx->model;
     const struct stream_row *mirror = plan_mirror_of(model, stream);
@@ -151,7 +150,7 @@ bool plan_choose_gap(struct plan_ctx *ctx, struct plan_stream *stream)
     int64_t wanted =
         wide_later(size_for_readers(ctx, stream, gap->has_readers), size_for_all(ctx, stream));
     /* A stream that would use its origin's last sequences again passes them, if the limit allows that. */
-    int64_t unreached = count_unreached(ctx, stream);
+    int64_t unreached = plan_count_unreached(ctx, stream);
     if (unreached > 0 && unreached <= limit) {
         wanted = wide_later(wide_later(wanted, unreached),
                             size_with_margin(ctx, stream, PLAN_GAP_ROUND));

@@ -14,6 +14,9 @@
 /* True if the stream is in a region that responds, and that is not being failed over. */
 bool plan_copy_responds(const struct plan_ctx *ctx, const struct stream_row *row);
 
+/* The sequences at the origin's end that have no messages, and that its mirror has therefore not reached. */
+int64_t plan_count_unreached(const struct plan_ctx *ctx, const struct plan_stream *stream);
+
 /* Set naming.gap, and return whether the stream needs the step FILL for it. */
 bool plan_choose_gap(struct plan_ctx *ctx, struct plan_stream *stream);
 

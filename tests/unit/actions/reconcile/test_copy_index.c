@@ -420,6 +420,27 @@ static void a_copy_stands_only_for_the_value_that_it_names(void **state)
     assert_true(counts.there == 1 && counts.missing == 2);
 }
 
+static void a_moved_value_is_no_newer_write_unless_its_original_was(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *moved;
+        enum copy_fate fate;
+    } rows[] = {{"100 1200", COPY_MISSING}, {"1150 1200", COPY_OLD}, {"100 1199", COPY_OLD}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        char headers[64];
+        struct stream_message moved = message(1200, 1, "key", NULL, "same");
+        moved.headers = headers;
+        moved.header_bytes =
+            (size_t)snprintf(headers, sizeof(headers), "Farshore-Moved%c%s", 0, rows[i].moved) + 1;
+        begin_with(true);
+        add(101, 0, "key", NULL, i == 0 ? "same" : "else");
+        compare(&moved, 1);
+        assert_int_equal(copy_index_fate(index_, 101), rows[i].fate);
+        assert_int_equal(copy_index_newest(index_, 101), 1200);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -449,6 +470,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             after_a_rollback_sequence_and_time_name_a_replicated_message, begin, end),
         cmocka_unit_test_setup_teardown(a_copy_stands_only_for_the_value_that_it_names, begin, end),
+        cmocka_unit_test_setup_teardown(a_moved_value_is_no_newer_write_unless_its_original_was,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(many_subjects_keep_their_rows, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

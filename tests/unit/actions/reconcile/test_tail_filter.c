@@ -103,6 +103,14 @@ static void a_write_whose_sequence_is_in_the_new_streams_gap_counts(void **state
     assert_int_equal(take(104, CREATED_NS + 2, "any"), ST_AGAIN);
 }
 
+static void writes_that_go_on_into_the_markers_after_the_gap_count(void **state)
+{
+    (void)state;
+    filter.gap_seq = 103;
+    assert_int_equal(take(103, CREATED_NS + 1, "stray"), ST_OK);
+    assert_int_equal(take(104, CREATED_NS + 2, "any"), ST_OK);
+}
+
 static void a_payload_that_was_not_read_is_fetched(void **state)
 {
     static const char headers[] = "Nats-Stream-Source\0X 101 > >";
@@ -156,6 +164,7 @@ int main(void)
         cmocka_unit_test_setup(one_that_the_new_stream_has_consumed_is_a_copy, begin),
         cmocka_unit_test_setup(writes_to_the_returning_origin_count, begin),
         cmocka_unit_test_setup(a_write_whose_sequence_is_in_the_new_streams_gap_counts, begin),
+        cmocka_unit_test_setup(writes_that_go_on_into_the_markers_after_the_gap_count, begin),
         cmocka_unit_test_setup(a_payload_that_was_not_read_is_fetched, begin),
         cmocka_unit_test_setup(in_a_bucket_they_never_pass_for_the_newest_value, begin),
         cmocka_unit_test(a_fetched_message_keeps_its_headers_and_every_byte),

@@ -965,7 +965,7 @@ static void a_mirror_that_is_ahead_fills_the_promoted_one(void **state)
 {
     max_gap = 100000;
     put_far_mirror(MIRROR("X", ""));
-    expect("G35", GUARD_GO, "skip no new message");
+    expect("G35", GUARD_GO, "until its next write, because another stream copies it");
     assert_non_null(strstr(plan_world_ids(plan), " fill.X promote.X "));
     assert_non_null(
         strstr(plan_world_ids(plan), " fence.X_M align.X_M drain.X_M unreserve.X_M promote.X_M "));
@@ -1130,6 +1130,7 @@ static void a_gap_that_may_not_suffice_warns_and_keeps_the_hash(void **state)
 static void without_known_readers_the_gap_follows_the_loss(void **state)
 {
     (void)state;
+    world.version = "2.15.3";
     put_pair("KV_B", ORIGIN("KV_B", LIMITS), "KV_B_M", MIRROR("KV_B", ""), 1);
     put_x(ORIGIN("X", LIMITS), 1);
     kill_primary();
@@ -1142,6 +1143,44 @@ static void without_known_readers_the_gap_follows_the_loss(void **state)
     make(VERB_FAILOVER, true);
     expect("G35", GUARD_GO, "failover.max_sequence_gap is 5");
     assert_true(required_finding("G35")->is_note);
+}
+
+static void ids_and_the_newest_message_are_carried_or_the_stream_is_named(void **state)
+{
+    static const struct {
+        const char *config;
+        bool lacks_ids;
+        const char *no_newest;
+    } rows[] = {
+        {ORIGIN("X", LIMITS WINDOW(3600)), false, NULL},
+        {ORIGIN("X", LIMITS WINDOW(60) ",\"republish\":{\"src\":\"s.>\",\"dest\":\"t.>\"}"), true,
+         "because it has republish"},
+        {ORIGIN("X", "\"retention\":\"interest\"" WINDOW(60)), false, "interest retention"},
+        {ORIGIN("X", LIMITS WINDOW(60) ",\"allow_msg_schedules\":true"), false, "allows schedules"},
+        {ORIGIN("X", LIMITS WINDOW(60) ",\"deny_delete\":true"), false, "denies deletes"},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        end(state);
+        begin(state);
+        max_gap = 100000;
+        plan_x_on("2.15.3", rows[i].config);
+        const char *ids = plan_world_ids(plan);
+        assert_int_equal(strstr(ids, " drain.X_M carry.X_M unreserve.X_M promote.X_M ") != NULL,
+                         !rows[i].lacks_ids);
+        assert_int_equal(value_of("fill.X", "gap_end") != NULL, !rows[i].lacks_ids);
+        assert_int_equal(strstr(ids, " newest.X ") != NULL, rows[i].no_newest == NULL);
+        bool names_ids = false, names_newest = false;
+        for (uint32_t k = 0; k < report.count; k++) {
+            const char *text = report.rows[k].text;
+            names_ids = names_ids || strstr(text, "forgets its message ids") != NULL;
+            if (strstr(text, "at its last sequence") != NULL) {
+                assert_true(rows[i].no_newest != NULL && strstr(text, rows[i].no_newest) != NULL);
+                names_newest = true;
+            }
+        }
+        assert_int_equal(names_ids, rows[i].lacks_ids);
+        assert_int_equal(names_newest, rows[i].no_newest != NULL);
+    }
 }
 
 static void the_plan_notes_that_a_gap_may_stop_an_event_store(void **state)
@@ -1340,7 +1379,7 @@ static void a_tail_mirror_does_not_cover_an_origin_that_restarted_its_sequences(
 /* The record of X's failover; then the model is that of a machine that never saw X. */
 static void record_and_forget(struct plan_move *move, struct strbuf *record)
 {
-    put_x(ORIGIN("X", LIMITS ",\"max_age\":9007199254740993"), 1);
+    put_x(ORIGIN("X", LIMITS WINDOW(60) ",\"max_age\":9007199254740993"), 1);
     kill_primary();
     make(VERB_FAILOVER, true);
     strbuf_init(record, alloc_heap());
@@ -1351,6 +1390,23 @@ static void record_and_forget(struct plan_move *move, struct strbuf *record)
     begin(NULL);
     kill_primary();
     facts.moves = (struct plan_moves){.rows = move, .count = 1};
+}
+
+static void a_copy_that_was_getting_its_ids_is_promoted(void **state)
+{
+    struct plan_move move;
+    struct strbuf record;
+    (void)state;
+    max_gap = 100000;
+    record_and_forget(&move, &record);
+    move.stream =
+        (struct move_side){MOVE_PRESENT, "{\"subjects\":[\"_RESTORED.X.fill.>\"]}", "rg2"};
+    move.mirror = (struct move_side){MOVE_FENCED, PARKED, "rg2"};
+    make(VERB_FAILOVER, true);
+    assert_non_null(
+        strstr(plan_world_ids(plan), "carry.X_M unreserve.X_M promote.X_M " AFTER_SWAP));
+    assert_null(strstr(plan_world_ids(plan), "drain.X_M"));
+    strbuf_destroy(&record);
 }
 
 static void each_stage_is_finished_from_the_record_alone(void **state)
@@ -1462,6 +1518,7 @@ int main(void)
         TEST(an_object_store_is_pruned_and_a_stream_with_ttls_is_aligned),
         TEST(the_copy_has_room_and_the_origins_limits_come_last),
         TEST(a_tail_mirror_does_not_cover_an_origin_that_restarted_its_sequences),
+        TEST(a_copy_that_was_getting_its_ids_is_promoted),
         TEST(each_stage_is_finished_from_the_record_alone),
         TEST(a_stream_that_somebody_else_created_is_never_taken_for_the_copy),
         TEST(a_name_is_never_left_without_a_stream_and_buckets_come_first),
@@ -1495,6 +1552,7 @@ int main(void)
         TEST(a_stream_with_readers_gets_a_gap_above_its_loss),
         TEST(a_gap_that_may_not_suffice_warns_and_keeps_the_hash),
         TEST(without_known_readers_the_gap_follows_the_loss),
+        TEST(ids_and_the_newest_message_are_carried_or_the_stream_is_named),
         TEST(the_plan_notes_that_a_gap_may_stop_an_event_store),
         TEST(a_stream_that_ends_in_sequences_without_messages_is_filled),
         TEST(the_plan_notes_where_readers_get_no_gap),
