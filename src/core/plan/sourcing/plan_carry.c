@@ -9,6 +9,7 @@
  */
 #include "plan_carry.h"
 
+#include "core/plan/names/plan_holes.h"
 #include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/health/view_subjects.h"
@@ -64,6 +65,9 @@ static const char *find_ids_obstacle(const struct plan_stream *stream,
                                      const struct stream_config *config)
 {
     char start[SUBJECT_BYTES] = "";
+    if (plan_keeps_given_up(stream)) {
+        return "the purge of the markers would delete its given-up jobs";
+    }
     (void)json_get_text(config->subject_transform, "src", start, sizeof(start));
     bool takes_markers = config->subject_transform.length > 0 &&
                          (start[0] == '\0' || start[0] == '>' || start[0] == '*');
