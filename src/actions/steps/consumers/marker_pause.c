@@ -38,7 +38,10 @@ bool marker_is_for(struct json_span info, const char *subject)
 
 static bool would_deliver(const struct marker_pause *pause, struct json_span info)
 {
-    return !json_is_true(info, "paused") && marker_is_for(info, pause->subject);
+    /* A lasting pause replaces the brief one of a killed ALIGN, which could end at any moment. */
+    bool is_ending = pause->until_ms == MARKER_PAUSE_LASTING_MS &&
+                     json_u64(info, "pause_remaining") <= MARKER_PAUSE_BRIEF_NS;
+    return (!json_is_true(info, "paused") || is_ending) && marker_is_for(info, pause->subject);
 }
 
 static enum fs_status change_one(struct step_ctx *ctx, struct json_span info, void *context,

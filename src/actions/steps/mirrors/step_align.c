@@ -25,8 +25,7 @@
 #include "farshore/core/util/small_json.h"
 #include "room.h"
 
-#define PAUSE_NS (30 * NS_PER_S) /* ends by itself, because a later plan may lack this step */
-#define MARKER_BYTES 512         /* at most, with the longest name and a header */
+#define MARKER_BYTES 512 /* at most, with the longest name and a header */
 #define OWN_LIMITS                                                                                 \
     "own_limits" /* the mirror's, which farshore 0.7.0 journaled before it raised them */
 
@@ -259,7 +258,8 @@ static enum fs_status align(struct step_ctx *ctx, struct ending *ending, struct 
     enum fs_status status = read_ending(ctx, parking, ending, reply, err);
     if (status == ST_OK && (ending->has_marker || (ending->has_expired && ending->can_publish))) {
         const struct marker_pause pause = {step_expect_region(ctx->step), ctx->step->expect,
-                                           parking, (clock_wall_ns() + PAUSE_NS) / NS_PER_MS};
+                                           parking,
+                                           (clock_wall_ns() + MARKER_PAUSE_BRIEF_NS) / NS_PER_MS};
         (void)marker_pause_begin(ctx, &pause, NULL);
         status = pass_marker(ctx, parking, ending, reply, err);
         if (status != ST_OK || (ending->has_marker && reply->outcome == OUTCOME_REFUSED)) {
