@@ -239,6 +239,10 @@ struct wait_time {
 
 /* To create a consumer at the right position. */
 #define WAIT_CONSUMER_POSITION WAIT_ATTEMPTS(10, 500)
+/* For the acks of a consumer that has had the message which is about to move. */
+#define WAIT_NEWEST_ACKED WAIT_UP_TO(2000, 50)
+/* For each replica to apply a change of the limits, while writes wait. */
+#define WAIT_REPLICAS_APPLIED WAIT_UP_TO(2000, 20)
 /* For a stream's consumers to pause. */
 #define WAIT_CONSUMERS_PAUSED WAIT_UP_TO(10000, 50)
 /* For the acks of old messages, before a consumer's position is read. */

@@ -78,6 +78,8 @@ static const struct step_prefix {
     {"holes", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"holes-first", PHASE_PROMOTE, false, STEP_ROLE_NONE},
     {"align", PHASE_NAMES, false, STEP_ROLE_NONE},
+    {"carry", PHASE_NAMES, false, STEP_ROLE_NONE},
+    {"newest", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"unreserve", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"pause-source", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"resume-source", PHASE_NAMES, false, STEP_ROLE_NONE},

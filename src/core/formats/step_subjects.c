@@ -189,18 +189,28 @@ DECLARE(schedules,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), FETCHES("{stream}"),
              STREAM(SOMETIMES, "PURGE.{stream}")),
         .republishes = true);
-DECLARE(align, LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
-                    APP(SOMETIMES, SUBJECT_PARKING "{stream}.align"),
-                    STREAM(SOMETIMES, "PURGE.{expect}"), STREAM(SOMETIMES, "MSG.DELETE.{expect}"),
-                    STREAM(SOMETIMES, "PURGE.{stream}"), STREAM(SOMETIMES, "UPDATE.{expect}"),
-                    LISTS(SOMETIMES, "{expect}"), CONSUMER(SOMETIMES, "PAUSE.{expect}.*")));
+DECLARE(align,
+        LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
+             APP(SOMETIMES, SUBJECT_PARKING "{stream}.align"), STREAM(SOMETIMES, "PURGE.{expect}"),
+             STREAM(SOMETIMES, "MSG.DELETE.{expect}"), STREAM(SOMETIMES, "PURGE.{stream}"),
+             STREAM(SOMETIMES, "UPDATE.{expect}"), STREAM(SOMETIMES, "MSG.GET.{expect}"),
+             LISTS(SOMETIMES, "{expect}"), CONSUMER(SOMETIMES, "PAUSE.{expect}.*")),
+        .probes = true);
 DECLARE(unreserve,
         LIST(UPDATES, STREAM(SOMETIMES, "INFO.{expect}"), FETCHES("{stream}"), FETCHES("{expect}"),
              CONSUMER(SOMETIMES, "INFO.{expect}.*")),
         .republishes = true, .reclaim = MIRROR);
 DECLARE(fill, LIST(UPDATES, STREAM(SOMETIMES, "INFO.{source}"), FETCHES("{source}"),
                    STREAM(SOMETIMES, "PURGE.{stream}"), APP(SOMETIMES, "_RESTORED.{stream}.fill.>"),
-                   LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "PAUSE.{stream}.*")));
+                   LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "PAUSE.{stream}.*"),
+                   FETCHES("{stream}"), STREAM(SOMETIMES, "INFO.{expect}"), FETCHES("{expect}"),
+                   JSZ(SOMETIMES)));
+DECLARE(newest,
+        LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"), STREAM(SOMETIMES, "UPDATE.{stream}"),
+             STREAM(SOMETIMES, "MSG.DELETE.{stream}"), LISTS(SOMETIMES, "{stream}"),
+             CONSUMER(SOMETIMES, "PAUSE.{stream}.*"), CONSUMER(SOMETIMES, "RESET.{stream}.*"),
+             JSZ(SOMETIMES)),
+        .republishes = true);
 DECLARE(relink, LIST(STREAM(REQUIRED, "INFO.{expect}"), STREAM(REQUIRED, "UPDATE.{expect}"),
                      FETCHES("{expect}")));
 DECLARE(advance, LIST(UPDATES, FETCHES("{stream}")));

@@ -43,6 +43,7 @@ static const struct kind_rate {
     [DO_UNBRIDGE] = {1000, 13, 3},
     [DO_DRAIN] = {550, 2, 0},
     [DO_UNRESERVE] = {30, 1, 1},
+    [DO_NEWEST] = {30, 8, 0},
     [DO_ADOPT] = {20, 2, 1},
     [DO_PROVE] = {30, 2, 1},
     [DO_REMOVE] = {500, 14, 1},

@@ -128,7 +128,8 @@
     STEP_KIND(DO_ADMIT, admit, "ADMIT")                                                            \
     STEP_KIND(DO_REVERT, revert, "REVERT")                                                         \
     STEP_KIND(DO_AWAIT_MIRRORS, await_mirrors, "AWAIT_MIRRORS")                                    \
-    STEP_KIND(DO_APPLY_HOLES, apply_holes, "APPLY_HOLES")
+    STEP_KIND(DO_APPLY_HOLES, apply_holes, "APPLY_HOLES")                                          \
+    STEP_KIND(DO_NEWEST, newest, "MOVE_NEWEST")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

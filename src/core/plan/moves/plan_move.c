@@ -17,6 +17,7 @@
 #include "core/plan/limits/plan_space.h"
 #include "core/plan/mirrors/plan_quiet.h"
 #include "core/plan/recovery/plan_clear.h"
+#include "core/plan/sourcing/plan_carry.h"
 #include "core/plan/sourcing/plan_sources.h"
 #include "core/util/store.h"
 #include "core/util/versions.h"
@@ -266,6 +267,7 @@ static void add_alignment(struct plan_ctx *ctx, const struct plan_stream *stream
                      JOIN(ctx->plan, "if the newest messages of ", stream->origin,
                           " have expired, advance ", stream->successor, " past their sequences"));
         step->undo = "not needed: no message remains";
+        plan_put_newest(ctx->plan, stream, step);
     }
 }
 

@@ -26,6 +26,7 @@
 #include "core/plan/moves/plan_relocate.h"
 #include "core/plan/moves/plan_unfinished.h"
 #include "core/plan/promotion/plan_schedules.h"
+#include "core/plan/sourcing/plan_carry.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/move_copy.h"
@@ -257,7 +258,8 @@ static const char *open_config(struct plan *plan, const struct plan_stream *stre
     /* Once deny_purge is set, no update can unset it. */
     return EDITED(plan, config, {"first_seq", NULL}, EDIT_IF(final.sealed, "sealed", NULL),
                   EDIT_IF(has_retention(stream, "interest"), "retention", "\"limits\""),
-                  EDIT_IF(final.deny_purge, "deny_purge", "false"));
+                  EDIT_IF(final.deny_purge, "deny_purge", "false"),
+                  EDIT_IF(plan_postpones_deny_delete(stream), "deny_delete", "false"));
 }
 
 /* True if the copy might exceed this limit of the origin, and so stall or drop messages. */
@@ -320,6 +322,9 @@ static const char *name_postponed(const struct plan_stream *stream, const struct
     }
     if (plan_sets(final, "deny_purge")) {
         return "deny_purge";
+    }
+    if (plan_postpones_deny_delete(stream)) {
+        return "deny_delete";
     }
     if (may_outgrow(stream, raws, "max_bytes") || may_outgrow(stream, raws, "max_msgs")) {
         return "the limits";
@@ -523,11 +528,15 @@ static void add_swap(struct plan_ctx *ctx, const struct plan_stream *stream,
     const struct plan_raws open = {.now = interim, .own = configs->open, .copy = configs->open};
     uint32_t first = plan->step_count;
     ctx->raws = &then;
-    plan_add_drain(ctx, &pair);
+    bool is_drained = !plan_has_steps(stream, STEPS_SWAP);
+    if (!is_drained) {
+        plan_add_drain(ctx, &pair);
+    }
     for (uint32_t i = first; i < plan->step_count; i++) {
         step_add_flag(plan, &plan->steps[i], "deletes_marker",
                       plan->steps[i].kind == DO_ALIGN && plan_keeps_given_up(stream));
     }
+    plan_add_carry(ctx, stream, &pair);
     plan_add_promotion(ctx, &pair);
     add_unreserve(ctx, stream);
     if (!plan->has_failed) {
@@ -535,10 +544,12 @@ static void add_swap(struct plan_ctx *ctx, const struct plan_stream *stream,
         /* The step that enables writes also restores the limits. */
         step[-1].body = plan_promoted_config(ctx, &pair, pair.subjects, &open);
         /* The reservation ends with the drain: a promotion by restore needs the subjects free. */
-        for (; step[-1].kind != DO_DRAIN; step--) {
+        for (; step[-1].kind != DO_DRAIN && step[-1].kind != DO_FILL; step--) {
             *step = step[-1];
         }
         *step = unreserve;
+    }
+    if (!plan->has_failed && !is_drained) {
         plan->steps[first].body = reserving_config(plan, stream, plan->steps[first].body);
     }
     ctx->raws = NULL;
@@ -649,7 +660,7 @@ static void add_name_swap(struct plan_ctx *ctx, const struct plan_stream *stream
     if (are_consumers_first) {
         add_recorded_consumers(ctx, stream);
     }
-    if (is_swapped) {
+    if (is_swapped && !plan_may_be_carrying(stream)) {
         add_unreserve(ctx, stream);
     } else {
         add_swap(ctx, stream, configs);
@@ -697,6 +708,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
         ctx->raws = NULL;
     }
     if (plan_has_steps(stream, STEPS_REMOVE)) {
+        plan_add_newest(ctx, stream);
         add_configure(ctx, stream, &configs);
         plan_add_fan_in(ctx, stream, FAN_IN_AFTER_SWAP);
         plan_add_client_wake(ctx, stream);

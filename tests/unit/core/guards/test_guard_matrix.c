@@ -111,6 +111,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_ADVANCE] = "6 15 21 22",
     [DO_RECONNECT] = "6 15 22",
     [DO_ALIGN] = "6 15 21 22",
+    [DO_NEWEST] = "6 15 21 22",
     [DO_CREATE_EMPTY] = "6 15 21 22",
     [DO_OPEN_EMPTY] = "6 15 21 22",
     [DO_SESSIONS] = "6 15 21 22",

@@ -67,9 +67,9 @@ static void planned_steps_agree_with_their_kind(void **state)
     is_seen[DO_RESIZE] = true;                      /* test_plan_space.c */
     is_seen[DO_APPLY_HOLES] = true;                 /* test_plan_holes.c */
     is_seen[DO_INTEREST] = is_seen[DO_DELETE_MIRROR] = is_seen[DO_HOME] = is_seen[DO_MOVE] =
-        is_seen[DO_RENEW_TAIL] = is_seen[DO_AWAIT_MIRRORS] = true; /* test_plan_relocate.c */
-    is_seen[DO_HOLD] = is_seen[DO_CONFIGURE] = true;               /* test_plan_reclaim.c */
-    is_seen[DO_PRUNE] = is_seen[DO_ALIGN] = true;                  /* test_plan_reclaim.c */
+        is_seen[DO_RENEW_TAIL] = is_seen[DO_AWAIT_MIRRORS] = true;     /* test_plan_relocate.c */
+    is_seen[DO_HOLD] = is_seen[DO_CONFIGURE] = true;                   /* test_plan_reclaim.c */
+    is_seen[DO_PRUNE] = is_seen[DO_ALIGN] = is_seen[DO_NEWEST] = true; /* test_plan_reclaim.c */
     /* test_plan_reclaim.c */
     is_seen[DO_SCHEDULES] = is_seen[DO_FILL] = is_seen[DO_RELINK] = is_seen[DO_ATTACH] = true;
     is_seen[DO_REVERT] = true;                                      /* test_plan_sources.c */
