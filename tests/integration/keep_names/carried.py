@@ -114,7 +114,8 @@ def kinds(farshore, _stop_at):
         retry("east's verdict", lambda: all(region["verdict"] == "OK" for region in site.json("status")["regions"]))
         site.finish("reconcile", retry_on=AFTER_RESTART)
         for name in ("KV_ONE", "KV_THREE"):
-            check(f"the moved value of {name} does not count as newer than the stranded one", texts(site, name)[-1] == "stranded", texts(site, name))
+            check(f"the moved value of {name} does not count as newer than the stranded one",
+                  texts(site, name)[-1] == "stranded", texts(site, name))
 
 
 # Each is a line of the journal, and how many such lines a process writes before it is killed.
@@ -131,7 +132,7 @@ def kill_often(farshore, stop_at, points, resumes):
         for number, (text, skip) in enumerate([*points, ("no such line", 0)]):
             env = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": text, "FS_STOP_WHERE": "before", "FS_STOP_SKIP": str(skip)}
             if resumes and number > 0:
-                (journal,) = pathlib.Path(site.dir).glob("**/farshore/runs/*.jsonl")
+                journal = max(pathlib.Path(site.dir).glob("**/farshore/runs/*.jsonl"), key=os.path.getmtime)
                 result = site.json("run", "--resume", journal.stem, "--reason", "a test", env=env)
             else:
                 result = site.act("failover", env=env, waive=WAIVE, retry_on=WAITS)
