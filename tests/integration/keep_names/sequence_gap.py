@@ -128,7 +128,8 @@ def fail_over_after_kill(site, stop_at):
     check("a run is killed with markers in the stream", result["returncode"] == -9 and state["messages"] > 1000, (result, state))
     site.expire_lock()
     site.finish("failover", waive=WAIVE, retry_on=AFTER_LOSS + AFTER_RESTART)
-    check("the second run does not enlarge the gap", last_seq(site, "FEED") - state["last_seq"] in (0, 1), site.info("FEED"))
+    added = 2 if gives_all_a_gap(site) else 1  # the marker of `align`, and the newest message
+    check("the second run does not enlarge the gap", 0 <= last_seq(site, "FEED") - state["last_seq"] <= added, site.info("FEED"))
 
 
 def check_streams(site, when, region, idle_end):
@@ -164,8 +165,11 @@ def play(site, stop_at, lose, limit):
     wait_for(apps, NEW[-1])
     for client in READERS:
         got = received(apps, client)
+        later = got[got.index(TAIL[-1]) + 1:]
+        if gives_all_a_gap(site) and later[0] == OLD[-1]:  # the newest replicated message has moved behind the gap
+            del later[0]
         check(f"{client} skips 5 messages without a gap" if limit == 0 else f"{client} gets each new message, and nothing else",
-              got[got.index(TAIL[-1]) + 1:] == (NEW[len(TAIL):] if limit == 0 else NEW), got)
+              later == (NEW[len(TAIL):] if limit == 0 else NEW), got)
     apps.stop()
     if limit == 0:
         return

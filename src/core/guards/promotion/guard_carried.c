@@ -33,12 +33,10 @@ static void find_forgotten_ids(struct guard_ctx *ctx, const struct plan_stream *
         return;
     }
     (void)duration_print_exact(window, window_ns);
-    const char *text =
-        GUARD_JOIN(ctx, stream->origin, " forgets its message ids", why != NULL ? ", because " : "",
-                   why != NULL ? why : "",
-                   ": a message that is resent after the failover is stored twice, even within its "
-                   "duplicate_window of ",
-                   window);
+    const char *text = GUARD_JOIN(ctx, stream->origin, " forgets its message ids",
+                                  why != NULL ? ", because " : "", why != NULL ? why : "",
+                                  ": a message that is resent after the failover is stored twice",
+                                  ", even within its duplicate_window of ", window);
     if (!is_long) {
         FIND_REASON(ctx, "forgets-ids", stream->account, stream->origin, GUARD_GO, 0, text);
         guard_set_note(ctx);
