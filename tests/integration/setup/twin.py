@@ -98,7 +98,7 @@ def recover_jobs(site, without, installed):
         account = retry(f"JOBS TAKEN after {observations[-1]}", lambda name=queue: alarmed_queues(site).get(name), 60)
         done = site.reader.shell(f"farshore requeue {account}/{queue} --yes")
         returned = jobs_in(site.play("drain")[application][0])
-        check(f"`requeue` returns the {len(lost)} jobs that the mirror of {queue} took", lost <= returned, lost - returned, done.stdout)
+        check(f"`requeue` returns the {len(lost)} jobs that the mirror of {queue} took", lost <= returned, (lost - returned, done.stdout))
         for twin in (without, installed):
             twin[application] = [line for line in twin[application][:-1] if not line.startswith("took ")]
     if len(sys.argv) > 2:
