@@ -311,7 +311,10 @@ static void check_writers(struct guard_ctx *ctx)
     const struct plan *plan = ctx->plan;
     uint32_t unknown = 0;
     uint32_t count = 0;
-    if (is_left_to_servers(ctx)) {
+    /* A swap's FILL takes no subjects, which the interim stream still reserves. */
+    bool is_reserved = ctx->step != GUARD_ALL && plan->steps[ctx->step].kind == DO_FILL &&
+                       plan_step_value(&plan->steps[ctx->step], PLAN_INTERIM) != NULL;
+    if (is_reserved || is_left_to_servers(ctx)) {
         return;
     }
     const struct plan_range range = guard_range(ctx);
