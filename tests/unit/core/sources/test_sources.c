@@ -29,10 +29,24 @@ static size_t size_of(enum field_kind kind)
     return 0;
 }
 
+/* The field that lies next in memory. The table has the order in which the fields were added. */
+static const struct event_field *field_from(const struct event_info *info, size_t offset)
+{
+    const struct event_field *next = NULL;
+    for (size_t i = 0; i < info->field_count; i++) {
+        const struct event_field *field = &info->fields[i];
+        if (field->offset >= offset && (next == NULL || field->offset < next->offset)) {
+            next = field;
+        }
+    }
+    assert_non_null(next);
+    return next;
+}
+
 /*
- * Fields lie in memory in the order of their table, and between two of them, and behind the last,
- * there is less room than an alignment needs: a member left out would leave a hole of its size,
- * unless it is a flag in another's padding, which the next test finds.
+ * Between two fields, and behind the last, there is less room than an alignment needs: a member left
+ * out would leave a hole of its size, unless it is a flag in another's padding, which the next test
+ * finds.
  */
 static void every_byte_of_a_body_belongs_to_a_field(void **state)
 {
@@ -41,7 +55,7 @@ static void every_byte_of_a_body_belongs_to_a_field(void **state)
         const struct event_info *info = event_info((enum event_type)t);
         size_t end = BODY_AT;
         for (size_t i = 0; i < info->field_count; i++) {
-            const struct event_field *field = &info->fields[i];
+            const struct event_field *field = field_from(info, end);
             size_t size = size_of(field->kind);
             size_t aligned = (end + size - 1) / size * size;
             assert_int_equal(field->offset, aligned);
