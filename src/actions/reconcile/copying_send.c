@@ -413,16 +413,23 @@ static enum fs_status send_copy(struct sender *sender, const struct stream_messa
     return status == ST_OK ? bulk_publish(sender->writer, copy, number, err) : status;
 }
 
-static enum fs_status publish(struct sender *sender, const struct stream_message *message,
-                              struct err *err)
+static enum fs_status await_room(struct sender *sender, const struct stream_message *message,
+                                 struct err *err)
 {
-    const struct copying *copying = sender->copying;
     enum fs_status status = ST_OK;
     sender->must_compare =
         sender->must_compare || (!sender->has_acks && !has_room(sender, message));
     while (status == ST_OK && sender->has_acks && !has_room(sender, message)) {
         status = take_answer(sender, err);
     }
+    return status;
+}
+
+static enum fs_status publish(struct sender *sender, const struct stream_message *message,
+                              struct err *err)
+{
+    const struct copying *copying = sender->copying;
+    enum fs_status status = await_room(sender, message, err);
     /* A reply may have shown a newer value, whose sequence the copy would now expect. */
     if (status != ST_OK || sender->must_compare ||
         copy_index_fate(copying->index, message->seq) != COPY_MISSING) {

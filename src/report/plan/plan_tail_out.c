@@ -14,6 +14,22 @@
 #define ROWS_MOST 20 /* subjects listed per stream in text */
 #define CONFLICTS_NAMED 3
 
+static void put_subjects(const struct plan_tail *tail, struct json_out *out)
+{
+    json_open(out, "subjects", '[');
+    for (size_t k = 0; k < tail->subject_count; k++) {
+        json_open(out, NULL, '{');
+        json_text(out, "subject", tail->subjects[k].subject);
+        json_int(out, "messages", (int64_t)tail->subjects[k].messages);
+        json_int(out, "there", (int64_t)tail->subjects[k].there);
+        if (tail->subjects[k].conflicting > 0) {
+            json_int(out, "conflicting", (int64_t)tail->subjects[k].conflicting);
+        }
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
 void plan_tails_json(const struct plan *plan, struct json_out *out)
 {
     json_text_if_any(out, "import_notes", plan->import_notes);
@@ -62,18 +78,7 @@ void plan_tails_json(const struct plan *plan, struct json_out *out)
         json_bool(out, "awaits_import", tail->recovery.awaits_import);
         json_int_or_null(out, "by_server", is_compared, (int64_t)tail->by_server);
         json_int_or_null(out, "others", is_compared, (int64_t)tail->others);
-        json_open(out, "subjects", '[');
-        for (size_t k = 0; k < tail->subject_count; k++) {
-            json_open(out, NULL, '{');
-            json_text(out, "subject", tail->subjects[k].subject);
-            json_int(out, "messages", (int64_t)tail->subjects[k].messages);
-            json_int(out, "there", (int64_t)tail->subjects[k].there);
-            if (tail->subjects[k].conflicting > 0) {
-                json_int(out, "conflicting", (int64_t)tail->subjects[k].conflicting);
-            }
-            json_close(out, '}');
-        }
-        json_close(out, ']');
+        put_subjects(tail, out);
         json_close(out, '}');
     }
     json_close(out, ']');

@@ -1,7 +1,7 @@
 /*
  * still_down.c - which streams are down with their region, and which of them a failover has left there.
  *
- * See: tests/unit/core/advice/test_still_down.c
+ * See: tests/unit/core/health/recovery/test_still_down.c
  */
 #include "still_down.h"
 

@@ -1498,6 +1498,9 @@ static int run_tests_of_the_copy(void)
         TEST(a_consumer_that_takes_the_last_slot_comes_with_its_stream),
         TEST(before_2_15_a_consumer_in_memory_follows_the_copy),
         TEST(a_bucket_serves_nothing_while_it_copies),
+        TEST(the_copy_has_room_and_the_origins_limits_come_last),
+        TEST(ids_and_the_newest_message_are_carried_or_the_stream_is_named),
+        TEST(a_copy_that_was_getting_its_ids_is_promoted),
         TEST(only_the_copy_has_a_placement_that_its_owner_did_not_declare),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
@@ -1516,9 +1519,7 @@ int main(void)
         TEST(missing_delete_markers_are_a_warning_only_with_a_durable_consumer),
         TEST(the_new_mirror_allows_the_roll_ups_of_its_origin),
         TEST(an_object_store_is_pruned_and_a_stream_with_ttls_is_aligned),
-        TEST(the_copy_has_room_and_the_origins_limits_come_last),
         TEST(a_tail_mirror_does_not_cover_an_origin_that_restarted_its_sequences),
-        TEST(a_copy_that_was_getting_its_ids_is_promoted),
         TEST(each_stage_is_finished_from_the_record_alone),
         TEST(a_stream_that_somebody_else_created_is_never_taken_for_the_copy),
         TEST(a_name_is_never_left_without_a_stream_and_buckets_come_first),
@@ -1552,7 +1553,6 @@ int main(void)
         TEST(a_stream_with_readers_gets_a_gap_above_its_loss),
         TEST(a_gap_that_may_not_suffice_warns_and_keeps_the_hash),
         TEST(without_known_readers_the_gap_follows_the_loss),
-        TEST(ids_and_the_newest_message_are_carried_or_the_stream_is_named),
         TEST(the_plan_notes_that_a_gap_may_stop_an_event_store),
         TEST(a_stream_that_ends_in_sequences_without_messages_is_filled),
         TEST(the_plan_notes_where_readers_get_no_gap),
