@@ -15,11 +15,13 @@
 #include "farshore/core/plan/pull_bridge.h"
 
 struct stream_bridge;
+struct watch_listener;
 
 /* The open bridges of one run. */
 struct stream_bridges {
     pthread_mutex_t mutex;
     struct stream_bridge *first;
+    struct watch_listener *listeners; /* see watch_listener.h */
 };
 
 /* Close those that a stopped lane has left. */

@@ -9,6 +9,7 @@
 
 #include <stdlib.h>
 
+#include "actions/client/watch_listener.h"
 #include "actions/steps/custom/approval_impl.h"
 #include "actions/steps/step_each.h"
 #include "executor.h"
@@ -133,10 +134,24 @@ static void check_permissions(struct executor *exec)
     }
 }
 
+/* A watcher retries only every 10 s, so the run listens from its start, and not from that step on. */
+static void listen_for_watches(struct executor *exec)
+{
+    const struct run_options *options = exec->options;
+    for (size_t i = 0; i < options->step_count && !options->is_aborting; i++) {
+        const struct plan_step *step = &options->steps[i];
+        if (step->kind == DO_HOLD_WATCHES) {
+            watch_listener_open(&exec->bridges.listeners,
+                                api_in_account(options->api, plan_step_key(step)), step->region);
+        }
+    }
+}
+
 static void prepare(void *exec, size_t part)
 {
     if (part == 0) {
         check_permissions(exec);
+        listen_for_watches(exec);
     } else {
         (void)run_store_moves(exec, NULL); /* on failure, the steps that need the records retry */
     }
@@ -186,6 +201,7 @@ void run_steps(const struct run_options *options, struct run_report *report)
         (void)run_peer_removal_join(&exec);
         exec.had_bridges = exec.bridges.first != NULL;
         stream_bridges_close(&exec.bridges);
+        watch_listeners_close(&exec.bridges.listeners);
         end(&exec);
     } else if (options->logged != NULL) {
         report->result = RESULT_STOPPED;

@@ -52,12 +52,17 @@ def start(site, language, command, regions):
     return apps
 
 
+def list_commands(site, libraries):
+    """The command of each language's applications."""
+    # Python is isolated (-I), because the tests' module nkeys would hide the one of nats.py.
+    return {"go": [site.apps_path, "-in-order"],
+            "py": [f"{libraries}/bin/python", "-IB", HERE / "apps" / "apps.py"],
+            "js": ["env", f"NODE_PATH={libraries}/node_modules", "node", HERE / "apps" / "apps.cjs"]}
+
+
 def start_all(site, libraries):
     """Returns the applications by language and region."""
-    # Python is isolated (-I), because the tests' module nkeys would hide the one of nats.py.
-    commands = {"go": [site.apps_path, "-in-order"],
-                "py": [f"{libraries}/bin/python", "-IB", HERE / "apps" / "apps.py"],
-                "js": ["env", f"NODE_PATH={libraries}/node_modules", "node", HERE / "apps" / "apps.cjs"]}
+    commands = list_commands(site, libraries)
     started = {}
     for language, regions in itertools.product(commands, itertools.permutations(("east", "west"))):
         started[f"{language}-{regions[0]}"] = start(site, language, commands[language], regions)

@@ -61,6 +61,7 @@
  *   BRIDGE     `expect` serves the consumers of `stream` that it can serve. It never fails
  *   UNBRIDGE   no consumer of `stream` is paused for a bridge, and each is at its interim one's floor
  *   BRIDGE_GETS, UNBRIDGE_GETS  the run repeats direct gets to `expect`, or no longer. They never fail
+ *   HOLD_WATCHES, RELEASE_WATCHES  a bucket's watchers get heartbeats from `expect`, or values from `stream`. They never fail
  *   CLEAR      the watcher of the server `expect` lists no folder of `body` that may be deleted
  *   FLIP       the provider `expect` and all its name servers return the records' `after` values
  *

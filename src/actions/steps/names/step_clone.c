@@ -25,6 +25,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_shares.h"
+#include "farshore/core/formats/bucket_watch.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/reduced_mirror.h"
@@ -56,6 +57,7 @@ struct step_clone {
     uint64_t replica_lag;    /* the sum of its followers' lags, which last fell at replica_ns */
     int64_t replica_ns;
     int64_t max_bytes;   /* overrides the planned limit unless 0 */
+    bool is_closed;      /* to listings, as the existing copy is, or as HOLD_WATCHES allows */
     bool is_created;     /* by this process, and so not by a failed restore */
     bool has_waited;     /* for its link to the origin */
     bool is_unconnected; /* that wait timed out */
@@ -141,8 +143,14 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
                           JSON_NESTED("external", JSON_TEXT("api", SHARE_MIRROR_API))),
                   JSON_IF(first_seq > 1, JSON_UINT("opt_start_seq", first_seq)));
     char max_bytes[NUMBER_TEXT_BYTES];
-    struct edit edits[4] = {{"mirror", mirror}};
+    uint64_t inactive_ns = json_u64(planned.raw, "consumer_limits.inactive_threshold");
+    const char *closing = JSON_BODY(JSON_UINT("max_ack_pending", WATCH_ACK_LIMIT),
+                                    JSON_UINT("inactive_threshold", inactive_ns));
+    struct edit edits[5] = {{"mirror", mirror}};
     size_t count = 1;
+    if (state_of(ctx)->is_closed) {
+        edits[count++] = (struct edit){"consumer_limits", closing};
+    }
     if (is_single) {
         edits[count++] = (struct edit){"num_replicas", "1"};
     }
@@ -573,6 +581,8 @@ static enum fs_status prepare(struct step_ctx *ctx, uint64_t *first_seq, bool *i
     state_of(ctx)->max_bytes = step_copy_room(ctx->step, json_span_text(ctx->step->body),
                                               *first_seq <= origin.first_seq ? origin.bytes : 0);
     *is_single = starts_single(ctx, start, *first_seq);
+    state_of(ctx)->is_closed |=
+        step_copies_interim(ctx) && json_is_true(json_span_text(step_value(ctx, WATCH_CLOSES)), "");
     return ST_OK;
 }
 
@@ -708,6 +718,9 @@ static enum fs_status continue_existing(struct step_ctx *ctx, const struct api_r
                                         struct api_reply *reply, struct err *err)
 {
     const struct stream_info info = step_info_of(found);
+    state_of(ctx)->is_closed =
+        step_copies_interim(ctx) &&
+        json_u64(info.config.raw, "consumer_limits.max_ack_pending") == WATCH_ACK_LIMIT;
     if (needs_restart(ctx, &info)) {
         return restart(ctx, &info, reply, err);
     }

@@ -229,8 +229,8 @@ static bool precedes_plain_clone(const struct step_ctx *ctx)
 }
 
 /*
- * A watcher ends for good if it reconnects while no stream has its bucket's name, and it tries every
- * 10 s. So the create of the next step follows the delete at once, without a round trip or a write
+ * A watcher that HOLD_WATCHES has not found ends for good if it retries while no stream has its bucket's
+ * name. So the create of the next step follows the delete at once, without a round trip or a write
  * to the disk in between. The servers refuse the create while the origin exists.
  */
 static enum fs_status delete_origin(struct step_ctx *ctx, struct api_reply *reply, struct err *err)

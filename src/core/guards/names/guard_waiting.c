@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/guards/guard_impl.h"
+#include "core/plan/names/plan_watches.h"
 #include "core/util/store.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -40,7 +41,30 @@ static bool waits_for_upgrade(const struct plan_stream *stream)
     return false;
 }
 
-/* Every known way to make a listing fail also ends the running watchers (docs/guide/applications.md). */
+/* Returns true if the copy may be open to listings (core/plan/names/plan_watches.c). */
+static bool put_listings(const struct plan_stream *bucket, struct strbuf *text)
+{
+    int64_t watchers = plan_recorded_watches(bucket);
+    bool is_kv = stream_is_kv(bucket->origin);
+    if (watchers >= 0) {
+        strbuf_put(text, "listings and new watches fail");
+    }
+    if (watchers > 0) {
+        strbuf_put(text, " if the run can hold its ");
+        phase_put_count(watchers, "watcher", text);
+        strbuf_put(text, " (nats.go or nats.py, and connected); otherwise ");
+    }
+    if (watchers != 0) {
+        STRBUF_PUT(text, "listings miss ", is_kv ? "keys" : "objects",
+                   " without an error, and so do new watches");
+    }
+    strbuf_put(text, !is_kv ? "; "
+                     : watchers != 0
+                         ? " and gets that are not direct (Kvm.open in nats.js); "
+                         : ", and gets that are not direct (Kvm.open in nats.js) miss keys; ");
+    return watchers != 0;
+}
+
 static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
 {
     const struct estimate_stream *times = copied->times;
@@ -53,19 +77,15 @@ static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
                                estimate_round(wide_minus(times->complete.ns, times->writes.ns)));
     STRBUF_PUT(&text, name, ": for ", times->complete.is_partial ? "at least " : "about ", time,
                ", ");
-    if (is_bucket) { /* first, because the console's form shows only one line */
-        STRBUF_PUT(&text, "listings miss ", stream_is_kv(name) ? "keys" : "objects",
-                   " without an error, and so do new watches",
-                   stream_is_kv(name) ? " and gets that are not direct (Kvm.open in nats.js); "
-                                      : "; ");
-    }
+    /* First, because the console's form shows only one line. */
+    bool may_be_open = is_bucket && put_listings(copied->planned, &text);
     strbuf_put(&text, "its copy delays ");
     estimate_put_waiting(copied->planned, times, true, &text);
     strbuf_put(&text, times->bridged_count > 0 ? ", consumers that another account imports" : "");
-    const char *kind = !is_bucket ? "waiting" : times->is_copy_long ? "long-copy" : "copy";
+    const char *kind = !may_be_open ? "waiting" : times->is_copy_long ? "long-copy" : "copy";
     FIND_REASON(ctx, kind, copied->planned->account, name, GUARD_GO, 0, text.text);
     guard_set_note(ctx);
-    if (is_bucket) {
+    if (may_be_open) {
         SET_REMEDY(ctx, "Until the run has ended, stop jobs that act on what a listing lacks, such "
                         "as garbage collectors.");
     } else if (waits_for_upgrade(copied->planned)) {
@@ -73,7 +93,7 @@ static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
             ctx,
             "Upgrade to nats-server 2.14 or later, with which consumers work during the copy.");
     }
-    guard_day(ctx)->check = is_bucket && times->is_copy_long ? guard_day(ctx)->check : NULL;
+    guard_day(ctx)->check = may_be_open && times->is_copy_long ? guard_day(ctx)->check : NULL;
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
     strbuf_destroy(&text);
 }
@@ -140,7 +160,8 @@ const struct guard guard_waiting = {
     .remedy = "Keep less data in the stream, or use JetStream domains, which need no copy.",
     .go =
         "No bucket is copied under its name, and no other copy is long. Nothing is reported then.",
-    .note = "The named clients wait for the estimated time, and a bucket's [listings are "
-            "incomplete](../guide/applications.md#listings-during-the-copy), which `check` shows "
-            "above 5 s. Bridged consumers may get messages again.",
+    .note = "The named clients wait for the estimated time, and a bucket's [listings "
+            "fail](../guide/applications.md#listings-during-the-copy). They are incomplete instead "
+            "if its watchers cannot be held, which `check` shows above 5 s. Bridged consumers may "
+            "get messages again.",
 };

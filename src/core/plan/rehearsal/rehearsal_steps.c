@@ -197,7 +197,8 @@ static void take_step(struct plan_ctx *ctx, struct rehearsal_stream *stream,
         DO_DRAIN,   DO_ADOPT,  DO_CONSUMER, DO_CONFIGURE, DO_PROVE, DO_REMOVE, DO_UNRESERVE};
     bool is_in_primary = step->kind == DO_HOLD || step->kind == DO_ERASE ||
                          (step->kind == DO_FENCE && plan_step_value(step, PLAN_INTERIM) == NULL);
-    if (is_in_primary || plan_step_value(step, PLAN_READER) != NULL) {
+    bool is_for_clients = step->kind == DO_HOLD_WATCHES || step->kind == DO_RELEASE_WATCHES;
+    if (is_in_primary || is_for_clients || plan_step_value(step, PLAN_READER) != NULL) {
         return;
     }
     for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {

@@ -76,6 +76,18 @@ class Client {
     for await (const entry of await store.watch({ key: this.tag })) this.report(entry.string());
   }
 
+  async list(bucket, file) {
+    const store = await new Kvm(this.js).open(bucket);
+    const count = async () => {
+      const keys = [];
+      for await (const key of await store.keys()) keys.push(key);
+      return keys.length;
+    };
+    for (this.report("opened"); ; await sleep(300)) {
+      if (require("node:fs").existsSync(file)) await count().then((n) => this.report(`${n}`), (error) => this.report("0", error));
+    }
+  }
+
   async object(bucket) {
     const store = await new Objm(this.js).open(bucket);
     await this.repeat(1000, async (id) => {

@@ -3,6 +3,7 @@ import argparse
 import asyncio
 import itertools
 import json
+import os
 import ssl
 import time
 
@@ -67,6 +68,19 @@ class Client:
         async for entry in await (await self.js.key_value(bucket)).watch(self.tag):
             if entry:
                 self.report(entry.value.decode())
+
+    async def list(self, bucket, file):
+        store = await self.js.key_value(bucket)
+        self.report("opened")
+        while True:
+            await asyncio.sleep(0.3)
+            try:
+                if os.path.exists(file):
+                    self.report(str(len(await store.keys())))
+            except nats.js.errors.NoKeysError:
+                self.report("0")
+            except nats.errors.Error as error:
+                self.report("0", error)
 
     async def object(self, bucket):
         store = await self.js.object_store(bucket)

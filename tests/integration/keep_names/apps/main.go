@@ -4,7 +4,7 @@
 //	apps -servers URLS -creds FILE -ca FILE -tag TAG [-domain DOMAIN] [-name NAME] CLIENT...
 //
 // A CLIENT is publish:SUBJECT, consume:STREAM:DURABLE, messages:STREAM:DURABLE, push:STREAM:DURABLE, ordered:STREAM,
-// kv:BUCKET, watch:BUCKET or object:BUCKET. "consume-5s" and, in nats.js, "ordered-5s" let their pull requests expire
+// kv:BUCKET, watch:BUCKET, list:BUCKET:FILE or object:BUCKET. "consume-5s" and, in nats.js, "ordered-5s" let their pull requests expire
 // after 5 s, and "consume-bytes" limits them by size. Each result is one
 // line of JSON; the id "ended" says that the library has given up. bulk.go has the clients for large streams.
 package main
@@ -147,6 +147,27 @@ func (c client) watch(ctx context.Context, bucket string) error {
 }
 
 // kv writes a key and reads it back. A mirror may answer a moment late, so an old value gets a second try.
+// list reports the number of keys, from the time when the file exists.
+func (c client) list(ctx context.Context, bucket, file string) error {
+	kv, err := c.js.KeyValue(ctx, bucket)
+	if err != nil {
+		return err
+	}
+	c.report("opened", nil)
+	go func() {
+		for ; ; time.Sleep(300 * time.Millisecond) {
+			if _, err := os.Stat(file); err == nil {
+				keys, err := kv.Keys(context.Background())
+				if errors.Is(err, jetstream.ErrNoKeysFound) {
+					err = nil
+				}
+				c.report(fmt.Sprint(len(keys)), err)
+			}
+		}
+	}()
+	return nil
+}
+
 func (c client) kv(ctx context.Context, bucket string) error {
 	kv, err := c.js.KeyValue(ctx, bucket)
 	if err != nil {
@@ -215,6 +236,8 @@ func (c client) start() error {
 		return c.ordered(ctx, words[1])
 	case len(words) == 2 && words[0] == "watch":
 		return c.watch(ctx, words[1])
+	case len(words) == 3 && words[0] == "list":
+		return c.list(ctx, words[1], words[2])
 	case len(words) == 2 && words[0] == "kv":
 		return c.kv(ctx, words[1])
 	case len(words) == 2 && words[0] == "object":

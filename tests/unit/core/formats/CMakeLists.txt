@@ -1,5 +1,6 @@
 fs_test(account)
 fs_test(account_routes)
+fs_test(bucket_watch)
 fs_test(canary)
 fs_test(closed_mirror)
 fs_test(copy_compare)

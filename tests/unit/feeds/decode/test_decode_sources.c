@@ -77,6 +77,9 @@ static void a_follower_reports_none(void **state)
 #define YOUNG CONSUMER("none", "29", "1")
 #define ABANDONED CONSUMER("none", "00", "0")
 #define ACKNOWLEDGED CONSUMER("explicit", "00", "1")
+#define OF_NATS_JS                                                                                 \
+    "{\"name\":\"c\",\"config\":{\"ack_policy\":\"none\",\"max_deliver\":1,\"num_replicas\":1},"   \
+    "\"push_bound\":true}"
 
 static void ordered_consumers_that_are_in_use_are_counted(void **state)
 {
@@ -84,8 +87,9 @@ static void ordered_consumers_that_are_in_use_are_counted(void **state)
     assert_sources(
         "{\"server\":{\"name\":\"west-n1\",\"id\":\"N1\",\"cluster\":\"west\"},\"data\":{"
         "\"account_details\":[{\"name\":\"APP\",\"stream_detail\":[{\"name\":\"A\","
-        "\"consumer_detail\":[" ORDERED "," YOUNG "," ABANDONED "," ACKNOWLEDGED "]}]}]}}",
-        "readers - 2 1\nephemeral - 1 1\n");
+        "\"consumer_detail\":[" ORDERED "," YOUNG "," ABANDONED "," ACKNOWLEDGED "," OF_NATS_JS
+        "]}]}]}}",
+        "readers - 3 1\nephemeral - 1 1\n");
 }
 
 #define DURABLE(name, waiting)                                                                     \

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "farshore/core/formats/bucket_watch.h"
 #include "farshore/core/formats/scaling.h"
 #include "farshore/core/plan/estimate.h"
 #include "farshore/core/plan/plan_permissions.h"
@@ -29,22 +30,28 @@ static void put_stream(const char *name, unsigned server, int64_t messages)
     world_post(&world, &event);
 }
 
-static void put_pair(const char *version, const char *config, int64_t messages)
+static void put_named_pair(const char *version, const char *origin, const char *mirror,
+                           int64_t messages)
 {
     world_begin(&world, 7);
     world.version = version;
     world.leader = 6;
     world_seconds(&world, 5);
     for (int second = 0; second < 3; second++) {
-        struct event event = world_mirror("APP", "X_M", "X", WORLD_MS);
+        struct event event = world_mirror("APP", mirror, origin, WORLD_MS);
         world_second(&world);
-        put_stream("X_M", 3, messages);
+        put_stream(mirror, 3, messages);
         world_post(&world, &event);
-        put_stream("X", 0, messages);
+        put_stream(origin, 0, messages);
     }
+    facts = (struct plan_facts){.is_dry = true};
+}
+
+static void put_pair(const char *version, const char *config, int64_t messages)
+{
+    put_named_pair(version, "X", "X_M", messages);
     plan_world_config("X_M", "rg2-n1", "X", NULL, MIRROR);
     plan_world_config("X", "rg1-n1", NULL, "s.X", config);
-    facts = (struct plan_facts){.is_dry = true};
 }
 
 static void put_consumer(const char *name, const char *config)
@@ -213,6 +220,60 @@ static void the_plan_knows_that_the_standby_syncs_each_write(void **state)
     assert_true(synced_ns > 2 * usual_ns);
 }
 
+/* The bucket KV_A, of which an observer has counted so many watchers; below 0 there was no observer. */
+static void put_bucket(const char *version, int64_t watchers)
+{
+    put_named_pair(version, "KV_A", "KV_A_M", 10);
+    plan_world_config("KV_A_M", "rg2-n1", "KV_A", NULL,
+                      "{\"name\":\"KV_A_M\",\"mirror\":{\"name\":\"KV_A\"}}");
+    plan_world_config("KV_A", "rg1-n1", NULL, "$KV.A.>",
+                      "{\"name\":\"KV_A\",\"subjects\":[\"$KV.A.>\"]}");
+    if (watchers < 0) {
+        return;
+    }
+    world_post(&world, &(struct event){.type = EVT_APPLICATIONS});
+    world_post(&world, &(struct event){.type = EVT_APPLICATION_LIST,
+                                       .u.application_list = {.cluster = "rg1",
+                                                              .is_consumers = true,
+                                                              .listed_at_ns = 2,
+                                                              .first_at_ns = 1}});
+    world_post(&world, &(struct event){.type = EVT_READERS,
+                                       .u.readers = {.server = "rg1-n1",
+                                                     .account = "APP",
+                                                     .stream = "KV_A",
+                                                     .count = watchers,
+                                                     .settled = watchers}});
+}
+
+static void watchers_are_held_from_before_the_delete_until_after_the_swap(void **state)
+{
+    static const char *const order[] = {"trial.KV_A",     "hold-watches.KV_A",    "erase.KV_A",
+                                        "promote.KV_A_M", "release-watches.KV_A", "remove.KV_A_M"};
+    put_bucket("2.15.3", 2);
+    fail_over();
+    for (size_t i = 1; i < sizeof(order) / sizeof(order[0]); i++) {
+        assert_true(has(order[i]));
+        assert_true(plan_find_step(plan, order[i - 1]) < plan_find_step(plan, order[i]));
+    }
+    assert_true(mentions("hold-watches.KV_A", WATCH_COUNT, "2"));
+    assert_true(mentions("hold-watches.KV_A", WATCH_AWAITS, "true"));
+    end(state);
+    put_bucket("2.15.3", 0);
+    fail_over();
+    assert_false(mentions("hold-watches.KV_A", WATCH_AWAITS, "true"));
+}
+
+static void a_bucket_stays_open_without_a_count_of_its_watchers_and_on_old_servers(void **state)
+{
+    put_bucket("2.15.3", -1);
+    fail_over();
+    assert_true(has("erase.KV_A") && !has("hold-watches.KV_A") && !has("release-watches.KV_A"));
+    end(state);
+    put_bucket("2.12.15", 0);
+    fail_over();
+    assert_true(has("erase.KV_A") && !has("hold-watches.KV_A"));
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, end)
 
 int main(void)
@@ -221,6 +282,8 @@ int main(void)
         TEST(the_bridge_spans_the_time_without_the_name),
         TEST(a_quiet_mirror_comes_back_quiet_and_the_copy_needs_no_import),
         TEST(the_plan_knows_that_the_standby_syncs_each_write),
+        TEST(watchers_are_held_from_before_the_delete_until_after_the_swap),
+        TEST(a_bucket_stays_open_without_a_count_of_its_watchers_and_on_old_servers),
         TEST(a_small_stream_has_no_bridge),
         TEST(an_untested_server_has_no_bridge),
         TEST(a_consumer_that_could_skip_messages_waits),

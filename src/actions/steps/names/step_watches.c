@@ -1,0 +1,174 @@
+/*
+ * step_watches.c - HOLD_WATCHES and RELEASE_WATCHES: a bucket's watchers wait while its copy is closed.
+ *
+ * Rules: the steps never fail. In any doubt about a watcher the copy stays open, and the step's text says why.
+ *        All that a later process needs is in the consumers of the interim stream.
+ * See:   include/farshore/core/formats/bucket_watch.h; core/plan/names/plan_watches.c
+ */
+#include <inttypes.h>
+
+#include "actions/client/stream_bridge.h"
+#include "actions/client/watch_listener.h"
+#include "actions/steps/step_each.h"
+#include "farshore/core/formats/bucket_watch.h"
+#include "farshore/core/util/small_json.h"
+
+#define PERIOD_NS (11 * NS_PER_S) /* nats.go and nats.py retry every 10 s */
+
+typedef enum fs_status put_config(struct json_span from, struct strbuf *out, struct err *err);
+
+static enum fs_status create_consumer(struct step_ctx *ctx, const char *stream, put_config *put,
+                                      struct json_span from, struct err *err)
+{
+    char name[STREAM_NAME_BYTES] = "";
+    struct api_reply reply = {0};
+    struct strbuf config, body;
+    strbuf_init(&config, alloc_heap());
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status = put(from, &config, err);
+    (void)json_get_text(json_span_buf(&config), "name", name, sizeof(name));
+    JSON_PUT(&body, JSON_TEXT("stream_name", stream), JSON_SPAN("config", json_span_buf(&config)));
+    if (status == ST_OK) {
+        status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                 : step_change(ctx, JS_SUBJECT(JS_CONSUMER_CREATE, stream, name),
+                                               body.text, &reply, err);
+    }
+    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+        status = err_set(err, ST_REFUSED, "%s", reply.text);
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    strbuf_destroy(&config);
+    return status;
+}
+
+/* Is this row of the interim stream's consumers one whose watcher gets its heartbeats? */
+static bool is_holding(struct json_span row)
+{
+    return json_is_text(row, "config.description", WATCH_MARK) && json_is_true(row, "push_bound");
+}
+
+/* The caller destroys `list`. */
+static enum fs_status list_holding(struct step_ctx *ctx, struct strbuf *list, uint64_t *count,
+                                   struct err *err)
+{
+    bool is_named = false;
+    strbuf_init(list, alloc_heap());
+    enum fs_status status =
+        api_list_consumers(ctx->api, ctx->step->region, ctx->step->expect, list, &is_named, err);
+    for (struct json_list rows = json_list(json_span_buf(list), ""); json_list_object(&rows);) {
+        *count += is_holding(rows.item) ? 1 : 0;
+    }
+    return status;
+}
+
+/* ---- HOLD_WATCHES ---- */
+
+static enum fs_status hold_one(struct step_ctx *ctx, struct json_span config, void *context,
+                               struct err *err)
+{
+    (void)context;
+    return create_consumer(ctx, ctx->step->expect, watch_put_holding, config, err);
+}
+
+/* Hold the watchers until no further one retries. A watcher changes its inbox with each retry, so one
+ * whose first heartbeat came too late is held in the next round. */
+static enum fs_status hold_retrying(struct step_ctx *ctx, bool *has_held, struct err *err)
+{
+    int64_t period_ns = step_has_planned(ctx, WATCH_AWAITS) ? PERIOD_NS : 0;
+    enum fs_status status = ST_OK;
+    struct wait wait = wait_begin_stoppable(WAIT_WATCHES, ctx->is_stopping);
+    while (wait_next(&wait)) {
+        struct watch_retries retries =
+            watch_listener_take(ctx->bridges->listeners, ctx->api, ctx->step->stream);
+        const struct step_rows rows = {json_span_buf(&retries.configs), hold_one, NULL, true};
+        struct json_list first = json_list(rows.rows, "");
+        bool has_new = json_list_object(&first);
+        if (has_new && step_each_row(ctx, &rows, err) != ST_OK) {
+            status = ST_REFUSED;
+        }
+        strbuf_destroy(&retries.configs);
+        *has_held = *has_held || has_new;
+        if (!retries.is_listening && step_planned_u64(ctx, WATCH_COUNT) > 0) {
+            return err_set(err, ST_REFUSED,
+                           "operator.app cannot subscribe to " JS_CONSUMER_CREATE
+                           "> on a second connection");
+        }
+        if (!has_new && (!retries.is_listening || retries.listened_ns >= period_ns)) {
+            return retries.has_others
+                       ? err_set(err, ST_REFUSED, "a watcher is not of nats.go or nats.py")
+                       : status;
+        }
+    }
+    return err_set(err, ST_TIMEOUT, "its watchers could not be held in time");
+}
+
+static enum fs_status hold_all(struct step_ctx *ctx, uint64_t *held, struct err *err)
+{
+    uint64_t known = step_planned_u64(ctx, WATCH_COUNT);
+    bool has_held = false;
+    enum fs_status status = hold_retrying(ctx, &has_held, err);
+    if (status != ST_OK || (known == 0 && !has_held)) {
+        return status;
+    }
+    struct strbuf list;
+    status = list_holding(ctx, &list, held, err);
+    strbuf_destroy(&list);
+    return status == ST_OK && *held < known
+               ? err_set(err, ST_NOT_FOUND,
+                         "only %" PRIu64 " of its %" PRIu64 " watchers have reconnected", *held,
+                         known)
+               : status;
+}
+
+static enum fs_status execute_hold(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct err why = {0};
+    uint64_t held = 0;
+    bool closes = hold_all(ctx, &held, &why) == ST_OK;
+    if (closes) {
+        (void)step_done(reply, "%" PRIu64 " watcher%s; listings of %.200s fail until it is copied",
+                        held, held == 1 ? " waits" : "s wait", ctx->step->stream);
+    } else {
+        (void)step_done(reply, "WARN: listings of %.120s may lack entries during its copy: %.300s",
+                        ctx->step->stream, why.text);
+    }
+    return step_keep(ctx, WATCH_CLOSES, closes ? "true" : "false", err);
+}
+
+const struct step_ops step_ops_hold_watches = {.execute = execute_hold};
+
+/* ---- RELEASE_WATCHES ---- */
+
+/* The holding consumer stays. Its heartbeats then disagree with what the watcher has received, so the
+ * watcher replaces both with a consumer of its own. */
+static enum fs_status release_one(struct step_ctx *ctx, struct json_span row, void *context,
+                                  struct err *err)
+{
+    (void)context;
+    return is_holding(row) ? create_consumer(ctx, ctx->step->stream, watch_put_serving,
+                                             json_get(row, "config"), err)
+                           : ST_OK;
+}
+
+static enum fs_status execute_release(struct step_ctx *ctx, struct api_reply *reply,
+                                      struct err *err)
+{
+    struct strbuf list;
+    struct err why = {0};
+    uint64_t held = 0;
+    (void)err;
+    enum fs_status status = list_holding(ctx, &list, &held, &why);
+    if (status == ST_OK && held > 0) {
+        status = step_each_row(
+            ctx, &(struct step_rows){json_span_buf(&list), release_one, NULL, true}, &why);
+    }
+    strbuf_destroy(&list);
+    return status == ST_OK
+               ? step_done(reply, "%" PRIu64 " watcher%s on", held, held == 1 ? " goes" : "s go")
+               : step_done(reply,
+                           "WARN: watchers go on up to 20 s after %.120s is replaced: %.300s",
+                           ctx->step->expect, why.text);
+}
+
+const struct step_ops step_ops_release_watches = {.execute = execute_release};

@@ -1,0 +1,85 @@
+/*
+ * plan_watches.c - steps that hold a bucket's watchers while its copy is closed.
+ *
+ * Rules: a watcher that the run cannot hold may be one whose client has not reconnected yet. So a copy is
+ *        closed only if the observer has counted the watchers, and the run finds as many.
+ * See:   include/farshore/core/formats/bucket_watch.h; tests/unit/core/plan/names/test_plan_bridge.c
+ */
+#include "plan_watches.h"
+
+#include "farshore/core/formats/bucket_watch.h"
+#include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/views/view_readers.h"
+
+#define BRIEF_BYTES (1 << 20) /* a copy of this size is closed for a second or two */
+
+/* The closed copy must still accept the bucket's own consumers, as they are. */
+static bool has_fitting_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct stream_row *origin = plan_origin_of(ctx->model, stream);
+    for (uint32_t at = origin != NULL ? origin->first_consumer : ROW_NONE; at != ROW_NONE;
+         at = ctx->model->consumers[at].next) {
+        struct json_span config = json_span_text(ctx->model->consumers[at].raw);
+        if (json_is_text(config, "ack_policy", "none") ||
+            json_u64(config, "max_ack_pending") > WATCH_ACK_LIMIT) {
+            return false;
+        }
+    }
+    return origin != NULL;
+}
+
+void plan_put_watches(struct plan_ctx *ctx, const struct plan_stream *stream, struct json_out *out)
+{
+    if (!stream_is_bucket(stream->origin) || stream->is_promoted ||
+        stream->recipe != RECIPE_IN_PLACE || !plan_survivors_have(ctx, 15)) {
+        return;
+    }
+    const struct readers_view readers =
+        view_readers(ctx->model, ctx->plan->from, stream->account, stream->origin);
+    if (readers.is_known && has_fitting_consumers(ctx, stream)) {
+        json_uint(out, WATCH_COUNT, readers.ordered);
+    }
+}
+
+int64_t plan_recorded_watches(const struct plan_stream *stream)
+{
+    int64_t count = -1;
+    (void)json_get_i64(json_span_text(stream->record), WATCH_COUNT, &count);
+    return count;
+}
+
+/* CONSUMER.CREATE on the interim stream for each watcher that retries. */
+DEFINE_STEP_KIND(hold_watches, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES);
+
+void plan_hold_watches(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    int64_t count = plan_recorded_watches(stream);
+    if (count < 0) {
+        return;
+    }
+    struct plan_step *step =
+        STEP_OF(ctx, stream, DO_HOLD_WATCHES, "hold-watches", "keep the watchers of ",
+                stream->origin, " waiting, so that listings of its incomplete copy can be refused");
+    step->stream = stream->origin;
+    step->expect = stream->mirror;
+    step->undo = "not needed: its consumers are deleted with the interim stream";
+    step_add_number(ctx->plan, step, WATCH_COUNT, (uint64_t)count);
+    step_add_flag(ctx->plan, step, WATCH_AWAITS,
+                  count > 0 || plan_recorded(stream, "bytes") > BRIEF_BYTES);
+}
+
+/* CONSUMER.CREATE on the new stream for each watcher that is held. */
+DEFINE_STEP_KIND(release_watches, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES);
+
+void plan_release_watches(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    if (plan_recorded_watches(stream) >= 0) {
+        struct plan_step *step = STEP_OF(ctx, stream, DO_RELEASE_WATCHES, "release-watches",
+                                         "let the waiting watchers of ", stream->origin, " go on");
+        step->stream = stream->origin;
+        step->expect = stream->mirror;
+        step->undo = "not needed: the watchers go on";
+    }
+}
