@@ -13,7 +13,8 @@
 #include "farshore/core/formats/stream_limits.h"
 
 #define CAUGHT_UP_LAG 100
-#define ROUND_NS (5 * NS_PER_S) /* outlasts a burst of writes */
+#define ROUND_NS (5 * NS_PER_S)   /* outlasts a burst of writes */
+#define REST_NS (500 * NS_PER_MS) /* longer than any disk takes for one message */
 #define GAIN_LEAST 10 /* the backlog must lose one in so many of the messages that were copied */
 
 bool mirror_direct_copies_alone(struct json_span origin_config, uint64_t messages)
@@ -69,7 +70,7 @@ static bool is_gaining(struct round *round, uint64_t copied, uint64_t backlog)
 
 /* False while the wait goes on. */
 static bool find_end(const struct mirror_direct_wait *options, const struct stream_info *info,
-                     struct round *round, enum mirror_direct_end *end)
+                     int64_t rested_ns, struct round *round, enum mirror_direct_end *end)
 {
     bool is_first = round->begun_ns == 0, seems_caught_up = info->mirror.lag < CAUGHT_UP_LAG;
     bool is_round_over = is_first || clock_mono_ns() - round->begun_ns >= ROUND_NS;
@@ -82,14 +83,13 @@ static bool find_end(const struct mirror_direct_wait *options, const struct stre
         return false;
     }
     uint64_t backlog = read_backlog(options, info);
-    /* An origin stays ahead if its newest messages were removed. */
-    bool is_at_rest =
-        seems_caught_up && !is_first && is_round_over && info->state.last_seq == round->copied;
+    /* An origin stays ahead if it ends with a gap, or its newest messages were removed. */
+    bool is_at_rest = seems_caught_up && rested_ns >= REST_NS;
     if (backlog < CAUGHT_UP_LAG || is_at_rest) {
         *end = MIRROR_DIRECT_SAFE;
         return true;
     }
-    return options->is_brief ||
+    return (options->is_brief && !seems_caught_up) ||
            (is_round_over && !is_gaining(round, info->state.last_seq, backlog));
 }
 
@@ -102,12 +102,12 @@ enum mirror_direct_end mirror_direct_await(const struct mirror_direct_wait *opti
     for (struct wait wait = wait_begin(WAIT_MIRROR_DIRECT); !wait_is_over(&wait);
          wait_pause(&wait)) {
         const struct stream_info info = read_info(options, options->mirror, &reply);
-        if (info.has_config && find_end(options, &info, &round, &end)) {
-            break;
-        }
         if (info.state.last_seq > copied) {
             copied = info.state.last_seq;
             wait_restart(&wait);
+        }
+        if (info.has_config && find_end(options, &info, wait_elapsed_ns(&wait), &round, &end)) {
+            break;
         }
         if (!options->goes_on(options->context, info.raw)) {
             end = MIRROR_DIRECT_INTERRUPTED;

@@ -56,7 +56,8 @@ class Watched:
 
     def check_received(self):
         for tag, apps in self.watchers.items():
-            retry(f"the values of {tag}", lambda apps=apps: find_ended(apps) or set(self.written) <= set(apps.ids(apps.clients[0])), PATIENCE_S)
+            retry(f"the values of {tag}", lambda apps=apps: find_ended(apps) or set(self.written) <= set(apps.ids(apps.clients[0])),
+                  PATIENCE_S)
             check(f"the watcher {tag} has not ended, and has {self.written}", not find_ended(apps), apps.results())
 
     def is_closed(self):
@@ -78,7 +79,8 @@ def unwatched(site):
     hold = Hold(site, "mirror.KV_LISTED")
     run = begin(site.machine(), "KV_LISTED", hold=hold)
     check_copying(site, "KV_LISTED")
-    retry("a refusal in each library", lambda: all(re.search("max ack pending|BadRequestError", str(apps.results())) for apps in listers), 60)
+    refusal = re.compile("max ack pending|BadRequestError")  # nats.py's error is reported without its text
+    retry("a refusal in each library", lambda: all(refusal.search(str(apps.results())) for apps in listers), 60)
     hold.release()
     check("the run is DONE", run.wait().code == DONE, run.text)
     retry("a listing in each library", lambda: all(apps.ids(client)[1:] for apps in listers))

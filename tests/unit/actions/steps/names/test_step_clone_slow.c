@@ -18,6 +18,7 @@ static struct servers {
     int64_t written_per_s, copied_per_s;
     bool is_synced, is_owners; /* is_owners: the origin is not an interim stream */
     bool hides_lag;            /* the messages wait in the copy's server, so it reports no lag */
+    long long gap;             /* unused sequences at the origin's end */
     int64_t now_ns, scaled_ns;
     bool is_direct_off, was_direct_off_when_scaled;
 } servers;
@@ -69,7 +70,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     }
     strbuf_printf(&reply->body,
                   "\"state\":{\"messages\":1,\"bytes\":1,\"first_seq\":1,\"last_seq\":%lld}}",
-                  is_copy ? copied : written);
+                  is_copy ? copied : written + servers.gap);
     return ST_OK;
 }
 
@@ -149,6 +150,13 @@ static void on_synced_disks_the_copy_gets_its_replicas_at_once(void **state)
     assert_true(servers.was_direct_off_when_scaled);
 }
 
+static void a_gap_at_the_origins_end_is_no_backlog(void **state)
+{
+    (void)state;
+    assert_int_equal(scale_after_s((struct servers){.copied_per_s = 10000, .gap = 5000}), 1);
+    assert_false(servers.was_direct_off_when_scaled);
+}
+
 static void an_owners_stream_is_never_changed_for_its_mirror(void **state)
 {
     (void)state;
@@ -165,6 +173,7 @@ int main(void)
         cmocka_unit_test(a_copy_that_gains_keeps_one_replica_until_it_has_caught_up),
         cmocka_unit_test(a_copy_that_does_not_gain_gets_its_replicas_and_they_answer_no_gets),
         cmocka_unit_test(on_synced_disks_the_copy_gets_its_replicas_at_once),
+        cmocka_unit_test(a_gap_at_the_origins_end_is_no_backlog),
         cmocka_unit_test(an_owners_stream_is_never_changed_for_its_mirror),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
