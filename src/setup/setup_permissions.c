@@ -172,7 +172,7 @@ void setup_subscribe_subjects(enum setup_role role, struct strbuf *out)
         strbuf_put(out, CONSUMER_EVENTS);
     }
     if (role == SETUP_OPERATOR_APP) {
-        strbuf_put(out, JS_DIRECT_GET ">\n");
+        strbuf_put(out, JS_DIRECT_GET ">\n" JS_CONSUMER_CREATE ">\n");
     }
 }
 

@@ -119,6 +119,8 @@ static const struct step_prefix {
     {"wake-bridged", PHASE_BRIDGE, false, STEP_ROLE_NONE},
     {"unbridge", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"unbridge-gets", PHASE_NAMES, false, STEP_ROLE_NONE},
+    {"hold-watches", PHASE_NAMES, false, STEP_ROLE_NONE},
+    {"release-watches", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"disconnect", PHASE_CLIENTS, false, STEP_ROLE_NONE},
     {"watchdog", PHASE_WATCHDOG, false, STEP_ROLE_NONE},
     {"kube-freeze", PHASE_FREEZE, true, STEP_ROLE_NONE},

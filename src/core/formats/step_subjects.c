@@ -266,6 +266,9 @@ DECLARE(bridge_gets,
         LIST(STREAM(SOMETIMES, "UPDATE.{expect}"), APP(SOMETIMES, JS_DIRECT_GET "{expect}"),
              APP(SOMETIMES, JS_DIRECT_GET "{expect}.>")));
 DECLARE(unbridge_gets, .list = none);
+DECLARE(hold_watches, LIST(LISTS(SOMETIMES, "{expect}"), CONSUMER(SOMETIMES, "CREATE.{expect}.*")));
+DECLARE(release_watches,
+        LIST(LISTS(SOMETIMES, "{expect}"), CONSUMER(SOMETIMES, "CREATE.{stream}.*")));
 DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);
 DECLARE(create_empty, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "CREATE.{stream}")));
 DECLARE(open_empty, LIST(UPDATES));

@@ -347,10 +347,14 @@ static bool is_settled(const struct jsz_consumer *consumer)
 /* Listings and object reads use ordered consumers too, but briefly. */
 static void count_ordered(const struct jsz_consumer *consumer, struct evt_readers *out)
 {
+    /* Its watchers are the only ones that are not in memory. */
+    bool is_of_nats_js = json_u64(consumer->config, "max_deliver") == 1 &&
+                         json_u64(consumer->config, "num_replicas") == 1 &&
+                         !consumer_is_of_mirror(consumer->config);
     if (!consumer->is_durable && !queue_is_own_consumer(consumer->name) &&
         (consumer->waiting > 0 || consumer->is_push_bound) &&
         json_is_text(consumer->config, "ack_policy", "none") &&
-        json_is_true(consumer->config, "mem_storage")) {
+        (json_is_true(consumer->config, "mem_storage") || is_of_nats_js)) {
         out->count++;
         out->settled += is_settled(consumer) ? 1 : 0;
     }

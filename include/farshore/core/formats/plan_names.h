@@ -117,6 +117,8 @@
     STEP_KIND(DO_UNBRIDGE, unbridge, "UNBRIDGE")                                                   \
     STEP_KIND(DO_BRIDGE_GETS, bridge_gets, "BRIDGE_GETS")                                          \
     STEP_KIND(DO_UNBRIDGE_GETS, unbridge_gets, "UNBRIDGE_GETS")                                    \
+    STEP_KIND(DO_HOLD_WATCHES, hold_watches, "HOLD_WATCHES")                                       \
+    STEP_KIND(DO_RELEASE_WATCHES, release_watches, "RELEASE_WATCHES")                              \
     STEP_KIND(DO_DISCARD_ORIGIN, discard_origin, "DROP_ORIGIN")                                    \
     STEP_KIND(DO_CLEAR, clear, "CLEAR")                                                            \
     STEP_KIND(DO_RESIZE, resize, "RESIZE")                                                         \

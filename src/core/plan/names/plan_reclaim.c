@@ -39,6 +39,7 @@
 #include "farshore/core/util/wide.h"
 #include "plan_bridge.h"
 #include "plan_holes.h"
+#include "plan_watches.h"
 
 #define KEEPS_PLACEMENT "keeps_placement" /* records of 0.3.0 and older lack it */
 
@@ -132,6 +133,7 @@ void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
     plan_put_superseded(ctx, stream, &out);
     plan_put_bridge(ctx, stream, &out);
     plan_put_holes(ctx, stream, &out);
+    plan_put_watches(ctx, stream, &out);
     plan_put_consumers(ctx, stream, &out);
     plan_put_readers(ctx, stream, true, "mirror_consumers", &out);
     plan_end_record(ctx->plan, stream, &out);
@@ -672,6 +674,7 @@ static void add_name_swap(struct plan_ctx *ctx, const struct plan_stream *stream
     if (!are_consumers_first) {
         add_recorded_consumers(ctx, stream);
     }
+    plan_release_watches(ctx, stream);
     (void)add_adoption(
         ctx, stream, plan_list_recorded_readers(ctx->plan, stream, "mirror_consumers"), "consumers",
         JOIN(ctx->plan, "move consumers that were meanwhile created on ", stream->mirror, " to ",
@@ -693,6 +696,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
          * not, the origin stays, and the promoted stream keeps the writes under its interim
          * name. */
         add_trial(ctx, stream, &configs);
+        plan_hold_watches(ctx, stream);
         plan_add_fan_in(ctx, stream, FAN_IN_BEFORE_ERASE);
         plan_add_superseded(ctx, stream);
         add_erase(ctx, stream);

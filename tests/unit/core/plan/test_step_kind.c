@@ -85,6 +85,7 @@ static void planned_steps_agree_with_their_kind(void **state)
     /* test_plan_bridge.c */
     is_seen[DO_BRIDGE] = is_seen[DO_UNBRIDGE] = is_seen[DO_BRIDGE_GETS] =
         is_seen[DO_UNBRIDGE_GETS] = true;
+    is_seen[DO_HOLD_WATCHES] = is_seen[DO_RELEASE_WATCHES] = true;
     is_seen[DO_CLEAR] = true;       /* test_plan_relocate.c */
     is_seen[DO_REPAIR] = true;      /* test_plan_repair.c */
     is_seen[DO_CANCEL_MOVE] = true; /* test_stream_quorum.c */
