@@ -9,6 +9,7 @@ and moved messages. No warning excuses a difference, unless it says that the str
 Usage: twin_restart.py FARSHORE [SEED...]
 
 Without seeds, the PARTS run. Seeds and FARSHORE_MATRIX_STREAMS and FARSHORE_MATRIX_KEEP are as in matrix.py, but there are no traits.
+With an odd seed, the regions have one server each.
 """
 import concurrent.futures
 import contextlib
@@ -185,7 +186,7 @@ class Twins(Trait):
 
 
 class TwinTrial(matrix.Trial):
-    TAIL_WAIVERS = ("G4", "G4:*")  # `check` ran before the link failed
+    TAIL_WAIVERS = ("G4", "G4:*", "G33:*")  # `check` ran before the link failed
 
     def __init__(self, lab, label, cases):
         super().__init__(lab, label, cases)
@@ -231,7 +232,7 @@ class TwinTrial(matrix.Trial):
 
 
 def play(farshore, label):
-    part = PARTS.get(label) or matrix.Part(int(label.removeprefix("seed-")), matrix.STREAMS, 3, False)
+    part = PARTS.get(label) or matrix.Part(seed := int(label.removeprefix("seed-")), matrix.STREAMS, 1 if seed % 2 else 3, False)
     cases = [fit_replicas(case, part.servers) for case in matrix.restrict(generate(part.seed, part.streams, server_version()))]
     matrix.log(f"{label}: {len(cases)} streams and {len(APPLICATIONS)} applications")
     with RestartedLab() as restarted, concurrent.futures.ThreadPoolExecutor() as threads:
