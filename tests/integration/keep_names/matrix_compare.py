@@ -130,8 +130,15 @@ def find_rearmed(before, after):
     return {seq: now[key] for key, seq in schedules(before).items() if now.get(key, 0) > seq}
 
 
+def find_moved(before, after):
+    """Maps the sequence of the newest message to the one at the end of the gap, if a failover has moved it there unchanged."""
+    old = max(before.messages, default=0)
+    return {old: seq for seq, (subject, headers, payload) in after.messages.items()
+            if f"Farshore-Moved: {old} {seq}\r" in headers and old not in after.messages and before.messages[old][::2] == (subject, payload)}
+
+
 def compare_messages(before, after):
-    rearmed = find_rearmed(before, after)
+    rearmed = find_rearmed(before, after) | find_moved(before, after)
     wanted = set(before.messages)
     if before.config["retention"] == "interest":  # the servers may remove at any time what no consumer waits for
         wanted = {seq for position in before.consumers.values() if position.config for seq in position.waiting}
@@ -146,7 +153,9 @@ def compare_messages(before, after):
 
 def compare_waiting(name, before, after, now):
     """now is what the consumer has yet to deliver. A message that only one of the states has is the stream's difference."""
-    old, common = before.consumers[name], set(before.messages) & set(after.messages)
+    old, moved = before.consumers[name], find_moved(before, after)
+    old = old._replace(waiting=[moved.get(seq, seq) for seq in old.waiting])
+    common = set(before.messages) & set(after.messages) | set(moved.values())
     text = f"had yet to deliver {old.waiting}, now {now}"
     if skipped := (set(old.waiting) - set(now)) & common:
         newest = {subject: seq for seq, (subject, _, _) in after.messages.items()}.values()
