@@ -249,10 +249,15 @@ class Charges(Application):
 
 
 class Jobs(Application):
-    """A worker gives jobs up, postpones one, finishes those after it, and leaves some waiting."""
+    """A worker gives jobs up, postpones one, finishes those after it, and leaves some waiting.
+
+    The ack floor passes the given-up jobs before one is postponed. Above the floor, no server says which jobs were given up, so a failover
+    delivers them again. The plan says that a work queue with given-up jobs loses its ids, so its publisher retries nothing.
+    """
 
     name, config = "A_JOBS", {"subjects": ["a.jobs"], "retention": "workqueue", "duplicate_window": HOUR}
     worker_config = {"max_deliver": 2, "ack_wait": HOUR}
+    given_up, has_retries = 2, False
 
     def add(self, connection, job):
         return send(connection, self.config["subjects"][0], job, {"Nats-Msg-Id": job})
@@ -263,8 +268,9 @@ class Jobs(Application):
 
     def write(self, connection):
         self.worker = declare(connection, self.name, **self.worker_config)
-        self.plan = ["finished", *self.rng.sample(["given-up", "given-up", "finished"], 3), "postponed",
-                     *["finished"] * self.rng.randint(2, 5), "waiting", "waiting"]
+        first = ["given-up"] * self.given_up + ["finished"] * 2
+        self.rng.shuffle(first)
+        self.plan = [*first, "finished", "postponed", *["finished"] * self.rng.randint(2, 5), "waiting", "waiting"]
         self.jobs = [f"{fate} {number}" for number, fate in enumerate(self.plan)]
         for job in self.jobs:
             self.add(connection, job)
@@ -282,7 +288,7 @@ class Jobs(Application):
 
     def resume(self, connection):
         self.add(connection, "new")
-        return {"a retry is a duplicate": self.add(connection, self.jobs[-1]).get("duplicate", False)}
+        return {"a retry is a duplicate": self.add(connection, self.jobs[-1]).get("duplicate", False)} if self.has_retries else {}
 
     def finish(self, connection):
         """A failover forgets for how long a job was postponed, so the job only has to be open."""
@@ -293,8 +299,15 @@ class Jobs(Application):
                 "delivered jobs": sorted(job for job in delivered if not job.startswith("postponed"))}
 
 
+class Mail(Jobs):
+    name, config = "A_MAIL", {**Jobs.config, "subjects": ["a.mail"]}
+    worker_config = {"ack_wait": HOUR}
+    given_up, has_retries = 0, True
+
+
 class Notices(Jobs):
     name, config = "A_NOTICES", {**Jobs.config, "subjects": ["a.notices"], "retention": "interest"}
+    has_retries = True
 
 
-APPLICATIONS = (Events, Ledger, Quiet, QuietBucket, Statuses, Latest, Files, Charges, Jobs, Notices)
+APPLICATIONS = (Events, Ledger, Quiet, QuietBucket, Statuses, Latest, Files, Charges, Jobs, Mail, Notices)

@@ -4,7 +4,7 @@
 Two deployments get the same generated streams (matrix_generate.py) and the same applications (twin_apps.py). One has no farshore, and its
 servers restart. The other loses its link and then its primary, fails over, returns through gates, reconciles and fails back, with all the
 comparisons of matrix.py. Afterwards their messages, keys, objects, open jobs and listings are equal, apart from the sequences of recovered
-and moved messages. No warning excuses a difference, unless it says that the stream is not replicated or stays behind.
+and moved messages. No warning excuses a difference, unless the stream is not replicated or stays behind, or its mirror was made by hand.
 
 Usage: twin_restart.py FARSHORE [SEED...]
 
@@ -14,6 +14,7 @@ With an odd seed, the regions have one server each.
 import concurrent.futures
 import contextlib
 import copy
+import re
 import signal
 import socket
 import sys
@@ -24,7 +25,7 @@ import matrix
 import parts
 from checks import check, retry
 from deployment import ACCOUNT
-from matrix_compare import LEFT_OUT, NOT_MIRRORING, RENAMED, Difference, State
+from matrix_compare import KEEPS_REMOVED, LEFT_OUT, NOT_MIRRORING, RENAMED, Difference, State
 from matrix_generate import fit_replicas, generate
 from matrix_lab import Lab
 from matrix_traits import Trait, settle
@@ -131,6 +132,7 @@ class Twins(Trait):
         self.ours, self.theirs = ([kind(seed) for kind in APPLICATIONS] for _ in range(2))
         self.streams = tuple(application.name for application in self.ours)
         self.replicated_seqs = {}
+        self.keeps_name = None  # says so of a stream, once `check` has run
 
     def play(self, lab, step, region="east"):
         """Returns how the observations differ."""
@@ -156,7 +158,17 @@ class Twins(Trait):
         self.wait_for_mirrors(lab)
         self.play(lab, "remove")
 
+    @staticmethod
+    def lacks_sample(lab, name):
+        """Has the observer yet to save what the stream has removed? A failover prunes an object store without that."""
+        origin, mirror = (lab.info(each)["state"] for each in (name, name + lab.suffix))
+        saved = [max(sample["first_seq"] - mirror["first_seq"], 0) + sum(sample["holes"][1::2])
+                 for line in lab.stored_lines("holes") for sample in line["samples"] if sample["mirror"] == name + lab.suffix]
+        return not name.startswith("OBJ_") and max(saved, default=0) < mirror["messages"] - origin["messages"]
+
     def before_loss(self, lab):
+        if names := settle(lambda: [name for name in self.streams if self.lacks_sample(lab, name)], 60):
+            matrix.log("the observer has not saved the removed messages of", *names)
         states = self.restarted.read(self.cases, "east")
         self.replicated_seqs = {name: state.last_seq for name, state in states.items()}
         self.play(lab, "write_last")
@@ -165,7 +177,7 @@ class Twins(Trait):
         self.play(lab, "write_tail")
         for site in (lab, self.restarted):
             site.each("east", lambda connection, case: [send(connection, *message) for message in tail_of(case, states[case.name])],
-                      self.cases)
+                      [case for case in self.cases if self.keeps_name(case.name)])
 
     def in_outage(self, lab):
         self.restarted.restart([*self.streams, *(case.name for case in self.cases)])
@@ -186,11 +198,18 @@ class Twins(Trait):
 
 
 class TwinTrial(matrix.Trial):
-    TAIL_WAIVERS = ("G4", "G4:*", "G33:*")  # `check` ran before the link failed
+    TAIL_WAIVERS = ("G4", "G4:*", "G33:*", "G36")  # `check` ran before the link failed
 
     def __init__(self, lab, label, cases):
         super().__init__(lab, label, cases)
         (self.twins,) = lab.traits
+        self.twins.keeps_name = lambda name: not self.announced.has(name, (*LEFT_OUT, *RENAMED))
+
+    def has_plan_warned(self, name, difference):
+        """The tail of a full stream has pushed out its oldest messages, in the twin too."""
+        dropped = re.search(rf"^{name}_MIRROR has up to (\d+) old messages? that {name} had already dropped", self.warnings, re.M)
+        is_dropped = difference.kind == "messages-missing" and dropped and difference.count <= int(dropped[1])
+        return is_dropped or super().has_plan_warned(name, difference)
 
     def waivers(self, verb, plan):
         return [*super().waivers(verb, plan), *(self.TAIL_WAIVERS if verb == "failover" else ())]
@@ -206,7 +225,9 @@ class TwinTrial(matrix.Trial):
     def return_east(self):
         super().return_east()
         imports = gate.export(self.lab)
-        result = self.lab.act("reconcile", *imports, retry_on=guards.AFTER_RESTART, run_options=("--parallel", "8"))
+        streams = ",".join([*self.twins.streams, *filter(self.twins.keeps_name, self.reread)])
+        result = self.lab.act("reconcile", "--streams", streams, *imports,
+                              retry_on=guards.AFTER_RESTART, run_options=("--parallel", "8"))
         self.keep("run-reconcile", result)
         matrix.log(f"the reconcile is {result.get('result')}: {result.get('text')}")
         if result.get("result") != "DONE" or " 0 messages recovered" in result["text"]:
@@ -215,17 +236,24 @@ class TwinTrial(matrix.Trial):
     def read_restarted(self, cases, before):
         """The twin judges what the reconcile has changed, and the failback must leave that as it is."""
         reconciled = self.lab.read([case for case in self.cases if case.name in self.reread], "west")
-        left_behind = self.lab.read(cases, "east")  # with their tails
-        return {name: state for name, state in (reconciled | left_behind).items() if isinstance(state, State)}
+        return {name: state for name, state in reconciled.items() if isinstance(state, State)} | super().read_restarted(cases, before)
+
+    def judge_twin(self, case, differences):
+        is_handmade = case.mirror == "plain" or "retention" in case.update
+        for difference in differences:
+            if self.announced.has(case.name, (NOT_MIRRORING,)) or not self.twins.keeps_name(case.name):
+                self.excused["differs from its twin, and is not replicated or stays behind"].add(case.name)
+            elif is_handmade and difference.kind.endswith("-extra") and self.announced.has(case.name, KEEPS_REMOVED):
+                self.excused["has more than its twin, because no holes are saved for a mirror that was made by hand"].add(case.name)
+            else:
+                self.judge("failback", case.name, [difference])
 
     def drain_all(self, cases, expected, named):
         self.twins.restarted.read(cases, "east")  # until what expires is gone
-        for name in named:
-            differences = self.twins.compare(self.lab, name)
-            if differences and self.announced.has(name, (NOT_MIRRORING, *LEFT_OUT, *RENAMED)):
-                self.excused["differs from its twin, and is not replicated or stays behind"].add(name)
-            else:
-                self.judge("failback", name, differences)
+        for case in cases:
+            is_sized_otherwise = case.config.get("storage") == "memory" and 0 < case.config.get("max_bytes", 0) < COPY_BYTES
+            if case.name in named and not is_sized_otherwise:  # than its twin, which is in files
+                self.judge_twin(case, self.twins.compare(self.lab, case.name))
         if (lacking := {case.name for case in cases} - set(named)) - self.left_out:
             self.judge("failback", min(lacking), [Difference("twin-streams-missing", str(sorted(lacking)))])
         super().drain_all(cases, expected, named)
