@@ -208,7 +208,8 @@ static bool take_comparison(const struct eraser_turn *turn, struct sampled *row,
     if (config.is_queue && scan->excess.count <= RUNS_MOST && !removed->has_too_many_gaps) {
         put_floors(consumers, &out);
     }
-    uint64_t content = hash_text(HASH_SEED, text.text);
+    /* A failover uses no sample from before its origin's creation. */
+    uint64_t content = hash_u64(hash_text(HASH_SEED, text.text), (uint64_t)origin->created_ns);
     JSON_ADD(&out, JSON_UINT("last_seq", find_last_needed(scan)),
              JSON_INT("at_ns", clock_wall_ns()));
     json_close(&out, '}');

@@ -6,6 +6,8 @@
 #include "farshore/core/formats/saved_holes.h"
 
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/stream_limits.h"
 
 #define SEQ_MOST (UINT64_C(1) << 62) /* so that no sum overflows */
 #define CREATED_BLUR_NS (2 * NS_PER_S)
@@ -35,6 +37,13 @@ bool holes_may_be_given_up(const char *consumer_config, int64_t redelivered)
 {
     uint64_t most = json_u64(json_span_text(consumer_config), "max_deliver");
     return most == 1 || (most > 1 && redelivered > 0); /* with 1, the servers always report 0 */
+}
+
+bool holes_go_by_subject(const char *origin, struct json_span config)
+{
+    const struct stream_config read = stream_config_of(config);
+    return stream_is_kv(origin) && read.deny_delete &&
+           (!read.allow_msg_ttl || read.max_msgs_per_subject == 1);
 }
 
 struct hole_runs hole_runs_of(const struct holes_sample *sample, uint64_t from)

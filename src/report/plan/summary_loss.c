@@ -12,6 +12,8 @@
 #include "guard_briefs.h"
 #include "summary_impl.h"
 
+#define NAMED_MOST 3 /* streams in one row */
+
 /* The origins that the plan deletes. */
 struct deleted {
     uint32_t count, gated, reconciled;
@@ -315,22 +317,54 @@ static void add_holes(struct summary *summary)
     summary_end_row(summary, SUMMARY_FACT, unlisted > 0 ? SEV_WARN : SEV_INFO, "Erases");
 }
 
-static void add_given_up(struct summary *summary)
+static bool leaves_given_up(const struct plan_stream *stream)
+{
+    return stream->naming.leaves_given_up;
+}
+
+static bool retries_given_up(const struct plan_stream *stream)
+{
+    return json_has(json_span_text(stream->record), HOLES_RETRIED);
+}
+
+static bool returns_removed(const struct plan_stream *stream)
+{
+    return json_has(json_span_text(stream->record), HOLES_RETURNING);
+}
+
+/* Append the subject and the first few streams that match. False, with nothing appended, if none does. */
+static bool put_streams(struct summary *summary, const char *subject,
+                        bool (*matches)(const struct plan_stream *stream))
 {
     const struct plan *plan = summary->plan;
     int64_t count = 0;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].naming.leaves_given_up && count++ == 0) {
-            STRBUF_PUT(&summary->text, "given-up jobs of ", plan->streams[i].name);
+    for (uint32_t i = 0; verb_has(plan->verb, VERB_LOSES_MESSAGES) && i < plan->stream_count; i++) {
+        if (matches(&plan->streams[i]) && ++count <= NAMED_MOST) {
+            STRBUF_PUT(&summary->text, count == 1 ? subject : ", ", plan->streams[i].name);
         }
     }
-    if (count > 1) {
+    if (count > NAMED_MOST) {
         strbuf_put(&summary->text, " and ");
-        phase_put_count(count - 1, "other queue", &summary->text);
+        phase_put_count(count - NAMED_MOST, "other stream", &summary->text);
     }
-    if (count > 0) {
-        strbuf_put(&summary->text, plan->has_gates ? ", until a reconcile" : ", PERMANENTLY");
+    return count > 0;
+}
+
+static void add_removed_and_given_up(struct summary *summary)
+{
+    if (put_streams(summary, "removed messages of ", returns_removed)) {
+        strbuf_put(&summary->text, ", which no usable sample of the observer lists");
+        summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "May return");
+    }
+    if (put_streams(summary, "given-up jobs of ", leaves_given_up)) {
+        strbuf_put(&summary->text, summary->plan->has_gates
+                                       ? ", until a reconcile adds them as new jobs"
+                                       : ", PERMANENTLY");
         summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "May lack");
+    }
+    if (put_streams(summary, "given-up jobs of ", retries_given_up)) {
+        strbuf_put(&summary->text, " that are above an ack floor");
+        summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "May retry");
     }
 }
 
@@ -386,7 +420,7 @@ void summary_add_loss(struct summary *summary)
         add_left_behind(summary);
     }
     add_holes(summary);
-    add_given_up(summary);
+    add_removed_and_given_up(summary);
 }
 
 /* The streams that were created empty, and whose consumers get their whole history again. */

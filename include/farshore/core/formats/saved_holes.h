@@ -1,8 +1,8 @@
 /*
  * saved_holes.h - a sample of the messages that an origin has removed and its mirror still has.
  *
- * The observer saves the samples in the state bucket, and a failover erases those messages. A sequence names
- * one message for ever, so an old sample is incomplete, but never wrong.
+ * The observer saves the samples in the state bucket, and a failover erases those messages. An old sample
+ * is incomplete, but it is wrong only if the origin has got messages back, as by a restore.
  *
  *   {"account":"KEY","mirror":"JOBS_MIRROR","created_ns":N,"at_ns":N,"first_seq":8,"last_seq":65,
  *    "holes":[1,10,1,46],"floors":{"worker":65}}
@@ -30,6 +30,11 @@
  * left after the erasing were given up. */
 #define HOLES_GIVEN_UP_FROM "given_up_from"
 
+/* In a failover's record: about how many removed messages come back, because no usable sample lists them. */
+#define HOLES_RETURNING "returning"
+/* In a failover's record: jobs that were given up above an ack floor may get their attempts again. */
+#define HOLES_RETRIED "retries_given_up"
+
 struct holes_sample {
     struct json_span raw;
     int64_t created_ns, at_ns; /* UTC: of the mirror, and of the sample */
@@ -49,6 +54,10 @@ bool holes_are_of(const struct holes_sample *sample, int64_t mirror_created_ns);
 
 /* May a consumer with this config and num_redelivered have given up a job? Such a job counts as redelivered. */
 bool holes_may_be_given_up(const char *consumer_config, int64_t redelivered);
+
+/* Can the origin have removed a message only with the older ones of its subject? Only a bucket is known to have
+ * denied deletes from its start, and a TTL spares a key's older values. */
+bool holes_go_by_subject(const char *origin, struct json_span config);
 
 /* The runs of holes, in ascending order. */
 struct hole_runs {

@@ -19,6 +19,7 @@
 
 #define RECORDED_FROM "holes_from"
 #define JOBS_MOST 50000
+#define REPORT_DELAY_NS (5 * NS_PER_S) /* also covers the difference of two machines' clocks */
 #define CURRENT_NS                                                                                 \
     (30 * NS_PER_S) /* so much of a queue's work may be repeated to tell jobs apart */
 
@@ -29,6 +30,19 @@ static bool may_have_lost_messages(const struct model *model, const struct strea
                                    ? origin_break_of(model, &model->mirrors[mirror->mirror])
                                    : origin->origin_break;
     return broken >= ORIGIN_THROWN_BACK || taken_jobs_holder(model, origin) != NULL;
+}
+
+/* Has the origin got messages back, as by a restore? The observer then sees no surplus, and keeps its sample. */
+static bool is_refuted(const struct model *model, const struct stream_row *origin,
+                       const struct holes_sample *sample)
+{
+    int64_t seen_ns = wide_minus(model->at_ns, model_age(model, origin->sample_mono_ns));
+    int64_t gaps = wide_minus(wide_signed(origin->last_seq - origin->first_seq + 1), origin->msgs);
+    bool has_more =
+        origin->msgs > 0 && (origin->first_seq < sample->first_seq ||
+                             gaps < wide_signed(holes_count(sample, origin->first_seq)));
+    return origin->created_ns > sample->at_ns ||
+           (has_more && wide_minus(seen_ns, sample->at_ns) > REPORT_DELAY_NS);
 }
 
 /* The newest sample whose last message the mirror has. A later one may list a value that a lost write replaced. */
@@ -56,7 +70,7 @@ static bool find_sample(const struct plan_ctx *ctx, const struct plan_stream *st
         return false;
     }
     const struct stream_row *origin = plan_origin_of(ctx->model, stream);
-    return origin != NULL &&
+    return origin != NULL && !is_refuted(ctx->model, origin, out) &&
            !may_have_lost_messages(ctx->model, origin, plan_mirror_of(ctx->model, stream));
 }
 
@@ -160,7 +174,7 @@ static uint64_t find_last_left(struct plan_ctx *ctx, const struct plan_stream *s
     const struct model *model = ctx->model;
     const struct stream_row *queue = plan_origin_of(model, stream);
     uint64_t last = 0, floor = 0;
-    /* `check` and the previews read no sample. */
+    /* The observer's check and the previews read no sample. */
     if (queue == NULL || ctx->plan->assumes_death || !text_equal(stream->retention, "workqueue")) {
         return 0;
     }
@@ -176,6 +190,19 @@ static uint64_t find_last_left(struct plan_ctx *ctx, const struct plan_stream *s
     return last >= queue->first_seq ? last : 0;
 }
 
+/* Above its ack floor, no server reports which jobs a consumer has given up, and which are open. */
+static bool may_retry_given_up(const struct model *model, const struct stream_row *queue)
+{
+    for (uint32_t at = queue->first_consumer; at != ROW_NONE; at = model->consumers[at].next) {
+        const struct consumer_row *row = &model->consumers[at];
+        if (holes_may_be_given_up(row->raw, row->redelivered) && row->unacked > 0 &&
+            wide_signed(row->delivered_seq) - wide_signed(row->ack_seq) > row->unacked) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- the step ---- */
 
 /* The observer may have erased the holes since its last sample, which then is not renewed. */
@@ -185,19 +212,63 @@ static bool has_same_messages(const struct stream_row *origin, const struct stre
            origin->msgs == mirror->msgs;
 }
 
+/* By their counts: how many messages from this sequence on the mirror has, and its origin has removed. */
+static int64_t count_surplus(const struct stream_row *origin, const struct stream_row *mirror,
+                             uint64_t from)
+{
+    int64_t lag = wide_signed(origin->last_seq) - wide_signed(mirror->last_seq);
+    int64_t before = wide_count(wide_signed(from) - wide_signed(mirror->first_seq));
+    /* The sequences that the mirror lacks may have no messages, or ones that replaced others. */
+    bool is_added = origin->last_ts_ns != mirror->last_ts_ns &&
+                    !stream_config_of_text(origin->raw_config).replaces_messages;
+    int64_t shared = wide_count(wide_minus(origin->msgs, lag < 0 || is_added ? lag : 0));
+    return wide_count(wide_minus(wide_minus(mirror->msgs, before), shared));
+}
+
+/* Record the removed messages that the sample does not list. It is NULL if none is usable. */
+static void put_unsampled(struct plan_ctx *ctx, const struct plan_stream *stream,
+                          const struct holes_sample *sample, struct json_out *out)
+{
+    static const struct holes_sample none;
+    const struct stream_row *origin = plan_origin_of(ctx->model, stream);
+    const struct stream_row *mirror = plan_mirror_of(ctx->model, stream);
+    /* A busy queue's sample always lacks the last jobs, which count as its consumers' repeats. */
+    if (ctx->request->keeps_removed || stream->is_promoted || origin->first_seq == 0 ||
+        may_have_lost_messages(ctx->model, origin, mirror) ||
+        (sample != NULL && !text_equal(stream->retention, "limits"))) {
+        return;
+    }
+    uint64_t from = find_first_erased(ctx, stream, &none);
+    int64_t count = count_surplus(origin, mirror, from) -
+                    (sample != NULL ? wide_signed(holes_count(sample, from)) : 0);
+    if (ctx->plan->assumes_death && ctx->facts->holes == NULL && mirror->traits.is_auto) {
+        /* The samples were not read. The check `observer` says whether any are taken. */
+        JSON_ADD(out, JSON_IF(count > 0, JSON_INT(HOLES_ERASED, wide_least(count, JOBS_MOST))));
+    } else if (count > 0) {
+        json_int(out, HOLES_RETURNING, count);
+    }
+}
+
 void plan_put_holes(struct plan_ctx *ctx, struct plan_stream *stream, struct json_out *out)
 {
-    const struct model *model = ctx->model;
+    const struct stream_row *origin = plan_origin_of(ctx->model, stream);
+    const struct stream_row *mirror = plan_mirror_of(ctx->model, stream);
     struct holes_sample sample;
     bool has_sample = find_sample(ctx, stream, &sample);
     /* An object's chunks share a subject, so PRUNE removes them with fewer requests. */
     bool is_object_store = stream_is_bucket(stream->origin) && !stream_is_kv(stream->origin);
-    if (has_sample && !is_object_store &&
-        !has_same_messages(plan_origin_of(model, stream), plan_mirror_of(model, stream))) {
-        uint64_t from = find_first_erased(ctx, stream, &sample);
-        json_uint(out, RECORDED_FROM, from);
-        json_uint(out, HOLES_ERASED, holes_count(&sample, from));
+    if (origin != NULL && mirror != NULL && !is_object_store &&
+        !has_same_messages(origin, mirror)) {
+        if (has_sample) {
+            uint64_t from = find_first_erased(ctx, stream, &sample);
+            json_uint(out, RECORDED_FROM, from);
+            json_uint(out, HOLES_ERASED, holes_count(&sample, from));
+        }
+        put_unsampled(ctx, stream, has_sample ? &sample : NULL, out);
     }
+    bool is_retried = origin != NULL && text_equal(stream->retention, "workqueue") &&
+                      may_retry_given_up(ctx->model, origin);
+    JSON_ADD(out, JSON_IF(is_retried, JSON_BOOL(HOLES_RETRIED, true)));
     uint64_t left = find_last_left(ctx, stream, has_sample ? &sample : NULL);
     stream->naming.leaves_given_up = left > 0;
     JSON_ADD(out, JSON_IF(left > 0, JSON_UINT(HOLES_LEFT_UNTIL, left)));
@@ -234,12 +305,12 @@ void plan_add_holes(struct plan_ctx *ctx, const struct plan_stream *stream, enum
     struct plan_step *step =
         STEP_OF(ctx, stream, DO_APPLY_HOLES, phase == HOLES_BEFORE_COPY ? "holes" : "holes-first",
                 "erase from ", stream->mirror, " what ", stream->origin, " had removed");
-    const struct stream_config config = plan_recorded_origin(stream);
     step->stream = stream->mirror;
     step_add_number(plan, step, HOLES_COUNT, count);
     step_add_number(plan, step, HOLES_FROM, from);
     step_add_json(plan, step, HOLES_SAMPLE, plan_keep_json(plan, sample.raw));
-    step_add_flag(plan, step, HOLES_BY_SUBJECT, config.deny_delete && !config.removes_acked);
+    step_add_flag(plan, step, HOLES_BY_SUBJECT,
+                  holes_go_by_subject(stream->origin, plan_recorded_origin(stream).raw));
 }
 
 bool plan_keeps_given_up(const struct plan_stream *stream)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "farshore/core/formats/saved_holes.h"
+#include "farshore/core/util/small_json.h"
 #include "support/core/plan_world.h"
 
 #define LIMITS "\"retention\":\"limits\""
@@ -21,6 +22,7 @@ static struct plan_holes saved[2];
 static struct plan_facts facts;
 static struct plan_request request;
 static const char *mirror_name;
+static int64_t origin_created_ns;
 
 struct held {
     uint64_t first, last;
@@ -34,7 +36,7 @@ static void put_stream(const char *name, unsigned server, struct held held)
     event.u.stream.msgs = held.count;
     event.u.stream.bytes = 10 * held.count;
     event.u.stream.last_ts_ns = (int64_t)held.last * NS_PER_S;
-    event.u.stream.created_ns = 1;
+    event.u.stream.created_ns = server == 0 ? origin_created_ns : 1;
     world_post(&world, &event);
 }
 
@@ -56,7 +58,7 @@ static void put_pair(const char *name, const char *config, struct held origin, u
     plan_world_config(name, "rg1-n1", NULL, "s", config);
 }
 
-static void put_worker(uint64_t floor, int64_t redelivered)
+static void put_busy_worker(uint64_t floor, int64_t redelivered, uint64_t delivered, int64_t open)
 {
     struct event worker = {
         .type = EVT_CONSUMER,
@@ -68,11 +70,17 @@ static void put_worker(uint64_t floor, int64_t redelivered)
             .consumer = "w",
             .is_leader = true,
             .ack_seq = floor,
-            .delivered_seq = floor,
+            .delivered_seq = delivered,
+            .unacked = open,
             .redelivered = redelivered,
             .has_redelivered = true,
             .raw = "{\"durable_name\":\"w\",\"ack_policy\":\"explicit\",\"max_deliver\":3}"}};
     world_post(&world, &worker);
+}
+
+static void put_worker(uint64_t floor, int64_t redelivered)
+{
+    put_busy_worker(floor, redelivered, floor, 0);
 }
 
 static void save(const char *sample)
@@ -114,6 +122,7 @@ static int begin(void **state)
     world_begin(&world, 7);
     world.version = "2.15.2";
     world.leader = 6;
+    origin_created_ns = 1;
     world_seconds(&world, 5);
     facts = (struct plan_facts){.is_dry = true, .holes = saved};
     request = (struct plan_request){.verb = VERB_FAILOVER, .keeps_names = true};
@@ -181,6 +190,96 @@ static void an_origin_that_was_rolled_back_proves_no_removal(void **state)
     }
     fail_over();
     assert_false(has_steps("holes"));
+}
+
+/* The stream was restored from a backup after the purge. Without a surplus, no sample replaces the old one. */
+static void an_origin_that_has_the_messages_again_refutes_the_sample(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", LIMITS), (struct held){1, 102, 102}, 100);
+    save(SAMPLE(1, 90, "\"holes\":[1,10]"));
+    fail_over();
+    assert_false(has_steps("holes"));
+    facts.hole_count = 0;
+    save(SAMPLE(41, 90, "\"holes\":[]"));
+    fail_over();
+    assert_true(recorded("first_seq") <= 1);
+}
+
+static void a_sample_that_is_newer_than_the_origins_last_report_is_used(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", LIMITS), (struct held){1, 99, 99}, 100);
+    save(JSON_BODY(JSON_INT("created_ns", 1), JSON_INT("at_ns", world.model->at_ns),
+                   JSON_UINT("first_seq", 1), JSON_UINT("last_seq", 100),
+                   JSON_RAW("holes", "[1,10]")));
+    fail_over();
+    assert_int_equal(value_of("holes.X", HOLES_COUNT), 10);
+}
+
+static void a_sample_from_before_the_origins_creation_is_not_used(void **state)
+{
+    (void)state;
+    origin_created_ns = 2;
+    put_pair("X", CONFIG("X", LIMITS), (struct held){1, 100, 90}, 100);
+    save(SAMPLE(1, 100, "\"holes\":[1,10]"));
+    fail_over();
+    assert_false(has_steps("holes"));
+}
+
+static bool is_erased_by_subject(const char *name, const char *config, const char *step)
+{
+    put_pair(name, config, (struct held){1, 9, 8}, 9);
+    save(SAMPLE(1, 9, "\"holes\":[4,1]"));
+    fail_over();
+    return json_is_true(
+        json_span_text(plan_step_value(plan_world_step(plan, step), HOLES_BY_SUBJECT)), "");
+}
+
+static void an_expired_message_takes_no_older_one_of_its_subject_along(void **state)
+{
+    (void)state;
+    assert_false(is_erased_by_subject(
+        "KV_X",
+        CONFIG("KV_X",
+               LIMITS ",\"max_msgs_per_subject\":5,\"deny_delete\":true,\"allow_msg_ttl\":true"),
+        "holes-first.KV_X"));
+}
+
+/* Its owner may have deleted a message first, and denied deletes later. */
+static void a_plain_stream_is_not_erased_by_subject(void **state)
+{
+    (void)state;
+    assert_false(is_erased_by_subject("X", CONFIG("X", LIMITS ",\"deny_delete\":true"), "holes.X"));
+}
+
+static void a_bucket_is_erased_by_subject(void **state)
+{
+    (void)state;
+    assert_true(is_erased_by_subject("KV_X", CONFIG("KV_X", BUCKET), "holes-first.KV_X"));
+}
+
+static void removed_messages_that_no_sample_lists_are_recorded(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", LIMITS), (struct held){5, 102, 88}, 100);
+    fail_over();
+    assert_int_equal(recorded(HOLES_RETURNING), 10);
+    save(SAMPLE(5, 90, "\"holes\":[1,7]"));
+    fail_over();
+    assert_int_equal(recorded(HOLES_RETURNING), 3);
+    facts.hole_count = 0;
+    save(SAMPLE(5, 90, "\"holes\":[1,10]"));
+    fail_over();
+    assert_int_equal(recorded(HOLES_RETURNING), 0);
+}
+
+static void neither_lag_nor_a_limit_counts_as_a_removal(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", LIMITS), (struct held){41, 120, 80}, 100);
+    fail_over();
+    assert_int_equal(recorded(HOLES_RETURNING), 0);
 }
 
 static void a_lagging_bucket_keeps_replaced_values_but_no_purged_ones(void **state)
@@ -258,6 +357,43 @@ static void a_day_of_finished_jobs_does_not_delay_the_failover(void **state)
     assert_int_equal(recorded("given_up_until"), 900008);
 }
 
+static void a_job_that_may_have_been_given_up_above_the_floor_is_recorded(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", QUEUE), (struct held){8, 9, 2}, 9);
+    put_busy_worker(7, 1, 9, 1);
+    fail_over();
+    assert_true(json_is_true(json_span_text(plan->streams[0].record), HOLES_RETRIED));
+}
+
+static void open_jobs_are_not_taken_for_given_up_ones(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", QUEUE), (struct held){8, 9, 2}, 9);
+    put_busy_worker(7, 1, 9, 2);
+    fail_over();
+    assert_false(json_has(json_span_text(plan->streams[0].record), HOLES_RETRIED));
+}
+
+static void a_check_that_reads_no_samples_expects_them_only_of_a_marked_mirror(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", QUEUE), (struct held){8, 5008, 1}, 5008);
+    put_worker(7, 0);
+    facts.holes = NULL;
+    request.assumes_death = true;
+    plan = plan_make(world.model, &facts, &request, alloc_heap());
+    assert_int_equal(recorded(HOLES_RETURNING), 5000);
+
+    plan_world_config(mirror_name, "rg2-n1", "X", NULL,
+                      "{\"name\":\"X_M\",\"mirror\":{\"name\":\"X\"},"
+                      "\"metadata\":{\"farshore.auto\":\"true\"}}");
+    plan_destroy(plan);
+    plan = plan_make(world.model, &facts, &request, alloc_heap());
+    assert_int_equal(recorded(HOLES_RETURNING), 0);
+    assert_int_equal(recorded("holes"), 5000);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -274,6 +410,17 @@ int main(void)
         TEST(jobs_after_the_samples_floor_come_again_instead_of_being_dropped),
         TEST(an_old_sample_leaves_given_up_jobs_to_the_reconcile),
         TEST(a_day_of_finished_jobs_does_not_delay_the_failover),
+        TEST(an_origin_that_has_the_messages_again_refutes_the_sample),
+        TEST(a_sample_that_is_newer_than_the_origins_last_report_is_used),
+        TEST(a_sample_from_before_the_origins_creation_is_not_used),
+        TEST(an_expired_message_takes_no_older_one_of_its_subject_along),
+        TEST(a_plain_stream_is_not_erased_by_subject),
+        TEST(a_bucket_is_erased_by_subject),
+        TEST(removed_messages_that_no_sample_lists_are_recorded),
+        TEST(neither_lag_nor_a_limit_counts_as_a_removal),
+        TEST(a_job_that_may_have_been_given_up_above_the_floor_is_recorded),
+        TEST(open_jobs_are_not_taken_for_given_up_ones),
+        TEST(a_check_that_reads_no_samples_expects_them_only_of_a_marked_mirror),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
