@@ -14,12 +14,13 @@ from shared import Cases
 from watcher import wait_until_sound, watch
 
 HOUR = 3600 * 10**9
-QUEUES = ("JOBS", "VOLATILE", "OLD")
-STREAMS = {"ORDERS": {"subjects": ["orders.>"]}, "KV_PREFS": {**ORIGINS["KV_PREFS"], "max_msgs_per_subject": 1},
+QUEUES = ("JOBS", "VOLATILE", "OLD", "TIGHT")
+STREAMS = {"ORDERS": {"subjects": ["orders.>"]}, "UNMARKED": {"subjects": ["unmarked"]},
+           "KV_PREFS": {**ORIGINS["KV_PREFS"], "max_msgs_per_subject": 1},
            **{name: {"subjects": [name + ".*"], "retention": "workqueue"} for name in QUEUES}}
 CONSUMERS = {("JOBS", "worker"): {"max_deliver": 2, "filter_subject": "JOBS.*", "ack_wait": HOUR},
              ("VOLATILE", "worker"): {"max_deliver": 1, "mem_storage": True},
-             ("OLD", "worker"): {"max_deliver": 1}}
+             ("OLD", "worker"): {"max_deliver": 1}, ("TIGHT", "worker"): {"max_deliver": 1}}
 
 
 class Site(Deployment):
@@ -29,7 +30,11 @@ class Site(Deployment):
         if (name, "worker") in consumers:
             self.add_consumer(name, "worker", **consumers[name, "worker"])
         shared = {key: config[key] for key in ("max_msgs_per_subject", "allow_rollup_hdrs", "deny_delete") if key in config}
-        self.add_stream(ACCOUNT, "west", name + "_MIRROR", mirror={"name": name}, metadata={"farshore.auto": "true"}, **shared)
+        self.add_stream(ACCOUNT, "west", name + "_MIRROR", mirror={"name": name},
+                        metadata={} if name == "UNMARKED" else {"farshore.auto": "true"}, **shared)
+
+    def limit_mirror(self, name, max_msgs):
+        self.ask(f"STREAM.UPDATE.{name}_MIRROR", {**self.info(name + "_MIRROR")["config"], "max_msgs": max_msgs})
 
     def wait_for_sample(self, name, **wanted):
         def is_saved():
@@ -69,11 +74,43 @@ def purged_and_deleted_messages_stay_away(site):
     site.wait_for_sample("ORDERS", holes=[2, 1500, 1, 1])
     yield
     yield
-    expect("the plan erases them", any(step["id"] == "holes.ORDERS" for step in site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)["steps"]))
+    plan = site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
+    expect("the plan erases them", any(step["id"] == "holes.ORDERS" for step in plan["steps"]))
     kept = site.plan("failover", "--keep-removed", retry_on=AFTER_LOSS + AFTER_RESTART)
     expect("--keep-removed erases nothing", not any(step["id"].startswith("holes") for step in kept["steps"]))
     yield
     check("the stream has what its origin had", site.numbers("ORDERS") == [1, 2, 3, 5], site.payloads("ORDERS")[:9])
+
+
+def the_check_and_the_plan_name_only_the_stream_without_a_sample(site):
+    site.publish("unmarked", [1, 2, 3], "east")
+    site.wait_until_mirrored()
+    site.ask("STREAM.MSG.DELETE.UNMARKED", {"seq": 2}, "east")
+    copies = next(each for each in site.json("check")["checks"] if each["id"] == "copies")
+    results = {item["name"].partition("/")[2]: item["result"] for item in copies["items"]}
+    check("check warns only of the unmarked mirror", (results["ORDERS_MIRROR"], results["UNMARKED_MIRROR"]) == ("GO", "WARN"), copies)
+    yield
+    yield
+    site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
+    text = " ".join(site.farshore("plan", "failover").stdout.split())
+    check("the plan names it", "May return removed messages of UNMARKED, which" in text, text)
+
+
+def the_observer_erases_no_given_up_job(site):
+    """The mirror is near its limit, so the observer erases its oldest finished jobs."""
+    site.publish("TIGHT.a", range(1, 21), "east")
+    site.wait_until_mirrored()
+    site.work("TIGHT", "east", 21, {1: "-NAK", 3: "-NAK", 20: "-NAK"})
+    site.wait_for_jobs("TIGHT", [1, 3, 20], "east")
+    site.limit_mirror("TIGHT", 21)
+    retry("the erasure of finished jobs", lambda: site.info("TIGHT_MIRROR")["state"]["messages"] <= 15, 120)
+    site.limit_mirror("TIGHT", -1)
+    check("the mirror still has the given-up jobs", {1, 3, 20} <= set(held := site.numbers("TIGHT_MIRROR")), held)
+    site.wait_for_sample("TIGHT", floors={"worker": 20})
+    yield
+    yield
+    yield
+    check("so has the new queue", site.numbers("TIGHT") == [1, 3, 20], site.numbers("TIGHT"))
 
 
 def a_lagging_bucket_keeps_replaced_values_but_no_purged_ones(site):
@@ -139,7 +176,8 @@ def main(farshore):
     with Site(farshore, origins=STREAMS, consumers=CONSUMERS, has_tails=False) as site, \
             Cases(site, purged_and_deleted_messages_stay_away, a_lagging_bucket_keeps_replaced_values_but_no_purged_ones,
                   given_up_jobs_stay_and_finished_ones_do_not_run_again, the_last_job_of_a_consumer_in_memory_stays,
-                  the_reconcile_copies_a_job_that_the_mirror_had_dropped) as cases:
+                  the_reconcile_copies_a_job_that_the_mirror_had_dropped, the_observer_erases_no_given_up_job,
+                  the_check_and_the_plan_name_only_the_stream_without_a_sample) as cases:
         with unreplicated(site):
             cases.resume()
         cases.resume()
