@@ -133,8 +133,10 @@ def find_rearmed(before, after):
 def find_moved(before, after):
     """Maps the sequence of the newest message to the one at the end of the gap, if a failover has moved it there unchanged."""
     old = max(before.messages, default=0)
-    return {old: seq for seq, (subject, headers, payload) in after.messages.items()
-            if f"Farshore-Moved: {old} {seq}\r" in headers and old not in after.messages and before.messages[old][::2] == (subject, payload)}
+    moved = [seq for seq, (subject, headers, payload) in after.messages.items()
+             if f"Farshore-Moved: {old} {seq}\r" in headers and old not in after.messages
+             and before.messages[old][::2] == (subject, payload)]
+    return {old: moved[-1]} if moved else {}
 
 
 def compare_messages(before, after):
@@ -218,7 +220,9 @@ class Announcements:
         for check in report["checks"]:
             for item in check["items"]:
                 _, stream, consumer = (*item["name"].split("/", 2), None, None)[:3]
-                if stream and item["result"] in ("WARN", "STOP"):
+                # A mirror's surplus is GO if a failover erases it. The matrix awaits no sample of it, but the twin test does.
+                is_surplus = check["id"] == "copies" and item.get("effects")
+                if stream and (item["result"] in ("WARN", "STOP") or is_surplus):
                     ids = {f"{check['id']}/{effect['id']}": effect["messages"] for effect in item.get("effects", ())}
                     ids |= {f"{item['guard']}/{item['kind']}": None} if "guard" in item else {}
                     self.items[stream.removesuffix("_MIRROR")].append({**item, "id": check["id"], "consumer": consumer, "ids": ids})

@@ -11,6 +11,7 @@
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/permission.h"
+#include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/formats/tail_mirror.h"
 
@@ -115,9 +116,19 @@ static bool keeps_only_void_records(const struct ready_ctx *ctx, const char *str
            (text_equal(stream, MQTT_RETAINED) && !ready_is_before(ctx, 2, 12));
 }
 
+/* The observer samples such a mirror's surplus (core/plan/names/plan_holes.h). */
+static bool is_erased_by_failover(const struct ready_ctx *ctx, const struct samples *origin,
+                                  const struct samples *mirror)
+{
+    return strategy_erases_origins(ctx->strategy) && auto_mark_is_set(mirror->config) &&
+           (!json_is_true(mirror->config, "deny_delete") ||
+            holes_go_by_subject(origin->first->stream, origin->config));
+}
+
 static void compare(struct ready_ctx *ctx, const struct samples *origin,
                     const struct samples *mirror, const char *name)
 {
+    const char *sound = "has its origin's limits, and by counts no removed message";
     struct strbuf text;
     strbuf_init(&text, ctx->report->alloc);
     bool keeps_more = copy_compare_settings(origin->config, mirror->config, NULL, &text);
@@ -145,11 +156,14 @@ static void compare(struct ready_ctx *ctx, const struct samples *origin,
     if (excess > 0) {
         ready_add_effect(ctx, "keeps-removed", (int64_t)excess);
     }
+    if (excess > 0 && text.length == 0 && is_erased_by_failover(ctx, origin, mirror)) {
+        sound = "has its origin's limits; a failover erases the removed messages that it keeps";
+        excess = 0;
+    }
     put_excess("the mirror", excess, origin->first->stream, &text);
     strbuf_put(&text, excess > 0 && keeps_more ? ", perhaps by its limits" : "");
     put_tail(ctx, origin, excess > 0, &text);
-    ITEM(ctx, text.length > 0 ? READY_WARN : READY_GO, name,
-         text.length > 0 ? text.text : "has its origin's limits, and by counts no removed message");
+    ITEM(ctx, text.length > 0 ? READY_WARN : READY_GO, name, text.length > 0 ? text.text : sound);
     ready_add_remedy_once(ctx, text.length > 0 ? REPAIR : NULL);
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
     strbuf_destroy(&text);

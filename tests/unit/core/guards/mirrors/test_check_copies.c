@@ -121,6 +121,21 @@ static void replaced_objects_warn_only_if_a_failover_keeps_their_chunks(void **s
     expect("copies", READY_WARN);
 }
 
+static void removed_messages_that_a_failover_erases_are_go(void **state)
+{
+    (void)state;
+    PUT("AGENTESE", "a", PLAIN, 97, 100, 97, 100);
+    PUT("AGENTESE_MIRROR", "b", MIRROR(",\"metadata\":{\"farshore.auto\":\"true\"}"), 100, 100, 100,
+        100);
+    expect("copies", READY_WARN);
+    facts.keeps_names = true;
+    expect_text("copies", READY_GO, "a failover erases the removed messages");
+    facts.replicas.count = 0;
+    PUT("AGENTESE", "a", PLAIN, 97, 100, 97, 100);
+    PUT("AGENTESE_MIRROR", "b", MIRROR(""), 100, 100, 100, 100);
+    expect("copies", READY_WARN);
+}
+
 static void a_changed_age_is_printed_exactly(void **state)
 {
     (void)state;
@@ -213,6 +228,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_delete_shows_in_a_busy_stream_with_limits, begin, end),
         cmocka_unit_test_setup_teardown(replaced_objects_warn_only_if_a_failover_keeps_their_chunks,
                                         begin, end),
+        cmocka_unit_test_setup_teardown(removed_messages_that_a_failover_erases_are_go, begin, end),
         cmocka_unit_test_setup_teardown(a_changed_age_is_printed_exactly, begin, end),
         cmocka_unit_test_setup_teardown(a_mirror_that_only_lags_is_go, begin, end),
         cmocka_unit_test_setup_teardown(replicas_disagree_only_if_no_lag_explains_it, begin, end),
