@@ -7,6 +7,7 @@ from matrix_compare import Difference, read_state
 
 # A recovered or moved message loses the headers that instruct the server, and may get an id and farshore's own.
 NOT_COMPARED = re.compile(r"NATS/1\.0|Nats-(Msg-Id|Expected-|Rollup|TTL|Stream-Source|Marker-Reason)|Farshore-|$")
+CHUNK, INFO = (re.compile(rf"\$O\.[^.]+\.{kind}\.") for kind in "CM")
 Twin = collections.namedtuple("Twin", "state subjects consumers")  # the last two as the servers list them
 
 
@@ -18,9 +19,12 @@ def read_twin(connection, name):
 
 
 def contents(state):
-    """Maps each sequence to what an application sees of the message."""
+    """Maps each sequence to what an application sees of the message. It never sees the chunks that belong to no object."""
+    infos = [json.loads(payload) for subject, _, payload in state.messages.values() if INFO.match(subject)]
+    used = {info["nuid"] for info in infos if not info["deleted"]}
     return {seq: (subject, tuple(sorted(line for line in headers.split("\r\n") if not NOT_COMPARED.match(line))), payload)
-            for seq, (subject, headers, payload) in state.messages.items()}
+            for seq, (subject, headers, payload) in state.messages.items()
+            if not CHUNK.match(subject) or subject.split(".")[3] in used}
 
 
 def compare_counted(kind, restarted, failed_over, consumer=None):
@@ -44,7 +48,7 @@ def compare_sequences(restarted, failed_over, replicated_seq):
 
 
 def compare_twins(restarted, failed_over, replicated_seq, has_ordered_acks=True):
-    """replicated_seq is the stream's last sequence before its stranded tail."""
+    """replicated_seq is that of the stream's newest message before its stranded tail."""
     ours, theirs = contents(restarted.state), contents(failed_over.state)
     yield from compare_counted("consumers", restarted.consumers, failed_over.consumers)
     for name in set(restarted.consumers) & set(failed_over.consumers) if has_ordered_acks else ():
@@ -53,7 +57,11 @@ def compare_twins(restarted, failed_over, replicated_seq, has_ordered_acks=True)
     if restarted.state.config["retention"] == "interest":  # the servers may remove at any time what no consumer waits for
         return
     differences = list(compare_counted("messages", ours.values(), theirs.values()))
-    yield from differences or compare_counted("values", values(ours), values(theirs))
+    yield from differences
+    if not differences and restarted.state.config["retention"] == "limits":  # a queue's recovered jobs follow the newer ones
+        yield from compare_counted("values", values(ours), values(theirs))
     yield from compare_sequences(ours, theirs, replicated_seq)
-    if not differences and restarted.subjects != failed_over.subjects:
-        yield Difference("twin-listing", f"{json.dumps(failed_over.subjects)} instead of {json.dumps(restarted.subjects)}")
+    listings = [{subject: count for subject, count in twin.subjects.items() if not CHUNK.match(subject)}
+                for twin in (restarted, failed_over)]
+    if not differences and listings[0] != listings[1]:
+        yield Difference("twin-listing", f"{listings[1]} instead of {listings[0]}")

@@ -170,7 +170,7 @@ class Twins(Trait):
         if names := settle(lambda: [name for name in self.streams if self.lacks_sample(lab, name)], 60):
             matrix.log("the observer has not saved the removed messages of", *names)
         states = self.restarted.read(self.cases, "east")
-        self.replicated_seqs = {name: state.last_seq for name, state in states.items()}
+        self.replicated_seqs = {name: max(state.messages, default=0) for name, state in states.items()}
         self.play(lab, "write_last")
         self.wait_for_mirrors(lab)
         lab.cut_links(True)
@@ -198,20 +198,21 @@ class Twins(Trait):
 
 
 class TwinTrial(matrix.Trial):
-    TAIL_WAIVERS = ("G4", "G4:*", "G33:*", "G36")  # `check` ran before the link failed
+    TAIL_WAIVERS = ("G4", "G4:*", "G33:*")  # `check` ran before the link failed
 
     def __init__(self, lab, label, cases):
         super().__init__(lab, label, cases)
-        (self.twins,) = lab.traits
+        (self.twins,), self.notes = lab.traits, ""  # what the guards of the latest plan say
         self.twins.keeps_name = lambda name: not self.announced.has(name, (*LEFT_OUT, *RENAMED))
 
     def has_plan_warned(self, name, difference):
         """The tail of a full stream has pushed out its oldest messages, in the twin too."""
-        dropped = re.search(rf"^{name}_MIRROR has up to (\d+) old messages? that {name} had already dropped", self.warnings, re.M)
+        dropped = re.search(rf"^{name}_MIRROR has up to (\d+) old messages? that {name} had already dropped", self.notes, re.M)
         is_dropped = difference.kind == "messages-missing" and dropped and difference.count <= int(dropped[1])
         return is_dropped or super().has_plan_warned(name, difference)
 
     def waivers(self, verb, plan):
+        self.notes = "\n".join(guard["text"] for guard in plan.get("guards", ()))
         return [*super().waivers(verb, plan), *(self.TAIL_WAIVERS if verb == "failover" else ())]
 
     def write_all(self, verb, cases, expected, named, region):
