@@ -171,6 +171,8 @@ class Twins(Trait):
             matrix.log("the observer has not saved the removed messages of", *names)
         states = self.restarted.read(self.cases, "east")
         self.replicated_seqs = {name: max(state.messages, default=0) for name, state in states.items()}
+        # Sourced and published messages interleave by chance, so the twins' sequences and ack floors differ from the start.
+        self.replicated_seqs |= {case.name: 0 for case in self.cases if case.kind == "sourcing"}
         self.play(lab, "write_last")
         self.wait_for_mirrors(lab)
         lab.cut_links(True)
@@ -254,7 +256,7 @@ class TwinTrial(matrix.Trial):
         for case in cases:
             is_sized_otherwise = case.config.get("storage") == "memory" and 0 < case.config.get("max_bytes", 0) < COPY_BYTES
             if case.name in named and not is_sized_otherwise:  # than its twin, which is in files
-                self.judge_twin(case, self.twins.compare(self.lab, case.name))
+                self.judge_twin(case, self.twins.compare(self.lab, case.name, case.kind != "sourcing"))
         if (lacking := {case.name for case in cases} - set(named)) - self.left_out:
             self.judge("failback", min(lacking), [Difference("twin-streams-missing", str(sorted(lacking)))])
         super().drain_all(cases, expected, named)
@@ -263,6 +265,8 @@ class TwinTrial(matrix.Trial):
 def play(farshore, label):
     part = PARTS.get(label) or matrix.Part(seed := int(label.removeprefix("seed-")), matrix.STREAMS, 1 if seed % 2 else 3, False)
     cases = [fit_replicas(case, part.servers) for case in matrix.restrict(generate(part.seed, part.streams, server_version()))]
+    for case in cases:  # only a stored message shows that these accept writes
+        case.is_written_in_standby |= case.kind == "counter" or bool((case.config | case.update).get("no_ack"))
     matrix.log(f"{label}: {len(cases)} streams and {len(APPLICATIONS)} applications")
     with RestartedLab() as restarted, concurrent.futures.ThreadPoolExecutor() as threads:
         building = threads.submit(restarted.build, cases)
