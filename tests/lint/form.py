@@ -18,7 +18,7 @@ C_SUFFIXES = (".c", ".h")
 MARKS = re.compile(r"\b(TO" + r"DO|FIX" + r"ME|XX" + r"X)\b")
 PLACES = re.compile(r"(?<![\w.:/-])/(home|root|Users|wo" + r"rk)/\w")
 INVENTED = re.compile(r"/home/(ana|user|x)\b")  # the operator of our examples and fixtures
-STRUCT_TYPEDEF = re.compile(r"^\s*typedef\s+(struct|union|enum)\b")
+STRUCT_TYPEDEF = re.compile(r"^\s*typedef\s+(struct|union|enum)\b[^(]*$")
 
 
 def say(root, path, line, message):
