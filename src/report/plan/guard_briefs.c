@@ -79,8 +79,11 @@ static const struct brief notes[] = {
     {"G53", "awaited", "the run first waits up to 7 minutes for a server to join"},
 };
 
-/* Of these guards, only the notes above can lose messages. */
-static const char *const minor_notes[] = {"G6", "G13", "G23", "G25", "G66", "G67"};
+/* Notes that lose no messages, unless they are among those above. kind NULL: any. */
+static const struct {
+    const char *guard, *kind;
+} minor_notes[] = {{"G6", NULL},  {"G13", NULL}, {"G23", NULL},       {"G25", NULL},
+                   {"G66", NULL}, {"G67", NULL}, {"G35", "empty-end"}};
 
 /* The findings by which a run can lose messages that its plan does not count. */
 static const struct {
@@ -135,7 +138,9 @@ const char *guard_brief(const struct guard_finding *finding)
 bool guard_is_minor_note(const struct guard_finding *finding)
 {
     for (size_t i = 0; finding->is_note && i < ARRAY_COUNT(minor_notes); i++) {
-        if (guard_has_number(finding, minor_notes[i])) {
+        const char *kind = minor_notes[i].kind;
+        if (guard_has_number(finding, minor_notes[i].guard) &&
+            (kind == NULL || text_equal(finding->reason.kind, kind))) {
             return guard_brief(finding) == NULL;
         }
     }
