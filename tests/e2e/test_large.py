@@ -149,13 +149,14 @@ class Large(unittest.TestCase):
     def expect_moved(self, link, stream):
         info = link.api("STREAM.INFO." + stream.name)
         self.assertEqual((info["cluster"]["name"], info["config"].get("mirror")), (STANDBY, None), stream)
-        stored = [link.api("STREAM.MSG.GET." + stream.name, {"seq": seq})["message"]["data"] for seq in range(1, MESSAGES + 1)]
+        sequences = [*range(1, MESSAGES), info["state"]["last_seq"]]  # the newest message ends the gap
+        stored = [link.api("STREAM.MSG.GET." + stream.name, {"seq": seq})["message"]["data"] for seq in sequences]
         self.assertEqual([base64.b64decode(data).decode() for data in stored], bodies_of(stream))
         self.assertEqual(info["state"]["messages"], MESSAGES, stream)
         ack = link.request(stream.name, "after the failover")
         self.assertEqual(ack.get("stream"), stream.name, ack)
         for name, acked in ACKED.items() if stream in CONSUMED else ():
-            due = [*range(acked + 1, MESSAGES + 1), ack["seq"]]
+            due = [*sequences[acked:], ack["seq"]]
             self.assertEqual(link.consume(link.api(f"CONSUMER.INFO.{stream.name}.{name}"), len(due), 0), due, (stream, name))
 
     def test_200_streams_fail_over_by_keys_alone(self):
