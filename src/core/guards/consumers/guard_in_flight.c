@@ -9,6 +9,7 @@
 #include "guard_in_flight.h"
 
 #include "core/plan/consumers/consumer_repeats.h"
+#include "core/plan/names/plan_holes.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/util/wide.h"
@@ -153,6 +154,21 @@ static bool check_schedules(struct guard_ctx *ctx, const struct plan_stream *str
     return true;
 }
 
+/* Does the new stream get messages that its origin has removed? Both streams must have a row. */
+static bool gets_removed(const struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct stream_row *origin = &ctx->model->streams[plan_origin_row(ctx->model, stream)];
+    const struct stream_row *mirror = &ctx->model->streams[plan_mirror_row(ctx->model, stream)];
+    struct json_span record = json_span_text(stream->record);
+    if (!stream->naming.is_reclaimed || json_has(record, HOLES_RETURNING) ||
+        json_is_true(json_span_text(mirror->raw_config), "deny_delete")) {
+        return true;
+    }
+    /* With --keep-removed, the record has no count. Nor has that of a check, which reads no sample. */
+    return !json_has(record, HOLES_ERASED) && !ctx->plan->assumes_death &&
+           (origin->msgs != mirror->msgs || origin->last_seq != mirror->last_seq);
+}
+
 void guard_find_schedules(struct guard_ctx *ctx)
 {
     struct ready_number number;
@@ -161,7 +177,7 @@ void guard_find_schedules(struct guard_ctx *ctx)
         const struct plan_stream *stream = &ctx->plan->streams[i];
         if (plan_takes_over(stream) && !plan_continues(stream) && !stream->is_promoted &&
             stream->naming.emptied == EMPTY_NOT_CHOSEN) {
-            count += check_schedules(ctx, stream) ? 1 : 0;
+            count += check_schedules(ctx, stream) && gets_removed(ctx, stream) ? 1 : 0;
         }
     }
     if (count > 0) {
@@ -169,7 +185,7 @@ void guard_find_schedules(struct guard_ctx *ctx)
                     "the pending message schedules of ", ready_print(&number, count),
                     count == 1 ? " stream" : " streams",
                     (" fire; so does one that a client has deleted or purged, because a mirror "
-                     "copies no delete"));
+                     "copies no delete, and this plan does not erase it"));
         guard_set_note(ctx);
         SET_REMEDY(ctx, "Cancel a schedule with a message that has Nats-Schedule-Next: purge.");
         guard_day(ctx)->remedy =

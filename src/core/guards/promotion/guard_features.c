@@ -188,9 +188,9 @@ const struct guard guard_features = {
     .console_remedy = "Upgrade the servers of the standby and the arbiter.",
     .go = "Every surviving server's version has the features that the streams and their consumers "
           "use.",
-    .note =
-        "A KV bucket with one replica keeps its name on servers before 2.11, which may fail to "
-        "copy it. Or a stream has message schedules, which fire even if a client has deleted them.",
+    .note = "A KV bucket with one replica keeps its name on servers before 2.11, which may fail to "
+            "copy it. Or a stream has message schedules, and the plan does not erase those that a "
+            "client has deleted, so they fire.",
     .warn = "A stream or consumer uses a feature, or needs an API level, that a surviving server "
             "lacks. Servers outside the standby count, because any may be the meta leader. Or a "
             "stream's pending message schedules may not fire.",

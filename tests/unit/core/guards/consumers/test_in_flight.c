@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/guards/guard.h"
 #include "support/core/plan_world.h"
@@ -101,6 +102,38 @@ static void schedules_are_started_after_the_promotion(void **state)
     assert_true(text_equal(result_of("a mirror copies no delete"), "NOTE"));
 }
 
+/* Does a failover that keeps names say that removed schedules fire? The origin lacks message 5. */
+static bool says_that_removed_ones_fire(bool has_sample, bool keeps_removed)
+{
+    const struct plan_holes saved = {
+        .account_key = "APP",
+        .mirror = "AGENTESE_MIRROR",
+        .sample = json_span_text(
+            "{\"created_ns\":1,\"at_ns\":1,\"first_seq\":1,\"last_seq\":9,\"holes\":[4,1]}")};
+    const struct plan_facts facts = {.holes = &saved, .hole_count = has_sample ? 1 : 0};
+    const struct plan_request request = {
+        .verb = VERB_FAILOVER, .keeps_names = true, .keeps_removed = keeps_removed};
+    guard_report_end(&report);
+    plan_destroy(plan);
+    plan = plan_make(world.model, &facts, &request, alloc_heap());
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    return result_of("deleted or purged") != NULL;
+}
+
+static void removed_schedules_fire_only_if_they_are_not_erased(void **state)
+{
+    (void)state;
+    plan_with_schedules("2.15.2");
+    struct stream_row *origin =
+        &world.model->streams[model_find_stream(world.model, "APP", "AGENTESE")];
+    origin->msgs--;
+    origin->created_ns = 1;
+    world.model->streams[model_find_stream(world.model, "APP", "AGENTESE_MIRROR")].created_ns = 1;
+    assert_true(says_that_removed_ones_fire(false, false));
+    assert_true(says_that_removed_ones_fire(true, true));
+    assert_false(says_that_removed_ones_fire(true, false));
+}
+
 static void schedules_on_older_servers_are_a_warning(void **state)
 {
     (void)state;
@@ -117,6 +150,7 @@ int main(void)
         TEST(messages_outside_the_filter_are_not_counted),
         TEST(a_count_that_was_not_reported_is_not_checked),
         TEST(schedules_are_started_after_the_promotion),
+        TEST(removed_schedules_fire_only_if_they_are_not_erased),
         TEST(schedules_on_older_servers_are_a_warning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
