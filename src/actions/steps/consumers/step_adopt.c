@@ -776,8 +776,15 @@ static void describe(const struct adoption *adoption, struct json_span info)
                      count_old(adoption, delivered + 1, &old) == ST_OK && old > 0 &&
                      !adoption->is_queue;
     err_reset(adoption->err);
+    /* A client may have fetched already, and the consumer has not passed what is unacknowledged. */
+    char open[80] = "";
+    uint64_t unacked = position_of(info).unacked;
+    if (unacked > 0) {
+        (void)snprintf(open, sizeof(open), "with %" PRIu64 " unacknowledged message%s, and then ",
+                       unacked, unacked == 1 ? "" : "s");
+    }
     (void)snprintf(adoption->reply->text, sizeof(adoption->reply->text),
-                   "the consumer resumes after message %" PRIu64 "%s%s", delivered,
+                   "the consumer resumes %safter message %" PRIu64 "%s%s", open, delivered,
                    is_kept ? ", with its own deliver policy"
                            : "; ITS DELIVER POLICY IS NOW by_start_sequence, so servers refuse an "
                              "application's own create or update of it",

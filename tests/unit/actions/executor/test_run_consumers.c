@@ -25,6 +25,8 @@ static struct world {
     const char *floor; /* of every step */
     bool exists[COUNT];
     uint64_t delivered; /* of every consumer that exists */
+    unsigned unacked;   /* likewise */
+    char text[128];     /* the outcome of the first step */
     size_t unlisted;    /* it exists, but no list has it */
     size_t refused;     /* its create is refused */
     bool is_list_denied, is_guard_refused, stops_at_create;
@@ -50,8 +52,8 @@ static void put_info(struct strbuf *out, size_t number)
 {
     strbuf_printf(out,
                   "{\"name\":\"c%zu\",\"config\":{\"deliver_policy\":\"all\",\"opt_start_seq\":0},"
-                  "\"delivered\":{\"stream_seq\":%u},\"ack_floor\":{}}",
-                  number, (unsigned)world.delivered);
+                  "\"delivered\":{\"stream_seq\":%u},\"num_ack_pending\":%u,\"ack_floor\":{}}",
+                  number, (unsigned)world.delivered, world.unacked);
 }
 
 static void put_list(const char *subject, struct strbuf *out)
@@ -142,7 +144,10 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
 enum fs_status __wrap_journal_outcome(struct journal *journal, const char *step,
                                       const struct journal_answer *outcome, struct err *err)
 {
-    (void)journal, (void)step, (void)err;
+    (void)journal, (void)err;
+    if (strcmp(step, world.ids[0]) == 0) {
+        (void)snprintf(world.text, sizeof(world.text), "%.127s", outcome->text);
+    }
     world.done += outcome->outcome == OUTCOME_OK ? 1 : 0;
     return ST_OK;
 }
@@ -230,6 +235,18 @@ static void presets_in_place_cost_no_request_each(void **state)
     assert_in_range(world.guards, 1, COUNT / 4);
 }
 
+static void an_open_message_is_not_reported_as_passed(void **state)
+{
+    (void)state;
+    memset(world.exists, true, sizeof(world.exists));
+    world.floor = "9";
+    world.delivered = 10;
+    world.unacked = 1;
+    run(DO_ADOPT);
+    assert_string_equal(world.text, "the consumer resumes with 1 unacknowledged message, and then "
+                                    "after message 10, with its own deliver policy");
+}
+
 static void missing_consumers_cost_one_request_each_side_by_side(void **state)
 {
     static const enum plan_kind kinds[] = {DO_ADOPT, DO_CONSUMER};
@@ -301,6 +318,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(presets_in_place_cost_no_request_each, begin),
+        cmocka_unit_test_setup(an_open_message_is_not_reported_as_passed, begin),
         cmocka_unit_test(missing_consumers_cost_one_request_each_side_by_side),
         cmocka_unit_test(consumer_declared_after_the_list_keeps_its_config),
         cmocka_unit_test_setup(login_that_may_not_list_reads_each_consumer, begin),
