@@ -10,9 +10,11 @@
 #include <string.h>
 
 #include "farshore/base/number.h"
+#include "farshore/base/text.h"
 #include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/formats/scaling.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/plan/plan_rates.h"
@@ -513,6 +515,36 @@ static bool can_be_created_empty(const struct setup_mirror *row, bool is_across_
            !(config.has_sources && is_across_domains);
 }
 
+static const struct setup_mirror *mirror_at(const struct setup_state *state, size_t index)
+{
+    size_t own = state->mirrors.count, far = state->far != NULL ? state->far->mirrors.count : 0;
+    if (!state->wants_mirrors || index >= own + far) {
+        return NULL;
+    }
+    return index < own ? &state->mirrors.rows[index] : &state->far->mirrors.rows[index - own];
+}
+
+static void put_queue_fixes(const struct setup_state *state, struct strbuf *out)
+{
+    const char *gap = "\n";
+    const struct setup_mirror *row = NULL;
+    for (size_t i = 0; (row = mirror_at(state, i)) != NULL; i++) {
+        if (row->state != SETUP_MIRROR_SKIPPED || !setup_is_queue(row->origin)) {
+            continue;
+        }
+        const struct queue_hazard hazard = queue_mirror_hazard(
+            json_span_text(row->origin->config), json_span_text(row->origin->consumer_list),
+            row->facts->lowest_version, row->facts->highest_version, row->origin->is_unclustered);
+        /* Another obstacle, such as a fence, comes first. */
+        if (hazard.fix != NULL &&
+            text_equal(hazard.why, setup_mirror_obstacle(row->facts, row->origin))) {
+            strbuf_printf(out, "%sTo make a mirror of %s/%s safe, %s.\n", gap, row->account->name,
+                          row->origin->name, hazard.fix);
+            gap = "";
+        }
+    }
+}
+
 /* The entries of failover.accept for the queues that have no safe mirror. */
 static void put_way_out(const struct setup_state *state, struct strbuf *out)
 {
@@ -520,10 +552,8 @@ static void put_way_out(const struct setup_state *state, struct strbuf *out)
     const char *head = "\nA failover can create the skipped queues empty, with their consumers. To "
                        "accept the loss of\nup to `limit` waiting messages, add this to the "
                        "configuration, in its one `failover` section:\nfailover:\n  accept:\n";
-    size_t own = state->mirrors.count, far = state->far != NULL ? state->far->mirrors.count : 0;
-    for (size_t i = 0; state->wants_mirrors && i < own + far; i++) {
-        const struct setup_mirror *row =
-            i < own ? &state->mirrors.rows[i] : &state->far->mirrors.rows[i - own];
+    const struct setup_mirror *row = NULL;
+    for (size_t i = 0; (row = mirror_at(state, i)) != NULL; i++) {
         if (row->state != SETUP_MIRROR_SKIPPED ||
             setup_mirror_obstacle(row->facts, row->origin) == NULL ||
             !(setup_is_queue(row->origin) || mqtt_is_handshake(row->origin->name)) ||
@@ -596,6 +626,7 @@ static void put_adoption_advice(const struct setup_state *state, struct strbuf *
 
 void setup_report_next(const struct setup_state *state, const char *config, struct strbuf *out)
 {
+    put_queue_fixes(state, out);
     put_way_out(state, out);
     put_adoption_advice(state, out);
     put_catchup_advice(state, out);

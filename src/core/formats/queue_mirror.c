@@ -82,7 +82,11 @@ struct queue_hazard queue_mirror_hazard(struct json_span config, struct json_spa
         return (struct queue_hazard){
             .why = "a work queue whose durable consumers do not cover all its "
                    "subjects, and a mirror removes the other jobs",
-            .loses_messages = true};
+            .loses_messages = true,
+            .fix = oldest >= 215 && !origin.rejects_when_full
+                       ? "narrow the queue's subjects to its durable consumers' filters, or add a "
+                         "durable consumer for each subject"
+                       : NULL};
     }
     bool is_safe_with_replicas = oldest >= 215 || (oldest == 210 && newest == 210);
     if (!is_queue && origin.num_replicas > 1 && !is_safe_with_replicas) {

@@ -647,6 +647,18 @@ static void a_queue_with_sources_is_offered_as_empty_and_a_sealed_one_is_not(voi
     assert_null(strstr(out.text, "SHUT\", risk: empty"));
 }
 
+static void a_queue_with_an_uncovered_subject_is_told_how_to_get_a_mirror(void **state)
+{
+    (void)state;
+    (void)snprintf(setup.facts.lowest_version, sizeof(setup.facts.lowest_version), "2.15.2");
+    add_stream("east", "`name`:`JOBS`,`retention`:`workqueue`,`subjects`:[`jobs.>`]");
+    give_consumers("JOBS", "[]");
+    find_mirrors();
+    setup_report_next(&setup, NULL, &out);
+    expect_text("To make a mirror of R&D's/JOBS safe, narrow the queue's subjects");
+    expect_text("{stream: \"R&D's/JOBS\", risk: empty");
+}
+
 static void mqtts_unfinished_exchanges_are_offered_as_empty(void **state)
 {
     (void)state;
@@ -1241,6 +1253,7 @@ static const struct CMUnitTest tests[] = {
     TEST(the_mirror_of_a_queue_keeps_finished_messages_within_a_limit),
     TEST(an_accepted_queue_is_not_offered_again),
     TEST(a_queue_with_sources_is_offered_as_empty_and_a_sealed_one_is_not),
+    TEST(a_queue_with_an_uncovered_subject_is_told_how_to_get_a_mirror),
     TEST(mqtts_unfinished_exchanges_are_offered_as_empty),
     TEST(a_lock_in_the_wrong_region_is_a_warning),
     TEST(a_lock_in_an_account_without_a_login_is_found),

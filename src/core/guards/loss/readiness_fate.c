@@ -19,6 +19,8 @@
     "If {primary} fails, {streams} will lose the messages that {standby} does not copy."
 #define KEEP_NAMES "failover:\n  keep_names: true\n"
 #define ACCEPT_LOSS "objectives:\n  accept_loss:\n"
+#define CREATE_EMPTY                                                                               \
+    "let a failover create each queue empty, and lose up to `limit` waiting messages:"
 #define LEAST_LIMIT 1000
 
 /* A reason without an entry has the check's consequence. */
@@ -54,7 +56,8 @@ static bool can_be_created_empty(const struct model *model, const struct stream_
 }
 
 /* `setup` creates no mirror that would endanger its queue. */
-static void explain_queue(struct ready_ctx *ctx, const struct stream_fate *fate)
+static void explain_queue(struct ready_ctx *ctx, const struct stream_fate *fate,
+                          const struct ready_stream *origin)
 {
     char name[READY_NAME_BYTES];
     if (!can_be_created_empty(ctx->model, fate)) {
@@ -71,8 +74,15 @@ static void explain_queue(struct ready_ctx *ctx, const struct stream_fate *fate)
     ctx->cause = (struct ready_cause){
         .consequence =
             "If {primary} fails, {queues} will stop working, because no safe mirror is possible.",
-        .fix = "let a failover create each queue empty, and lose up to `limit` waiting messages:",
+        .fix = CREATE_EMPTY,
         .section = ctx->failover.creates_empty ? READY_ACCEPT_SECTION : KEEP_NAMES "  accept:\n"};
+    if (origin->hazard.fix != NULL && text_equal(origin->retention, "workqueue")) {
+        ctx->cause.consequence = "If {primary} fails, {queues} will stop working, because no "
+                                 "mirror is safe while a subject has no consumer.";
+        ctx->cause.fix =
+            "narrow the queue's subjects to its durable consumers' filters, or add a durable "
+            "consumer for each subject, and run `farshore setup --mirrors`; or " CREATE_EMPTY;
+    }
     strbuf_put(&ctx->entry, "{stream: ");
     strbuf_put_json(&ctx->entry, ready_stream_name(name, fate->account, fate->stream));
     strbuf_put(&ctx->entry, ", risk: empty, limit: ");
@@ -112,7 +122,7 @@ void ready_explain_fate(struct ready_ctx *ctx, const struct stream_fate *fate,
     if (is_unmirrored && shares_names && mqtt_is_stream(fate->stream)) {
         explain_mqtt(ctx, fate);
     } else if (is_unmirrored && origin != NULL && origin->hazard.why != NULL) {
-        explain_queue(ctx, fate);
+        explain_queue(ctx, fate, origin);
     } else if (reason == FATE_ORIGIN_DELETED) {
         ctx->cause = ready_cause_of_orphan(ctx);
     } else {

@@ -109,6 +109,23 @@ static void missing_mirrors_are_one_problem(void **state)
     assert_string_equal(lines_of(READY_LINE_FIX), "run `farshore setup --mirrors`\n");
 }
 
+static void a_queue_with_an_uncovered_subject_is_offered_a_mirror_first(void **state)
+{
+    (void)state;
+    struct ready_stream *queue = add_unmirrored("JOBS");
+    const struct json_span config =
+        json_span_text("{\"retention\":\"workqueue\",\"subjects\":[\"jobs.>\"]}");
+    queue->retention = "workqueue";
+    queue->hazard = queue_mirror_hazard(config, json_span_text("[]"), "2.15.2", "2.15.2", false);
+    assert_non_null(strstr(lines_of(READY_LINE_FIX), "narrow the queue's subjects"));
+    assert_non_null(strstr(lines_of(READY_LINE_FIX), "create each queue empty"));
+
+    /* On these servers, the queue would still get no mirror. */
+    queue = stream("JOBS"); /* judge() has sorted the rows */
+    queue->hazard = queue_mirror_hazard(config, json_span_text("[]"), "2.12.1", "2.12.1", false);
+    assert_null(strstr(lines_of(READY_LINE_FIX), "narrow"));
+}
+
 static void a_stalled_mirror_is_one_problem(void **state)
 {
     (void)state;
@@ -171,6 +188,8 @@ int main(void)
         cmocka_unit_test(every_guard_of_the_day_has_a_consequence_or_a_check),
         cmocka_unit_test_setup_teardown(a_ready_deployment_has_nothing_to_fix, begin, end),
         cmocka_unit_test_setup_teardown(missing_mirrors_are_one_problem, begin, end),
+        cmocka_unit_test_setup_teardown(a_queue_with_an_uncovered_subject_is_offered_a_mirror_first,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(a_stalled_mirror_is_one_problem, begin, end),
         cmocka_unit_test_setup_teardown(mqtt_comes_first_with_the_entry_that_saves_it, begin, end),
         cmocka_unit_test_setup_teardown(a_deleted_origin_of_the_primary_is_one_problem, begin, end),
