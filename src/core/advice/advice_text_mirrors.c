@@ -6,10 +6,18 @@
 #include <string.h>
 
 #include "advice_text.h"
+#include "core/model/model_impl.h"
 #include "core/util/shell_word.h"
 #include "farshore/core/formats/pair_notes.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_kept.h"
+
+/* The model keeps no config of such a stream, so only `check` can tell whether `setup` would skip it. */
+static bool is_work_queue(const struct model *model, const struct coverage_view *bare)
+{
+    uint32_t at = model != NULL ? model_find_stream(model, bare->account, bare->stream) : ROW_NONE;
+    return at != ROW_NONE && model->streams[at].traits.is_work_queue;
+}
 
 void step_text_bare(const struct step_region *region, struct step_view *out)
 {
@@ -31,6 +39,9 @@ void step_text_bare(const struct step_region *region, struct step_view *out)
     } else if (observer.warnings[WARNING_WORK_QUEUE] != NULL) {
         COST(out, "a mirror can take a work queue's jobs: to accept that, set "
                   "copies.auto_mirror_may_take_jobs, or ");
+    } else if (is_work_queue(now->model, &now->coverage)) {
+        COST(out, "run `farshore check` for the fix, because `setup --mirrors` skips a work queue "
+                  "that a mirror would harm; or ");
     } else {
         COST(out, "run `farshore setup --mirrors`, or ");
     }

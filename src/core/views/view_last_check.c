@@ -15,12 +15,29 @@ static int64_t time_since(const struct model *model, int64_t at_ns)
     return at_ns > 0 ? wide_minus(model->at_ns, at_ns) : -1;
 }
 
-static void put_text(struct last_check_view *out)
+/* No check runs during an outage, but an observer that died with the region reports no pause. */
+static bool is_stale(const struct model *model, const struct last_check_view *check)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        const struct region_row *region = &model->regions[i];
+        if (region->is_configured &&
+            (region->verdict == VERDICT_DOWN || region->verdict == VERDICT_PARTITION)) {
+            return true;
+        }
+    }
+    return check->paused_ns >= 0;
+}
+
+static void put_text(const struct model *model, struct last_check_view *out)
 {
     char age[DURATION_TEXT_BYTES];
     if (out->is_overdue && !out->is_stop) {
         (void)duration_print_age(age, out->paused_ns);
         LINE_ADD(out->text, sizeof(out->text), "the scheduled check has been paused for ", age);
+    } else if (out->result != NULL && !out->is_stop && is_stale(model, out)) {
+        (void)duration_print_age(age, out->age_ns);
+        LINE_ADD(out->text, sizeof(out->text), "the last check is stale: it ran ", age,
+                 " ago, before an outage or a run");
     } else if (out->result != NULL) {
         (void)duration_print_age(age, out->age_ns);
         LINE_ADD(out->text, sizeof(out->text),
@@ -42,5 +59,5 @@ void view_last_check(const struct model *model, struct last_check_view *out)
         out->is_stop = row->is_check_stop;
         out->result = out->is_stop ? "STOP" : out->problem != NULL ? "WARN" : "GO";
     }
-    put_text(out);
+    put_text(model, out);
 }

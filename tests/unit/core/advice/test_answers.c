@@ -175,6 +175,35 @@ static void a_stop_of_the_scheduled_check_is_never_nothing_to_do(void **state)
     assert_string_equal(step().cost, check.problem);
 }
 
+static void a_check_from_before_an_outage_or_a_run_is_stale(void **state)
+{
+    (void)state;
+    pass(30);
+    struct scheduled_check check = {.at_ns = world.at_ns - 2 * NS_PER_MINUTE};
+    assert_string_equal(post_check(check).text, "a failover would work (checked 2m ago)");
+    check.paused_at_ns = world.at_ns;
+    assert_string_equal(post_check(check).text,
+                        "the last check is stale: it ran 2m ago, before an outage or a run");
+
+    /* An observer that dies with the region reports no pause. */
+    check.paused_at_ns = 0;
+    kill_rg1();
+    assert_non_null(strstr(post_check(check).text, "the last check is stale"));
+}
+
+static void next_says_that_setup_may_skip_a_work_queue(void **state)
+{
+    (void)state;
+    is_polling_configs = true;
+    add_origin(EXTRA, "JOBS", "jobs.>");
+    pass(200);
+    assert_non_null(strstr(step().cost, "run `farshore setup --mirrors`"));
+    streams[EXTRA].more = ",\"retention\":\"workqueue\"";
+    pass(5);
+    assert_non_null(strstr(step().cost, "run `farshore check` for the fix"));
+    assert_non_null(strstr(step().cost, "objectives.accept_loss"));
+}
+
 static void a_pause_is_a_warning_after_an_hour(void **state)
 {
     (void)state;
@@ -216,6 +245,8 @@ int main(void)
         TEST(a_stream_that_was_left_out_does_not_hold_up_an_unmirrored_one),
         TEST(a_stream_that_cannot_be_created_empty_is_named_until_its_region_returns),
         TEST(a_stop_of_the_scheduled_check_is_never_nothing_to_do),
+        TEST(a_check_from_before_an_outage_or_a_run_is_stale),
+        TEST(next_says_that_setup_may_skip_a_work_queue),
         TEST(a_pause_is_a_warning_after_an_hour),
         TEST(the_likely_loss_stays_while_the_bound_of_a_silent_region_rises),
     };
