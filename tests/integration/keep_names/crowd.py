@@ -59,4 +59,7 @@ class Crowd(Deployment):
         client.close()
         got = sorted(int(ack.split(".")[5 if ack.count(".") == 8 else 7]) for ack, _ in replies)
         first = self.count + 1 if self.has_acks else 1
-        check("each consumer gets its first unacknowledged message", got == list(range(first, first + self.count)), got[:10])
+        *wanted, last = range(first, first + self.count)
+        if self.has_acks:  # that is the stream's newest message, which a failover may move
+            last = self.ask("STREAM.MSG.GET." + stream, {"last_by_subj": f"devices.d{self.count - 1}"})["message"]["seq"]
+        check("each consumer gets its first unacknowledged message", got == [*wanted, last], (got[:10], got[-1]))

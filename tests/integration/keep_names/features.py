@@ -80,7 +80,9 @@ def announced(site):
                     subject_delete_marker_ttl=60 * SECOND)
     site.add_consumer("ONLINE", "status")
     site.add_stream(ACCOUNT, "east", "RELAY", subjects=["relay"], sources=[{"name": "FEED"}], republish={"src": "feed", "dest": "seen"})
-    site.add_stream(ACCOUNT, "east", "EVENTS", subjects=["events"], duplicate_window=3600 * SECOND)
+    site.add_stream(ACCOUNT, "east", "EVENTS", subjects=["events"], duplicate_window=3600 * SECOND,
+                    republish={"src": "events", "dest": "heard"})  # which would spread the markers that carry ids
+    site.add_stream(ACCOUNT, "east", "CARRIED", subjects=["carried"], duplicate_window=3600 * SECOND)
     yield ["G25", "G23:RELAY", "G23:EVENTS"]
     text = " ".join(site.farshore("check", "--verbose").stdout.split())
     check("check names all three by day",
@@ -88,7 +90,8 @@ def announced(site):
     yield
     plan = yield
     check("the plan names the missing markers", findings(plan, "no-markers") == {("ONLINE", "WARN")}, plan["guards"])
-    check("the forgotten ids", findings(plan, "forgets-ids") == {("EVENTS", "WARN")}, plan["guards"])
+    forgetting = findings(plan, "forgets-ids") - {("FEED", "GO"), ("RELAY", "GO")}  # notes, because their windows are short
+    check("the ids that it cannot carry", forgetting == {("EVENTS", "WARN")}, plan["guards"])
     check("and the repeated republish", findings(plan, "republished-again") == {("RELAY", "WARN")}, plan["guards"])
 
 

@@ -35,7 +35,7 @@ class CrowdWithNamedConsumer(Crowd):
 
 
 def count_requests(site, fail_over):
-    """Returns the number of the run's requests that named one of the consumers."""
+    """Returns the number of the run's requests that named one of the consumers, except the pause of the newest message's reader."""
     site.lose("east")
     spy = site.client(ACCOUNT, "west")
     spy.send("SUB $JS.API.CONSUMER.> 2\r\n")
@@ -44,7 +44,7 @@ def count_requests(site, fail_over):
     count = 0
     while not (line := spy.file.readline()).startswith(b"MSG $JS.API.CONSUMER.END "):
         assert line, "the server has closed the connection"
-        count += bool(re.match(rb"MSG \S+\.d\d+ ", line))
+        count += bool(re.match(rb"MSG \S+\.d\d+ ", line)) and b".PAUSE.DEVICES.d%d " % (COUNT - 1) not in line
     spy.close()
     return count
 

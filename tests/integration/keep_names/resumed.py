@@ -239,7 +239,7 @@ def switchover(start, take_over):
 
 def outage_by_plan(start):
     """The observer runs during the kills, which spares them the hold. What it has learnt meanwhile is then undone."""
-    with start_numbered(start, plain=17, queues=17, buckets=3) as site:
+    with start_numbered(start, plain=19, queues=18, buckets=5) as site:
         fill(site)
         site.lose_primary()
         site.wait_until_saved()

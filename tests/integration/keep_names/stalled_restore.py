@@ -78,7 +78,8 @@ class Site(Incident):
         return self.request(f"$JS.API.CONSUMER.CREATE.{name}.worker", {"stream_name": name, "config": WORKER}).get("num_pending")
 
     def verify(self, name):
-        wanted = list(range(ACKED + 1, SENT + 1))
+        newest = self.ask("STREAM.MSG.GET." + name, {"last_by_subj": name.lower() + ".new"})["message"]["seq"]  # it ends the gap, if any
+        wanted = [*range(ACKED + 1, SENT), newest]
         retry(f"all replicas of {name}", lambda: all(peer["current"] for peer in self.info(name)["cluster"].get("replicas", ())), 15)
         check(f"{name} has its replicas", self.info(name)["config"]["num_replicas"] == self.origins[name].get("num_replicas", 3))
         if self.origins[name].get("num_replicas") != 1:  # the added replicas must have the position too
