@@ -223,7 +223,7 @@ class Service(threading.Thread):
     def __init__(self, site, stream, name):
         super().__init__(daemon=True)
         self.link, self.stream, self.consumer = Connection(site.client(ACCOUNT, "west")), stream, name
-        self.got, self.is_stopping = [], threading.Event()
+        self.site, self.got, self.is_stopping = site, [], threading.Event()
         self.start()
 
     def run(self):
@@ -240,10 +240,11 @@ class Service(threading.Thread):
             time.sleep(0.05)
 
     def verify(self):
-        rest = list(range(ACKED + 1, SENT + 1))
-        retry(f"the messages of {self.stream} {self.consumer}", lambda: SENT in self.got)
+        """The newest message comes before or after the run moves it to the end of the gap."""
+        retry(f"the messages of {self.stream} {self.consumer}", lambda: max(self.got, default=0) >= SENT)
         self.is_stopping.set()
-        check(f"{self.stream} {self.consumer} gets each open message once, and no other", self.got == rest, self.got)
+        wanted = [[*range(ACKED + 1, SENT), newest] for newest in (SENT, self.site.info(self.stream)["state"]["last_seq"])]
+        check(f"{self.stream} {self.consumer} gets each open message once, and no other", self.got in wanted, self.got)
 
 
 def start_services(site, streams):
