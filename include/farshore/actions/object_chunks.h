@@ -42,6 +42,7 @@ struct object_name {
     uint64_t seq;
     uint64_t copied_seq; /* if reconcile has copied it: its sequence in the old origin; else 0 */
     bool is_old;         /* the object got another name afterwards */
+    bool is_deleted;
 };
 
 /* Zero-initialise, and set `until_seq`. */
@@ -76,6 +77,16 @@ enum fs_status object_purge_old_names(const struct object_store *store,
                                       const struct api_right *right,
                                       struct object_metadata *metadata, size_t most,
                                       uint64_t *purged, struct err *err);
+
+/*
+ * Purge the metadata that a reconcile's copies have replaced, and the replicated chunks of the objects that
+ * they have replaced or deleted. `metadata` was read with a live_seq, and its names get another order.
+ * It adds the messages to *count. With a NULL right it purges nothing, and adds at least 1 if it would.
+ */
+enum fs_status object_purge_replaced(const struct object_store *store,
+                                     const struct api_right *right,
+                                     struct object_metadata *metadata, uint64_t *count,
+                                     struct err *err);
 
 /* Get the sequence and the UTC time of an ID's last chunk from the leader; *seq is 0 without one. */
 enum fs_status object_find_chunk(const struct object_store *store, const char *id, uint64_t *seq,

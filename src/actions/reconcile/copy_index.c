@@ -804,6 +804,12 @@ uint64_t copy_index_newest(const struct copy_index *index, uint64_t seq)
     return subject != NULL ? subject->newest_seq : 0;
 }
 
+bool copy_index_is_unwritten(const struct copy_index *index, uint64_t seq)
+{
+    const struct subject *subject = subject_of(index, seq);
+    return subject != NULL && subject->newest_ms == 0;
+}
+
 uint32_t *copy_index_slot(struct copy_index *index, uint64_t seq)
 {
     struct subject *subject = subject_of(index, seq);

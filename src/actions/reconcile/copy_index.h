@@ -139,6 +139,9 @@ bool copy_index_is_in_doubt(const struct copy_index *index, uint64_t seq);
 /* With keeps_newest: the successor's last sequence on this message's subject; 0 if none. */
 uint64_t copy_index_newest(const struct copy_index *index, uint64_t seq);
 
+/* With keeps_newest: true if no client has written this message's subject since the failover. */
+bool copy_index_is_unwritten(const struct copy_index *index, uint64_t seq);
+
 /* With keeps_newest: a value of the caller's for this message's subject, 0 at first. Otherwise NULL. */
 uint32_t *copy_index_slot(struct copy_index *index, uint64_t seq);
 

@@ -24,6 +24,7 @@
 
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
+#include "actions/streams/bucket.h"
 #include "actions/streams/stored_message.h"
 #include "copy_message.h"
 #include "copying_impl.h"
@@ -52,6 +53,7 @@
 #define TOO_LARGE 10054
 #define STORE_FAILED 10077
 #define SEALED 10109
+#define ROLLUP_BYTES (sizeof("Nats-Rollup: sub\r\n") - 1)
 
 struct flight {
     uint64_t number, seq;
@@ -73,7 +75,8 @@ struct sender {
     bool must_compare; /* before more is sent: a condition has failed, or no ack will come */
     bool has_acks;
     struct no_ack_batch unconfirmed; /* without them */
-    bool allows_ttl, stops_republish, has_counters;
+    bool allows_ttl, stops_republish, has_counters, keeps_rollups;
+    uint64_t max_msg_size; /* 0 if none */
     struct flight flights[IN_FLIGHT_MOST];
     uint64_t number, oldest; /* the next number, and the oldest that may be unacknowledged */
     size_t out, bytes;
@@ -384,6 +387,36 @@ static void put_newest(struct sender *sender, uint64_t seq)
     copy_put_header(&sender->headers, CONDITION_OF_SUBJECT, newest);
 }
 
+/*
+ * A queue is not compared, and a refused message may be from an earlier failover, so there a newer write
+ * could go unnoticed. An object's old metadata must stay until object_purge_replaced() has read it.
+ */
+static bool can_keep_rollups(const struct copying *copying, const struct stream_config *config)
+{
+    return config->allow_rollup_hdrs && !copying->is_successor_queue &&
+           !copying->options.delivers &&
+           !config_is_objects(copying->config.text, copying->config.length);
+}
+
+/*
+ * In a bucket, let the copy purge its key as the original did, if the key has only replicated values and
+ * earlier copies. put_newest() excludes a write since the comparison. No copy is refused for this header.
+ */
+static void put_rollup(struct sender *sender, const struct stream_message *message)
+{
+    const struct copying *copying = sender->copying;
+    const char *scope = stream_message_header(message, "Nats-Rollup");
+    if (!sender->keeps_rollups || scope == NULL || strcasecmp(scope, "sub") != 0 ||
+        !copy_index_is_unwritten(copying->index, message->seq)) {
+        return;
+    }
+    size_t bytes = copy_wire_bytes(&sender->headers, message->length) + ROLLUP_BYTES;
+    if ((copying->most_bytes == 0 || bytes <= copying->most_bytes) &&
+        (sender->max_msg_size == 0 || bytes <= sender->max_msg_size)) {
+        copy_put_header(&sender->headers, "Nats-Rollup", "sub");
+    }
+}
+
 /* The client library would drop a larger message without an answer. Its headers must be complete. */
 static enum fs_status check_size(struct sender *sender, uint64_t seq, size_t payload_bytes,
                                  struct err *err)
@@ -453,6 +486,7 @@ static enum fs_status publish(struct sender *sender, const struct stream_message
     }
     if (is_keyed) {
         put_newest(sender, message->seq);
+        put_rollup(sender, message);
     }
     bool has_key = is_keyed || conditions_exist(copying->conditions);
     char *key = has_key ? strdup(message->subject) : NULL;
@@ -634,6 +668,8 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
     sender->has_acks = !config.no_ack;
     sender->is_verified = config.no_ack && copying->copied > 0;
     sender->allows_ttl = config.allow_msg_ttl;
+    sender->keeps_rollups = can_keep_rollups(copying, &config);
+    sender->max_msg_size = config.max_msg_size;
     sender->has_counters = config.allow_msg_counter; /* which refuse Nats-Expected-Stream */
     sender->stops_republish = !sender->has_counters && can_stop_republish(&config);
     strbuf_init(&sender->subject, alloc_heap());

@@ -187,7 +187,12 @@ static enum fs_status add_name(const struct stream_message *message, const char 
         out->name_capacity = capacity;
     }
     struct object_name *name = &out->names[out->name_count++];
-    *name = (struct object_name){strdup(token), strdup(id), message->seq, copied, false};
+    *name = (struct object_name){
+        .token = strdup(token),
+        .id = strdup(id),
+        .seq = message->seq,
+        .copied_seq = copied,
+        .is_deleted = json_is_true(json_span(message->body, message->length), "deleted")};
     return name->token != NULL && name->id != NULL ? ST_OK
                                                    : err_set(err, ST_NO_MEMORY, "out of memory");
 }
@@ -341,5 +346,72 @@ enum fs_status object_purge_old_names(const struct object_store *store,
          * under this name stays. The renamed object keeps its last name and its chunks. */
         status = object_purge_name(store, right, &metadata->names[i], purged, err);
     }
+    return status;
+}
+
+/* ---- what a reconcile's copies have replaced ---- */
+
+static int compare_by_token(const void *a, const void *b)
+{
+    const struct object_name *left = a, *right = b;
+    int order = strcmp(left->token, right->token);
+    return order != 0 ? order : (left->seq > right->seq) - (left->seq < right->seq);
+}
+
+/* The names are in the order of compare_by_token(). */
+static bool is_replaced(const struct object_metadata *metadata, size_t at)
+{
+    const struct object_name *names = metadata->names;
+    return at + 1 < metadata->name_count && names[at + 1].copied_seq > 0 &&
+           text_equal(names[at + 1].token, names[at].token);
+}
+
+/* Copied chunks stay, because a later comparison would take them for missing. */
+static enum fs_status purge_replicated(const struct object_store *store,
+                                       const struct api_right *right, const char *id,
+                                       uint64_t live_seq, uint64_t *count, struct err *err)
+{
+    uint64_t seq = 0;
+    int64_t at_ns = 0;
+    enum fs_status status = object_find_chunk(store, id, &seq, &at_ns, err);
+    if (status != ST_OK || seq == 0 || seq >= live_seq) {
+        return status;
+    }
+    *count += right == NULL ? 1 : 0;
+    return right != NULL ? object_purge_chunks(store, right, id, seq, count, err) : ST_OK;
+}
+
+/* Only IDs that had metadata are purged, so their uploads had ended. */
+enum fs_status object_purge_replaced(const struct object_store *store,
+                                     const struct api_right *right,
+                                     struct object_metadata *metadata, uint64_t *count,
+                                     struct err *err)
+{
+    struct object_ids ended = {0};
+    struct object_metadata left = {0};
+    enum fs_status status = ST_OK;
+    if (metadata->name_count == 0) {
+        return ST_OK;
+    }
+    qsort(metadata->names, metadata->name_count, sizeof(*metadata->names), compare_by_token);
+    for (size_t i = 0; status == ST_OK && i < metadata->name_count; i++) {
+        const struct object_name *name = &metadata->names[i];
+        if (is_replaced(metadata, i) || (name->is_deleted && name->copied_seq > 0)) {
+            status = add_id(&ended, name->id, err);
+        }
+        if (status == ST_OK && is_replaced(metadata, i)) {
+            *count += right == NULL ? 1 : 0;
+            status = right != NULL ? object_purge_name(store, right, name, count, err) : ST_OK;
+        }
+    }
+    /* Another name, or the copy itself, may still refer to the chunks. */
+    status = status == ST_OK && ended.count > 0 ? object_read_metadata(store, &left, err) : status;
+    for (size_t i = 0; status == ST_OK && i < ended.count; i++) {
+        if (!object_ids_have(&left.ids, ended.rows[i])) {
+            status = purge_replicated(store, right, ended.rows[i], metadata->live_seq, count, err);
+        }
+    }
+    object_metadata_end(&left);
+    object_ids_end(&ended);
     return status;
 }

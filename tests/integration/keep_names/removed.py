@@ -10,13 +10,18 @@ from checks import check, expect, retry
 from deployment import ACCOUNT, ORIGINS, Deployment
 from gate import EAST, pass_gates, unreplicated
 from guards import AFTER_LOSS, AFTER_RESTART
+from matrix_client import Connection
 from shared import Cases
+from twin_apps import send
 from watcher import wait_until_sound, watch
 
 HOUR = 3600 * 10**9
+ROLLUP = {"Nats-Rollup": "sub"}
 QUEUES = ("JOBS", "VOLATILE", "OLD", "TIGHT")
 STREAMS = {"ORDERS": {"subjects": ["orders.>"]}, "UNMARKED": {"subjects": ["unmarked"]},
            "KV_PREFS": {**ORIGINS["KV_PREFS"], "max_msgs_per_subject": 1},
+           "KV_CART": {**ORIGINS["KV_PREFS"], "subjects": ["$KV.CART.>"]}, "OBJ_FILES": ORIGINS["OBJ_FILES"],
+           "TOTALS": {"subjects": ["totals"], "allow_rollup_hdrs": True},
            **{name: {"subjects": [name + ".*"], "retention": "workqueue"} for name in QUEUES}}
 CONSUMERS = {("JOBS", "worker"): {"max_deliver": 2, "filter_subject": "JOBS.*", "ack_wait": HOUR},
              ("VOLATILE", "worker"): {"max_deliver": 1, "mem_storage": True},
@@ -36,9 +41,12 @@ class Site(Deployment):
     def limit_mirror(self, name, max_msgs):
         self.ask(f"STREAM.UPDATE.{name}_MIRROR", {**self.info(name + "_MIRROR")["config"], "max_msgs": max_msgs})
 
+    def samples(self, name):
+        return [sample for line in self.stored_lines("holes") for sample in line["samples"] if sample["mirror"] == name + "_MIRROR"]
+
     def wait_for_sample(self, name, **wanted):
         def is_saved():
-            samples = [sample for line in self.stored_lines("holes") for sample in line["samples"] if sample["mirror"] == name + "_MIRROR"]
+            samples = self.samples(name)
             return samples and wanted.items() <= samples[0].items()
         retry(f"a sample of {name} with {wanted}", is_saved, 90)
 
@@ -56,6 +64,24 @@ class Site(Deployment):
                         client.send(f"PUB {line.split()[3].decode()} {len(answer)}\r\n{answer}\r\n")
             client.request("$JS.API.INFO", {})
         return jobs
+
+    def send(self, subject, payload, headers, region="east"):
+        with self.client(ACCOUNT, region, headers=True) as client:
+            send(Connection(client), subject, payload, headers)
+
+    def put_object(self, name, nuid, old=None, region="east"):
+        """As nats.go does it. An object's one chunk holds its ID, and None deletes the object."""
+        if nuid not in (None, old):
+            self.send("$O.FILES.C." + nuid, nuid, None, region)
+        self.send("$O.FILES.M." + name, json.dumps({"name": name, "nuid": nuid or old, "deleted": not nuid}), ROLLUP, region)
+        if old not in (None, nuid):
+            self.purge_files("C." + old, region)
+
+    def purge_files(self, subject, region="east"):
+        self.ask("STREAM.PURGE.OBJ_FILES", {"filter": "$O.FILES." + subject}, region)
+
+    def chunks(self):
+        return {payload for payload in self.payloads("OBJ_FILES") if not payload.startswith("{")}
 
     def numbers(self, name, region="west"):
         return [int(payload) for payload in self.payloads(name, region)]
@@ -93,7 +119,8 @@ def the_check_and_the_plan_name_only_the_stream_without_a_sample(site):
     yield
     site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
     text = " ".join(site.farshore("plan", "failover").stdout.split())
-    check("the plan names it", "May return removed messages of UNMARKED, which" in text, text)
+    named = set(text.partition("May return removed messages of ")[2].partition(", which")[0].split(", "))
+    check("the plan names it", named - {"KV_CART", "TOTALS"} == {"UNMARKED"}, text)  # those two have stranded roll-ups
 
 
 def the_observer_erases_no_given_up_job(site):
@@ -125,6 +152,58 @@ def a_lagging_bucket_keeps_replaced_values_but_no_purged_ones(site):
     yield
     yield
     check("the bucket has the replicated values", sorted(site.numbers("KV_PREFS")) == [2, 3, 5, 6], site.numbers("KV_PREFS"))
+
+
+def a_stranded_purge_removes_a_keys_history_but_no_newer_write(site):
+    for subject in ("$KV.CART.purged", "$KV.CART.written", "$KV.CART.other", "totals"):
+        site.publish(subject, [1, 2], "east")
+    yield
+    for key in ("purged", "written"):
+        site.send("$KV.CART." + key, "", {"KV-Operation": "PURGE", **ROLLUP})
+    site.publish("$KV.CART.purged", [3], "east")
+    site.send("totals", "3", ROLLUP)
+    yield
+    yield
+    for subject in ("$KV.CART.written", "totals"):
+        site.publish(subject, [4])
+    yield
+    counts = site.ask("STREAM.INFO.KV_CART", {"subjects_filter": ">"})["state"]["subjects"]
+    check("only the purged key has lost its history", counts == {"$KV.CART.purged": 2, "$KV.CART.written": 3, "$KV.CART.other": 2}, counts)
+    check("the newer write, the marker and the later value are there", site.payloads("KV_CART")[-3:] == ["4", "", "3"])
+    check("a plain stream is not rolled up", site.numbers("TOTALS") == [1, 2, 4, 3], site.numbers("TOTALS"))
+
+
+def removed_objects_leave_no_chunks_and_uploads_keep_theirs(site):
+    """Each object's first ID is its name."""
+    later = {"replaced", "deleted", "described", "renamed", "contested"}
+    for name in ("kept", "old", "gone", *later):
+        site.put_object(name, name)
+    site.wait_until_mirrored()
+    site.put_object("old", "old2", "old")
+    site.put_object("gone", None, "gone")
+    retry("a sample with both chunks", lambda: any(sample["holes"] in ([2, 4], [2, 1, 1, 1]) for sample in site.samples("OBJ_FILES")), 90)
+    site.send("$O.FILES.C.unfinished", "unfinished", None)
+    site.put_object("last", "last")
+    yield
+    site.put_object("replaced", "replaced2", "replaced")
+    site.put_object("deleted", None, "deleted")
+    site.put_object("described", "described", "described")
+    site.put_object("moved", "renamed", "renamed")
+    site.purge_files("M.renamed")
+    site.put_object("renamed", "renamed2")
+    site.put_object("contested", None, "contested")
+    yield
+    yield
+    kept = {"kept", "old2", "unfinished", "last", *later}
+    check("the failover purges what the origin had purged", site.chunks() == kept, site.chunks())
+    site.put_object("by-west", "contested", "contested", "west")
+    site.purge_files("M.contested", "west")
+    site.send("$O.FILES.C.uploading", "uploading", None, "west")
+    yield
+    kept = kept - {"replaced", "deleted"} | {"replaced2", "renamed2", "uploading"}
+    check("the reconcile purges the chunks of replaced and deleted objects", site.chunks() == kept, site.chunks())
+    counts = site.ask("STREAM.INFO.OBJ_FILES", {"subjects_filter": "$O.FILES.M.*"})["state"]["subjects"]
+    check("each object has its metadata once", set(counts.values()) == {1} and len(counts) == 11, counts)
 
 
 def given_up_jobs_stay_and_finished_ones_do_not_run_again(site):
@@ -177,6 +256,7 @@ def main(farshore):
             Cases(site, purged_and_deleted_messages_stay_away, a_lagging_bucket_keeps_replaced_values_but_no_purged_ones,
                   given_up_jobs_stay_and_finished_ones_do_not_run_again, the_last_job_of_a_consumer_in_memory_stays,
                   the_reconcile_copies_a_job_that_the_mirror_had_dropped, the_observer_erases_no_given_up_job,
+                  a_stranded_purge_removes_a_keys_history_but_no_newer_write, removed_objects_leave_no_chunks_and_uploads_keep_theirs,
                   the_check_and_the_plan_name_only_the_stream_without_a_sample) as cases:
         with unreplicated(site):
             cases.resume()

@@ -6,6 +6,7 @@
  * Rules: an upload writes its chunks first, and its metadata last. So chunks are purged only if other
  *        metadata follows them that came from the origin. If the mirror was behind, the newest chunks
  *        also stay: the metadata of their object may be among the messages that reconcile restores.
+ *        Neither rule applies to chunks that the observer's sample lists as removed from the origin.
  * See:   plan_reclaim.c; tests/integration/keep_names/matrix.py
  */
 #include <inttypes.h>
@@ -15,12 +16,23 @@
 #include "farshore/actions/object_chunks.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/rehearsal.h"
+#include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/util/stream_ref.h"
 
 #define RECENT_NS (5 * NS_PER_MINUTE) /* an upload does not pause for longer */
 #define URGENT_NAMES_MOST 32          /* applications wait for each of these purges */
 
-/* Purge the chunks of an ID that no object has, if they are old. */
+static bool was_removed(const struct step_ctx *ctx, uint64_t seq)
+{
+    struct holes_sample sample;
+    if (seq == 0 || !holes_sample_read(step_planned(ctx, HOLES_SAMPLE), &sample)) {
+        return false;
+    }
+    struct hole_runs runs = hole_runs_of(&sample, seq);
+    return hole_runs_next(&runs) && runs.first <= seq;
+}
+
+/* Purge the chunks of an ID that no object has, if they are old or the origin had purged them. */
 static enum fs_status prune_chunks(struct step_ctx *ctx, const struct object_store *store,
                                    const struct object_metadata *metadata, const char *id,
                                    uint64_t *purged, struct err *err)
@@ -30,8 +42,9 @@ static enum fs_status prune_chunks(struct step_ctx *ctx, const struct object_sto
     enum fs_status status = object_find_chunk(store, id, &seq, &at_ns, err);
     bool is_old = seq > 0 && seq < metadata->last_seq &&
                   (step_has_planned(ctx, "was_caught_up") || at_ns < metadata->last_ns - RECENT_NS);
-    return status == ST_OK && is_old ? object_purge_chunks(store, &ctx->right, id, 0, purged, err)
-                                     : status;
+    return status == ST_OK && (is_old || was_removed(ctx, seq))
+               ? object_purge_chunks(store, &ctx->right, id, seq, purged, err)
+               : status;
 }
 
 void step_purge_urgent_names(struct step_ctx *ctx, const char *stream, struct api_reply *reply)

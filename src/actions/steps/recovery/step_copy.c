@@ -284,8 +284,8 @@ static enum fs_status record_conflicts(struct step_ctx *ctx, const struct copyin
 }
 
 /*
- * A copied rename lacks its purge. Count the old names in an object store, and purge at most so many.
- * A name that a client has written since the failover stays.
+ * A copied rename, replacement or delete lacks its purge. Count what that leaves in an object store, and
+ * purge it unless `most` is 0. A name that a client has written since the failover stays.
  */
 static enum fs_status purge_old_names(struct step_ctx *ctx, const struct copying_state *state,
                                       size_t most, size_t *found, struct err *err)
@@ -305,7 +305,13 @@ static enum fs_status purge_old_names(struct step_ctx *ctx, const struct copying
     uint64_t purged = 0;
     enum fs_status status =
         object_purge_old_names(&store, &ctx->right, &metadata, most, &purged, err);
-    *found = metadata.old_count;
+    /* A message that is still missing may be a rename, whose object needs the chunks. */
+    if (status == ST_OK && is_replaced && !delivers(ctx) && state->counts.missing == 0 &&
+        state->recovery.missing == 0) {
+        status =
+            object_purge_replaced(&store, most > 0 ? &ctx->right : NULL, &metadata, &purged, err);
+    }
+    *found = metadata.old_count + purged;
     state_of(ctx)->has_purged_names = status == ST_OK && most > 0;
     object_metadata_end(&metadata);
     return status;
@@ -326,7 +332,7 @@ static const char *find_unfinished(struct step_ctx *ctx, const struct copying_st
     struct err err = {0};
     size_t names = 0;
     return purge_old_names(ctx, state, 0, &names, &err) != ST_OK || names > 0
-               ? "the old names of renamed objects are not purged"
+               ? "the remains of renamed, replaced or deleted objects are not purged"
                : NULL;
 }
 

@@ -18,6 +18,7 @@
 #include "plan_bridge.h"
 
 #define RECORDED_FROM "holes_from"
+#define RECORDED_PRUNES "prunes_holes"
 #define JOBS_MOST 50000
 #define REPORT_DELAY_NS (5 * NS_PER_S) /* also covers the difference of two machines' clocks */
 #define CURRENT_NS                                                                                 \
@@ -249,16 +250,21 @@ static void put_unsampled(struct plan_ctx *ctx, const struct plan_stream *stream
     }
 }
 
+/* An object's chunks share a subject, so PRUNE removes them with fewer requests. */
+static bool is_pruned(const struct plan_stream *stream)
+{
+    return stream_is_bucket(stream->origin) && !stream_is_kv(stream->origin);
+}
+
 void plan_put_holes(struct plan_ctx *ctx, struct plan_stream *stream, struct json_out *out)
 {
     const struct stream_row *origin = plan_origin_of(ctx->model, stream);
     const struct stream_row *mirror = plan_mirror_of(ctx->model, stream);
     struct holes_sample sample;
     bool has_sample = find_sample(ctx, stream, &sample);
-    /* An object's chunks share a subject, so PRUNE removes them with fewer requests. */
-    bool is_object_store = stream_is_bucket(stream->origin) && !stream_is_kv(stream->origin);
-    if (origin != NULL && mirror != NULL && !is_object_store &&
-        !has_same_messages(origin, mirror)) {
+    if (is_pruned(stream)) {
+        JSON_ADD(out, JSON_IF(has_sample, JSON_BOOL(RECORDED_PRUNES, true)));
+    } else if (origin != NULL && mirror != NULL && !has_same_messages(origin, mirror)) {
         if (has_sample) {
             uint64_t from = find_first_erased(ctx, stream, &sample);
             json_uint(out, RECORDED_FROM, from);
@@ -311,6 +317,16 @@ void plan_add_holes(struct plan_ctx *ctx, const struct plan_stream *stream, enum
     step_add_json(plan, step, HOLES_SAMPLE, plan_keep_json(plan, sample.raw));
     step_add_flag(plan, step, HOLES_BY_SUBJECT,
                   holes_go_by_subject(stream->origin, plan_recorded_origin(stream).raw));
+}
+
+void plan_add_pruned_holes(struct plan_ctx *ctx, const struct plan_stream *stream,
+                           struct plan_step *step)
+{
+    struct holes_sample sample;
+    if (json_is_true(json_span_text(stream->record), RECORDED_PRUNES) &&
+        find_saved(ctx, stream, &sample)) {
+        step_add_json(ctx->plan, step, HOLES_SAMPLE, plan_keep_json(ctx->plan, sample.raw));
+    }
 }
 
 bool plan_keeps_given_up(const struct plan_stream *stream)

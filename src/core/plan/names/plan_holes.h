@@ -37,4 +37,8 @@ enum holes_phase {
 /* Add the step that erases them, if this is the last phase before anything reads the stream. */
 void plan_add_holes(struct plan_ctx *ctx, const struct plan_stream *stream, enum holes_phase phase);
 
+/* Give an object store's PRUNE the sample, if the failover uses one. */
+void plan_add_pruned_holes(struct plan_ctx *ctx, const struct plan_stream *stream,
+                           struct plan_step *step);
+
 #endif

@@ -469,6 +469,7 @@ void plan_add_prune(struct plan_ctx *ctx, const struct plan_stream *stream, cons
     step_add_number(plan, step, PLAN_SUCCESSOR_SEQ, plan_recorded(stream, "replicated_seq"));
     step_add_flag(plan, step, "was_caught_up",
                   json_is_true(json_span_text(stream->record), "was_caught_up"));
+    plan_add_pruned_holes(ctx, stream, step);
 }
 
 /* The pair with its roles reversed: the interim stream is the origin, and the new one its mirror. */

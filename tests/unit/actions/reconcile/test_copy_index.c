@@ -441,6 +441,40 @@ static void a_moved_value_is_no_newer_write_unless_its_original_was(void **state
     }
 }
 
+/* 101 and 102 are values, and 103 is the purge whose copy has removed their copies. */
+static void a_copied_purge_brings_no_earlier_value_back(void **state)
+{
+    (void)state;
+    for (int has_purge = 0; has_purge <= 1; has_purge++) { /* another source may end before it */
+        begin_with(true);
+        add(101, 0, "key", NULL, "one");
+        add(102, 1, "key", NULL, "two");
+        if (has_purge) {
+            add(103, 2, "key", NULL, "");
+        }
+        const struct stream_message copy = message(1203, 900, "key", "recon:OLD:103", "");
+        compare(&copy, 1);
+        assert_true(counts.missing == 0 && counts.old == 2);
+    }
+}
+
+/* The clocks may be wrong, so a value that only seems older than a purge is not rolled up. */
+static void a_key_is_unwritten_until_a_client_writes_it(void **state)
+{
+    (void)state;
+    begin_with(true);
+    add(101, 60, "key", NULL, "one");
+    add(102, 61, "key", NULL, "");
+    const struct stream_message known[] = {message(100, -9, "key", NULL, "replicated"),
+                                           message(1200, 900, "key", "recon:OLD:101", "one")};
+    compare(known, 2);
+    assert_true(copy_index_is_unwritten(index_, 102));
+    const struct stream_message written = message(1201, 30, "key", NULL, "by a client");
+    compare(&written, 1);
+    assert_int_equal(copy_index_fate(index_, 102), COPY_MISSING);
+    assert_false(copy_index_is_unwritten(index_, 102));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -472,6 +506,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_copy_stands_only_for_the_value_that_it_names, begin, end),
         cmocka_unit_test_setup_teardown(a_moved_value_is_no_newer_write_unless_its_original_was,
                                         begin, end),
+        cmocka_unit_test_setup_teardown(a_copied_purge_brings_no_earlier_value_back, begin, end),
+        cmocka_unit_test_setup_teardown(a_key_is_unwritten_until_a_client_writes_it, begin, end),
         cmocka_unit_test_setup_teardown(many_subjects_keep_their_rows, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,6 +4,7 @@
 #include "core/model/model_impl.h"
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "farshore/core/formats/saved_holes.h"
@@ -21,7 +22,7 @@ static struct plan *plan;
 static struct plan_holes saved[2];
 static struct plan_facts facts;
 static struct plan_request request;
-static const char *mirror_name;
+static char mirror_name[16];
 static int64_t origin_created_ns;
 
 struct held {
@@ -43,8 +44,10 @@ static void put_stream(const char *name, unsigned server, struct held held)
 /* The mirror has every message up to `mirrored`. */
 static void put_pair(const char *name, const char *config, struct held origin, uint64_t mirrored)
 {
-    bool is_bucket = strcmp(name, "X") != 0;
-    mirror_name = is_bucket ? "KV_X_M" : "X_M";
+    char mirror_config[128];
+    (void)snprintf(mirror_name, sizeof(mirror_name), "%s_M", name);
+    (void)snprintf(mirror_config, sizeof(mirror_config),
+                   "{\"name\":\"%s\",\"mirror\":{\"name\":\"%s\"}}", mirror_name, name);
     for (int second = 0; second < 3; second++) {
         struct event event = world_mirror("APP", mirror_name, name, WORLD_MS);
         world_second(&world);
@@ -52,9 +55,7 @@ static void put_pair(const char *name, const char *config, struct held origin, u
         world_post(&world, &event);
         put_stream(name, 0, origin);
     }
-    plan_world_config(mirror_name, "rg2-n1", name, NULL,
-                      is_bucket ? "{\"name\":\"KV_X_M\",\"mirror\":{\"name\":\"KV_X\"}}"
-                                : "{\"name\":\"X_M\",\"mirror\":{\"name\":\"X\"}}");
+    plan_world_config(mirror_name, "rg2-n1", name, NULL, mirror_config);
     plan_world_config(name, "rg1-n1", NULL, "s", config);
 }
 
@@ -396,6 +397,20 @@ static void a_check_that_reads_no_samples_expects_them_only_of_a_marked_mirror(v
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+static void an_object_stores_holes_go_to_its_prune(void **state)
+{
+    (void)state;
+    put_pair("OBJ_X", CONFIG("OBJ_X", LIMITS), (struct held){1, 105, 102}, 100);
+    save(SAMPLE(1, 100, "\"holes\":[1,3]"));
+    fail_over();
+    assert_false(has_steps("holes"));
+    assert_non_null(plan_step_value(plan_world_step(plan, "prune.OBJ_X"), HOLES_SAMPLE));
+
+    request.keeps_removed = true;
+    fail_over();
+    assert_null(plan_step_value(plan_world_step(plan, "prune.OBJ_X"), HOLES_SAMPLE));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -416,6 +431,7 @@ int main(void)
         TEST(an_expired_message_takes_no_older_one_of_its_subject_along),
         TEST(a_plain_stream_is_not_erased_by_subject),
         TEST(a_bucket_is_erased_by_subject),
+        TEST(an_object_stores_holes_go_to_its_prune),
         TEST(removed_messages_that_no_sample_lists_are_recorded),
         TEST(neither_lag_nor_a_limit_counts_as_a_removal),
         TEST(a_job_that_may_have_been_given_up_above_the_floor_is_recorded),
