@@ -32,7 +32,7 @@ fs_e2e(schema PARTS DEFAULT release:*examples* release:*man_pages*)
 fs_e2e(terminal DEFAULT asan)
 fs_e2e(wall DEFAULT release)
 fs_e2e(webhooks DEFAULT asan)
-fs_e2e(words DEFAULT asan)
+fs_e2e(words EXTENDED asan)
 
 # A sanitizer wants to be loaded first.
 if(NOT FS_SANITIZE)

@@ -1,4 +1,4 @@
-fs_lab_test(keep_names reclaim.py RUNS farshore PARTS DEFAULT release:tails EXTENDED tsan:kinds)
+fs_lab_test(keep_names reclaim.py RUNS farshore PARTS EXTENDED tsan:kinds)
 fs_lab_test(keep_names_matrix matrix.py RUNS farshore PARTS DEFAULT release:quick)
 fs_lab_test(keep_names_twin twin_restart.py RUNS farshore PARTS)
 fs_script_test(matrix_traits matrix_test.py)

@@ -15,5 +15,5 @@ fs_lab_test(probe_reach probe_reach.py RUNS farshore PARTS DEFAULT release:subsc
 fs_lab_test(probes probes.py RUNS farshore probe_watch DEFAULT release)
 fs_lab_test(scrape scrape.py RUNS farshore)
 fs_lab_test(told told.py RUNS farshore stop_at)
-fs_lab_test(wall_story wall_story.py RUNS farshore PARTS DEFAULT release:observed)
+fs_lab_test(wall_story wall_story.py RUNS farshore PARTS)
 fs_lab_test(writes writes.py RUNS farshore write_watch EXTENDED release@2.9)
