@@ -18,6 +18,7 @@ from relay import Distant
 from servers import server_version
 
 ROUND_TRIP_S = 0.3
+MOST_ROUNDS = 10  # two are of the step `carry`, whose consumer also reads the recent ids
 LOOP = "consume:ORDERS:worker"
 
 
@@ -71,7 +72,8 @@ def main(farshore):
         log = RequestLog(site)
         site.finish("failover", retry_on=AFTER_LOSS)
         rounds = log.rounds_of_swap()
-        check(f"writes pause for {len(rounds)} round trips, and at most 8", len(rounds) <= 8, rounds)
+        check(f"the swap has {len(rounds)} rounds of requests about its streams, and at most {MOST_ROUNDS}", len(rounds) <= MOST_ROUNDS,
+              rounds)
         outcomes = read_outcomes(site)
         delivered = [line["at"] for line in apps.results(LOOP) if "error" not in line and line["at"] > outcomes["erase.ORDERS"].ended]
         check("the consumer works before the swap ends", delivered and delivered[0] < outcomes["promote.ORDERS_MIRROR"].ended, outcomes)
