@@ -68,9 +68,9 @@ def check_notices_each_missing_subject(scenario):
     app, system = deploy(scenario)
     done = scenario.farshore("setup", "--yes")
     expect("setup creates the regions' lock streams", done.returncode == 0, done.stdout)
-    # Only the drills, repair and retire need the first four. Without the next two, a reconcile uses files.
+    # Only the drills and retire need the first three. Without the next two, a reconcile uses files.
     # Without a trace, a run reads the stream's config.
-    never_urgent = r"canary|rehearsal|MSG\.DELETE|SERVER\.REMOVE|farshore\.gate\.|_REFUSED|farshore\.trace"
+    never_urgent = r"canary|rehearsal|SERVER\.REMOVE|farshore\.gate\.|_REFUSED|farshore\.trace"
     app, system = ([subject for subject in subjects if not re.search(never_urgent, subject)] for subjects in (app, system))
     one_stream = [subject.replace(".*", "." + stream, 1) if re.match(r"\$JS\.(API\.(STREAM|CONSUMER)|SNAPSHOT)", subject) else subject
                   for subject in app for stream in ("ORDERS", "ORDERS_MIRROR", "FARSHORE_TAIL_ORDERS", "KV_FARSHORE_LOCK",
