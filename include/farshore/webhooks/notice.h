@@ -13,7 +13,7 @@
 #define NOTICE_STATE_BYTES 24
 #define NOTICE_TEXT_BYTES 768
 
-/* Up to NOTICE_STREAMS, these are in the order of config_webhook_events. */
+/* Up to NOTICE_PROBLEM, these are in the order of config_webhook_events. */
 enum notice_kind {
     NOTICE_VERDICT,
     NOTICE_BLIND, /* the observer reaches no region */
@@ -25,6 +25,7 @@ enum notice_kind {
     NOTICE_CHECK,   /* the scheduled check: a failover would not work, or is at risk */
     NOTICE_LINK,    /* a link is congested */
     NOTICE_STREAMS, /* a failover has left streams down */
+    NOTICE_PROBLEM, /* any other kind of problem */
     NOTICE_TEST,
 };
 

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/problems/problem.h"
 #include "farshore/core/util/json.h"
 #include "farshore/core/util/wide.h"
 #include "source.h"
@@ -125,7 +126,7 @@ static bool take_text(struct model *model, struct json_reader *in, const struct 
 
 static bool take_chars(struct json_reader *in, const struct state_field *field, char *at)
 {
-    char text[CHANGE_TEXT_BYTES + 1];
+    char text[PROBLEM_TEXT_BYTES + 1]; /* the longest such column */
     if (!json_read_text(in, text, sizeof(text))) {
         return false;
     }

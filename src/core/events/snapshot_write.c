@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "farshore/base/number.h"
+#include "farshore/core/problems/problem.h"
 #include "source.h"
 
 static void put_number(struct strbuf *out, const struct state_field *field, const char *at)
@@ -31,7 +32,7 @@ static void put_number(struct strbuf *out, const struct state_field *field, cons
 
 static void put_chars(struct strbuf *out, const struct state_field *field, const char *at)
 {
-    char text[CHANGE_TEXT_BYTES + 1];
+    char text[PROBLEM_TEXT_BYTES + 1]; /* the longest such column */
     size_t length = strnlen(at, field->count);
     length = length < sizeof(text) ? length : sizeof(text) - 1;
     memcpy(text, at, length);

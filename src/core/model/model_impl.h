@@ -47,6 +47,7 @@
     SOURCE(incident) \
     SOURCE(observer) \
     SOURCE(outage) \
+    SOURCE(problems) \
     SOURCE(recorder) \
     SOURCE(handover)
 /* clang-format on */
@@ -68,6 +69,7 @@ struct model {
     char *accept_loss;        /* "account/stream", joined by blanks; NULL none */
     char *accept_empty;       /* as in evt_settings */
     char *accept_two_regions; /* as in evt_settings */
+    char *accept_problems;    /* as in evt_settings */
     bool keeps_names;         /* failover.keep_names */
     int64_t interval_ns, hold_ns, clear_ns, lag_warn_ns;
     int64_t rpo_ns, api_rto_ns, stream_rto_ns; /* objectives; 0 none known */
@@ -137,6 +139,8 @@ struct model {
     struct kube_tables kube;
     struct split_row *splits; /* streams whose servers disagree about their subjects */
     uint32_t split_count, split_capacity;
+    struct problem_row *problems; /* see rows_problem.h */
+    uint32_t problem_count, problem_capacity;
     struct change_row *log;
     uint32_t log_count, log_capacity, log_next;
     uint64_t notable[NOTABLE_ROWS / 64]; /* a bit for each stream's row; see stream_is_notable() */

@@ -173,6 +173,7 @@ static bool belongs_to(enum state_key key, enum event_type type)
         {STATE_OBSERVER, EVT_OBSERVER},
         {STATE_OBSERVER, EVT_PAST},
         {STATE_OBSERVER, EVT_PAST_INCIDENT},
+        {STATE_OBSERVER, EVT_PROBLEM},
         {STATE_STREAMS, EVT_PAST_STREAM},
         {STATE_STREAMS, EVT_PAST_SOURCE},
         {STATE_STREAMS, EVT_PAST_RETURN},

@@ -26,6 +26,7 @@
 #include "farshore/core/events/events_handover.h"
 #include "farshore/core/events/events_kube.h"
 #include "farshore/core/events/events_probe.h"
+#include "farshore/core/events/events_problem.h"
 #include "farshore/core/events/events_run.h"
 #include "farshore/core/events/events_server.h"
 #include "farshore/core/events/events_session.h"
@@ -129,6 +130,7 @@
     EVENT(EVT_OBSERVER, observer, observer)            /* the observer's heartbeat */           \
     EVENT(EVT_OUTAGE, outage, outage)                  /* a region's shared time of death */    \
     EVENT(EVT_OUTAGE_LOSS, outage_loss, outage)        /* a stream's shared loss */             \
+    EVENT(EVT_PROBLEM, problem, problems)              /* one that the observer has found */    \
     EVENT(EVT_RECORDER, recorder, recorder)            /* the health of this recording */       \
     EVENT(EVT_MARK, mark, recorder)                    /* a moment that the operator marked */  \
     EVENT(EVT_SCREEN, screen, recorder)                /* what the operator chose to see */     \

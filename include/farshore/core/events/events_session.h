@@ -35,6 +35,7 @@ struct evt_settings {
     const char
         *accept_empty; /* failover.accept: "LIMIT:account/stream", joined by blanks; NULL none */
     const char *accept_two_regions; /* the team's reason; NULL: not accepted */
+    const char *accept_problems;    /* verdict.accept, joined by commas; NULL none */
 };
 
 struct evt_region {

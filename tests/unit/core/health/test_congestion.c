@@ -10,6 +10,7 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/core/events/snapshot.h"
+#include "farshore/core/problems/problem_list.h"
 #include "support/core/world.h"
 
 #define MB INT64_C(1000000)
@@ -182,6 +183,22 @@ static int begin(void **state)
     return 0;
 }
 
+static void congestion_that_returns_is_one_problem(void **state)
+{
+    static struct problem_list list;
+    (void)state;
+    (void)send_for(5, 1000, 12 * MB);
+    (void)send_for(20, MB, 0);
+    view_problems(world.model, &list);
+    int64_t since_at_ns = problems_find(&list, &problem_link_congested)->since_at_ns;
+    (void)send_for(15, 1000, 120 * MB);
+    view_problems(world.model, &list);
+    assert_null(problems_find(&list, &problem_link_congested));
+    (void)send_for(20, MB, 0);
+    view_problems(world.model, &list);
+    assert_int_equal(problems_find(&list, &problem_link_congested)->since_at_ns, since_at_ns);
+}
+
 static int end(void **state)
 {
     (void)state;
@@ -204,6 +221,7 @@ int main(void)
         TEST(the_backlog_of_a_new_connection_is_unknown_until_it_is_measured),
         TEST(a_link_that_is_down_is_not_congested),
         TEST(a_snapshot_keeps_the_congestion),
+        TEST(congestion_that_returns_is_one_problem),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,131 @@
+/*
+ * memory.c - see memory.h.
+ */
+#include "memory.h"
+
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_kept.h"
+#include "search.h"
+
+struct problem_row *problems_row(const struct model *model, const struct problem *problem)
+{
+    for (uint32_t i = 0; i < model->problem_count; i++) {
+        if (problem_is_same(&model->problems[i].last, problem)) {
+            return &model->problems[i];
+        }
+    }
+    return NULL;
+}
+
+bool problem_row_is_shared(const struct model *model, const struct problem_row *row)
+{
+    return row->heartbeat_mono_ns == model->observer.mono_ns && row->last.kind != NULL &&
+           row->last.kind->is_shared &&
+           model_age(model, model->observer.mono_ns) <= OBSERVER_OLD_NS;
+}
+
+/* The problem's row, whose start goes back as far as the problem's own age. NULL without room. */
+static struct problem_row *remember(struct model *model, const struct problem *problem)
+{
+    struct problem_row *row = problems_row(model, problem);
+    if (row == NULL) {
+        if (model->problem_count == PROBLEM_ROWS_MOST ||
+            !model_make_room(model, (void **)&model->problems, model->problem_count,
+                             &model->problem_capacity, sizeof(*row))) {
+            return NULL;
+        }
+        row = &model->problems[model->problem_count++];
+        *row = (struct problem_row){.last = *problem,
+                                    .seen_mono_ns = model->mono_ns,
+                                    .heartbeat_mono_ns = NEVER,
+                                    .was_there = true};
+        text_copy(row->id, sizeof(row->id), problem->kind->id);
+        model_begin_since(model, &row->since);
+    }
+    int64_t for_ns = wide_clamp(problem->for_ns, 0, MONO_MAX_NS);
+    if (model->mono_ns - for_ns < row->since.mono_ns) {
+        row->since = (struct since){model->mono_ns - for_ns, wide_add(model->at_ns, -for_ns)};
+    }
+    return row;
+}
+
+static void replace_last(struct problem_row *row, const struct problem *problem)
+{
+    uint32_t returns = row->last.returns > problem->returns ? row->last.returns : problem->returns;
+    row->last = *problem;
+    row->last.returns = returns;
+}
+
+void problems_take_report(struct model *model, const struct problem *problem)
+{
+    struct problem_row *row = remember(model, problem);
+    if (row != NULL) {
+        row->heartbeat_mono_ns = model->observer.mono_ns;
+        if (!row->is_found) {
+            replace_last(row, problem);
+        }
+    }
+}
+
+/* The states that instant kinds read are logged where they change. */
+static void log_start(struct model *model, struct problem_row *row)
+{
+    const struct problem *problem = &row->last;
+    if (!row->is_logged && !problem->kind->is_instant &&
+        model->mono_ns - row->since.mono_ns >= problem->kind->lasting_ns) {
+        row->is_logged = true;
+        CHANGE(model, problem->severity, problem->text);
+    }
+}
+
+/* False once the problem has ended. */
+static bool follow(struct model *model, struct problem_row *row)
+{
+    const struct problem_kind *kind = row->last.kind;
+    if (kind == NULL) {
+        return false;
+    }
+    bool is_there = row->is_found || problem_row_is_shared(model, row);
+    row->last.returns += is_there && !row->was_there ? 1 : 0;
+    row->was_there = is_there;
+    if (is_there) {
+        row->seen_mono_ns = model->mono_ns;
+        log_start(model, row);
+        return true;
+    }
+    bool was_blip = row->seen_mono_ns - row->since.mono_ns < kind->lasting_ns;
+    if (!kind->ends_at_once && !was_blip && model_age(model, row->seen_mono_ns) < model->clear_ns) {
+        return true;
+    }
+    if (row->is_logged) {
+        CHANGE(model, SEV_OK, "ended: ", row->last.brief);
+    }
+    return false;
+}
+
+void problems_sweep(struct model *model)
+{
+    struct problem_list found;
+    problems_search(model, false, &found);
+    for (uint32_t i = 0; i < model->problem_count; i++) {
+        model->problems[i].is_found = false;
+    }
+    for (const struct problem *one = found.at; one < found.at + found.count; one++) {
+        /* A new process knows nothing at first, which must not become a later problem's start. */
+        struct problem_row *row =
+            one->is_blip || (one->severity == SEV_UNKNOWN && one->kind->is_instant)
+                ? NULL
+                : remember(model, one);
+        if (row != NULL) {
+            replace_last(row, one);
+            row->is_found = true;
+        }
+    }
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < model->problem_count; i++) {
+        if (follow(model, &model->problems[i])) {
+            model->problems[kept++] = model->problems[i];
+        }
+    }
+    model->problem_count = kept;
+}

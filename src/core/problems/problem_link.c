@@ -1,0 +1,35 @@
+/*
+ * problem_link.c - a link between two regions is congested.
+ */
+#include "farshore/core/views/view.h"
+#include "search.h"
+
+static void find_congested(const struct model *model, struct problem_search *search)
+{
+    struct link_view link;
+    char backlog[DURATION_TEXT_BYTES];
+    if (!view_congested_link(model, &link)) {
+        return;
+    }
+    struct problem *problem = problem_add(search, SEV_WARN, NULL);
+    (void)duration_print_lag(backlog, link.backlog_ns.number);
+    PROBLEM_PRINT(problem->text, "link %s->%s CONGESTED", link.from, link.to);
+    PROBLEM_PRINT(problem->title, "link %s -> %s is CONGESTED, backlog %s", link.from, link.to,
+                  link.backlog_ns.trust != TRUST_UNKNOWN ? backlog : "unknown");
+    PROBLEM_PRINT(problem->brief, "link CONGESTED");
+    PROBLEM_PRINT(problem->hurts, "Requests across the link time out");
+    PROBLEM_PRINT(problem->cause, "Messages wait 5 s or longer on a gateway connection");
+    PROBLEM_PRINT(problem->remedy, "Run \"farshore status --for 15s\" for the backlog");
+}
+
+const struct problem_kind problem_link_congested = {
+    .id = "link-congested",
+    .state = "CONGESTED",
+    .help = "Messages wait 5 s or longer on a gateway connection.",
+    .harms = HARMS_PROTECTION,
+    .moving_helps = TRI_NO,
+    .find = find_congested,
+    .is_instant = true,
+    .is_hidden_by_outage = true, /* a gateway to a silent region drains nothing either */
+    .webhook = {.event = "link", .subject = "congested"},
+};
