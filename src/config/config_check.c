@@ -597,7 +597,7 @@ static void check_webhook_lists(const struct config *config, const struct config
         if (!is_known) {
             config_problem_add(problems, CONFIG_ERROR, row->events_place,
                                "\"events\" takes verdict, blind, run, return, dns, queue, quorum, "
-                               "check, link and streams, not \"%.40s\"",
+                               "check, link, streams and problem, not \"%.40s\"",
                                config_shown(config, events[i]));
         }
     }

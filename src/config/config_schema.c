@@ -274,7 +274,14 @@ static const struct config_key verdict_keys[] = {
      .kind = KIND_DURATION,
      .offset = AT(config_verdict, clear_ns),
      .least = NS_PER_S,
-     .help = "how long a region must be healthy before it is OK again (120s)"},
+     .help = "how long a region must be healthy before it is OK again, and a problem be gone "
+             "before it ends (120s)"},
+    {.name = "accept",
+     .kind = KIND_LIST,
+     .item = KIND_TEXT,
+     .offset = AT(config_verdict, accept),
+     .help = "warnings that your team accepts, as KIND or KIND/SUBJECT; a trailing * matches any "
+             "suffix"},
 };
 static const struct config_map verdict_map = {"verdict", verdict_keys, ARRAY_COUNT(verdict_keys),
                                               sizeof(struct config_verdict)};
@@ -890,8 +897,8 @@ const struct name_table config_webhook_types = {webhook_words, ARRAY_COUNT(webho
 static const char *const severity_words[] = {"info", "warning", "critical"};
 const struct name_table config_webhook_severities = {severity_words, ARRAY_COUNT(severity_words)};
 
-static const char *const event_words[] = {"verdict", "blind",  "run",   "return", "dns",
-                                          "queue",   "quorum", "check", "link",   "streams"};
+static const char *const event_words[] = {"verdict", "blind", "run",  "return",  "dns",    "queue",
+                                          "quorum",  "check", "link", "streams", "problem"};
 const struct name_table config_webhook_events = {event_words, ARRAY_COUNT(event_words)};
 
 #define SECRET_IN(type, key, member, from, text)                                                   \
@@ -951,7 +958,7 @@ static const struct config_key webhook_keys[] = {
      .offset = AT(config_webhook, events),
      .place_offset = AT(config_webhook, events_place),
      .help = "what is posted: any of verdict, blind, run, return, dns, queue, quorum, check, "
-             "link and streams (all)"},
+             "link, streams and problem (all)"},
     {.name = "min_severity",
      .kind = KIND_WORD,
      .offset = AT(config_webhook, min_severity),

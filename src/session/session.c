@@ -187,6 +187,16 @@ static void put_accepted_empties(const struct config *config, struct strbuf *out
     }
 }
 
+static void join_list(const struct config_list *list, const char *between, struct strbuf *out)
+{
+    const char *const *texts = list->rows;
+    strbuf_init(out, alloc_heap());
+    for (size_t i = 0; i < list->count; i++) {
+        strbuf_put(out, i > 0 ? between : "");
+        strbuf_put(out, texts[i]);
+    }
+}
+
 static void put_first_events(struct session *session)
 {
     const struct config *config = session->options.config;
@@ -198,13 +208,9 @@ static void put_first_events(struct session *session)
                                       .operator_name = session->operator_name,
                                       .host = session->host}};
     bus_put(&session->bus, &start);
-    const char *const *accept_loss = config->objectives.accept_loss.rows;
-    struct strbuf accepted;
-    strbuf_init(&accepted, alloc_heap());
-    for (size_t i = 0; i < config->objectives.accept_loss.count; i++) {
-        strbuf_put(&accepted, i > 0 ? " " : "");
-        strbuf_put(&accepted, accept_loss[i]);
-    }
+    struct strbuf accepted, problems;
+    join_list(&config->objectives.accept_loss, " ", &accepted);
+    join_list(&config->verdict.accept, ",", &problems);
     struct strbuf empties;
     strbuf_init(&empties, alloc_heap());
     put_accepted_empties(config, &empties);
@@ -221,9 +227,11 @@ static void put_first_events(struct session *session)
                        .accept_loss = accepted.text,
                        .accept_empty = accept_empty,
                        .accept_two_regions = config->failover.accept_two_regions,
+                       .accept_problems = problems.length > 0 ? problems.text : NULL,
                        .keeps_names = config->failover.keeps_names}};
     bus_put(&session->bus, &settings);
     strbuf_destroy(&accepted);
+    strbuf_destroy(&problems);
     strbuf_destroy(&empties);
     bus_put(&session->bus, &(struct event){.type = EVT_COST,
                                            .u.cost = {config_price_micros(config->cost.per_gb),

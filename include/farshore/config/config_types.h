@@ -91,6 +91,7 @@ struct config_control {
 struct config_verdict {
     struct config_place place;
     int64_t hold_ns, clear_ns;
+    struct config_list accept; /* const char * */
 };
 
 struct config_gate {

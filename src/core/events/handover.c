@@ -27,6 +27,7 @@
 #include "farshore/core/views/view_account.h"
 #include "handover_applications.h"
 #include "handover_kube.h"
+#include "handover_problems.h"
 #include "handover_sourcing.h"
 
 #define BARE_NS NS_PER_MINUTE
@@ -320,6 +321,7 @@ void hand_over_emit(const struct model *model, enum hand_over_part part,
     case HAND_OVER_REGIONS:
         emit_regions(model, out);
         emit_incident(model, out);
+        hand_over_problems(model, out);
         return;
     case HAND_OVER_STREAMS:
         emit_streams(model, out);
@@ -360,6 +362,7 @@ static const struct {
     {EVT_CONSUMER, {AGE(consumer, age_ns)}},
     {EVT_ACCOUNT_USAGE, {AGE(account_usage, age_ns)}},
     {EVT_OBSERVER, {AGE(observer, age_ns)}},
+    {EVT_PROBLEM, {AGE(problem, for_ns)}},
     {EVT_RUN, {AGE(run, age_ns)}},
     {EVT_STEP, {AGE(step, age_ns)}},
     {EVT_RUN_TOTALS, {0}},

@@ -38,6 +38,7 @@ static void apply_settings(struct model *model, const struct event *any)
     model_set_raw(model, &model->accept_loss, event->accept_loss);
     model_set_raw(model, &model->accept_empty, event->accept_empty);
     model_set_text(model, &model->accept_two_regions, event->accept_two_regions);
+    model_set_raw(model, &model->accept_problems, event->accept_problems);
     model->keeps_names = event->keeps_names;
 }
 
@@ -147,6 +148,7 @@ static const struct event_field settings_fields[] = {
     BOOL("keeps_names", settings.keeps_names),
     TEXT("accept_empty", settings.accept_empty),
     TEXT("accept_two_regions", settings.accept_two_regions),
+    TEXT("accept_problems", settings.accept_problems),
 };
 
 static const struct event_field tick_fields[] = {
@@ -320,6 +322,7 @@ static const struct state_field model_columns[] = {
     COLUMN_ADDED("observer_is_check_stop", observer.is_check_stop, STATE_BOOL),
     COLUMN_ADDED("observer_failing_webhook", observer.failing_webhook, STATE_TEXT),
     COLUMN_ADDED("accept_two_regions", accept_two_regions, STATE_TEXT),
+    COLUMN_ADDED("accept_problems", accept_problems, STATE_RAW),
 };
 #undef ROW
 
