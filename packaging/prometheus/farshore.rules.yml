@@ -97,6 +97,34 @@ groups:
           description: 'The write probe fails through every region.'
           runbook: docs/on-call/symptoms.md#no-writes
 
+  # The kinds that are left out have rules of their own.
+  - name: farshore-problems
+    rules:
+      - alert: FarshoreProblem
+        expr: |
+          farshore_problem{severity="critical",kind!~"region|old-region|quorum.*|stream-quorum|no-writes|two-writers|jobs-taken|dns.*"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The problem {{ $labels.kind }} {{ $labels.subject }} is critical.'
+          description: 'Run "farshore status" for its cause and the next step.'
+          runbook: docs/reference/problems.md#kinds
+      - alert: FarshoreProblemWarning
+        expr: |
+          farshore_problem{
+            severity="warning",
+            kind!~"region|old-region|quorum.*|survival|stream-quorum|dns.*|link-congested|mirrors|kubernetes|check|watchers|no-writes|unfinished",
+            kind!~"misplaced|consumer-stopped|clients-waiting|writes-erased|writes-unknown|wrong-reads|stream-moved|unprotected"
+          } == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The warning {{ $labels.kind }} {{ $labels.subject }} has lasted for ten minutes.'
+          description: 'Run "farshore status" for its cause, or name it in verdict.accept.'
+          runbook: docs/reference/problems.md#kinds
+
   - name: farshore-jetstream
     rules:
       - alert: FarshoreMetaQuorumLost

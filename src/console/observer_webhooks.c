@@ -7,7 +7,6 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/health/view_moved.h"
 #include "farshore/feeds/state_store.h"
 #include "farshore/session/session_state.h"
 #include "farshore/webhooks/tracker.h"
@@ -54,22 +53,13 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     struct run_view run;
     struct approval_view approval;
     struct run_step_view failed;
-    struct alarms_view alarms;
-    struct service_view service;
-    struct dns_alarm_view dns;
-    struct link_view link;
-    struct rescue_view rescue;
-    struct meta_view meta;
+    struct problem_list problems;
     struct session_view session;
     struct state_store *store = session_store(self->session);
     const struct state_role role = store != NULL ? state_store_role(store) : (struct state_role){0};
     (void)loop;
     (void)events;
-    view_alarms(model, &alarms);
-    view_service(model, &alarms, &service);
-    view_dns_alarm(model, &dns);
-    view_rescue(model, &rescue);
-    view_meta(model, &meta);
+    view_problems(model, &problems);
     view_session(model, &session);
     struct tracker_input input = {
         .mono_ns = clock_mono_ns(),
@@ -78,21 +68,15 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
         .run = view_run(model, RUN_ELSEWHERE, &run) && run.run != NULL ? &run : NULL,
         .approval = view_approval(model, &approval) ? &approval.step : NULL,
         .failed_step = view_failed_step(model, RUN_ELSEWHERE, &failed) ? &failed : NULL,
-        .alarms = &alarms,
-        .dns = &dns,
-        .congested = view_congested_link(model, &link) ? &link : NULL,
-        .rescue = &rescue,
+        .problems = &problems,
         .readiness = &self->check->history,
         .check_paused_at_ns = self->check->paused_at_ns,
-        .service = &service,
         .has_no_connection = session.connections_up == 0,
-        .has_quorum = meta.has_quorum,
         .is_acting = view_run_redirects_clients(model),
         .has_bucket = store != NULL,
         .is_standing_by = role.is_standing_by,
         .confirmed_at_ns = role.confirmed_at_ns};
     for (size_t i = 0; i < view_regions(model) && input.region_count < CONFIG_MAX_REGIONS; i++) {
-        input.has_failed_over = input.has_failed_over || view_has_failed_over(model, i);
         view_region(model, i, &regions[input.region_count]);
         input.region_count += regions[input.region_count].is_configured ? 1 : 0;
     }

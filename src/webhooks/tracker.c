@@ -1,5 +1,5 @@
 /*
- * tracker.c - notices about the regions' verdicts, the harm of a return, and the observer's loss of contact.
+ * tracker.c - notices about the regions' verdicts, and the observer's loss of contact.
  *
  * Only OK resolves a region's incident. BLIND and UNKNOWN say nothing about the region, so they neither
  * trigger nor resolve it, and neither does a DEGRADED that a run intends. An observer that reaches no region at all has one incident for that.
@@ -73,10 +73,8 @@ void tracker_inherit(struct tracker *tracker, const struct event *event)
         int64_t at_ns = written_at(event, event->u.observer.age_ns);
         tracker->predecessor_at_ns =
             at_ns > tracker->predecessor_at_ns ? at_ns : tracker->predecessor_at_ns;
-    } else if (event->type == EVT_PAST_RETURN) {
-        tracker->has_inherited_return = true;
-    } else if (event->type == EVT_PAST_STREAM && event->u.past_stream.taken_at_ns != 0) {
-        tracker->has_inherited_jobs = true;
+    } else if (event->type == EVT_PROBLEM) {
+        tracker_inherit_problem(tracker, &event->u.problem);
     } else if (event->type == EVT_PAST && event->u.past.verdict < VERDICT_BLIND) {
         inherit_verdict(tracker, event, NOTICE_FOR_PEOPLE);
         inherit_verdict(tracker, event, NOTICE_FOR_PROGRAMS);
@@ -106,12 +104,33 @@ static enum notice_severity severity_of(enum verdict verdict, bool has_lasted)
     return NOTICE_WARNING;
 }
 
-static bool refuses_writes(const struct tracker_input *input, const struct region_view *region)
+/* NULL unless the region responds, and yet refuses writes. */
+static const struct problem *find_refusal(const struct tracker_input *input,
+                                          const struct region_view *region)
 {
-    const struct alarms_view *alarms = input->alarms;
-    return region->verdict == VERDICT_DEGRADED && alarms != NULL &&
-           alarms->counts[ALARM_NO_WRITES] > 0 &&
-           text_equal(alarms->first[ALARM_NO_WRITES].region, region->name);
+    const struct problem *problem = problems_find(input->problems, &problem_no_writes);
+    bool is_here = problem != NULL && region->verdict == VERDICT_DEGRADED &&
+                   text_equal(problem->region, region->name);
+    return is_here ? problem : NULL;
+}
+
+/* People get no recovery that may not last, and no verdict whose cause has a notice of its own. */
+static bool is_held_back(const struct tracker_input *input, const struct region_topic *row,
+                         const struct region_view *region, const struct problem *refusal)
+{
+    const struct problem_list *list = input->problems;
+    for (size_t i = 0; row->audience == NOTICE_FOR_PEOPLE && i < list->count; i++) {
+        const struct problem *problem = &list->at[i];
+        if (problem->kind != &problem_region || !text_equal(problem->subject, region->name)) {
+            continue;
+        }
+        if (region->verdict == VERDICT_OK) {
+            return !row->was_down && row->topic.severity != NOTICE_INFO;
+        }
+        return region->verdict == VERDICT_DEGRADED && !row->was_down &&
+               (refusal != NULL ? refusal->hidden_by : problem->hidden_by) != NULL;
+    }
+    return false;
 }
 
 static bool is_news(const struct tracker *tracker, const struct region_topic *row,
@@ -141,11 +160,12 @@ static void update_region(struct tracker *tracker, const struct tracker_input *i
 {
     struct region_topic *row = find_region(tracker, region->name, audience);
     bool has_lasted = region->for_ns >= tracker->hold_ns;
-    bool is_unwritable = has_lasted && refuses_writes(input, region);
+    const struct problem *refusal = find_refusal(input, region);
+    bool is_unwritable = has_lasted && refusal != NULL;
     enum notice_severity severity =
         is_unwritable ? NOTICE_CRITICAL : severity_of(region->verdict, has_lasted);
     if (row == NULL || !tracker_owns(input, &row->topic) ||
-        !is_news(tracker, row, region, severity)) {
+        !is_news(tracker, row, region, severity) || is_held_back(input, row, region, refusal)) {
         return;
     }
     bool has_previous = row->topic.is_tracked || row->verdict != VERDICT_UNKNOWN;
@@ -165,12 +185,7 @@ static void update_region(struct tracker *tracker, const struct tracker_input *i
     text_copy(notice.state, sizeof(notice.state), name_of(&names_verdict, region->verdict));
     text_copy(notice.previous, sizeof(notice.previous),
               has_previous ? name_of(&names_verdict, row->verdict) : "");
-    char cause[ALARM_TEXT_BYTES];
-    if (is_unwritable) {
-        alarm_print(cause, &input->alarms->first[ALARM_NO_WRITES],
-                    input->alarms->counts[ALARM_NO_WRITES] - 1);
-    }
-    text_copy(notice.detail, sizeof(notice.detail), is_unwritable ? cause : region->reason);
+    text_copy(notice.detail, sizeof(notice.detail), is_unwritable ? refusal->text : region->reason);
     int length = snprintf(notice.summary, sizeof(notice.summary), "Region %s (%s) is %s%s",
                           row->name, name_of(&names_region_role, region->role),
                           is_same ? "still " : "", name_of(&names_verdict, region->verdict));
@@ -179,6 +194,7 @@ static void update_region(struct tracker *tracker, const struct tracker_input *i
                        "; it was %s", name_of(&names_verdict, row->verdict));
     }
     row->verdict = region->verdict;
+    row->was_down = !is_ok && (row->was_down || region->verdict == VERDICT_DOWN);
     tracker_report(tracker, input, &row->topic, &notice);
 }
 
@@ -231,51 +247,6 @@ static void update_contact(struct tracker *tracker, const struct tracker_input *
     }
 }
 
-/* ---- the harm of a return, and jobs that a mirror took ---- */
-
-/* Each kind is one incident, because each has its own remedy. */
-static void update_harm(struct tracker *tracker, const struct tracker_input *input,
-                        enum alarm_kind kind)
-{
-    static const char *const subjects[ALARM_KINDS] = {[ALARM_TWO_WRITERS] = "two-writers",
-                                                      [ALARM_JOBS_TAKEN] = "jobs-taken",
-                                                      [ALARM_STOPPED] = "consumer-stopped",
-                                                      [ALARM_ERASED] = "writes-erased",
-                                                      [ALARM_UNSURE] = "writes-unknown"};
-    struct topic *topic = &tracker->harms[kind];
-    if (subjects[kind] == NULL || !tracker_owns(input, topic)) {
-        return;
-    }
-    const char *name = name_of(&names_alarm_kind, kind);
-    uint32_t count = input->alarms != NULL ? input->alarms->counts[kind] : 0;
-    bool was_raised = topic->is_tracked && topic->severity != NOTICE_INFO;
-    bool is_of_queue = kind == ALARM_JOBS_TAKEN;
-    bool is_inherited = !topic->is_tracked &&
-                        (is_of_queue ? tracker->has_inherited_jobs : tracker->has_inherited_return);
-    struct notice notice = {.kind = is_of_queue ? NOTICE_QUEUE : NOTICE_RETURN,
-                            .at_ns = input->at_ns};
-    text_copy(notice.subject, sizeof(notice.subject), subjects[kind]);
-    if (count > 0 && !was_raised) {
-        char text[ALARM_TEXT_BYTES];
-        alarm_print(text, &input->alarms->first[kind], count - 1);
-        notice.severity = severity_of_alarm(kind) == SEV_CRIT ? NOTICE_CRITICAL : NOTICE_WARNING;
-        text_copy(notice.state, sizeof(notice.state), name);
-        (void)snprintf(notice.summary, sizeof(notice.summary), "%s: %s", alarm_label(kind), text);
-        (void)snprintf(notice.detail, sizeof(notice.detail),
-                       "Run \"farshore status\" for the list, and %s.",
-                       alarm_remedy(&input->alarms->first[kind]));
-        tracker_report(tracker, input, topic, &notice);
-    } else if (count == 0 && (was_raised || is_inherited)) {
-        notice.is_resolved = true;
-        notice.may_be_open = notice.is_quiet = is_inherited;
-        text_copy(notice.state, sizeof(notice.state), "ENDED");
-        text_copy(notice.previous, sizeof(notice.previous), name);
-        (void)snprintf(notice.summary, sizeof(notice.summary), "The alarm %s has ended",
-                       alarm_label(kind));
-        tracker_report(tracker, input, topic, &notice);
-    }
-}
-
 bool tracker_update(struct tracker *tracker, const struct tracker_input *input)
 {
     if (!tracker->has_begun || input->is_standing_by) {
@@ -294,15 +265,9 @@ bool tracker_update(struct tracker *tracker, const struct tracker_input *input)
         update_region(tracker, input, &input->regions[i], NOTICE_FOR_PEOPLE);
         update_region(tracker, input, &input->regions[i], NOTICE_FOR_PROGRAMS);
     }
-    for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
-        update_harm(tracker, input, kind);
-    }
-    tracker_update_dns(tracker, input);
-    tracker_update_link(tracker, input);
-    tracker_update_quorum(tracker, input);
+    tracker_update_problems(tracker, input);
     tracker_update_check(tracker, input);
     tracker_update_run(tracker, input);
-    tracker_update_streams(tracker, input);
     tracker_release(tracker, input);
     return tracker->pending_count > 0;
 }

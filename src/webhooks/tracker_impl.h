@@ -9,7 +9,7 @@
 
 #define TRACKER_PENDING 128
 
-/* A region, the observer's contact, a kind of harm, or the runs: what one incident is about. */
+/* A region, the observer's contact, a problem, or the runs: what one incident is about. */
 struct topic {
     bool is_tracked; /* this process reported the present state; else that state is inherited */
     bool is_closed;  /* this process has resolved the incident at least once */
@@ -24,6 +24,17 @@ struct region_topic {
     enum notice_audience audience;
     enum verdict verdict; /* reported last, or inherited; VERDICT_UNKNOWN if neither */
     int64_t inherited_at_ns;
+    bool was_down; /* in this incident, so its verdict has waited for verdict.clear itself */
+};
+
+struct problem_topic {
+    struct topic topic;
+    const struct problem_kind *kind; /* the first with this event and subject; NULL: a free row */
+    char subject[NOTICE_NAME_BYTES];
+    char state[NOTICE_STATE_BYTES], text[PROBLEM_TEXT_BYTES]; /* as reported last */
+    bool is_inherited; /* the previous observer has listed it */
+    bool is_waiting;   /* for the kind's after_ns */
+    int64_t waiting_mono_ns;
 };
 
 struct check_topic {
@@ -52,25 +63,10 @@ struct tracker {
     bool has_no_contact;
     int64_t no_contact_mono_ns;
 
-    struct topic harms[ALARM_KINDS];
-    bool has_inherited_return; /* so the previous observer may have opened such incidents */
-    bool has_inherited_jobs;   /* the same for ALARM_JOBS_TAKEN */
-
-    struct topic dns;
-    enum notice_severity dns_severity;
-    int64_t dns_wrong_mono_ns;
-
-    struct topic link;
-
-    struct topic quorum;
-    const char *quorum_state;    /* reported last; NULL: no incident is open */
-    int64_t quorum_held_mono_ns; /* when the quorum was last not known to be lost */
+    struct problem_topic problems[2 * PROBLEMS_MOST];
 
     struct check_topic not_ready, at_risk;
     struct topic paused;
-
-    struct topic streams;
-    int64_t served_mono_ns; /* when no stream was last known to be left behind */
 
     struct topic runs;
     struct notice run; /* the last state of the newest run, whether or not it was posted */
@@ -98,21 +94,10 @@ bool tracker_owns(const struct tracker_input *input, struct topic *topic);
 
 void tracker_update_check(struct tracker *tracker, const struct tracker_input *input);
 
-/* ---- tracker_dns.c ---- */
+/* ---- tracker_problems.c ---- */
 
-void tracker_update_dns(struct tracker *tracker, const struct tracker_input *input);
-
-/* ---- tracker_link.c ---- */
-
-void tracker_update_link(struct tracker *tracker, const struct tracker_input *input);
-
-/* ---- tracker_quorum.c ---- */
-
-void tracker_update_quorum(struct tracker *tracker, const struct tracker_input *input);
-
-/* ---- tracker_streams.c ---- */
-
-void tracker_update_streams(struct tracker *tracker, const struct tracker_input *input);
+void tracker_inherit_problem(struct tracker *tracker, const struct evt_problem *event);
+void tracker_update_problems(struct tracker *tracker, const struct tracker_input *input);
 
 /* ---- tracker_runs.c ---- */
 

@@ -65,7 +65,7 @@ static enum phase phase_of_running(const struct tracker *tracker, const struct t
     if (input->approval != NULL && !is_reported(tracker, input->approval)) {
         return PHASE_WAITING;
     }
-    if (input->alarms != NULL && input->alarms->counts[ALARM_NO_WRITES] > 0 &&
+    if (problems_find(input->problems, &problem_no_writes) != NULL &&
         run_is_planned(input->run->traits)) {
         return PHASE_NO_WRITES;
     }
@@ -177,8 +177,8 @@ static void enter(struct tracker *tracker, const struct tracker_input *input, en
     if (phase == PHASE_WAITING) {
         describe_approval(tracker, input->approval);
     } else if (phase == PHASE_NO_WRITES) {
-        alarm_print(notice->detail, &input->alarms->first[ALARM_NO_WRITES],
-                    input->alarms->counts[ALARM_NO_WRITES] - 1);
+        text_copy(notice->detail, sizeof(notice->detail),
+                  problems_find(input->problems, &problem_no_writes)->text);
     } else if (phase == PHASE_STEP_FAILED) {
         const struct run_step_view *step = input->failed_step;
         (void)snprintf(notice->detail, sizeof(notice->detail), "%.200s: %.500s", step->id,

@@ -8,13 +8,13 @@
 
 #include "farshore/base/status.h"
 
-#define PROBLEM_TEXT_BYTES 240
+#define UI_PROBLEM_TEXT_BYTES 240
 #define PROBLEMS_KEPT 32
 
 /* The first PROBLEMS_KEPT are kept, all are counted. Zero-initialise before use. */
 struct problems {
     size_t count;
-    char text[PROBLEMS_KEPT][PROBLEM_TEXT_BYTES];
+    char text[PROBLEMS_KEPT][UI_PROBLEM_TEXT_BYTES];
 };
 
 /* The number of problems whose text is stored. */

@@ -10,12 +10,9 @@
 
 #include <stddef.h>
 
-#include "farshore/core/advice/view_service.h"
 #include "farshore/core/events/event.h"
-#include "farshore/core/health/view_alarms.h"
+#include "farshore/core/problems/problem_list.h"
 #include "farshore/core/views/view.h"
-#include "farshore/core/views/view_dns.h"
-#include "farshore/core/views/view_rescue.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/webhooks/notice.h"
 
@@ -28,36 +25,21 @@
 /* A run that stops this soon after a step has failed gets one notice, STOPPED, and not two. */
 #define TRACKER_STEP_NS (2 * INT64_C(1000000000))
 
-/* How long DNS may be wrong before a notice. The model may learn of a flip one poll late. */
-#define TRACKER_DNS_NS (12 * INT64_C(1000000000))
-
-/* How long the meta quorum may be lost before a notice. A restarted server is back by then. */
-#define TRACKER_QUORUM_NS (10 * INT64_C(1000000000))
-
-/* By then an observer that has started has measured whether a link is still congested. */
-#define TRACKER_LINK_NS (30 * INT64_C(1000000000))
-
-/* How long a stream may stay down after a failover before a notice. Its new config is polled by then. */
-#define TRACKER_STREAMS_NS (15 * INT64_C(1000000000))
+/* By then an observer that has started has found the problems that its predecessor knew. */
+#define TRACKER_FOUND_NS (30 * INT64_C(1000000000))
 
 /* The present. Everything is borrowed for one call. */
 struct tracker_input {
     int64_t mono_ns, at_ns;
     const struct region_view *regions; /* the configured ones */
     size_t region_count;
+    const struct problem_list *problems;
     const struct run_view *run;              /* the newest; NULL none */
     const struct run_step_view *approval;    /* the one that this run waits for; NULL none */
     const struct run_step_view *failed_step; /* as of view_failed_step(); NULL none */
-    const struct alarms_view *alarms;        /* NULL none */
-    const struct dns_alarm_view *dns;        /* NULL none */
-    const struct link_view *congested;       /* the worst link; NULL none */
-    const struct rescue_view *rescue;        /* NULL none */
     const struct check_history *readiness;   /* NULL none */
-    const struct service_view *service;      /* NULL none */
     int64_t check_paused_at_ns;              /* as in struct scheduled_check */
     bool has_no_connection;                  /* the view login is connected to no region */
-    enum tri has_quorum;                     /* of the meta group */
-    bool has_failed_over;                    /* view_has_failed_over() of any region */
     bool is_acting;                          /* view_run_redirects_clients() */
     bool has_bucket;                         /* without it, observers do not know of each other */
     bool is_standing_by;                     /* another observer is active, and was seen lately */
@@ -70,7 +52,7 @@ struct tracker;
 struct tracker *tracker_new(int64_t hold_ns, struct notice_sink sink);
 void tracker_free(struct tracker *tracker);
 
-/* Learn from another observer's EVT_PAST, EVT_PAST_RETURN and EVT_OBSERVER. Other events are ignored. */
+/* Learn from another observer's EVT_PAST, EVT_PROBLEM and EVT_OBSERVER. Other events are ignored. */
 void tracker_inherit(struct tracker *tracker, const struct event *event);
 
 /*

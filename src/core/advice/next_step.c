@@ -466,6 +466,37 @@ static bool fits_disabled(const struct step_region *region)
     return region->disabled > 0;
 }
 
+static bool fits_problem(const struct step_region *region)
+{
+    return region->now->problem.kind != NULL;
+}
+
+static bool fits_critical_problem(const struct step_region *region)
+{
+    return fits_problem(region) && region->now->problem.severity == SEV_CRIT;
+}
+
+/* Mirrors and verdicts suffer from it too, and must not be blamed. */
+static bool fits_service_problem(const struct step_region *region)
+{
+    return fits_problem(region) && (region->now->problem.harms & HARMS_SERVICE) != 0;
+}
+
+static void step_text_problem(const struct step_region *region, struct step_view *out)
+{
+    const struct problem *problem = &region->now->problem;
+    if (problem->remedy[0] != '\0') {
+        SAY(out, problem->remedy);
+    } else {
+        SAY(out, "find the cause: ", problem->text);
+    }
+    COST(out, problem->cause);
+    if ((problem->harms & HARMS_SERVICE) != 0 && problem->moving_helps != TRI_UNKNOWN) {
+        COST(out, problem->cause[0] != '\0' ? "; " : "", "moving to the standby ",
+             problem->moving_helps == TRI_YES ? "would help" : "will not help");
+    }
+}
+
 static bool fits_no_writes(const struct step_region *region)
 {
     return has_alarm(region, ALARM_NO_WRITES);
@@ -716,6 +747,8 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_CRIT, fits_nowhere, step_text_nowhere, OF_DEPLOYMENT},
     {STEP_WATCH, SEV_CRIT, fits_no_quorum, step_text_no_quorum, OF_DEPLOYMENT},
     {STEP_RESTART, SEV_CRIT, fits_disabled, step_text_disabled, 0},
+    {STEP_WATCH, SEV_CRIT, fits_critical_problem, step_text_problem,
+     OF_DEPLOYMENT | CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_CRIT, fits_no_writes, step_text_no_writes, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_CRIT, fits_diverted, step_text_diverted, CAUSED_BY_RUNS},
     {STEP_FLIP, SEV_CRIT, fits_flip_of_no_writes, step_text_flip, 0},
@@ -731,6 +764,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_away, step_text_away, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_WARN, fits_retired, step_text_retired, CAUSED_BY_RUNS},
     {STEP_RESTART, SEV_WARN, fits_keeper, step_text_keeper, 0},
+    {STEP_WATCH, SEV_WARN, fits_service_problem, step_text_problem, OF_DEPLOYMENT | CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_WARN, fits_broken, step_text_broken, 0},
     {STEP_REPAIR_LINK, SEV_WARN, fits_link, step_text_link, 0},
     {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_text_waiting, 0},
@@ -770,6 +804,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_paused, step_text_paused, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_WARN, fits_tailless, step_text_tailless, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_WARN, fits_not_ready, step_text_not_ready, OF_DEPLOYMENT | CAUSED_BY_RUNS},
+    {STEP_WATCH, SEV_WARN, fits_problem, step_text_problem, OF_DEPLOYMENT | CAUSED_BY_RUNS},
     {STEP_NOTHING, SEV_INFO, fits_refused_messages, step_text_refused_messages,
      OF_DEPLOYMENT | CAUSED_BY_RUNS},
     {STEP_MOVE_LEADER, SEV_INFO, fits_move, step_text_move, 0},

@@ -14,6 +14,7 @@
 #include "farshore/core/health/view_moved.h"
 #include "farshore/core/health/witness.h"
 #include "farshore/core/model/strategy.h"
+#include "farshore/core/problems/problem.h"
 #include "farshore/core/views/view_last_check.h"
 #include "farshore/core/views/view_rescue.h"
 #include "farshore/core/views/view_run.h"
@@ -177,6 +178,8 @@ struct situation {
     struct service_view service;
     struct last_check_view check;
     struct link_view congested; /* its `from` is NULL if no link is */
+    /* The worst problem that has no rule of its own; its kind is NULL if there is none. */
+    struct problem problem;
     const char *concern; /* next_step() sets it: the advice's reason, to follow "but"; NULL none */
     uint32_t region_count;
     struct step_region regions[SITUATION_REGIONS];

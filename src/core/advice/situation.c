@@ -968,6 +968,23 @@ static const char *find_awaited(const struct model *model, uint32_t region)
                : NULL;
 }
 
+/* The rules read the states behind the instant kinds themselves, unless only the observer has found one. */
+static void read_problem(const struct model *model, struct situation *out)
+{
+    struct problem_list list;
+    if (model->problem_count == 0) {
+        return;
+    }
+    view_problems(model, &list);
+    for (const struct problem *one = list.at; one < list.at + list.shown; one++) {
+        if ((!one->kind->is_instant || one->is_shared) &&
+            (one->severity == SEV_CRIT || one->remedy[0] != '\0')) {
+            out->problem = *one;
+            return;
+        }
+    }
+}
+
 static void read_situation(const struct model *model, struct situation *out)
 {
     out->model = model;
@@ -1005,6 +1022,7 @@ static void read_situation(const struct model *model, struct situation *out)
     view_service(model, &out->alarms, &out->service);
     view_last_check(model, &out->check);
     (void)view_congested_link(model, &out->congested);
+    read_problem(model, out);
     read_dns(model, out);
     read_runs(model, out);
     read_unfinished(out);

@@ -24,15 +24,13 @@ void hand_over_problems(const struct model *model, const struct event_sink *out)
                                             .remedy = text_unless_empty(problem->remedy),
                                             .region = text_unless_empty(problem->region),
                                             .account = text_unless_empty(problem->account),
-                                            .severity = problem->severity,
+                                            .severity = row->is_found ? problem->severity : SEV_OK,
                                             .moving_helps = problem->moving_helps,
                                             .harms = problem->harms,
                                             .returns = problem->returns,
                                             .for_ns = model->mono_ns - row->since.mono_ns,
                                             .is_total = problem->is_total,
                                             .spares_pager = problem->spares_pager}};
-        if (row->is_found) {
-            out->put(out->context, &event);
-        }
+        out->put(out->context, &event);
     }
 }

@@ -119,6 +119,7 @@ void problems_sweep(struct model *model)
         if (row != NULL) {
             replace_last(row, one);
             row->is_found = true;
+            row->heartbeat_mono_ns = NEVER; /* it will see the end before the next heartbeat does */
         }
     }
     uint32_t kept = 0;

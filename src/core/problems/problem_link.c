@@ -1,13 +1,18 @@
 /*
  * problem_link.c - a link between two regions is congested.
  */
-#include "farshore/core/views/view.h"
+#include "core/model/model_impl.h"
 #include "search.h"
+
+#define MEASURED_NS (30 * NS_PER_S) /* after its start, a process knows of a congestion by then */
 
 static void find_congested(const struct model *model, struct problem_search *search)
 {
     struct link_view link;
     char backlog[DURATION_TEXT_BYTES];
+    if (model_age(model, model->begun_mono_ns) < MEASURED_NS) {
+        problem_doubt(search);
+    }
     if (!view_congested_link(model, &link)) {
         return;
     }

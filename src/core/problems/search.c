@@ -5,11 +5,24 @@
 
 #include <stdarg.h>
 
+#include "farshore/base/array.h"
+
 const struct problem_kind *const problem_kinds[] = {
 #define PROBLEM(name) &problem_##name,
     PROBLEM_LIST
 #undef PROBLEM
         NULL};
+
+_Static_assert(ARRAY_COUNT(problem_kinds) <= 64, "a set of kinds has 64 bits");
+
+uint64_t problem_kind_bit(const struct problem_kind *kind)
+{
+    unsigned position = 0;
+    while (problem_kinds[position] != kind) {
+        position++;
+    }
+    return UINT64_C(1) << position;
+}
 
 const struct problem_kind *problem_kind_of(const char *id)
 {
@@ -74,6 +87,11 @@ struct problem *problem_add(struct problem_search *search, enum severity severit
     return problems_append(search->list, &problem, &search->spare);
 }
 
+void problem_doubt(struct problem_search *search)
+{
+    search->list->in_doubt |= problem_kind_bit(search->kind);
+}
+
 const struct alarms_view *problem_alarms(struct problem_search *search)
 {
     if (!search->has_alarms) {
@@ -96,6 +114,7 @@ void problems_search(const struct model *model, bool is_instant_only, struct pro
 {
     struct problem_search search = {.model = model, .list = out};
     out->shown = out->count = 0;
+    out->in_doubt = 0;
     for (const struct problem_kind *const *kind = problem_kinds; *kind != NULL; kind++) {
         if ((*kind)->is_instant || !is_instant_only) {
             search.kind = *kind;

@@ -11,6 +11,9 @@
 #include "farshore/core/health/view_alarms.h"
 #include "farshore/core/problems/problem_list.h"
 
+/* A webhook.after_ns for states that runs, restarts and returns pass through. */
+#define PROBLEM_PATIENCE_NS (60 * NS_PER_S)
+
 struct problem_search {
     const struct model *model;
     const struct problem_kind *kind; /* whose `find` is running */
@@ -28,6 +31,9 @@ struct problem_search {
  */
 struct problem *problem_add(struct problem_search *search, enum severity severity,
                             const char *subject);
+
+/* The running kind cannot tell whether it has a problem: see problems_are_in_doubt(). */
+void problem_doubt(struct problem_search *search);
 
 /* view_alarms(), which is read once for all kinds. */
 const struct alarms_view *problem_alarms(struct problem_search *search);

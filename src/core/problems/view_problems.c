@@ -31,6 +31,7 @@ static void add_remembered(const struct model *model, struct problem_list *list)
     for (uint32_t i = 0; i < model->problem_count; i++) {
         const struct problem_row *row = &model->problems[i];
         struct problem problem = row->last;
+        problem.outlasts_outage = false; /* a snapshot does not have it */
         if (problem.kind == NULL || is_listed(list, &problem)) {
             continue;
         }
@@ -84,12 +85,21 @@ static bool is_shown(const struct problem *problem)
            (!problem->is_clearing || problem->returns >= RETURNS_OF_FLAPPING);
 }
 
+/* Any outage disturbs the protection. But a dead standby does not explain why applications fail. */
+static bool follows_outage(const struct problem *outage, const struct problem *effect)
+{
+    return effect->kind->is_hidden_by_outage && !effect->outlasts_outage &&
+           ((effect->harms & (HARMS_SERVICE | HARMS_APPLICATION)) == 0 ||
+            (outage->harms & HARMS_SERVICE) != 0 || text_equal(outage->region, effect->region));
+}
+
 static bool explains(const struct problem *cause, const struct problem *effect)
 {
-    if (cause->kind == effect->kind || (cause->is_clearing && !effect->is_clearing)) {
+    if (cause->kind == effect->kind || effect->is_outage ||
+        (cause->is_clearing && !effect->is_clearing)) {
         return false;
     }
-    return (cause->is_outage && effect->kind->is_hidden_by_outage) ||
+    return (cause->is_outage && follows_outage(cause, effect)) ||
            (cause->kind->hides != NULL && cause->kind->hides(cause, effect));
 }
 
@@ -104,7 +114,8 @@ static void hide_effects(struct problem_list *list)
             }
             if (is_shown(effect) && !cause->is_outage) {
                 cause->harms |= effect->harms;
-                if (effect->severity > cause->severity) {
+                if (effect->severity > cause->severity ||
+                    (problem_pages(effect) && !problem_pages(cause))) {
                     cause->severity = effect->severity;
                     cause->spares_pager = effect->spares_pager;
                 }
@@ -114,22 +125,22 @@ static void hide_effects(struct problem_list *list)
     }
 }
 
-static int rank_of(const struct problem *problem)
+static int urgency_of(const struct problem *problem)
 {
-    int position = 0;
-    while (problem_kinds[position] != problem->kind) {
-        position++;
-    }
-    int urgency = (is_shown(problem) ? 2 * (SEV_CRIT + 1) : 0) +
-                  (problem->is_clearing ? 0 : SEV_CRIT + 1) + (int)problem->severity;
-    return position - urgency * UINT8_MAX;
+    return (is_shown(problem) ? 2 * (SEV_CRIT + 1) : 0) +
+           (problem->is_clearing ? 0 : SEV_CRIT + 1) + (int)problem->severity;
 }
 
 static int compare_problems(const void *left, const void *right)
 {
     const struct problem *a = left, *b = right;
-    int order = rank_of(a) - rank_of(b);
-    return order != 0 ? order : strcmp(a->subject, b->subject);
+    if (urgency_of(a) != urgency_of(b)) {
+        return urgency_of(b) - urgency_of(a);
+    }
+    if (a->kind != b->kind) {
+        return problem_kind_bit(a->kind) < problem_kind_bit(b->kind) ? -1 : 1;
+    }
+    return strcmp(a->subject, b->subject);
 }
 
 void view_problems(const struct model *model, struct problem_list *out)
@@ -144,6 +155,11 @@ void view_problems(const struct model *model, struct problem_list *out)
     while (out->shown < out->count && is_shown(&out->at[out->shown])) {
         out->shown++;
     }
+}
+
+bool problems_are_in_doubt(const struct problem_list *list, const struct problem_kind *kind)
+{
+    return (list->in_doubt & problem_kind_bit(kind)) != 0;
 }
 
 const struct problem *problems_worst(const struct problem_list *list, uint32_t harms)
@@ -171,7 +187,7 @@ void problem_print_title(const struct problem *problem, char out[PROBLEM_TEXT_BY
 {
     problem_print(out, PROBLEM_TEXT_BYTES, "%s%s",
                   problem->title[0] != '\0' ? problem->title : problem->text,
-                  problem->is_clearing ? " (comes and goes)" : "");
+                  problem->is_clearing ? " " PROBLEM_COMES_AND_GOES : "");
 }
 
 static void add_sentence(char *out, size_t out_bytes, const char *text)

@@ -174,3 +174,9 @@ const char *view_region_loss(const struct model *model)
     }
     return texts[topology].region_loss;
 }
+
+bool view_shares_quorum(const struct model *model)
+{
+    return model_has_system_account(model) && view_topology(model) != TOPOLOGY_SINGLE_CLUSTER &&
+           !view_has_mixed_domains(model);
+}

@@ -13,6 +13,8 @@
 #ifndef FARSHORE_REPORT_STATUS_SECTION_H
 #define FARSHORE_REPORT_STATUS_SECTION_H
 
+#include "farshore/base/text.h"
+#include "farshore/core/problems/problem_list.h"
 #include "farshore/report/prometheus_out.h"
 #include "farshore/report/status.h"
 #include "report/format/json_model.h"
@@ -32,6 +34,7 @@ struct judgement {
     enum rank rank;
     bool is_blind;       /* an apparent event may be our own link failing */
     int64_t lag_warn_ns; /* a larger mirror lag is a warning */
+    const struct problem_list *problems;
     char why[VIEW_REASON_BYTES * 2];
 };
 
@@ -57,29 +60,30 @@ struct status_section {
 #define STATUS_SECTIONS \
     /*      name      json text metrics judge */ \
     SECTION(summary,   70,  10,    10,   10) \
+    SECTION(problems, 220,  12,   210,   20) \
     SECTION(own_link,  10,   0,     0,   40) \
     SECTION(topology, 170,  15,   170,    0) \
     SECTION(regions,   20,  50,    20,   30) \
     SECTION(verdicts,   0,  60,    70,    0) \
     SECTION(account,   55,  85,     0,   45) \
     SECTION(servers,   30,  80,    30,   90) \
-    SECTION(watchers, 210,  82,   200,  125) \
+    SECTION(watchers, 210,  82,   200,    0) \
     SECTION(links,     40,  90,    40,   60) \
     SECTION(transfer, 190,  95,   190,    0) \
     SECTION(meta,      50, 100,    50,   50) \
     SECTION(survival,   0,   0,     0,  200) \
-    SECTION(quorums,    0, 105,   175,   55) \
+    SECTION(quorums,    0, 105,   175,    0) \
     SECTION(mirrors,   60, 110,    60,  100) \
     SECTION(sources,  167, 113,   167,  107) \
     SECTION(loss,     110,   0,    90,  110) \
     SECTION(inventory,115, 112,    95,  115) \
-    SECTION(alarms,   160, 115,   160,   95) \
-    SECTION(moved,    130,   0,   100,   20) \
+    SECTION(alarms,   160, 115,   160,    0) \
+    SECTION(moved,    130,   0,   100,    0) \
     SECTION(writes,    90,  70,    80,    0) \
     SECTION(next,     100,  30,   110,    0) \
     SECTION(observer, 120,  40,   120,  130) \
     SECTION(runs,     140,  20,   130,    0) \
-    SECTION(dns,      150, 120,   140,   70) \
+    SECTION(dns,      150, 120,   140,    0) \
     SECTION(kube,     180, 125,   180,  120) \
     SECTION(applications, 200, 55, 0,     0) \
     SECTION(overflow,  80, 130,   150,   80)
@@ -97,6 +101,10 @@ void status_raise(struct judgement *out, enum status_exit code, const char *what
 
 /* Raise a warning about an observed event. It outranks UNKNOWN. */
 void status_raise_event(struct judgement *out, const char *what, const char *state);
+
+/* Raise it as the problem demands, unless that is accepted. */
+void status_raise_problem(struct judgement *out, const struct problem *problem);
+bool status_counts_problem(const struct problem_list *list, size_t index);
 
 /* Does a server of the region answer? True for NULL. */
 bool status_region_answers(const struct model *model, const char *name);

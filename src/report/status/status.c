@@ -98,12 +98,15 @@ bool status_region_answers(const struct model *model, const char *name)
     return name == NULL;
 }
 
-static struct judgement evaluate_sections(const struct model *model, int64_t lag_warn_ns)
+static struct judgement evaluate_sections(const struct model *model, int64_t lag_warn_ns,
+                                          struct problem_list *problems)
 {
     struct session_view session;
     const struct status_section *section = NULL;
     view_session(model, &session);
+    view_problems(model, problems);
     struct judgement out = {.code = STATUS_OK,
+                            .problems = problems,
                             .is_blind = session.own_link == VERDICT_BLIND,
                             .lag_warn_ns = lag_warn_ns,
                             .why = "no problems found"};
@@ -116,7 +119,8 @@ static struct judgement evaluate_sections(const struct model *model, int64_t lag
 enum status_exit status_evaluate(const struct model *model, int64_t lag_warn_ns, char *why,
                                  size_t why_bytes)
 {
-    struct judgement result = evaluate_sections(model, lag_warn_ns);
+    struct problem_list problems;
+    struct judgement result = evaluate_sections(model, lag_warn_ns, &problems);
     (void)snprintf(why, why_bytes, "%s", result.why);
     return result.code;
 }
@@ -126,7 +130,8 @@ enum status_exit status_evaluate(const struct model *model, int64_t lag_warn_ns,
 void status_json(const struct model *model, int64_t lag_warn_ns, const char *config_path,
                  struct json_out *out)
 {
-    const struct judgement result = evaluate_sections(model, lag_warn_ns);
+    struct problem_list problems;
+    const struct judgement result = evaluate_sections(model, lag_warn_ns, &problems);
     const struct status_section *section = NULL;
     struct session_view session;
     view_session(model, &session);
@@ -137,19 +142,37 @@ void status_json(const struct model *model, int64_t lag_warn_ns, const char *con
     }
 }
 
-/* The worst problem, then the worst of each other section. */
+static void put_also(const struct judgement *result, const struct judgement *own,
+                     struct strbuf *out)
+{
+    if (own->rank > RANK_OK && !text_equal(own->why, result->why)) {
+        strbuf_printf(out, "also: %s\n", own->why);
+    }
+}
+
+/* The worst reason, the other problems, and then the worst reason of each other section. */
 static void put_problems(const struct model *model, const struct judgement *result,
                          struct strbuf *out)
 {
     static const char *const codes[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
+    const struct problem_list *list = result->problems;
     const struct status_section *section = NULL;
     strbuf_printf(out, "%s: %s\n", codes[result->code], result->why);
-    for (unsigned at = 0;
-         !result->is_blind && (section = next_section(OUTPUT_JUDGE, &at)) != NULL;) {
-        struct judgement own = {.lag_warn_ns = result->lag_warn_ns};
-        section->judge(model, &own);
-        if (own.rank > RANK_OK && !text_equal(own.why, result->why)) {
-            strbuf_printf(out, "also: %s\n", own.why);
+    if (result->is_blind) {
+        return;
+    }
+    for (size_t i = 0; i < list->count; i++) {
+        struct judgement own = {0};
+        if (status_counts_problem(list, i)) {
+            status_raise_problem(&own, &list->at[i]);
+            put_also(result, &own, out);
+        }
+    }
+    for (unsigned at = 0; (section = next_section(OUTPUT_JUDGE, &at)) != NULL;) {
+        struct judgement own = {.lag_warn_ns = result->lag_warn_ns, .problems = list};
+        if (section != &section_problems) {
+            section->judge(model, &own);
+            put_also(result, &own, out);
         }
     }
 }
@@ -157,7 +180,8 @@ static void put_problems(const struct model *model, const struct judgement *resu
 void status_text(const struct model *model, int64_t lag_warn_ns, const char *config_path,
                  bool is_verbose, struct strbuf *out)
 {
-    const struct judgement result = evaluate_sections(model, lag_warn_ns);
+    struct problem_list problems;
+    const struct judgement result = evaluate_sections(model, lag_warn_ns, &problems);
     const struct status_section *section = NULL;
     struct strbuf healthy;
     const struct status_input in = {model, &result, config_path, is_verbose ? NULL : &healthy};
@@ -179,7 +203,8 @@ void status_text(const struct model *model, int64_t lag_warn_ns, const char *con
 
 void status_prometheus(const struct model *model, int64_t lag_warn_ns, struct strbuf *out)
 {
-    const struct judgement result = evaluate_sections(model, lag_warn_ns);
+    struct problem_list problems;
+    const struct judgement result = evaluate_sections(model, lag_warn_ns, &problems);
     const struct status_section *section = NULL;
     for (unsigned at = 0; (section = next_section(OUTPUT_METRICS, &at)) != NULL;) {
         section->metrics(&(struct status_input){model, &result, NULL, NULL}, out);

@@ -218,27 +218,8 @@ static void metrics_alarms(const struct status_input *in, struct strbuf *out)
     metrics_returns(in, out);
 }
 
-static void evaluate_alarms(const struct model *model, struct judgement *out)
-{
-    struct alarms_view alarms;
-    char text[ALARM_TEXT_BYTES];
-    view_alarms(model, &alarms);
-    if (alarms.all == 0) {
-        return;
-    }
-    alarm_print(text, &alarms.first[alarms.worst], alarms.counts[alarms.worst] - 1);
-    if (severity_of_alarm(alarms.worst) == SEV_CRIT) {
-        status_raise(out, STATUS_CRITICAL, text, "");
-    } else if (alarms.worst == ALARM_UNPROTECTED) {
-        status_raise(out, STATUS_WARNING, text, "");
-    } else {
-        status_raise_event(out, text, "");
-    }
-}
-
 const struct status_section section_alarms = {
     .json = json_alarms,
     .text = text_alarms,
     .metrics = metrics_alarms,
-    .judge = evaluate_alarms,
 };

@@ -200,41 +200,8 @@ static void metrics_dns(const struct status_input *in, struct strbuf *out)
     status_metrics(model, target, view_dns_count(model), read_target, out);
 }
 
-static bool is_down(const struct model *model, const char *name)
-{
-    for (size_t i = 0; name != NULL && i < view_regions(model); i++) {
-        struct region_view region;
-        view_region(model, i, &region);
-        if (text_equal(region.name, name)) {
-            return region.verdict == VERDICT_DOWN;
-        }
-    }
-    return false;
-}
-
-static void evaluate_dns(const struct model *model, struct judgement *out)
-{
-    char what[2 * VIEW_REASON_BYTES];
-    for (uint32_t i = 0; i < view_dns_count(model); i++) {
-        struct dns_record_view record;
-        view_dns_record(model, i, &record);
-        bool has_no_writes = record.has_no_writes == TRI_YES;
-        const char *region = record.region == NULL && has_no_writes ? record.to : record.region;
-        snprintf(what, sizeof(what), "DNS %.70s%s%.40s%s", record.name,
-                 region != NULL ? " points to " : "", region != NULL ? region : "",
-                 has_no_writes                        ? ", which accepts no writes"
-                 : is_down(model, region)             ? ", which is DOWN"
-                 : record.is_detour && region != NULL ? ", the standby; writes cross the gateway"
-                 : record.is_unpinned                 ? " only while a health check fails"
-                                                      : "");
-        status_raise(out, exit_codes[record.severity], what,
-                     region != NULL ? "" : name_of(&names_dns_verdict, record.verdict));
-    }
-}
-
 const struct status_section section_dns = {
     .json = json_dns,
     .text = text_dns,
     .metrics = metrics_dns,
-    .judge = evaluate_dns,
 };

@@ -107,37 +107,7 @@ static void metrics_moved(const struct status_input *in, struct strbuf *out)
     }
 }
 
-/* Reports a region whose streams were failed over or fenced, even if it was never down. */
-static void evaluate_moved(const struct model *model, struct judgement *out)
-{
-    static const char *const words[] = {
-        [MOVED_NOTHING] = "",
-        [MOVED_AWAY] = "",
-        [MOVED_UNREPORTED] = "is back after a failover, keep clients away:",
-        [MOVED_SPLIT] = "still has subjects that were failed over:",
-        [MOVED_UNSERVED] = "is fenced, and writes to its streams are failing:",
-        [MOVED_FENCED] = "is up, and has fenced streams:",
-        [MOVED_STALE] = "still serves deleted streams, keep clients away:",
-    };
-    char what[VIEW_REASON_BYTES];
-    struct moved_problem moved;
-    view_moved_problem(model, &moved);
-    if (moved.region != NULL) {
-        snprintf(what, sizeof(what), "%.60s %s", moved.region, words[moved.state]);
-        status_raise(out, moved.severity == SEV_CRIT ? STATUS_CRITICAL : STATUS_WARNING, what,
-                     moved_label(moved.state));
-    }
-    struct alarms_view alarms;
-    struct service_view service;
-    view_alarms(model, &alarms);
-    view_service(model, &alarms, &service);
-    if (service.left_behind > 0) {
-        status_raise(out, STATUS_CRITICAL, "still down after the failover:", service.names);
-    }
-}
-
 const struct status_section section_moved = {
     .json = json_moved,
     .metrics = metrics_moved,
-    .judge = evaluate_moved,
 };

@@ -403,46 +403,14 @@ static void metrics_regions(const struct status_input *in, struct strbuf *out)
     status_metrics(model, region_metrics, view_regions(model), read_region, out);
 }
 
-static enum status_exit exit_of_verdict(enum verdict verdict)
-{
-    switch (verdict) {
-    case VERDICT_OK:
-    case VERDICT_RETIRED:
-        return STATUS_OK;
-    case VERDICT_DEGRADED:
-    case VERDICT_SUSPECT:
-        return STATUS_WARNING;
-    case VERDICT_FLAPPING:
-    case VERDICT_PARTITION:
-    case VERDICT_UNREACHABLE:
-    case VERDICT_DOWN:
-        return STATUS_CRITICAL;
-    case VERDICT_BLIND:
-    case VERDICT_UNKNOWN:
-        return STATUS_UNKNOWN;
-    }
-    return STATUS_UNKNOWN;
-}
-
 static void evaluate_regions(const struct model *model, struct judgement *out)
 {
-    char what[VIEW_REASON_BYTES];
-    size_t answering = 0;
     for (size_t i = 0; i < view_regions(model); i++) {
-        struct region_view region;
-        view_region(model, i, &region);
-        answering += view_region_responds(model, i) ? 1 : 0;
-        snprintf(what, sizeof(what), "region %s", region.name);
-        if (region.verdict == VERDICT_SUSPECT) {
-            status_raise_event(out, what, name_of(&names_verdict, region.verdict));
-        } else {
-            status_raise(out, exit_of_verdict(region.verdict), what,
-                         name_of(&names_verdict, region.verdict));
+        if (view_region_responds(model, i)) {
+            return;
         }
     }
-    if (answering == 0) {
-        status_raise(out, STATUS_UNKNOWN, "no configured region responds", "");
-    }
+    status_raise(out, STATUS_UNKNOWN, "no configured region responds", "");
 }
 
 const struct status_section section_regions = {

@@ -216,7 +216,7 @@ static void evaluate_links(const struct model *model, struct judgement *out)
     for (size_t i = 0; i < view_links(model); i++) {
         struct link_view link;
         view_link(model, i, &link);
-        if (link_severity(&link) >= SEV_WARN) {
+        if (severity_of_link(link.state) >= SEV_WARN) {
             snprintf(what, sizeof(what), "link %s->%s", link.from, link.to);
             status_raise(out, STATUS_WARNING, what, link_label(&link));
         } else if (link.state == LINK_UP && link.is_congested == TRI_UNKNOWN &&
@@ -384,37 +384,19 @@ static bool has_jetstream(const struct model *model)
     return false;
 }
 
-static bool shares_quorum(const struct model *model)
-{
-    return view_has_system_account(model) && view_topology(model) != TOPOLOGY_SINGLE_CLUSTER &&
-           !view_has_mixed_domains(model);
-}
-
 static void evaluate_meta(const struct model *model, struct judgement *out)
 {
     struct meta_view meta;
     char what[VIEW_REASON_BYTES];
-    struct rescue_view rescue;
     view_meta(model, &meta);
-    view_rescue(model, &rescue);
-    if (meta.has_quorum == TRI_NO) {
-        status_raise(out, STATUS_CRITICAL, "JetStream quorum lost", "");
-    } else if (rescue.is_alarm) {
-        char end[RESCUE_TIME_BYTES];
-        status_raise(out, STATUS_CRITICAL, "JetStream quorum ends", rescue_print_end(end, &rescue));
-    } else if (meta.has_quorum == TRI_UNKNOWN && has_jetstream(model) && !meta.is_absent) {
+    if (meta.has_quorum == TRI_UNKNOWN && has_jetstream(model) && !meta.is_absent) {
         status_raise(out, STATUS_UNKNOWN, "JetStream quorum unknown", "");
     }
     if (view_has_mixed_domains(model)) {
         bool is_refused = view_topology_refusal(model) != NULL;
         status_raise(out, is_refused ? STATUS_CRITICAL : STATUS_WARNING, MIXED_DOMAINS_CAUSE, "");
     }
-    if (meta.alive.trust == TRUST_OK && meta.alive.number < meta.size.number) {
-        snprintf(what, sizeof(what), "%lld of %lld JetStream peers do not respond",
-                 (long long)(meta.size.number - meta.alive.number), (long long)meta.size.number);
-        status_raise(out, STATUS_WARNING, what, "");
-    }
-    for (size_t i = 0; i < view_regions(model) && shares_quorum(model); i++) {
+    for (size_t i = 0; i < view_regions(model) && view_shares_quorum(model); i++) {
         struct region_view region;
         view_region(model, i, &region);
         if (view_meta_survives(model, i) == TRI_UNKNOWN && meta.has_quorum == TRI_YES) {
@@ -431,25 +413,12 @@ const struct status_section section_meta = {
     .judge = evaluate_meta,
 };
 
-/* Two regions have this warning until they are accepted, so it is evaluated last, and hides no other. */
 static void evaluate_survival(const struct model *model, struct judgement *out)
 {
-    char what[VIEW_REASON_BYTES];
-    struct judgement of_meta = {.code = STATUS_OK};
-    evaluate_meta(model, &of_meta);
-    if (of_meta.code != STATUS_OK) {
-        return; /* that names the cause */
-    }
-    if (two_regions_are_accepted(model)) {
-        return;
-    }
-    for (size_t i = 0; i < view_regions(model) && shares_quorum(model); i++) {
-        struct region_view region;
-        view_region(model, i, &region);
-        if (view_meta_survives(model, i) == TRI_NO) {
-            snprintf(what, sizeof(what), "quorum would not survive the loss of %s", region.name);
-            status_raise(out, STATUS_WARNING, what, "");
-        }
+    const struct problem *problem = problems_find(out->problems, &problem_survival);
+    (void)model;
+    if (problem != NULL) {
+        status_raise_problem(out, problem);
     }
 }
 

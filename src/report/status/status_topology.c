@@ -217,19 +217,6 @@ static void metrics_quorums(const struct status_input *in, struct strbuf *out)
     }
 }
 
-static void evaluate_quorums(const struct model *model, struct judgement *out)
-{
-    struct stretch_view stretch;
-    view_stretch(model, &stretch);
-    if (stretch.severity != SEV_OK) {
-        status_raise(out,
-                     stretch.severity == SEV_CRIT   ? STATUS_CRITICAL
-                     : stretch.severity == SEV_WARN ? STATUS_WARNING
-                                                    : STATUS_UNKNOWN,
-                     stretch.trouble, "");
-    }
-}
-
 const struct status_section section_topology = {
     .json = json_topology,
     .text = text_topology,
@@ -239,5 +226,4 @@ const struct status_section section_topology = {
 const struct status_section section_quorums = {
     .text = text_quorums,
     .metrics = metrics_quorums,
-    .judge = evaluate_quorums,
 };

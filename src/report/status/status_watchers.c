@@ -137,17 +137,8 @@ static void metrics_watchers(const struct status_input *in, struct strbuf *out)
     status_metrics(in->model, watcher_metrics, view_servers(in->model), read_watcher, out);
 }
 
-static void evaluate_watchers(const struct model *model, struct judgement *out)
-{
-    char warning[WATCHER_WARNING_BYTES];
-    if (view_watcher_warning(model, warning)) {
-        status_raise(out, STATUS_WARNING, warning, "");
-    }
-}
-
 const struct status_section section_watchers = {
     .json = json_watchers,
     .text = text_watchers,
     .metrics = metrics_watchers,
-    .judge = evaluate_watchers,
 };

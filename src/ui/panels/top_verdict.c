@@ -4,6 +4,7 @@
  * Why:   it is the line that is read first and the last one to go.
  * How:   one bar in the colour of the worst thing on it. The worst condition comes first and stays;
  *        the other parts are shortened and dropped by rank.
+ *        Regions and the failover have clauses of their own, and every other problem is one part.
  * Rules: a pure function of struct top_facts. A BLIND connection comes before everything else, and a
  *        split brain before any verdict. An outage is only a warning once a failover has covered it.
  * See:   tests/unit/ui/widgets/test_evidence.c
@@ -18,11 +19,9 @@
 #include "farshore/base/text.h"
 
 #include "ui/advice/sentence_fit.h"
-#include "ui/widgets/dns.h"
 #include "ui/widgets/screen.h"
 
 #define PARTS_MOST 16
-#define NAME_BRIEF_COLS 18
 #define OTHERS_MOST 3
 #define GAP 5
 #define GAP_LEAST 2
@@ -130,6 +129,7 @@ static bool is_outage_covered(const struct top_facts *facts)
 {
     const struct outage_view *outage = &facts->outage;
     const struct incident_view *incident = &facts->incident;
+    const struct problem *mirrors = problems_find(&facts->problems, &problem_mirrors);
     enum verdict verdict = facts->troubled[0].verdict;
     enum stage_state applications = incident->stages[STAGE_APPLICATIONS].state;
     bool has_recovered = incident->stages[STAGE_FAILED_OVER].state == STAGE_DONE &&
@@ -140,7 +140,7 @@ static bool is_outage_covered(const struct top_facts *facts)
            (has_recovered || facts->has_just_failed_over) && outage->failed_over_to != NULL &&
            outage->failing_over_to == NULL && !outage->is_partial && outage->service.down == 0 &&
            !facts->dns.has_no_writes && facts->dns.severity != SEV_CRIT &&
-           facts->mirror_severity != SEV_CRIT;
+           (mirrors == NULL || mirrors->severity != SEV_CRIT);
 }
 
 static void add_worst_region(const struct top_facts *facts, struct headline *out)
@@ -193,57 +193,6 @@ static void add_other_regions(const struct top_facts *facts, struct headline *ou
     }
     (void)snprintf(brief, sizeof(brief), "+%zu more", others);
     segment_set_brief(part, RANK_OTHER, brief);
-}
-
-static bool is_harm(enum alarm_kind kind)
-{
-    return alarm_is_of_return(kind) || severity_of_alarm(kind) == SEV_CRIT;
-}
-
-/* Alarms of one kind, and no other trouble: even the brief form names a stream. */
-static void add_only_harm(const struct alarms_view *alarms, enum alarm_kind kind,
-                          struct headline *out)
-{
-    char text[ALARM_TEXT_BYTES], name[NAME_FIT_BYTES];
-    struct alarms_view shortened = *alarms;
-
-    alarms_print_brief(text, alarms, kind);
-    struct segment *part = add(out, severity_of_alarm(kind), RANK_STAYS, "%s", text);
-    shortened.first[kind].stream =
-        name_in_cols(out->area, alarms->first[kind].stream, NULL, NAME_BRIEF_COLS, name);
-    alarms_print_brief(text, &shortened, kind);
-    segment_set_brief(part, RANK_OTHER, text);
-    if (kind == ALARM_UNSURE) { /* its name does not explain it, and NEXT is about the failback */
-        segment_set_brief(add(out, SEV_OK, RANK_SIGNALS,
-                              "writes during the return may be missing: see its details"),
-                          RANK_BRIEF, "see its details");
-    }
-}
-
-/* Each kind has its own remedy, so the worst one must not hide the others. */
-static void add_harm(const struct top_facts *facts, struct headline *out)
-{
-    const struct alarms_view *alarms = &facts->alarms;
-    char text[ALARM_TEXT_BYTES];
-    int kinds = 0;
-
-    for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
-        kinds += alarms->counts[kind] > 0 && is_harm(kind) ? 1 : 0;
-    }
-    for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
-        enum severity severity = severity_of_alarm(kind);
-        if (alarms->counts[kind] == 0 || !is_harm(kind)) {
-            continue;
-        }
-        if (kinds == 1 && out->count == 0 && facts->mirrors == 0) {
-            add_only_harm(alarms, kind, out);
-            return;
-        }
-        alarms_print_brief(text, alarms, kind);
-        segment_set_brief(
-            add(out, severity, severity == SEV_CRIT ? RANK_URGENT : RANK_LOSS, "%s", text),
-            kind == alarms->worst ? RANK_OTHER : RANK_DETAIL, alarm_label(kind));
-    }
 }
 
 /* Where the streams are, or are going. */
@@ -300,31 +249,55 @@ static void add_at_risk(const struct top_facts *facts, struct headline *out)
     }
 }
 
-/* A gateway to a silent region drains nothing either, but then the verdict is the news. */
-static void add_congestion(const struct top_facts *facts, struct headline *out)
+/* The first part is shortened last, and then never dropped. */
+static void add_problem(const struct problem *problem, struct headline *out)
 {
-    const struct link_view *link = &facts->congested;
-    char backlog[VALUE_TEXT_BYTES];
+    bool is_first = out->count == 0;
+    bool is_urgent = problem->severity == SEV_CRIT || (problem->harms & HARMS_SERVICE) != 0;
+    char text[PROBLEM_TEXT_BYTES], clock[DURATION_TEXT_BYTES];
 
-    if (link->from == NULL ||
-        (facts->trouble > 0 && facts->troubled[0].verdict > VERDICT_DEGRADED)) {
-        return;
+    problem_print_title(problem, text);
+    segment_set_brief(add(out, problem->severity, is_urgent ? RANK_URGENT : RANK_LOSS, "%s", text),
+                      is_first || is_urgent ? RANK_OTHER : RANK_DETAIL,
+                      is_first || problem->harms != HARMS_APPLICATION ? problem->brief
+                                                                      : problem->state);
+    if (is_first && problem->hurts[0] != '\0' && (problem->harms & HARMS_SERVICE) != 0) {
+        (void)duration_print_clock(clock, problem->for_ns);
+        (void)add(out, SEV_OK, RANK_SIGNALS, "%s for %s", problem->hurts, clock);
     }
-    (void)value_text(backlog, FORM_LAG, &link->backlog_ns);
-    segment_set_brief(add(out, SEV_WARN, RANK_URGENT, "link %s -> %s is CONGESTED, backlog %s",
-                          link->from, link->to, backlog),
-                      RANK_BRIEF, "link CONGESTED");
+    if (is_first && (problem->harms & HARMS_SERVICE) != 0 && problem->moving_helps == TRI_NO) {
+        (void)add(out, SEV_OK, RANK_IMPACT, "moving will not help");
+    }
+    /* Its name does not explain it, and NEXT is about the failback. */
+    if (is_first && problem->kind == &problem_writes_unknown) {
+        segment_set_brief(add(out, SEV_OK, RANK_SIGNALS,
+                              "writes during the return may be missing: see its details"),
+                          RANK_BRIEF, "see its details");
+    }
 }
 
-/* After a failover, the streams that are still down matter more than all that have moved. */
-static void add_left_behind(const struct service_view *service, struct headline *out)
+/* Has it a clause of its own, here or on the quorum's line? */
+static bool is_said_elsewhere(const struct top_facts *facts, const struct problem *problem)
 {
-    char brief[SEGMENT_BYTES];
+    const struct problem_kind *kind = problem->kind;
 
-    (void)snprintf(brief, sizeof(brief), "%u stream%s down", service->down,
-                   service->down == 1 ? "" : "s");
-    segment_set_brief(add(out, SEV_CRIT, RANK_HEAD_BRIEF, "still down: %s", service->names),
-                      RANK_URGENT, brief);
+    return (kind == &problem_region && !problem->is_clearing) || kind == &problem_old_region ||
+           kind == &problem_quorum || kind == &problem_survival ||
+           (kind == &problem_unprotected && facts->outage.is_unprotected);
+}
+
+/* Those that hurt applications precede the state of a failover, and the others follow it. */
+static void add_problems(const struct top_facts *facts, bool is_urgent, struct headline *out)
+{
+    const struct problem_list *list = &facts->problems;
+
+    for (const struct problem *one = list->at; one < list->at + list->shown; one++) {
+        bool hurts =
+            one->severity == SEV_CRIT || (one->harms & (HARMS_SERVICE | HARMS_APPLICATION)) != 0;
+        if (hurts == is_urgent && !is_said_elsewhere(facts, one)) {
+            add_problem(one, out);
+        }
+    }
 }
 
 /* What fails, where the streams are now, and what a failover would lose. */
@@ -333,30 +306,13 @@ static void add_impact(const struct top_facts *facts, struct headline *out)
     const struct outage_view *outage = &facts->outage;
     bool has_left_behind = outage->service.left_behind > 0 && outage->failing_over_to == NULL;
 
+    /* Even as an effect, because it decides whether a failover can begin. */
     if (facts->meta.has_quorum == TRI_NO) {
         segment_set_brief(add(out, SEV_CRIT, RANK_URGENT, "JetStream has NO QUORUM"), RANK_BRIEF,
                           "NO QUORUM");
-    } else if (facts->rescue.is_alarm) {
-        char end[RESCUE_TIME_BYTES];
-        (void)add(out, SEV_CRIT, RANK_URGENT, "QUORUM ENDS %s",
-                  rescue_print_end(end, &facts->rescue));
     }
-    if (has_left_behind) {
-        add_left_behind(&outage->service, out);
-    }
-    add_harm(facts, out);
-    if (facts->acting.failed_step != NULL) {
-        segment_set_brief(
-            add(out, SEV_CRIT, RANK_URGENT, "step %s FAILED", facts->acting.failed_step),
-            RANK_BRIEF, "a step FAILED");
-    }
-    add_congestion(facts, out);
-    uint32_t unfinished = facts->alarms.counts[ALARM_UNFINISHED];
-    if (unfinished > 0) {
-        segment_set_brief(add(out, SEV_CRIT, RANK_IMPACT, "%u stream%s UNFINISHED", unfinished,
-                              unfinished == 1 ? "" : "s"),
-                          RANK_DETAIL, "UNFINISHED");
-    } else {
+    add_problems(facts, true, out);
+    if (facts->alarms.counts[ALARM_UNFINISHED] == 0) {
         add_failover(outage, out);
     }
     if (!has_left_behind && outage->service.in_outage > 0) {
@@ -369,58 +325,6 @@ static void add_impact(const struct top_facts *facts, struct headline *out)
     /* During a failover, the figure above covers the promoted streams and all others. */
     if (facts->has_loss && (outage->failing_over_to == NULL || outage->stranded_in == NULL)) {
         add_at_risk(facts, out);
-    }
-}
-
-static void add_mirrors(const struct top_facts *facts, struct headline *out)
-{
-    (void)add(out, facts->mirror_severity, RANK_LOSS, "%zu %s %s", facts->mirrors,
-              facts->mirrors == 1 ? "mirror is" : "mirrors are",
-              name_of(&names_mirror_state, facts->mirror_state));
-}
-
-/* All regions are OK, but maybe not DNS, the mirrors, the standby cluster, or servers that never responded. */
-static void add_warnings(const struct top_facts *facts, enum severity wanted, struct headline *out)
-{
-    const struct meta_view *meta = &facts->meta;
-    char text[ALARM_TEXT_BYTES];
-
-    if (dns_error_text(&facts->dns, text, sizeof(text)) == wanted) {
-        (void)add(out, wanted, RANK_URGENT, "%s", text);
-    }
-    if (facts->mirrors > 0 && facts->mirror_severity == wanted) {
-        add_mirrors(facts, out);
-    }
-    const struct kube_overview *kube = facts->kube;
-    if (wanted == SEV_WARN && kube != NULL && kube->name[KUBE_STANDBY] != NULL &&
-        (kube->readiness == KUBE_STANDBY_NOT_READY || kube->readiness == KUBE_STANDBY_AT_RISK)) {
-        const char *word = name_of(&names_kube_readiness, kube->readiness);
-        (void)snprintf(text, sizeof(text), "standby %s", word);
-        segment_set_brief(
-            add(out, wanted, RANK_URGENT, "Kubernetes in %s is %s", kube->name[KUBE_STANDBY], word),
-            RANK_OTHER, text);
-    }
-    alarms_print_brief(text, &facts->alarms, facts->alarms.worst);
-    /* The headline has said so already, or a run's interim copies cause it. */
-    bool is_known = facts->alarms.worst == ALARM_UNFINISHED ||
-                    (facts->alarms.worst == ALARM_UNPROTECTED &&
-                     (facts->outage.is_unprotected || facts->acting.is_acting));
-    if (wanted == SEV_WARN && text[0] != '\0' && !is_harm(facts->alarms.worst) && !is_known) {
-        segment_set_brief(add(out, wanted, RANK_URGENT, "stream alarm: %s", text), RANK_OTHER,
-                          alarm_label(facts->alarms.worst));
-    }
-    if (wanted == SEV_WARN && (facts->check.is_stop || facts->check.is_overdue) &&
-        !facts->acting.is_acting) {
-        segment_set_brief(add(out, wanted, RANK_LOSS, "%s", facts->check.text), RANK_OTHER,
-                          facts->check.is_stop ? "failover NOT READY" : "check paused");
-    }
-    if (wanted == SEV_WARN && meta->silent > 0) {
-        (void)add(out, wanted, RANK_LOSS, "%lld of %lld JetStream servers not responding",
-                  (long long)meta->silent, (long long)meta->size.number);
-    }
-    if (wanted == SEV_WARN && facts->watchers[0] != '\0') {
-        segment_set_brief(add(out, wanted, RANK_LOSS, "%s", facts->watchers), RANK_OTHER,
-                          "watcher down");
     }
 }
 
@@ -442,14 +346,14 @@ static void add_healthy_time(const struct top_facts *facts, struct headline *out
 
 static void add_all_ok(const struct top_facts *facts, struct headline *out)
 {
-    for (int severity = SEV_CRIT; severity > SEV_INFO; severity--) {
-        add_warnings(facts, (enum severity)severity, out);
-    }
     if (facts->retired != NULL) {
         (void)add(out, SEV_WARN, RANK_STAYS, "%s is RETIRED", facts->retired);
     }
-    bool is_misleading = facts->congested.from != NULL || facts->acting.failed_step != NULL ||
-                         facts->alarms.counts[ALARM_NO_WRITES] > 0;
+    const struct problem_list *problems = &facts->problems;
+    bool is_misleading = problems_worst(problems, HARMS_SERVICE) != NULL ||
+                         problems_find(problems, &problem_link_congested) != NULL ||
+                         problems_find(problems, &problem_step_failed) != NULL ||
+                         (problems->shown > 0 && problems->at[0].kind == &problem_region);
     if (facts->moved.region != NULL || facts->retired != NULL || is_misleading) {
         return;
     }
@@ -468,6 +372,14 @@ static void add_all_ok(const struct top_facts *facts, struct headline *out)
     }
 }
 
+/* True if other problems explain every region that is not OK. */
+static bool are_regions_explained(const struct problem_list *list)
+{
+    const struct problem *worst = problems_find(list, &problem_region);
+
+    return worst != NULL && worst->hidden_by != NULL;
+}
+
 static void compose(const struct top_facts *facts, struct headline *out)
 {
     if (facts->own_link == VERDICT_BLIND) {
@@ -483,15 +395,14 @@ static void compose(const struct top_facts *facts, struct headline *out)
     if (facts->moved.severity == SEV_CRIT || (facts->moved.region != NULL && facts->trouble == 0)) {
         add_moved(&facts->moved, facts->outage.is_gated, out);
     }
-    if (facts->trouble > 0) {
+    if (facts->trouble > 0 && !are_regions_explained(&facts->problems)) {
         add_worst_region(facts, out);
         add_other_regions(facts, out);
     }
     add_impact(facts, out);
+    add_problems(facts, false, out);
     if (facts->trouble == 0) {
         add_all_ok(facts, out);
-    } else if (out->severity < SEV_CRIT) {
-        add_warnings(facts, SEV_CRIT, out); /* a region's trouble must not calm the headline */
     }
 }
 
@@ -546,12 +457,11 @@ enum severity top_verdict_severity(const struct top_facts *facts, const struct a
     return headline.severity;
 }
 
-void top_verdict_centre(const struct top_facts *facts, const struct area *area,
-                        enum theme_role role)
+void top_verdict_centre(const struct top_facts *facts, const struct area *area)
 {
     struct headline headline = {.area = area, .severity = SEV_OK};
     struct line line = line_begin(area, 0);
 
     compose(facts, &headline);
-    put_parts(&headline, &line, role, true);
+    put_parts(&headline, &line, headline_role(headline.severity), true);
 }

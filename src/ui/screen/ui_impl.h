@@ -28,8 +28,9 @@ struct ui_origin {
 struct ui_bell {
     enum verdict verdicts[UI_BELL_REGIONS];
     bool has_verdict[UI_BELL_REGIONS];
-    bool has_moved_alarm, is_critical, has_lasted, needs_approval, is_other_halted, has_failed_step;
-    int64_t own_end_at_ns, critical_mono_ns;
+    uint64_t critical_kinds; /* of the problems that have rung */
+    bool needs_approval, is_other_halted;
+    int64_t own_end_at_ns;
     bool is_due;
     int64_t quiet_until_mono_ns;
 };

@@ -42,10 +42,10 @@ void linefile_problem(struct linefile *file, const char *format, ...)
     }
     if (problems->count < PROBLEMS_KEPT) {
         out = problems->text[problems->count];
-        used = snprintf(out, PROBLEM_TEXT_BYTES, "%s:%zu: ", file->name, file->line);
-        if (used >= 0 && used < PROBLEM_TEXT_BYTES) {
+        used = snprintf(out, UI_PROBLEM_TEXT_BYTES, "%s:%zu: ", file->name, file->line);
+        if (used >= 0 && used < UI_PROBLEM_TEXT_BYTES) {
             va_start(arguments, format);
-            (void)vsnprintf(out + used, PROBLEM_TEXT_BYTES - (size_t)used, format, arguments);
+            (void)vsnprintf(out + used, UI_PROBLEM_TEXT_BYTES - (size_t)used, format, arguments);
             va_end(arguments);
         }
     }

@@ -75,7 +75,7 @@ void wall_notice_read(const struct wall *wall, struct wall_text *out);
 /* The window's title. */
 void wall_title(const struct model *model, char *out, size_t out_bytes);
 
-/* wall_service.c: are we serving? Its severity is never below that of the console's headline. */
+/* wall_service.c: are we serving? */
 void wall_service_read(const struct screen *screen, const struct wall_facts *facts,
                        struct wall_answer *out);
 

@@ -128,6 +128,7 @@ void wall_notice_read(const struct wall *wall, struct wall_text *out)
     const struct wall_facts *facts = &wall->facts;
     const struct alarms_view *alarms = &facts->top.alarms;
     const struct observer_view *observer = &facts->observer;
+    const struct problem *watchers = problems_find(&facts->top.problems, &problem_watchers);
     char text[ALARM_TEXT_BYTES];
     /* The answer about protection covers that alarm. */
     bool has_alarm = alarms->all > 0 && alarms->worst != ALARM_UNPROTECTED;
@@ -141,8 +142,8 @@ void wall_notice_read(const struct wall *wall, struct wall_text *out)
         wall_text_add(out, role_of_severity(severity_of_alarm(alarms->worst)), 0, "%s", text);
         alarms_print_brief(text, alarms, alarms->worst);
         wall_text_brief(out, "%s", text);
-    } else if (facts->has_data && facts->top.watchers[0] != '\0') {
-        wall_text_add(out, ROLE_WARN, 0, "%s", facts->top.watchers);
+    } else if (facts->has_data && watchers != NULL) {
+        wall_text_add(out, ROLE_WARN, 0, "%s", watchers->text);
     } else if (text[0] != '\0') {
         wall_text_add(out, ROLE_WARN, 0, "%s", text + strspn(text, "! "));
     } else if (wall_cannot_read_observer(facts)) {

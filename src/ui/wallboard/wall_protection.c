@@ -5,7 +5,7 @@
  * How:   the rules are tried in order, and the first that applies gives the answer.
  * Rules: PROTECTED needs a bounded loss, and a standby that responds and has nothing against it, and
  *        no STOP in the observer's last check.
- *        The figures are those of the console's headline.
+ *        Each word has one colour. The figures are those of the console's headline.
  * See:   tests/unit/ui/wallboard/test_wall.c
  */
 #include <stdio.h>
@@ -58,8 +58,7 @@ static void add_loss(const struct protection_ctx *ctx, const char *label)
 }
 
 /* The sign has the messages that are proved missing, if any, and takes the place of the figure's label. */
-static bool answer_at_risk(const struct protection_ctx *ctx, enum severity severity,
-                           int64_t missing)
+static bool answer_at_risk(const struct protection_ctx *ctx, int64_t missing)
 {
     char number[NUMBER_TEXT_BYTES];
 
@@ -67,7 +66,7 @@ static bool answer_at_risk(const struct protection_ctx *ctx, enum severity sever
         (void)number_print_grouped(number, missing);
         (void)snprintf(ctx->out->sign, sizeof(ctx->out->sign), "%s AT RISK", number);
     }
-    return answer(ctx, severity > SEV_WARN ? severity : SEV_WARN, "AT RISK");
+    return answer(ctx, SEV_WARN, "AT RISK");
 }
 
 /* -1 if the number would leave out a stream. */
@@ -102,7 +101,7 @@ static bool is_failing_over(const struct protection_ctx *ctx)
     wall_text_add(&ctx->out->text, ROLE_TEXT, 1,
                   "these messages had not reached %s when the outage began",
                   outage->failing_over_to);
-    return answer_at_risk(ctx, SEV_CRIT, outage->stranded.low);
+    return answer_at_risk(ctx, outage->stranded.low);
 }
 
 static bool has_failed_over(const struct protection_ctx *ctx)
@@ -174,7 +173,7 @@ static bool is_stretched(const struct protection_ctx *ctx)
                   : stretch->trouble[0] != '\0' ? stretch->trouble
                                                 : "the streams survive the loss of any one region");
     return is_unknown                      ? answer(ctx, SEV_UNKNOWN, "UNKNOWN")
-           : stretch->severity >= SEV_WARN ? answer_at_risk(ctx, stretch->severity, -1)
+           : stretch->severity >= SEV_WARN ? answer_at_risk(ctx, -1)
                                            : is_not_ready(ctx) || answer(ctx, SEV_OK, "PROTECTED");
 }
 
@@ -189,7 +188,8 @@ static bool is_standby_lost(const struct protection_ctx *ctx)
     if (standby->view.verdict == VERDICT_DOWN || standby->view.verdict == VERDICT_RETIRED) {
         wall_text_add(&ctx->out->text, ROLE_TEXT, 0, "the standby %s is %s", standby->view.name,
                       standby->state);
-        return answer(ctx, standby->severity == SEV_CRIT ? SEV_CRIT : SEV_WARN, "UNPROTECTED");
+        return standby->severity == SEV_CRIT ? answer(ctx, SEV_CRIT, "NO STANDBY")
+                                             : answer(ctx, SEV_WARN, "UNPROTECTED");
     }
     if (standby->has_responded) {
         return false;
@@ -221,13 +221,14 @@ static bool is_origin_lost(const struct protection_ctx *ctx)
     add_loss(ctx, "");
     add_stranded(ctx);
     wall_text_add(&ctx->out->text, ROLE_TEXT, 1, "a failover leaves these messages behind");
-    return answer_at_risk(ctx, region_alarm(&ctx->facts->top.troubled[0]), proved_missing(ctx));
+    return answer_at_risk(ctx, proved_missing(ctx));
 }
 
 static bool are_streams_unhealthy(const struct protection_ctx *ctx)
 {
     const struct top_facts *top = &ctx->facts->top;
     const struct mirror_rows *rows = ctx->screen->mirrors;
+    const struct problem *mirrors = problems_find(&top->problems, &problem_mirrors);
     uint32_t unprotected = top->alarms.counts[ALARM_UNPROTECTED];
     enum severity severity = ctx->loss.bare > 0 || unprotected > 0 ? SEV_WARN
                              : proved_missing(ctx) < 0             ? SEV_UNKNOWN
@@ -241,17 +242,15 @@ static bool are_streams_unhealthy(const struct protection_ctx *ctx)
             severity = row->severity;
         }
     }
-    if (top->mirrors > 0 && top->mirror_severity > severity) {
-        severity = top->mirror_severity;
+    if (mirrors != NULL && mirrors->severity > severity) {
+        severity = mirrors->severity;
     }
     if (severity < SEV_UNKNOWN) {
         return false;
     }
     add_loss(ctx, severity == SEV_UNKNOWN ? AT_RISK_LABEL : "");
-    if (top->mirrors > 0) {
-        wall_text_add(&ctx->out->text, ROLE_TEXT, 1, "%zu of %zu mirrors %s %s", top->mirrors,
-                      rows->mirrors, top->mirrors == 1 ? "is" : "are",
-                      name_of(&names_mirror_state, top->mirror_state));
+    if (mirrors != NULL) {
+        wall_text_add(&ctx->out->text, ROLE_TEXT, 1, "%s", mirrors->text);
     }
     if (unprotected > 0) {
         wall_text_add(&ctx->out->text, ROLE_TEXT, 1, "%u stream%s all copies in one region",
@@ -259,7 +258,7 @@ static bool are_streams_unhealthy(const struct protection_ctx *ctx)
     }
     return severity == SEV_UNKNOWN
                ? answer(ctx, SEV_UNKNOWN, "UNKNOWN")
-               : answer_at_risk(ctx, severity, unprotected == 0 ? proved_missing(ctx) : -1);
+               : answer_at_risk(ctx, unprotected == 0 ? proved_missing(ctx) : -1);
 }
 
 /* The copies are current, but a failover to them would fail. */
@@ -270,15 +269,23 @@ static bool is_failover_blocked(const struct protection_ctx *ctx)
     if (top->meta.has_quorum == TRI_NO) {
         wall_text_add(&ctx->out->text, ROLE_TEXT, 0,
                       "JetStream has NO QUORUM: no mirror can be promoted");
-        return answer_at_risk(ctx, SEV_CRIT, -1);
-    }
-    if (top->kube != NULL && top->kube->has_cluster[KUBE_STANDBY] &&
-        top->kube->readiness == KUBE_STANDBY_NOT_READY) {
-        wall_text_add(&ctx->out->text, ROLE_TEXT, 0, "Kubernetes in %s is NOT READY for a failover",
-                      top->kube->name[KUBE_STANDBY]);
-        return answer_at_risk(ctx, SEV_WARN, -1);
+        return answer(ctx, SEV_CRIT, "NOT READY");
     }
     return is_not_ready(ctx);
+}
+
+static bool has_problem(const struct protection_ctx *ctx)
+{
+    const struct problem *problem = problems_worst(&ctx->facts->top.problems, HARMS_PROTECTION);
+    char text[PROBLEM_TEXT_BYTES];
+
+    if (problem == NULL || problem->severity < SEV_WARN) {
+        return false;
+    }
+    problem_print_title(problem, text);
+    wall_text_add(&ctx->out->text, ROLE_TEXT, 0, "%s", text);
+    wall_text_brief(&ctx->out->text, "%s", problem->brief);
+    return answer_at_risk(ctx, -1);
 }
 
 static bool is_protected(const struct protection_ctx *ctx)
@@ -332,7 +339,7 @@ void wall_protection_read(const struct screen *screen, const struct wall_facts *
     static bool (*const rules[])(const struct protection_ctx *) = {
         has_no_data,           is_failing_over,     has_failed_over, is_moving,
         is_stretched,          is_standby_lost,     has_no_mirror,   is_origin_lost,
-        are_streams_unhealthy, is_failover_blocked, is_protected,
+        are_streams_unhealthy, is_failover_blocked, has_problem,     is_protected,
     };
     bool is_reversed = facts->has_failed_over && !facts->top.outage.is_partial;
     struct protection_ctx ctx = {

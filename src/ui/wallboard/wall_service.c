@@ -3,8 +3,7 @@
  *
  * How:   the rules are tried in order, and the first that applies gives the answer. SERVING is last,
  *        so it needs a region that responds, and no known fault between its streams and the clients.
- * Rules: the words say only whether applications are served. The colour is that of the worst
- *        condition, so it is never calmer than the console's headline.
+ * Rules: words and colour follow only the service, and each word has one colour.
  * See:   tests/unit/ui/wallboard/test_wall_recorded.c
  */
 #include <stdio.h>
@@ -49,8 +48,7 @@ static bool answer_failing(const struct service_ctx *ctx, bool is_total, const c
     wall_text_add(&ctx->out->text, ROLE_TEXT, 0, "Applications are %s served: %s",
                   is_total ? "not" : "only partly", reason);
     wall_text_brief(&ctx->out->text, "%s", reason);
-    return is_total ? answer(ctx, SEV_CRIT, "NOT SERVING")
-                    : answer(ctx, SEV_WARN, "PARTLY SERVING");
+    return answer(ctx, SEV_CRIT, is_total ? "NOT SERVING" : "PARTLY SERVING");
 }
 
 static bool answer_unknown(const struct service_ctx *ctx, const char *reason)
@@ -242,6 +240,28 @@ static bool are_applications_failing(const struct service_ctx *ctx)
     return true;
 }
 
+/* The rules above have judged the regions: one that is cut off may still serve. */
+static bool has_problem(const struct service_ctx *ctx)
+{
+    const struct problem_list *list = &ctx->facts->top.problems;
+    char text[PROBLEM_TEXT_BYTES];
+
+    for (const struct problem *one = list->at; one < list->at + list->shown; one++) {
+        if ((one->harms & HARMS_SERVICE) == 0 || one->kind == &problem_region ||
+            one->severity < SEV_WARN) {
+            continue;
+        }
+        if (one->severity == SEV_CRIT) {
+            return answer_failing(ctx, one->is_total, one->text);
+        }
+        problem_print_title(one, text);
+        wall_text_add(&ctx->out->text, ROLE_TEXT, 0, "Applications are served, but %s", text);
+        wall_text_brief(&ctx->out->text, "%s", one->brief);
+        return answer(ctx, SEV_WARN, "IMPAIRED");
+    }
+    return false;
+}
+
 /* In these topologies no region is the streams' only home. */
 static bool is_active_everywhere(const struct wall_facts *facts)
 {
@@ -299,12 +319,14 @@ void wall_service_read(const struct screen *screen, const struct wall_facts *fac
                        struct wall_answer *out)
 {
     static bool (*const rules[])(const struct service_ctx *) = {
-        has_no_data,          is_split,          is_moving,    is_home_lost,
-        are_streams_failing,  are_streams_apart, is_dns_wrong, are_applications_failing,
-        is_served_everywhere, is_served,
+        has_no_data,         is_split,
+        is_moving,           is_home_lost,
+        are_streams_failing, are_streams_apart,
+        is_dns_wrong,        are_applications_failing,
+        has_problem,         is_served_everywhere,
+        is_served,
     };
     struct service_ctx ctx = {screen, facts, facts->home, out};
-    enum severity headline = top_verdict_severity(&facts->top, &screen->root);
 
     for (size_t i = 0; i < facts->regions && is_active_everywhere(facts); i++) {
         bool is_better = ctx.home != NULL && !is_up(ctx.home) && is_up(&facts->region[i]) &&
@@ -314,5 +336,4 @@ void wall_service_read(const struct screen *screen, const struct wall_facts *fac
     *out = (struct wall_answer){.word = ""};
     for (size_t i = 0; i < ARRAY_COUNT(rules) && !rules[i](&ctx); i++) {
     }
-    out->severity = headline > out->severity ? headline : out->severity;
 }

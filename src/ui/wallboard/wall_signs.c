@@ -1,7 +1,8 @@
 /*
  * wall_signs.c - draws the wallboard's two answers as large as the screen allows.
  *
- * How:   the banner is a field in the headline's colour with the letters cut out. It tries the whole
+ * How:   the banner is a field in the service's colour with the letters cut out, above the headline in its own.
+ *        It tries the whole
  *        sign in one line and in two, then the word alone, and without room for letters plain text.
  * Rules: whatever the letters leave out is in the text beside them.
  * See:   the screens in tests/golden/ui
@@ -122,8 +123,11 @@ void wall_draw_banner(const struct wall *wall)
     }
     wall_text_put(&line, &text, true);
     /* For a moment after the data has ended, the verdicts are still OK. */
-    if (wall->facts.has_data || top_verdict_severity(&wall->facts.top, root) > SEV_OK) {
-        top_verdict_centre(&wall->facts.top, &headline, role);
+    enum severity severity = top_verdict_severity(&wall->facts.top, root);
+    if (wall->facts.has_data || severity > SEV_OK) {
+        area_fill(root, 0, layout->y[BAND_HEADLINE], root->cols, headline.rows,
+                  headline_role(severity));
+        top_verdict_centre(&wall->facts.top, &headline);
     }
 }
 

@@ -31,34 +31,6 @@ void dns_rows_read(const struct model *model, struct dns_rows *out)
     }
 }
 
-enum dns_verdict dns_total_verdict(const struct dns_total_view *total)
-{
-    bool has_target = total->verdict == DNS_PRIMARY || total->verdict == DNS_STANDBY;
-    return has_target && total->region == NULL ? DNS_MIXED : total->verdict;
-}
-
-enum severity dns_error_text(const struct dns_total_view *total, char *out, size_t out_bytes)
-{
-    static const char *const words[] = {
-        [DNS_UNKNOWN] = "DNS UNKNOWN",
-        [DNS_PRIMARY] = "DNS",
-        [DNS_STANDBY] = "DNS",
-        [DNS_MIXED] = "DNS MIXED",
-        [DNS_EMPTY] = "DNS record MISSING",
-        [DNS_FOREIGN] = "DNS points to an unknown address",
-    };
-    bool is_wrong = total->is_watched && total->severity >= SEV_UNKNOWN;
-    bool has_region = total->region != NULL;
-    const char *word = total->has_no_writes && dns_total_verdict(total) == DNS_MIXED
-                           ? "DNS NO WRITES"
-                           : words[dns_total_verdict(total)];
-
-    (void)snprintf(out, out_bytes, "%s%s%.40s", is_wrong ? word : "",
-                   is_wrong && has_region ? " points to " : "",
-                   is_wrong && has_region ? total->region : "");
-    return is_wrong ? total->severity : SEV_OK;
-}
-
 void dns_bare_text(const char *name, char *out, size_t out_bytes)
 {
     size_t length = strlen(name);

@@ -17,12 +17,6 @@ struct dns_rows {
 
 void dns_rows_read(const struct model *model, struct dns_rows *out);
 
-/* The verdict over all records; MIXED if they point to different regions. */
-enum dns_verdict dns_total_verdict(const struct dns_total_view *total);
-
-/* The problem over all records, such as "DNS record MISSING"; SEV_OK and "" if there is none. */
-enum severity dns_error_text(const struct dns_total_view *total, char *out, size_t out_bytes);
-
 /* A name as people write it: without the last dot. */
 void dns_bare_text(const char *name, char *out, size_t out_bytes);
 

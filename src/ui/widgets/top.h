@@ -14,13 +14,13 @@
 #include "farshore/core/health/view_alarms.h"
 #include "farshore/core/health/view_moved.h"
 #include "farshore/core/health/witness.h"
+#include "farshore/core/problems/problem_list.h"
 #include "farshore/core/views/view.h"
 #include "farshore/core/views/view_dns.h"
 #include "farshore/core/views/view_last_check.h"
 #include "farshore/core/views/view_rescue.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/core/views/view_topology.h"
-#include "farshore/core/views/view_watchers.h"
 #include "farshore/ui/action.h"
 
 #include "draw.h"
@@ -52,18 +52,13 @@ struct top_facts {
     int64_t healthy_for_ns;      /* since all regions became healthy */
     struct region_view watched;  /* DEGRADED, but only by a blip; its name is NULL if none is */
     const char *retired;         /* a retired region; NULL none */
-    struct link_view congested;  /* its `from` is NULL if no link is */
     struct moved_problem moved;
     struct alarms_view alarms;
-    char watchers[WATCHER_WARNING_BYTES]; /* the warning about them; "" none */
-    const struct kube_overview *kube;     /* NULL without Kubernetes */
+    const struct kube_overview *kube; /* NULL without Kubernetes */
     enum topology topology;
     bool has_domains; /* each with its own meta group, which the topology panel shows */
     bool can_fail_over;
     struct meta_view meta;
-    size_t mirrors; /* count in mirror_state, the worst; 0 if none deserves attention */
-    enum mirror_state mirror_state;
-    enum severity mirror_severity; /* of that state */
     struct dns_total_view dns;
     struct acting_view acting; /* the current run, on any machine */
     struct step_view step;
@@ -79,6 +74,7 @@ struct top_facts {
     char fatal[64];         /* regions that the quorum would not survive: "rg2, rg3"; "" none */
     bool is_survival_known; /* of every region */
     bool is_fatal_accepted; /* by failover.accept_two_regions */
+    struct problem_list problems;
 };
 
 void top_facts_read(const struct model *model, struct top_facts *out);
@@ -102,8 +98,7 @@ void top_next_draw(const struct top_facts *facts, const struct area *area, int r
 
 /* For the wallboard's banner: line 2's severity, and its text in the middle of the area's first row. */
 enum severity top_verdict_severity(const struct top_facts *facts, const struct area *area);
-void top_verdict_centre(const struct top_facts *facts, const struct area *area,
-                        enum theme_role role);
+void top_verdict_centre(const struct top_facts *facts, const struct area *area);
 
 /* The role of a bar in a severity's colour. */
 enum theme_role headline_role(enum severity severity);

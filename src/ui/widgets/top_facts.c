@@ -133,15 +133,12 @@ void top_facts_read(const struct model *model, struct top_facts *out)
         out->controls_up += controls[i].says == SAYS_UP ? 1 : 0;
     }
     read_regions(model, out);
-    (void)view_congested_link(model, &out->congested);
+    view_problems(model, &out->problems);
     view_moved_problem(model, &out->moved);
-    (void)view_watcher_warning(model, out->watchers);
     worst = worst_region(model);
     if (worst != SIZE_MAX) {
         view_verdict(model, worst, &out->verdict);
     }
-    out->mirrors = view_mirror_warning(model, &out->mirror_state);
-    out->mirror_severity = out->mirrors > 0 ? severity_of_mirror(out->mirror_state) : SEV_OK;
     out->topology = view_topology(model);
     out->has_domains = view_domains(model) > 0;
     out->can_fail_over = view_topology_refusal(model) == NULL;

@@ -8,6 +8,7 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/report/check_history.h"
 #include "farshore/webhooks/tracker.h"
 #include "webhooks/payload.h"
@@ -20,6 +21,7 @@ struct scene {
     struct tracker_input input;
     struct region_view regions[2];
     struct run_view run;
+    struct problem_list problems;
     bool is_bucket_away;
     struct notice last;
     int json_posts;
@@ -54,8 +56,11 @@ static int create(void **state)
     scene->tracker = tracker_new(HOLD_S * NS_PER_S, (struct notice_sink){scene, on_notice});
     scene->regions[0].name = "rg1";
     scene->regions[1].name = "rg2";
-    scene->input = (struct tracker_input){
-        .at_ns = START_NS, .regions = scene->regions, .region_count = 2, .has_bucket = true};
+    scene->input = (struct tracker_input){.at_ns = START_NS,
+                                          .problems = &scene->problems,
+                                          .regions = scene->regions,
+                                          .region_count = 2,
+                                          .has_bucket = true};
     strbuf_init(&scene->chat, alloc_heap());
     strbuf_init(&scene->pager, alloc_heap());
     *state = scene;
@@ -102,14 +107,34 @@ static void set(struct scene *scene, size_t region, enum verdict verdict)
     scene->regions[region].for_ns = 0;
 }
 
+/* Make it the only problem; NULL leaves none. */
+static struct problem *set_problem(struct scene *scene, const struct problem_kind *kind,
+                                   enum severity severity)
+{
+    struct problem *problem = &scene->problems.at[0];
+    scene->problems.shown = scene->problems.count = kind != NULL ? 1 : 0;
+    *problem =
+        (struct problem){.kind = kind, .severity = severity, .region = "rg1", .text = "the text"};
+    text_copy(problem->state, sizeof(problem->state), kind != NULL ? kind->state : "");
+    return problem;
+}
+
+static void set_clearing(struct scene *scene)
+{
+    scene->problems.at[0].is_clearing = true;
+    scene->problems.shown = 0;
+}
+
 static void set_run(struct scene *scene, const char *id, enum act_state state)
 {
     scene->run = (struct run_view){.run = id, .state = state, .since_at_ns = scene->input.at_ns};
     scene->input.run = &scene->run;
 }
 
+/* Of the other kinds nothing is known yet, so their incidents stay as they are. */
 static void inherit(struct scene *scene, enum verdict verdict, int64_t age_s)
 {
+    scene->problems.in_doubt = ~problem_kind_bit(&problem_link_congested);
     int64_t at_ns = scene->input.at_ns;
     tracker_inherit(scene->tracker, &(struct event){.type = EVT_OBSERVER,
                                                     .at_ns = at_ns,
@@ -186,48 +211,78 @@ static void a_partition_pages_after_the_hold(void **state)
 static void a_degraded_region_pages_once_it_refuses_writes(void **state)
 {
     struct scene *scene = settled(state);
-    struct alarms_view alarms = {0};
-    scene->input.alarms = &alarms;
     set(scene, 0, VERDICT_DEGRADED);
     EXPECT(scene, 600, "rg1=DEGRADED ", "");
-    alarms.first[ALARM_NO_WRITES] = (struct alarm_view){
-        .kind = ALARM_NO_WRITES, .stream = "ORDERS", .region = "rg1", .why = "it has no leader"};
-    alarms.counts[ALARM_NO_WRITES] = 1;
+    set_problem(scene, &problem_no_writes, SEV_CRIT);
     EXPECT(scene, 600, "rg1=DEGRADED ", "+rg1 ");
-    assert_string_equal(scene->last.detail,
-                        "stream ORDERS in rg1 accepts no writes: it has no leader");
+    assert_string_equal(scene->last.detail, "the text");
     set(scene, 0, VERDICT_OK);
     EXPECT(scene, 600, "rg1=OK ", "-rg1 ");
+}
+
+static void people_get_no_recovery_until_it_has_lasted(void **state)
+{
+    struct scene *scene = settled(state);
+    struct problem *problem = set_problem(scene, &problem_region, SEV_WARN);
+    text_copy(problem->subject, sizeof(problem->subject), "rg1");
+    set(scene, 0, VERDICT_DEGRADED);
+    EXPECT(scene, 7, "rg1=DEGRADED ", "");
+    for (int i = 0; i < 8; i++) {
+        set(scene, 0, VERDICT_OK);
+        EXPECT(scene, 3, "", "");
+        set(scene, 0, VERDICT_DEGRADED);
+        EXPECT(scene, 7, "", "");
+    }
+    set(scene, 0, VERDICT_OK);
+    set_clearing(scene);
+    EXPECT(scene, 100, "", "");
+    set_problem(scene, NULL, SEV_OK);
+    EXPECT(scene, 2, "rg1=OK ", "");
+}
+
+static void a_new_observer_ends_only_the_problems_that_are_gone(void **state)
+{
+    struct scene *scene = *state;
+    static const char *const kinds[] = {"mirrors", "peers", "of-a-later-release"};
+    for (size_t i = 0; i < 3; i++) {
+        tracker_inherit(scene->tracker,
+                        &(struct event){.type = EVT_PROBLEM, .u.problem.kind = kinds[i]});
+    }
+    set_problem(scene, &problem_mirrors, SEV_WARN);
+    EXPECT(scene, 20, "", "-blind -rg1 -rg2 ");
+    EXPECT(scene, 20, "", "-peers ");
+    EXPECT(scene, 60, "mirrors=STALLED ", "");
 }
 
 static void congestion_is_a_warning_unless_a_region_is_silent(void **state)
 {
     struct scene *scene = settled(state);
-    const struct link_view link = {.from = "rg2", .to = "rg1"};
-    scene->input.congested = &link;
+    set_problem(scene, &problem_link_congested, SEV_WARN);
     EXPECT(scene, 600, "congested=CONGESTED ", "");
-    assert_string_equal(scene->last.summary, "The link from rg2 to rg1 is CONGESTED");
-    scene->input.congested = NULL;
+    set_clearing(scene);
+    EXPECT(scene, 100, "", "");
+    set_problem(scene, NULL, SEV_OK);
     EXPECT(scene, 5, "congested=ENDED ", "");
     set(scene, 0, VERDICT_SUSPECT);
-    scene->input.congested = &link;
+    set_problem(scene, &problem_link_congested, SEV_WARN)->hidden_by = &problem_region;
+    scene->problems.shown = 0;
     EXPECT(scene, 5, "rg1=SUSPECT ", "");
 }
 
 static void streams_that_a_failover_left_down_page_until_they_work(void **state)
 {
     struct scene *scene = settled(state);
-    struct service_view service = {.down = 1, .in_outage = 1, .left_behind = 1, .names = "LATE"};
-    scene->input.service = &service;
+    set_problem(scene, &problem_streams_down, SEV_CRIT);
     scene->input.is_acting = true;
     EXPECT(scene, 600, "", "");
     scene->input.is_acting = false;
     EXPECT(scene, 10, "", "");
     EXPECT(scene, 600, "down=DOWN ", "+down ");
-    assert_string_equal(scene->last.summary, "After the failover, writes still fail on LATE");
-    service = (struct service_view){0};
+    set_problem(scene, NULL, SEV_OK);
+    scene->problems.in_doubt = problem_kind_bit(&problem_streams_down);
     set(scene, 0, VERDICT_SUSPECT);
     EXPECT(scene, 5, "rg1=SUSPECT ", "");
+    scene->problems.in_doubt = 0;
     set(scene, 0, VERDICT_OK);
     EXPECT(scene, 5, "rg1=OK down=ENDED ", "-down ");
 }
@@ -259,7 +314,7 @@ static void a_restart_after_an_outage_reports_the_recovery(void **state)
 {
     struct scene *scene = *state;
     inherit(scene, VERDICT_DOWN, 600);
-    EXPECT(scene, 10, "rg1=OK ", "-blind -rg1 -rg2 ");
+    EXPECT(scene, 10, "rg1=OK ", "-blind -rg1 -rg2 -congested ");
 }
 
 static void a_restart_in_the_clear_time_resolves_without_any_history(void **state)
@@ -333,26 +388,22 @@ static void a_run_that_is_done_names_the_streams_left_out(void **state)
 static void a_stalled_stream_pages_at_once_except_in_a_failover(void **state)
 {
     struct scene *scene = settled(state);
-    struct alarms_view alarms = {.counts[ALARM_NO_WRITES] = 1};
-    alarms.first[ALARM_NO_WRITES] = (struct alarm_view){
-        .kind = ALARM_NO_WRITES, .stream = "ORDERS", .region = "rg1", .why = "it has no leader"};
     set_run(scene, "20010909T014650Z-failback-0001", ACT_RUNNING);
     EXPECT(scene, 5, "run=RUNNING ", "");
-    scene->input.alarms = &alarms;
+    set_problem(scene, &problem_no_writes, SEV_CRIT);
     EXPECT(scene, 2, "run=NO_WRITES ", "+run ");
-    assert_string_equal(scene->last.detail,
-                        "stream ORDERS in rg1 accepts no writes: it has no leader");
+    assert_string_equal(scene->last.detail, "the text");
     EXPECT(scene, 100, "", "");
     scene->input.approval = &(struct run_step_view){.id = "approve.dns", .text = "type this"};
     EXPECT(scene, 100, "run=WAITING run=NO_WRITES ", "+run ");
     scene->input.approval = NULL;
-    scene->input.alarms = NULL;
+    set_problem(scene, NULL, SEV_OK);
     EXPECT(scene, 2, "run=RUNNING ", "");
     scene->run.state = ACT_DONE;
     EXPECT(scene, 2, "run=DONE ", "-run ");
     set_run(scene, "20010909T015650Z-failover-0002", ACT_RUNNING);
     scene->run.traits = run_traits_of("failover");
-    scene->input.alarms = &alarms;
+    set_problem(scene, &problem_no_writes, SEV_CRIT);
     EXPECT(scene, 100, "run=RUNNING ", "");
 }
 
@@ -404,7 +455,7 @@ static void a_run_that_the_previous_observer_saw_is_not_repeated(void **state)
     inherit(scene, VERDICT_OK, 20);
     set_run(scene, "20010909T014000Z-failover-0001", ACT_STOPPED);
     scene->run.since_at_ns -= 30 * NS_PER_S;
-    EXPECT(scene, 10, "", "-blind -rg1 -rg2 ");
+    EXPECT(scene, 10, "", "-blind -rg1 -rg2 -congested ");
     scene->run.state = ACT_GIVEN_UP;
     EXPECT(scene, 2, "run=GIVEN_UP ", "-run ");
 }
@@ -415,81 +466,57 @@ static void a_run_that_ended_between_two_observers_is_reported(void **state)
     inherit(scene, VERDICT_OK, 20);
     set_run(scene, "20010909T014000Z-failover-0001", ACT_DONE);
     scene->run.since_at_ns -= 10 * NS_PER_S;
-    EXPECT(scene, 10, "run=DONE ", "-blind -rg1 -rg2 -run ");
+    EXPECT(scene, 10, "run=DONE ", "-blind -rg1 -rg2 -congested -run ");
 }
 
 static void each_harm_of_a_return_is_posted_once_and_two_writers_page(void **state)
 {
-    struct scene *scene = *state;
-    struct alarms_view alarms = {0};
-    scene->input.alarms = &alarms;
-    set(scene, 0, VERDICT_OK);
-    set(scene, 1, VERDICT_OK);
-    EXPECT(scene, 10, "", "-blind -rg1 -rg2 ");
-    alarms.first[ALARM_TWO_WRITERS] = (struct alarm_view){
-        .kind = ALARM_TWO_WRITERS, .stream = "KV_LOCKS", .from = "rg1", .writes = 2};
-    alarms.counts[ALARM_TWO_WRITERS] = alarms.counts[ALARM_UNPROTECTED] = 1;
+    struct scene *scene = settled(state);
+    set_problem(scene, &problem_two_writers, SEV_CRIT);
     EXPECT(scene, 10, "two-writers=TWO WRITERS ", "+two-writers ");
-    assert_non_null(strstr(scene->last.summary, "at least 2 writes"));
-    alarms.first[ALARM_STOPPED] = (struct alarm_view){
-        .kind = ALARM_STOPPED, .stream = "ORDERS", .consumer = "worker", .from = "rg1"};
-    alarms.counts[ALARM_STOPPED] = 1;
+    assert_int_equal(scene->last.kind, NOTICE_RETURN);
+    scene->problems.at[1] = (struct problem){
+        .kind = &problem_consumer_stopped, .severity = SEV_WARN, .state = "CONSUMER STOPPED"};
+    scene->problems.shown = scene->problems.count = 2;
     EXPECT(scene, 10, "consumer-stopped=CONSUMER STOPPED ", "");
-    alarms = (struct alarms_view){0};
+    set_problem(scene, NULL, SEV_OK);
     EXPECT(scene, 10, "two-writers=ENDED consumer-stopped=ENDED ", "-two-writers ");
 }
 
 static void misdirected_clients_page_until_that_is_known_to_have_ended(void **state)
 {
-    struct scene *scene = *state;
-    struct dns_alarm_view dns = {
-        .records = 2, .name = "api.example.org.", .region = "rg2", .home = "rg1"};
-    scene->input.dns = &dns;
-    set(scene, 0, VERDICT_OK);
-    set(scene, 1, VERDICT_OK);
-    EXPECT(scene, 10, "", "-blind -rg1 -rg2 ");
-    dns.is_raised = TRI_NO;
-    EXPECT(scene, 10, "", "-no-writes ");
-    dns.is_raised = TRI_YES;
+    struct scene *scene = settled(state);
+    set_problem(scene, &problem_dns_misdirected, SEV_CRIT);
     scene->input.is_acting = true;
     EXPECT(scene, 60, "", "");
     scene->input.is_acting = false;
     EXPECT(scene, 10, "", "");
     EXPECT(scene, 60, "no-writes=DNS NO WRITES ", "+no-writes ");
-    assert_string_equal(
-        scene->last.summary,
-        "DNS sends the clients of api.example.org. and 1 more to rg2, which accepts no writes");
-    dns.is_raised = TRI_UNKNOWN;
+    set_problem(scene, NULL, SEV_OK);
+    scene->problems.in_doubt = problem_kind_bit(&problem_dns_misdirected);
     EXPECT(scene, 60, "", "");
-    dns.is_raised = TRI_NO;
+    scene->problems.in_doubt = 0;
     EXPECT(scene, 10, "no-writes=ENDED ", "-no-writes ");
-    dns.is_detour = true;
+    struct problem *detour = set_problem(scene, &problem_dns_misdirected, SEV_WARN);
+    text_copy(detour->state, sizeof(detour->state), "DNS STANDBY");
     EXPECT(scene, 60, "no-writes=DNS STANDBY ", "");
     assert_int_equal(scene->last.severity, NOTICE_WARNING);
-    dns.is_detour = false;
-    dns.is_raised = TRI_YES;
+    set_problem(scene, &problem_dns_misdirected, SEV_CRIT);
     EXPECT(scene, 60, "no-writes=DNS NO WRITES ", "+no-writes ");
 }
 
 static void the_end_of_a_rescue_pages_until_the_quorum_lasts(void **state)
 {
     struct scene *scene = settled(state);
-    struct rescue_view rescue = {.is_timed = true, .left_ns = 290 * NS_PER_S, .region = "rg2"};
-    scene->input.rescue = &rescue;
-    scene->input.has_quorum = TRI_NO; /* before the failover */
-    EXPECT(scene, 60, "", "");
-    scene->input.has_quorum = TRI_YES;
-    scene->input.has_failed_over = rescue.is_needed = true;
-    EXPECT(scene, 60, "", "");
-    rescue.is_alarm = true;
+    set_problem(scene, &problem_quorum_ending, SEV_CRIT);
     EXPECT(scene, 60, "meta=QUORUM ENDING ", "+meta ");
-    assert_non_null(strstr(scene->last.summary, "ends in 04:50"));
-    rescue = (struct rescue_view){0};
-    scene->input.has_quorum = TRI_UNKNOWN;
+    set_problem(scene, NULL, SEV_OK);
+    scene->problems.in_doubt = problem_kind_bit(&problem_quorum);
     EXPECT(scene, 60, "", "");
-    scene->input.has_quorum = TRI_NO;
+    set_problem(scene, &problem_quorum, SEV_CRIT);
     EXPECT(scene, 60, "meta=NO QUORUM ", "+meta ");
-    scene->input.has_quorum = TRI_YES;
+    set_problem(scene, NULL, SEV_OK);
+    scene->problems.in_doubt = 0;
     EXPECT(scene, 10, "meta=ENDED ", "-meta ");
 }
 
@@ -568,6 +595,8 @@ int main(void)
         TEST(streams_that_a_failover_left_down_page_until_they_work),
         TEST(a_check_that_is_paused_for_an_hour_is_a_warning),
         TEST(a_partition_pages_after_the_hold),
+        TEST(people_get_no_recovery_until_it_has_lasted),
+        TEST(a_new_observer_ends_only_the_problems_that_are_gone),
         TEST(a_degraded_region_pages_once_it_refuses_writes),
         TEST(a_restart_in_an_outage_does_not_resolve_it),
         TEST(a_restart_after_an_outage_reports_the_recovery),

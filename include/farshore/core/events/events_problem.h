@@ -13,7 +13,7 @@
 struct evt_problem {
     const char *kind, *subject, *state;
     const char *text, *title, *brief, *cause, *hurts, *remedy, *region, *account;
-    enum severity severity;
+    enum severity severity; /* SEV_OK: it is clearing, which only the next observer needs to know */
     enum tri moving_helps;
     int64_t harms, returns, for_ns;
     bool is_total, spares_pager;

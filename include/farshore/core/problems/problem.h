@@ -27,12 +27,14 @@
 #define PROBLEM_STATE_BYTES 24
 #define PROBLEM_NAME_BYTES 128
 #define PROBLEM_TEXT_BYTES 256
+#define PROBLEM_DETAIL_BYTES 768
+#define PROBLEM_COMES_AND_GOES "(comes and goes)"
 
 /* Bits. The wallboard's first sign follows the first, and its second sign the second. */
 enum problem_harm {
     HARMS_SERVICE = 1,     /* applications fail now */
     HARMS_PROTECTION = 2,  /* a failover would fail, or lose more than it should */
-    HARMS_APPLICATION = 4, /* one application's own matter, which is never critical */
+    HARMS_APPLICATION = 4, /* only some applications, which may be their own matter */
     HARMS_ALL = 7,
 };
 
@@ -59,10 +61,11 @@ struct problem {
     char hurts[PROBLEM_NAME_BYTES];  /* whom: "5 streams refuse writes" */
     char remedy[PROBLEM_TEXT_BYTES]; /* what to do, without a final full stop */
     char region[PROBLEM_NAME_BYTES], account[PROBLEM_NAME_BYTES]; /* where; for `hides` */
-    int64_t for_ns;    /* if the evidence has an age; the list makes it the time since the start */
-    bool is_total;     /* with HARMS_SERVICE: no application is served */
-    bool is_outage;    /* its region is silent, which hides the kinds with is_hidden_by_outage */
-    bool is_blip;      /* too brief for people, or a run intends it; only `status` counts it */
+    int64_t for_ns; /* if the evidence has an age; the list makes it the time since the start */
+    bool is_total;  /* with HARMS_SERVICE: no application is served */
+    bool is_outage; /* its region is silent, which hides the kinds with is_hidden_by_outage */
+    bool outlasts_outage; /* no outage explains it, although its kind has is_hidden_by_outage */
+    bool is_blip;         /* too brief for people, or a run intends it; only `status` counts it */
     bool spares_pager; /* if critical, it is red on screens but a warning for pagers and scripts */
 
     /* ---- set by the list ---- */
@@ -92,6 +95,7 @@ struct problem_kind {
     bool is_shared;           /* it needs probes or history that another process may lack */
     bool is_hidden_by_outage; /* a silent region explains it */
     bool ends_at_once;        /* it cannot come and go, so it does not wait for verdict.clear */
+    bool has_own_exit_code;   /* `status` lists it, but judges that subject by a rule of its own */
 
     /* For webhooks. A kind that sets none of these is posted as the event "problem". */
     struct {
@@ -104,6 +108,9 @@ struct problem_kind {
 /* All kinds, the most urgent first; ends with NULL. */
 extern const struct problem_kind *const problem_kinds[];
 
+/* Its bit in a set of kinds. */
+uint64_t problem_kind_bit(const struct problem_kind *kind);
+
 /* NULL for an id that this version does not know. */
 const struct problem_kind *problem_kind_of(const char *id);
 
@@ -113,10 +120,20 @@ const struct problem_kind *problem_kind_of(const char *id);
  */
 struct problem_list {
     size_t shown, count;
+    uint64_t in_doubt; /* a bit for each of problem_kinds */
     struct problem at[PROBLEMS_MOST];
 };
 
 void view_problems(const struct model *model, struct problem_list *out);
+
+/* Could a problem of this instant kind be there unseen? Then its absence does not prove its end. */
+bool problems_are_in_doubt(const struct problem_list *list, const struct problem_kind *kind);
+
+/* Is it critical for pagers and for the exit code of `status`? */
+static inline bool problem_pages(const struct problem *problem)
+{
+    return problem->severity == SEV_CRIT && !problem->spares_pager;
+}
 
 /* The worst shown problem with one of these harms; NULL none. */
 const struct problem *problems_worst(const struct problem_list *list, uint32_t harms);

@@ -1,7 +1,8 @@
 /*
  * problem_list.h - every kind of problem. Of two with the same severity, the earlier one leads.
  *
- * PROBLEM(NAME) is `const struct problem_kind problem_NAME` in src/core/problems.
+ * PROBLEM(NAME) is `const struct problem_kind problem_NAME` in src/core/problems, or in core/advice if it
+ * needs that folder.
  */
 #ifndef FARSHORE_CORE_PROBLEM_LIST_H
 #define FARSHORE_CORE_PROBLEM_LIST_H
@@ -11,9 +12,36 @@
 
 /* clang-format off */
 #define PROBLEM_LIST \
+    PROBLEM(old_region) \
     PROBLEM_LIST_CAUSES \
+    PROBLEM(region) \
+    PROBLEM(quorum) \
+    PROBLEM(quorum_ending) \
+    PROBLEM(streams_down) \
+    PROBLEM(two_writers) \
+    PROBLEM(no_writes) \
+    PROBLEM(jobs_taken) \
+    PROBLEM(step_failed) \
+    PROBLEM(unfinished) \
+    PROBLEM(stretch) \
+    PROBLEM(dns_misdirected) \
+    PROBLEM(dns) \
+    PROBLEM(misplaced) \
+    PROBLEM(consumer_stopped) \
+    PROBLEM(clients_waiting) \
+    PROBLEM(writes_erased) \
+    PROBLEM(writes_unknown) \
     PROBLEM(link_congested) \
-    PROBLEM_LIST_WARNINGS
+    PROBLEM(peers) \
+    PROBLEM(mirrors) \
+    PROBLEM(kubernetes) \
+    PROBLEM(wrong_reads) \
+    PROBLEM(stream_moved) \
+    PROBLEM(unprotected) \
+    PROBLEM(check) \
+    PROBLEM(watchers) \
+    PROBLEM_LIST_WARNINGS \
+    PROBLEM(survival)
 /* clang-format on */
 
 #define PROBLEM(name) extern const struct problem_kind problem_##name;

@@ -95,6 +95,13 @@ struct dns_total_view {
     bool is_hidden;      /* DNS does not show where a record points, and no API has returned it */
 };
 
+/* Records that point to different regions are MIXED. */
+static inline enum dns_verdict dns_total_verdict(const struct dns_total_view *total)
+{
+    bool has_target = total->verdict == DNS_PRIMARY || total->verdict == DNS_STANDBY;
+    return has_target && total->region == NULL ? DNS_MIXED : total->verdict;
+}
+
 uint32_t view_dns_count(const struct model *model);
 void view_dns_record(const struct model *model, uint32_t index, struct dns_record_view *out);
 

@@ -87,4 +87,7 @@ struct domain_view {
 size_t view_domains(const struct model *model);
 void view_domain(const struct model *model, size_t index, struct domain_view *out);
 
+/* Do several regions form one meta group, whose members are known? */
+bool view_shares_quorum(const struct model *model);
+
 #endif

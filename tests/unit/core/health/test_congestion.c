@@ -187,6 +187,9 @@ static void congestion_that_returns_is_one_problem(void **state)
 {
     static struct problem_list list;
     (void)state;
+    world_post(&world, &(struct event){
+                           .type = EVT_SETTINGS,
+                           .u.settings = {.interval_ns = NS_PER_S, .clear_ns = 120 * NS_PER_S}});
     (void)send_for(5, 1000, 12 * MB);
     (void)send_for(20, MB, 0);
     view_problems(world.model, &list);

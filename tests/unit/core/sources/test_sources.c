@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "core/events/source.h"
+#include "core/model/rows_problem.h"
 
 #define BODY_AT offsetof(struct event, u)
 
@@ -184,6 +185,13 @@ static void mark_derived(const struct state_table *table, char *known)
         DERIVED(struct run_step_row, sibling);
     } else if (strcmp(table->name, "move") == 0) {
         DERIVED(struct move_row, traits);
+    } else if (strcmp(table->name, "problem") == 0) {
+        /* The kind follows from its id, and the list sets the others on each read. */
+        memset(known + offsetof(struct problem_row, last.kind), 1, sizeof(uintptr_t));
+        memset(known + offsetof(struct problem_row, last.hidden_by), 1, sizeof(uintptr_t));
+        DERIVED(struct problem_row, last.for_ns);
+        DERIVED(struct problem_row, last.since_at_ns);
+        DERIVED(struct problem_row, last.is_clearing);
     } else if (strcmp(table->name, "split") == 0) {
         DERIVED(struct split_row, entries);
     } else if (strcmp(table->name, "claim") == 0) {

@@ -51,7 +51,7 @@ static void a_stalled_mirror_is_not_ok(void **state)
     world->mirror[0].is_stalled = true;
     world->mirror[0].contact_ns = 9000000000;
     world_run(world, 13);
-    assert_int_equal(strncmp(title_of(world), "! 1 mirror STALLED ", 19), 0);
+    assert_int_equal(strncmp(title_of(world), "!! 1 mirror STALLED ", 20), 0);
     end(world);
 }
 

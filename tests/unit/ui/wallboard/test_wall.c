@@ -81,7 +81,7 @@ static void put_in_world(void *world, struct event event)
     world_put(world, event);
 }
 
-static void a_stalled_mirror_turns_the_banner_red(void **state)
+static void a_stalled_mirror_changes_only_the_second_sign(void **state)
 {
     static struct world world;
 
@@ -97,7 +97,7 @@ static void a_stalled_mirror_turns_the_banner_red(void **state)
     assert_true(holds(ui, "1 of 2 mirrors CAUGHT UP"));
     ui_destroy(ui);
     world_run(&world, 14);
-    expect_answers(&world, "SERVING FROM rg1", SEV_CRIT, "AT RISK");
+    expect_answers(&world, "SERVING FROM rg1", SEV_OK, "AT RISK");
     world_destroy(&world);
 }
 
@@ -147,9 +147,9 @@ static void a_dead_standby_leaves_the_service_unprotected(void **state)
     world_run(&world, 20);
     world_kill(&world, 1);
     world_run(&world, 5);
-    expect_answers(&world, "SERVING FROM rg1", SEV_CRIT, "UNKNOWN");
+    expect_answers(&world, "SERVING FROM rg1", SEV_OK, "UNKNOWN");
     world_run(&world, 20);
-    expect_answers(&world, "SERVING FROM rg1", SEV_CRIT, "UNPROTECTED");
+    expect_answers(&world, "SERVING FROM rg1", SEV_OK, "NO STANDBY");
     world_destroy(&world);
 }
 
@@ -165,11 +165,11 @@ static void the_standby_serves_only_once_dns_points_to_it(void **state)
     world_run(&world, 20);
     world_kill(&world, 0);
     world_run(&world, 5);
-    expect_answers(&world, "UNKNOWN", SEV_CRIT, "AT RISK");
+    expect_answers(&world, "UNKNOWN", SEV_UNKNOWN, "AT RISK");
     world_run(&world, 15);
     expect_answers(&world, "NOT SERVING", SEV_CRIT, "AT RISK");
     world_act(&world, ACT_RUNNING);
-    expect_answers(&world, "FAILING OVER TO rg2", SEV_CRIT, "AT RISK");
+    expect_answers(&world, "FAILING OVER TO rg2", SEV_WARN, "AT RISK");
     world_promote(&world);
     world_act(&world, ACT_DONE);
     dns_agree(&teller, "api.example.org.", DNS_OF_RG1, 60);
@@ -177,10 +177,10 @@ static void the_standby_serves_only_once_dns_points_to_it(void **state)
     expect_answers(&world, "NOT SERVING", SEV_CRIT, "UNPROTECTED");
     dns_agree(&teller, "api.example.org.", DNS_OF_RG2, 60);
     world_run(&world, 2);
-    expect_answers(&world, "SERVING FROM rg2", SEV_WARN, "UNPROTECTED");
+    expect_answers(&world, "SERVING FROM rg2", SEV_OK, "UNPROTECTED");
     world_kill(&world, 2);
     world_run(&world, 20);
-    expect_answers(&world, "SERVING FROM rg2", SEV_CRIT, "UNPROTECTED");
+    expect_answers(&world, "SERVING FROM rg2", SEV_OK, "UNPROTECTED");
     world_destroy(&world);
 }
 
@@ -207,7 +207,7 @@ static void a_partial_failover_is_partly_serving_until_all_streams_work(void **s
     struct top_facts top;
     top_facts_read(world.model, &top);
     assert_true(top.outage.is_partial);
-    expect_answers(&world, "SERVING FROM rg2", SEV_WARN, "UNKNOWN");
+    expect_answers(&world, "SERVING FROM rg2", SEV_OK, "UNKNOWN");
     world_destroy(&world);
 }
 
@@ -349,7 +349,7 @@ static void after_three_intervals_no_number_is_left(void **state)
     (void)ui_draw(ui, world.model);
     assert_true(holds(ui, "no server has answered"));
     assert_string_equal(ui->title, "NO DATA prod/payments");
-    expect_answers(&world, "NO DATA", SEV_CRIT, "UNKNOWN");
+    expect_answers(&world, "NO DATA", SEV_UNKNOWN, "UNKNOWN");
     assert_false(holds(ui, " OK") || holds(ui, "0-") || holds(ui, "3/3") || holds(ui, "clients") ||
                  holds(ui, "messages/s"));
     world_run(&world, 1);
@@ -466,7 +466,7 @@ static void a_board_that_never_saw_the_mirrors_takes_the_failover_from_the_last_
     world_run(&world, 20);
     (void)ui_draw(ui, world.model);
     assert_true(holds(ui, "no mirror is known"));
-    expect_answers(&world, "UNKNOWN", SEV_CRIT, "UNKNOWN");
+    expect_answers(&world, "UNKNOWN", SEV_UNKNOWN, "UNKNOWN");
     world_put(&world, (struct event){.type = EVT_RUN,
                                      .u.run = {.run = "20261123T031244Z-failover-9f3a",
                                                .verb = "failover",
@@ -644,7 +644,7 @@ static void the_same_model_gives_the_same_board(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_stalled_mirror_turns_the_banner_red),
+        cmocka_unit_test(a_stalled_mirror_changes_only_the_second_sign),
         cmocka_unit_test(a_dead_standby_leaves_the_service_unprotected),
         cmocka_unit_test(the_standby_serves_only_once_dns_points_to_it),
         cmocka_unit_test(a_partial_failover_is_partly_serving_until_all_streams_work),

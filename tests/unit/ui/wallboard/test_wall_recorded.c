@@ -37,16 +37,31 @@ static const struct {
 static size_t frames_of[SEV_CRIT + 1]; /* by the console's severity */
 static size_t stories_seen;
 
-/* The second row is the console's headline, and the first of the wallboard's banner. */
-static enum severity severity_shown(const struct ui *ui)
+static enum severity severity_of_row(const struct ui *ui, int row)
 {
-    enum theme_role role = grid_cell(&ui->grid, 0, 1)->role;
+    enum theme_role role = grid_cell(&ui->grid, 0, row)->role;
 
-    assert_in_range(role, ROLE_HEADLINE_OK, ROLE_HEADLINE_CRIT);
     return role == ROLE_HEADLINE_CRIT      ? SEV_CRIT
            : role == ROLE_HEADLINE_WARN    ? SEV_WARN
            : role == ROLE_HEADLINE_UNKNOWN ? SEV_UNKNOWN
                                            : SEV_OK;
+}
+
+/* The second row is the console's headline, and the first of the wallboard's banner. */
+static enum severity severity_shown(const struct ui *ui)
+{
+    assert_in_range(grid_cell(&ui->grid, 0, 1)->role, ROLE_HEADLINE_OK, ROLE_HEADLINE_CRIT);
+    return severity_of_row(ui, 1);
+}
+
+static enum severity worst_row(const struct ui *ui)
+{
+    enum severity worst = SEV_OK;
+
+    for (int row = 0; row < ui->grid.rows; row++) {
+        worst = severity_of_row(ui, row) > worst ? severity_of_row(ui, row) : worst;
+    }
+    return worst;
 }
 
 static struct ui *open_ui(bool is_wall)
@@ -95,12 +110,16 @@ static void play(const char *path)
         next_ns = player_place(player).mono_ns + STEP_NS;
         (void)ui_draw(console, player_model(player));
         (void)ui_draw(wall, player_model(player));
+        size_t begin = frames.length;
         ui_dump(wall, &frames);
+        if (strstr(frames.text + begin, "Applications are served from") != NULL) {
+            assert_int_equal(severity_shown(wall), SEV_OK);
+        }
         frames_of[severity_shown(console)]++;
         if (strstr(path, "/cut-link.frec") != NULL && has_unintended_stall(player_model(player))) {
             assert_int_equal(severity_shown(console), SEV_CRIT); /* also beside a DEGRADED region */
         }
-        if (severity_shown(wall) < severity_shown(console)) {
+        if (worst_row(wall) < severity_shown(console)) {
             fail_msg("%s: the banner is calmer than the headline at event %llu", path,
                      (unsigned long long)player_place(player).seq);
         }

@@ -115,8 +115,8 @@ static void check_sizes(enum theme_role banner, const char *const *wanted)
 static void the_stalled_stream_has_its_whole_name(void **state)
 {
     (void)state;
-    check_sizes(ROLE_HEADLINE_CRIT, (const char *const[]){"served from " LARGE_PRIMARY, "STALLED",
-                                                          world->streams[LARGE_BROKEN].name, NULL});
+    check_sizes(ROLE_HEADLINE_OK, (const char *const[]){"served from " LARGE_PRIMARY, "STALLED",
+                                                        world->streams[LARGE_BROKEN].name, NULL});
 }
 
 static void the_outage_has_its_figure(void **state)
@@ -132,15 +132,15 @@ static void the_run_has_its_operator(void **state)
     (void)state;
     failover = large_plan(world, VERB_FAILOVER);
     large_run_until(world, failover, failover->step_count / 2);
-    check_sizes(ROLE_HEADLINE_CRIT, (const char *const[]){"moving to " LARGE_STANDBY, "ana", NULL});
+    check_sizes(ROLE_HEADLINE_WARN, (const char *const[]){"moving to " LARGE_STANDBY, "ana", NULL});
 }
 
-static void the_time_after_it_is_amber(void **state)
+static void the_time_after_it_is_served(void **state)
 {
     (void)state;
     large_run_until(world, failover, failover->step_count);
     large_pass(world, 15);
-    check_sizes(ROLE_HEADLINE_WARN,
+    check_sizes(ROLE_HEADLINE_OK,
                 (const char *const[]){"served from " LARGE_STANDBY, "is missing",
                                       "only " LARGE_STANDBY " has the streams", NULL});
 }
@@ -200,7 +200,7 @@ int main(void)
         cmocka_unit_test(the_stalled_stream_has_its_whole_name),
         cmocka_unit_test(the_outage_has_its_figure),
         cmocka_unit_test(the_run_has_its_operator),
-        cmocka_unit_test(the_time_after_it_is_amber),
+        cmocka_unit_test(the_time_after_it_is_served),
         cmocka_unit_test(a_part_that_does_not_fit_leaves_its_room_to_the_next),
     };
 

@@ -310,17 +310,20 @@ static void an_alarm_of_the_return_names_a_stream_and_counts_the_others(void **s
         .own_link = VERDICT_OK,
         .regions = 3,
         .outage = {.failed_over_to = "ridge", .is_unprotected = true},
-        .alarms = {.counts = {[ALARM_UNSURE] = 19},
-                   .first = {[ALARM_UNSURE] = {.kind = ALARM_UNSURE,
-                                               .stream = "customer-notification-email-jobs"}},
-                   .all = 19,
-                   .worst = ALARM_UNSURE}};
+        .problems = {
+            .shown = 1,
+            .count = 1,
+            .at = {{.kind = &problem_writes_unknown,
+                    .severity = SEV_WARN,
+                    .harms = HARMS_APPLICATION,
+                    .title = "WRITES UNKNOWN customer-notification-email-jobs and 18 more streams",
+                    .brief = "WRITES UNKNOWN customer...jobs +18"}}}};
 
     (void)state;
     assert_non_null(strstr(verdict_line(&facts, 120),
                            "WRITES UNKNOWN customer-notification-email-jobs and 18 more streams"));
     assert_non_null(strstr(verdict_line(&facts, 120), "see its details"));
-    assert_non_null(strstr(verdict_line(&facts, 80), "jobs and 18 more streams"));
+    assert_non_null(strstr(verdict_line(&facts, 80), "jobs +18"));
     assert_non_null(strstr(verdict_line(&facts, 80), "failed over"));
     assert_non_null(strstr(verdict_line(&facts, 30), "WRITES UNKNOWN"));
 }
