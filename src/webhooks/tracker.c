@@ -193,8 +193,9 @@ static void update_region(struct tracker *tracker, const struct tracker_input *i
         (void)snprintf(notice.summary + length, sizeof(notice.summary) - (size_t)length,
                        "; it was %s", name_of(&names_verdict, row->verdict));
     }
+    row->was_down = !is_ok && (row->was_down || row->verdict == VERDICT_DOWN ||
+                               region->verdict == VERDICT_DOWN);
     row->verdict = region->verdict;
-    row->was_down = !is_ok && (row->was_down || region->verdict == VERDICT_DOWN);
     tracker_report(tracker, input, &row->topic, &notice);
 }
 

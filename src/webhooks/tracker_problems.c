@@ -1,7 +1,8 @@
 /*
  * tracker_problems.c - a notice when a problem begins, changes its state or severity, and ends.
  *
- * Rules: an incident stays open while its problem is an effect, is clearing, or cannot be judged.
+ * Rules: an incident stays open while its problem is an effect, is clearing, or cannot be judged,
+ *        as by an observer that reaches no region.
  *        An observer that starts ends the incidents that its predecessor may have left open.
  */
 #include <stdio.h>
@@ -160,7 +161,7 @@ static void update_topic(struct tracker *tracker, const struct tracker_input *in
                          struct problem_topic *row)
 {
     const struct problem_list *list = input->problems;
-    bool is_listed = problems_are_in_doubt(list, row->kind);
+    bool is_listed = tracker->has_no_contact || problems_are_in_doubt(list, row->kind);
     for (size_t i = 0; i < list->count; i++) {
         const struct problem *problem = &list->at[i];
         if (problem->is_accepted || !is_about(row, problem->kind, problem->subject)) {

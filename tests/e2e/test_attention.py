@@ -35,7 +35,7 @@ def without_colours(text):
 
 
 class Watched(incident.Screen):
-    """A screen that is sampled from its headline on. The wallboard's headline is its first answer."""
+    """A screen that is sampled from its headline on. The wallboard has the headline below its first answer."""
 
     def __init__(self, folder, name, *words):
         super().__init__(folder, name, *words, size=(160, 40))
@@ -47,7 +47,7 @@ class Watched(incident.Screen):
         return [(at, frame) for at, _, frame in self.sampler.rows if at >= since and frame]
 
     def headlines(self, colour, since):
-        rows = slice(8 if self.name == "wallboard" else 1)
+        rows = slice(9 if self.name == "wallboard" else 1)
         tops = ("\n".join(frame.splitlines()[rows]) for _, frame in self.frames(since))
         return [without_colours(top).strip() for top in tops if re.search(colour, top)]
 

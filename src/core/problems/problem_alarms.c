@@ -173,5 +173,5 @@ const struct problem_kind problem_unprotected = {
     .harms = HARMS_PROTECTION,
     LASTING_ALARM,
     .is_hidden_by_outage = true,
-    .webhook = {.after_ns = PROBLEM_PATIENCE_NS},
+    .webhook = {.is_posted_elsewhere = true}, /* by the scheduled check */
 };

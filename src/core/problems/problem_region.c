@@ -46,12 +46,13 @@ static void find_regions(const struct model *model, struct problem_search *searc
     }
 }
 
-/* Mirrors lag and peers are missed for a while after a server has stopped. */
+/* While a server is away, peers and watchers are missed and mirrors lag. Congestion is a cause instead. */
 static bool hides_of_region(const struct problem *cause, const struct problem *effect)
 {
-    return cause->severity >= SEV_WARN &&
-           (effect->kind == &problem_peers ||
-            (effect->kind == &problem_mirrors && effect->severity <= SEV_WARN));
+    return cause->severity >= SEV_WARN && !cause->is_clearing && effect->severity <= SEV_WARN &&
+           effect->kind->is_hidden_by_outage && effect->kind->is_instant &&
+           (effect->harms & (HARMS_SERVICE | HARMS_APPLICATION)) == 0 &&
+           effect->kind != &problem_link_congested;
 }
 
 const struct problem_kind problem_region = {

@@ -7,11 +7,10 @@
  */
 #include "farshore/core/views/view_rescue.h"
 
-#include <string.h>
-
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
+#include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_run.h"
 
@@ -30,8 +29,7 @@ static const struct run_step_row *find_step(const struct run_row *run, const cha
 /* A step that finds a quorum sends nothing, and the rescue that gave it may be minutes older. */
 static bool has_sent(const struct run_step_row *step)
 {
-    return step->text != NULL &&
-           strncmp(step->text, RESCUE_SENT_TEXT, strlen(RESCUE_SENT_TEXT)) == 0;
+    return step->counts != NULL && json_is_true(json_span_text(step->counts), RESCUE_SENT_KEY);
 }
 
 /* The age of the newest step that sent a rescue, or of any rescue step, if that may still be active; else -1. */

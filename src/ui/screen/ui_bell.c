@@ -33,8 +33,9 @@ static bool has_new_problem(struct ui_bell *bell, const struct model *model)
     bell->critical_kinds = 0;
     for (const struct problem *one = list.at; one < list.at + list.count; one++) {
         uint64_t bit = problem_kind_bit(one->kind);
+        bool is_certain = one->kind == &problem_old_region || one->kind == &problem_step_failed;
         bool is_critical = one < list.at + list.shown && one->severity == SEV_CRIT &&
-                           (one->kind->ends_at_once || one->for_ns >= LOOK_UP_NS);
+                           (is_certain || one->for_ns >= LOOK_UP_NS);
         bool has_rung = one->is_clearing && (before & bit) != 0;
         if (one->kind != &problem_region && (is_critical || has_rung)) {
             bell->critical_kinds |= bit;

@@ -356,6 +356,17 @@ static void a_blind_observer_pages_for_itself_and_resolves_that_on_standby(void 
     EXPECT(scene, 100, "blind=OK ", "-blind ");
 }
 
+static void a_blind_observer_ends_no_problem(void **state)
+{
+    struct scene *scene = settled(state);
+    set_problem(scene, &problem_jobs_taken, SEV_CRIT);
+    EXPECT(scene, 5, "jobs-taken=JOBS TAKEN ", "+jobs-taken ");
+    set(scene, 0, VERDICT_BLIND);
+    set(scene, 1, VERDICT_BLIND);
+    set_problem(scene, NULL, SEV_OK);
+    EXPECT(scene, 600, "blind=BLIND ", "+blind ");
+}
+
 static void regions_that_all_stay_suspect_page_too(void **state)
 {
     struct scene *scene = settled(state);
@@ -595,6 +606,7 @@ int main(void)
         TEST(streams_that_a_failover_left_down_page_until_they_work),
         TEST(a_check_that_is_paused_for_an_hour_is_a_warning),
         TEST(a_partition_pages_after_the_hold),
+        TEST(a_blind_observer_ends_no_problem),
         TEST(people_get_no_recovery_until_it_has_lasted),
         TEST(a_new_observer_ends_only_the_problems_that_are_gone),
         TEST(a_degraded_region_pages_once_it_refuses_writes),

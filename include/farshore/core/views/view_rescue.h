@@ -14,8 +14,8 @@
 #include "farshore/core/model/model.h"
 
 #define RESCUE_NS (300 * NS_PER_S) /* the lifetime of a rescue */
-/* How the result of a rescue step begins if the step sent the rescue, and did not find one in place. */
-#define RESCUE_SENT_TEXT "the remaining servers form a quorum until "
+/* True in the counts of a rescue step that sent the rescue, and did not find one in place. */
+#define RESCUE_SENT_KEY "sent_rescue"
 #define RESCUE_TIME_BYTES (DURATION_TEXT_BYTES + 8)
 
 struct rescue_view {

@@ -16,10 +16,12 @@
 #include "actions/steps/step.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/json_lines.h"
+#include "farshore/core/util/small_json.h"
 #include "farshore/core/views/view_rescue.h"
 
 #define GATHER_NS (400 * NS_PER_MS) /* for all servers' replies */
@@ -197,7 +199,8 @@ int64_t step_note_rescue(struct step_ctx *ctx)
 {
     char end[DURATION_TEXT_BYTES];
     (void)time_print_clock(end, clock_wall_ns() + RESCUE_NS);
-    step_note(ctx, RESCUE_SENT_TEXT "%s", end);
+    step_note(ctx, "the remaining servers form a quorum until %s", end);
+    text_copy(ctx->counts, sizeof(ctx->counts), JSON_BODY(JSON_BOOL(RESCUE_SENT_KEY, true)));
     return clock_mono_ns();
 }
 

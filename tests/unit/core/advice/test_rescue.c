@@ -108,14 +108,14 @@ static void a_renewal_between_two_polls_starts_the_countdown_again(void **state)
     assert_in_range(rescue().left_ns, 280 * NS_PER_S, RESCUE_NS);
 }
 
-static void end_rescue_step(const char *text)
+static void end_rescue_step(const char *counts)
 {
     post_run("failover", ACT_DONE, rescue_step);
     world_post(&world, &(struct event){.type = EVT_STEP,
                                        .u.step = {.run = "20261123T031244Z-failover-9f3a",
                                                   .id = "rescue",
                                                   .state = ACT_STEP_DONE,
-                                                  .text = text,
+                                                  .counts = counts,
                                                   .age_ns = 100 * NS_PER_S}});
 }
 
@@ -129,10 +129,10 @@ static void a_later_process_shows_a_bound_until_it_reads_the_run(void **state)
     pass(6);
     struct rescue_view view = rescue();
     assert_string_equal(rescue_print_end(end, &view), "within 04:55");
-    end_rescue_step("the meta group has a leader with a quorum"); /* from an earlier rescue */
+    end_rescue_step(NULL); /* it has found the quorum of an earlier rescue */
     view = rescue();
     assert_string_equal(rescue_print_end(end, &view), "within 03:20");
-    end_rescue_step("the remaining servers form a quorum until 03:17:44Z");
+    end_rescue_step("{\"sent_rescue\":true}");
     view = rescue();
     assert_string_equal(rescue_print_end(end, &view), "in 03:20");
 }
