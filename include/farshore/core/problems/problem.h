@@ -9,7 +9,7 @@
  *   accepted  a warning that verdict.accept names is listed, but counts nowhere
  *   sharing   the observer's heartbeat carries the problems that other processes cannot find
  *
- * See: docs/reference/problems.md; tests/unit/core/problems/test_problems.c
+ * See: docs/reference/problems.md; tests/unit/console/test_problem_outputs.c
  */
 #ifndef FARSHORE_CORE_PROBLEM_H
 #define FARSHORE_CORE_PROBLEM_H
