@@ -270,8 +270,7 @@ static enum fs_status open_writes(const struct feed_env *env, void **out, struct
                                         .gather_ns = GATHER_NS,
                                         .mode = (enum write_mode)env->config->write_probes,
                                         .is_across_domains = is_across_domains,
-                                        .reports_usage =
-                                            env->options->is_observer && !is_across_domains,
+                                        .reports_usage = !is_across_domains,
                                         .connections = count + env->config->regions.count,
                                         .want_view = start_views,
                                         .describe = describe,

@@ -40,7 +40,7 @@
 #define GATING SYS_SERVER_REQUEST "*.JSZ\n" SYS_SERVER_REQUEST "*.HEALTHZ\n"
 #define EVENTS                                                                                     \
     SYS_SERVER_EVENT "*.STATSZ\n" SYS_SERVER_EVENT "*.SHUTDOWN\n" SYS_SERVER_EVENT "*.LAMEDUCK\n"  \
-    JS_STREAM_ADVISORY "LEADER_ELECTED.>\n" JS_STREAM_ADVISORY "QUORUM_LOST.>\n"
+    SYS_DISCONNECTS "\n" JS_STREAM_ADVISORY "LEADER_ELECTED.>\n" JS_STREAM_ADVISORY "QUORUM_LOST.>\n"
 #define PROBING WRITE_PROBE_TRACE_SUBJECT "\n" JS_STREAM_NAMES "\n" JS_STREAM_INFO "*\n" JS_ACCOUNT_INFO "\n"
 #define POLLING JS_STREAM_NAMES "\n" JS_STREAM_INFO "*\n" JS_CONSUMER_LIST "*\n"
 #define READING_RUNS "farshore.told.run\nfarshore.told.lock\nfarshore.told.state.>\n"

@@ -1,5 +1,5 @@
 /*
- * fuzz_core_connections.c - CONNZ and LEAFZ replies, one on each line, merged into one table and two censuses.
+ * fuzz_core_connections.c - CONNZ and LEAFZ replies and disconnect events, one on each line, merged into one table and two censuses.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -26,6 +26,15 @@ static void check_row(const struct connection *row)
     FS_ASSERT(row->id != 0);
 }
 
+static void check_closed(struct json_span event)
+{
+    struct census_closed client;
+    if (census_read_closed(event, "$SYS", &client)) {
+        FS_ASSERT(client.name[0] != '\0' && text_is_clean(client.name, strlen(client.name)));
+        FS_ASSERT(text_is_clean(client.account, strlen(client.account)));
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct connections *table = calloc(1, sizeof(*table));
@@ -42,6 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (void)connections_merge(table, &reply.server, reply.data, text[at] == ' ', mono_ns);
         FS_ASSERT(census_add_page(census, reply.data, "$SYS") >= -1);
         FS_ASSERT(census_add_edges(edges, reply.data, "$SYS", NULL, NULL) >= -1);
+        check_closed(json_span(text + at, length));
         connections_expire(table, mono_ns);
         at += length + 1;
     }

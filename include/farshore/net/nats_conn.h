@@ -34,8 +34,8 @@
 struct nats_conn;
 
 struct nats_subscription {
-    const char *subject;
-    int max_msgs; /* waiting in the library for our callback */
+    const char *subject; /* a queue group may follow it after a space */
+    int max_msgs;        /* waiting in the library for our callback */
     int max_bytes;
 };
 

@@ -4,6 +4,7 @@
  * Rules: as in advice_text.c.
  */
 #include "advice_text.h"
+#include "core/health/judge.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 
@@ -56,6 +57,13 @@ void step_text_obstacle(const struct step_region *region, struct step_view *out)
     out->left_ns = now->obstacle.left_ns;
 }
 
+/* Never advise stopping a region for a failover that the standby could not carry. */
+static bool can_fail_over(const struct step_region *region)
+{
+    return region->has_origins && region->target_verdict <= VERDICT_DEGRADED &&
+           !region->is_target_off && !region->is_target_weak && region->leaderless.count == 0;
+}
+
 /* Guards refuse to fail over a region that responds. */
 static void cost_failing_over(const struct step_region *region, struct step_view *out)
 {
@@ -65,6 +73,14 @@ static void cost_failing_over(const struct step_region *region, struct step_view
 
 void step_text_disabled(const struct step_region *region, struct step_view *out)
 {
+    const struct model *model = region->now->model;
+    uint32_t server = model != NULL ? model_find_server(model, region->disabled_name) : ROW_NONE;
+    if (server != ROW_NONE && judge_is_member(model, server) == TRI_NO) {
+        SAY(out, "restart ", region->disabled_name,
+            " to let it join again, or stop it for good: it was removed from the meta group");
+        COST(out, "until then JetStream is disabled there");
+        return;
+    }
     SAY(out, "free disk space on ");
     step_say_names(out, region->disabled_name, region->disabled);
     SAY(out, ", then restart NATS there: JetStream is disabled");
@@ -73,7 +89,7 @@ void step_text_disabled(const struct step_region *region, struct step_view *out)
         return;
     }
     COST(out, "until then the replicas there are unavailable");
-    if (region->has_origins && region->now->alarms.counts[ALARM_NO_WRITES] > 0) {
+    if (can_fail_over(region) && region->now->alarms.counts[ALARM_NO_WRITES] > 0) {
         COST(out, "; ");
         cost_failing_over(region, out);
     }
@@ -88,13 +104,13 @@ void step_text_no_writes(const struct step_region *region, struct step_view *out
     } else {
         SAY(out,
             region->servers_up < region->servers ? "start the missing servers of "
-                                                 : "check the disks and logs of the servers of ",
+                                                 : "find the cause in the logs of the servers of ",
             region->name, ": ");
     }
     SAY(out, "writes to ");
     step_say_names(out, alarm->stream, alarms->counts[ALARM_NO_WRITES]);
     SAY(out, " are failing");
-    if (region->has_origins) {
+    if (can_fail_over(region)) {
         cost_failing_over(region, out);
     }
 }

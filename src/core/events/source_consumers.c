@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "core/health/consumers/applications.h"
+#include "core/health/consumers/consumer_trouble.h"
 #include "core/health/judge.h"
 #include "core/health/mirrors/taken_jobs.h"
 #include "core/health/recovery/harm.h"
@@ -60,13 +61,10 @@ static bool is_outdated(const struct model *model, const struct stream_row *stre
  */
 static int64_t count_delivered(const struct consumer_row *row, const struct evt_consumer *event)
 {
-    struct json_span config = json_span_text(row->raw);
-
     if (event->deliveries > 0) {
         return event->deliveries;
     }
-    if (json_get(config, "filter_subject").length <= strlen("\"\"") &&
-        json_get(config, "filter_subjects").length <= strlen("null")) {
+    if (!consumer_has_filter(row)) {
         return wide_signed(event->delivered_seq);
     }
     return event->ack_seq == 0 && event->unacked == 0 ? 0 : -1;
@@ -142,6 +140,7 @@ static void apply_consumer(struct model *model, const struct event *any)
         harm_note_consumer(model, row, event);
         applications_note_consumer(model, row, event);
     }
+    consumer_trouble_note(model, row, event);
     if (!is_accepted(model, row, event, at_ns)) {
         return;
     }
@@ -267,6 +266,7 @@ static const struct event_field consumer_fields[] = {
     I64("deliveries", consumer.deliveries, UNIT_MSGS),
     BOOL("is_push_bound", consumer.is_push_bound),
     I64("open_deliveries", consumer.open_deliveries, UNIT_MSGS),
+    BOOL("is_leaderless", consumer.is_leaderless),
 };
 
 static const struct event_info events[] = {
@@ -310,6 +310,13 @@ static const struct state_field consumer_columns[] = {
     SAMPLE_COLUMNS(1),
     SAMPLE_COLUMNS(2),
     COLUMN_ADDED("open_deliveries", open_deliveries, STATE_I64),
+    COLUMN_DERIVED("leaderless_mono_ns", trouble.leaderless_mono_ns, STATE_TIME),
+    COLUMN_DERIVED("worker_mono_ns", trouble.worker_mono_ns, STATE_TIME),
+    COLUMN_DERIVED("worker_pending", trouble.worker_pending, STATE_I64),
+    COLUMN_DERIVED("read_seq", trouble.read_seq, STATE_U64),
+    COLUMN_DERIVED("read_deliveries", trouble.deliveries, STATE_I64),
+    COLUMN_DERIVED("discarded", trouble.discarded, STATE_I64),
+    COLUMN_DERIVED("discarded_mono_ns", trouble.discarded_mono_ns, STATE_TIME),
 };
 #undef ROW
 

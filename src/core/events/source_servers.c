@@ -10,6 +10,7 @@
 
 #include "core/health/congestion.h"
 #include "core/health/judge.h"
+#include "core/health/regions/slow_servers.h"
 #include "core/health/regions/witness_impl.h"
 #include "core/model/wiring.h"
 #include "farshore/base/array.h"
@@ -94,6 +95,7 @@ static void apply_server(struct model *model, const struct event *any)
     if (event->rtt_ns >= 0) {
         row->rtt_ns = event->rtt_ns;
         row->rtt_mono_ns = model->mono_ns;
+        slow_servers_note_reply(model, row, event);
     }
     judge_server(model, server);
     judge_life(model, row->region);
@@ -484,6 +486,14 @@ static const struct state_field server_columns[] = {
     COLUMN_ADDED("rescue_mono_ns", meta.rescue_mono_ns, STATE_TIME),
     COLUMN_DERIVED("id_mono_ns", id_mono_ns, STATE_TIME),
     COLUMN_ADDED("removed_at_ns", removed_at_ns, STATE_I64),
+    COLUMN_ADDED("file_bytes", storage[0].bytes, STATE_I64),
+    COLUMN_ADDED("file_limit_bytes", storage[0].limit_bytes, STATE_I64),
+    COLUMN_ADDED("memory_bytes", storage[1].bytes, STATE_I64),
+    COLUMN_ADDED("memory_limit_bytes", storage[1].limit_bytes, STATE_I64),
+    COLUMN_DERIVED("late_replies", late.count, STATE_I64),
+    COLUMN_DERIVED("late_mono_ns", late.mono_ns, STATE_TIME),
+    COLUMN_DERIVED("late_worst_ns", late.worst_ns, STATE_TIME),
+    COLUMN_DERIVED("late_sent_mono_ns", late.sent_mono_ns, STATE_TIME),
 };
 #undef ROW
 

@@ -659,6 +659,10 @@ static void apply_streams(struct model *model, const struct event *any)
     }
     struct server_row *row = &model->servers[server];
     note_disabled(model, row, event->is_disabled);
+    row->storage[0] =
+        (struct storage_use){wide_count(event->file_bytes), wide_count(event->file_limit_bytes)};
+    row->storage[1] = (struct storage_use){wide_count(event->memory_bytes),
+                                           wide_count(event->memory_limit_bytes)};
     moved_note_list(model, server, event);
     identity_note_list(model, server, event);
     if (!event->is_complete) {
@@ -762,6 +766,10 @@ static const struct event_field streams_fields[] = {
     BOOL("has_consumers", streams.has_consumers),
     TEXT("limits", streams.limits),
     TEXT("sole_durables", streams.sole_durables),
+    MOVES("file_bytes", streams.file_bytes, UNIT_BYTES, 1),
+    I64("file_limit_bytes", streams.file_limit_bytes, UNIT_BYTES),
+    MOVES("memory_bytes", streams.memory_bytes, UNIT_BYTES, 1),
+    I64("memory_limit_bytes", streams.memory_limit_bytes, UNIT_BYTES),
 };
 
 static const struct event_field advisory_fields[] = {
@@ -980,6 +988,9 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("shared_region_per_s", shared.region_per_s, STATE_I64),
     COLUMN_ADDED("taken_hold_floor", taken.hold_floor, STATE_U64),
     COLUMN_ADDED("taken_hold_at_ns", taken.hold_at_ns, STATE_I64),
+    COLUMN_DERIVED("config_replicas", traits.replicas, STATE_I64),
+    COLUMN_DERIVED("is_in_memory", traits.is_in_memory, STATE_BOOL),
+    COLUMN_DERIVED("discards_new", traits.discards_new, STATE_BOOL),
 };
 #undef ROW
 

@@ -36,6 +36,7 @@ static const struct json_field fields[] = {
     {"name", JSON_AS_NAME(struct report, name)},
     {"lang", JSON_AS_NAME(struct report, language)},
     {"account", JSON_AS_NAME(struct report, account)},
+    {"acc", JSON_AS_NAME(struct report, account)},
     {"is_spoke", JSON_AS_BOOL(struct report, is_spoke)},
     {0},
 };
@@ -98,13 +99,18 @@ static void drop_pod_suffix(char *name)
     }
 }
 
-static void count_report(struct client_census *census, struct report *report, int64_t now_ns)
+static void name_report(struct report *report)
 {
     if (report->name[0] == '\0') {
         LINE_ADD(report->name, sizeof(report->name), "(unnamed",
                  report->language[0] != '\0' ? " " : "", report->language, ")");
     }
     drop_pod_suffix(report->name);
+}
+
+static void count_report(struct client_census *census, struct report *report, int64_t now_ns)
+{
+    name_report(report);
     struct census_client *client = take_client(census, report->account, report->name);
     if (client != NULL) {
         client->count++;
@@ -137,6 +143,40 @@ int64_t census_add_page(struct client_census *census, struct json_span data,
         }
     }
     return !list.in.has_failed ? total : -1;
+}
+
+/* ---- closed connections ---- */
+
+/* "Authentication Expired" is left out, because a client with short-lived credentials just reconnects. */
+static const struct {
+    const char *text;
+    bool is_slow;
+} reasons[] = {
+    {"Authentication Failure", false},
+    {"Maximum Connections Exceeded", false},
+    {"Maximum Account Connections Exceeded", false},
+    {"Slow Consumer (Pending Bytes)", true},
+    {"Slow Consumer (Write Deadline)", true},
+};
+
+bool census_read_closed(struct json_span event, const char *system_account,
+                        struct census_closed *out)
+{
+    struct json_span reason = json_get(event, "reason");
+    struct report report = {.start_ns = 0};
+    size_t at = 0;
+    while (at < ARRAY_COUNT(reasons) && !json_is_text(reason, "", reasons[at].text)) {
+        at++;
+    }
+    if (at == ARRAY_COUNT(reasons) || !json_decode(json_get(event, "client"), fields, &report) ||
+        !is_application(&report, system_account)) {
+        return false;
+    }
+    name_report(&report);
+    *out = (struct census_closed){.reason = reasons[at].text, .is_slow = reasons[at].is_slow};
+    line_set(out->account, sizeof(out->account), out->is_slow ? report.account : "");
+    line_set(out->name, sizeof(out->name), report.name);
+    return true;
 }
 
 /* ---- edges ---- */

@@ -258,6 +258,10 @@ static void read_account(struct json_reader *in, void *target)
     static const struct json_field fields[] = {
         {"name", JSON_AS_NAME(struct account_walk, account.name)},
         {"id", JSON_AS_NAME(struct account_walk, account.key)},
+        {"storage", JSON_AS_U64(struct account_walk, account.file_bytes)},
+        {"reserved_storage", JSON_AS_U64(struct account_walk, account.file_limit_bytes)},
+        {"memory", JSON_AS_U64(struct account_walk, account.memory_bytes)},
+        {"reserved_memory", JSON_AS_U64(struct account_walk, account.memory_limit_bytes)},
         {"stream_detail", JSON_AS_CALL(read_streams)},
         {0},
     };
@@ -302,7 +306,10 @@ static const struct json_field data_fields[] = {
     {"total", JSON_AS_I64(struct walk, summary.accounts_total)},
     {"storage", JSON_AS_I64(struct walk, summary.used_bytes)},
     {"reserved_storage", JSON_AS_I64(struct walk, summary.reserved_bytes)},
-    {"config", JSON_AS_MEMBERS({"max_storage", JSON_AS_I64(struct walk, summary.limit_bytes)})},
+    {"memory", JSON_AS_I64(struct walk, summary.memory_bytes)},
+    {"config",
+     JSON_AS_MEMBERS({"max_storage", JSON_AS_I64(struct walk, summary.limit_bytes)},
+                     {"max_memory", JSON_AS_I64(struct walk, summary.memory_limit_bytes)})},
     {0},
 };
 

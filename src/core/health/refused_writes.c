@@ -32,13 +32,6 @@ static const char *find_disabled(const struct model *model, uint32_t region)
     return NULL;
 }
 
-static bool has_leader(const struct model *model, const struct stream_row *row)
-{
-    return row->is_from_leader && !row->is_past &&
-           model_age(model, row->sample_mono_ns) <=
-               MISSES * judge_streams_interval(model, row->region);
-}
-
 const char *refused_writes_cause(const struct model *model, const struct stream_row *row,
                                  const char **server)
 {
@@ -53,7 +46,7 @@ const char *refused_writes_cause(const struct model *model, const struct stream_
     if (stream_is_led_alone(model, row)) {
         return "its leader has no quorum";
     }
-    return has_leader(model, row) ? "its write probes fail" : "it has no leader";
+    return stream_has_leader(model, row) ? "its write probes fail" : "it has no leader";
 }
 
 /* A probe that no stream has answered yet is matched by its subject. */
@@ -96,10 +89,10 @@ static bool is_refused(const struct model *model, const struct write_row *write,
     }
     if (write->stream == NULL) {
         bool is_reported = row->sample_mono_ns != NEVER && !row->is_past;
-        return write->result == WRITE_NO_RESPONDERS && !has_leader(model, row) &&
+        return write->result == WRITE_NO_RESPONDERS && !stream_has_leader(model, row) &&
                (is_explained || is_reported);
     }
-    return (is_explained && !has_leader(model, row)) ||
+    return (is_explained && !stream_has_leader(model, row)) ||
            model_age(model, write->failing_mono_ns) >= LEADERLESS_NS;
 }
 
@@ -213,7 +206,7 @@ static void raise_in_region(struct model *model, uint32_t region, struct alarm_l
         struct stream_row *row = &model->streams[i];
         if (row->account != NULL && row->region == region && row->successor == NULL &&
             !coverage_is_own(row->stream) &&
-            (!has_leader(model, row) || stream_is_led_alone(model, row)) &&
+            (!stream_has_leader(model, row) || stream_is_led_alone(model, row)) &&
             stream_last_role(model, row) == STREAM_IS_WRITER) {
             raise_alarm(model, row, log);
         }

@@ -56,6 +56,11 @@ static bool is_fresh(const struct model *model, const struct stream_row *row, in
     return model_age(model, mono_ns) <= MISSES * judge_streams_interval(model, row->region);
 }
 
+bool stream_has_leader(const struct model *model, const struct stream_row *row)
+{
+    return row->is_from_leader && !row->is_past && is_fresh(model, row, row->sample_mono_ns);
+}
+
 const char *stream_broken_by(const struct model *model, const struct stream_row *row)
 {
     if (row->stuck_server == NULL || !is_fresh(model, row, row->stuck_mono_ns)) {
@@ -69,9 +74,13 @@ const char *stream_broken_by(const struct model *model, const struct stream_row 
 
 bool stream_is_led_alone(const struct model *model, const struct stream_row *row)
 {
+    /* This is asked of every stream, and few have a silent member. */
+    if (row->raft == NULL ||
+        (strstr(row->raft, "silent:") == NULL && strstr(row->raft, "offline:") == NULL)) {
+        return false;
+    }
     const struct members members = members_of(model, row);
-    return row->is_from_leader && !row->is_past && is_fresh(model, row, row->sample_mono_ns) &&
-           2 * members.silent > members.count;
+    return stream_has_leader(model, row) && 2 * members.silent > members.count;
 }
 
 bool stream_has_one_replica(const struct stream_row *row)

@@ -6,6 +6,9 @@
 
 #include "core/model/model_impl.h"
 
+/* Has its leader reported it within three intervals? */
+bool stream_has_leader(const struct model *model, const struct stream_row *row);
+
 /* The server whose stopped replica costs the stream its quorum; NULL if none. */
 const char *stream_broken_by(const struct model *model, const struct stream_row *row);
 

@@ -8,7 +8,6 @@
 
 #include "core/health/regions/edges.h"
 #include "core/util/versions.h"
-#include "farshore/base/duration.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/write_probe_header.h"
@@ -16,8 +15,6 @@
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_topology.h"
 #include "judge.h"
-
-#define STATS_FRESH_NS NS_PER_MINUTE /* a server broadcasts STATSZ at least every 30 s */
 
 static enum tri do_servers_trace(const struct model *model)
 {
@@ -67,13 +64,8 @@ static bool is_server_full(const struct model *model, const struct stream_row *r
         return false;
     }
     const struct server_row *server = &model->servers[row->sample_server];
-    if (server->raw_stats == NULL || model_age(model, server->push_mono_ns) > STATS_FRESH_NS) {
-        return false;
-    }
-    struct json_span jetstream = json_get(json_span_text(server->raw_stats), "statsz.jetstream");
-    uint64_t used = json_u64(jetstream, is_in_memory ? "stats.memory" : "stats.storage");
-    uint64_t limit = json_u64(jetstream, is_in_memory ? "config.max_memory" : "config.max_storage");
-    return limit > 0 && used > limit;
+    const struct storage_use *use = &server->storage[is_in_memory];
+    return server->state == SERVER_UP && use->limit_bytes > 0 && use->bytes > use->limit_bytes;
 }
 
 struct write_target write_target_of(const struct model *model, const char *region,

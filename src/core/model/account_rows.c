@@ -47,6 +47,11 @@ const char *view_account_key(const struct model *model, const char *name)
     return name;
 }
 
+bool account_has_expired(const struct model *model, const struct account_row *row)
+{
+    return row->expires_at_ns > 0 && row->expires_at_ns < model->at_ns;
+}
+
 struct usage_row *account_find_usage(const struct account_table *table, const char *key)
 {
     for (uint32_t i = 0; i < table->usage_count; i++) {

@@ -51,6 +51,11 @@ struct since {
     int64_t at_ns;
 };
 
+/* Storage that is used, and its limit, which is 0 if there is none or it is unknown. */
+struct storage_use {
+    int64_t bytes, limit_bytes;
+};
+
 /* A time in which this process did not run. */
 struct gap {
     int64_t begin_ns, end_ns; /* monotonic; both 0: none */

@@ -71,6 +71,14 @@ struct server_meta {
     int64_t rescue_mono_ns; /* the first report of the present rescue */
 };
 
+/* Replies that came late, without a long pause (slow_servers.c). */
+struct late_replies {
+    int64_t count;   /* of different seconds */
+    int64_t mono_ns; /* of the last one that was counted */
+    int64_t worst_ns;
+    int64_t sent_mono_ns; /* of the newest request that has a reply, late or not */
+};
+
 /* A row whose name is NULL is free: its region is ROW_NONE. */
 struct server_row {
     uint32_t next_free;
@@ -89,6 +97,8 @@ struct server_row {
     int64_t push_mono_ns; /* of its last unsolicited STATSZ, a broadcast; NEVER */
     int64_t stats_mono_ns, start_ns, connections, subscriptions, slow_consumers, cpu_milli_pct;
     int64_t mem_bytes;
+    struct storage_use storage[2]; /* by is_in_memory, as of its last list of streams */
+    struct late_replies late;
     struct series clients;
     int64_t gateways_mono_ns; /* last complete GATEWAYZ reply */
     int64_t gateways_taken;   /* outbounds in the reply that is being applied */

@@ -4,6 +4,7 @@
 #ifndef FARSHORE_CORE_ROWS_STREAM_H
 #define FARSHORE_CORE_ROWS_STREAM_H
 
+#include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/monitor.h"
 #include "farshore/core/health/view_alarms.h"
 #include "farshore/core/health/view_harm.h"
@@ -20,15 +21,19 @@
 /* An account whose name differs from its key, as in operator mode. Streams have its display name. */
 struct account_row {
     char *key;
-    char *name;        /* the first one that was reported for the key */
-    bool is_ambiguous; /* another key has the same name */
+    char *name;                          /* the first one that was reported for the key */
+    bool is_ambiguous;                   /* another key has the same name */
+    int64_t issued_at_ns, expires_at_ns; /* of its newest JWT; 0 unknown, or never */
 };
 
-/* The newest EVT_ACCOUNT_USAGE of an account. */
 struct usage_row {
     char *key;
-    char *raw;
-    int64_t mono_ns;
+    char *raw;       /* of the account's newest EVT_ACCOUNT_USAGE; NULL none */
+    int64_t mono_ns; /* of that; NEVER */
+    /* From that, or from EVT_ACCOUNT_STORAGE. */
+    bool is_tiered;
+    struct storage_use tiers[ACCOUNT_TIERS][2]; /* by replicas less one, and is_in_memory */
+    int64_t tiers_mono_ns;
 };
 
 struct account_table {
@@ -38,8 +43,23 @@ struct account_table {
     uint32_t usage_count, usage_capacity;
 };
 
+bool account_has_expired(const struct model *model, const struct account_row *row);
+
 /* NULL if no usage of the account with this key was reported. */
 struct usage_row *account_find_usage(const struct account_table *table, const char *key);
+
+/* Connections of one name that servers have lately refused, or closed as slow consumers. */
+struct closed_client_row {
+    char *account_key, *name, *reason; /* as in evt_closed_client */
+    bool is_slow;
+    int64_t count;
+    int64_t mono_ns; /* of the last one */
+};
+
+struct closed_client_table {
+    struct closed_client_row *rows;
+    uint32_t count, capacity;
+};
 
 /* Of a stream whose region was away and came back. */
 struct moved_end {
@@ -291,6 +311,17 @@ struct consumer_sample {
     int64_t pending;
 };
 
+/* See core/health/consumers/consumer_trouble.c. A time of 0 is none. */
+struct consumer_trouble {
+    int64_t leaderless_mono_ns; /* the first report without a leader, after the leader's last */
+    int64_t worker_mono_ns;     /* the last sample with a worker or no backlog, or else the first */
+    int64_t worker_pending;     /* of that sample */
+    uint64_t read_seq;          /* up to here, messages were delivered or are gone */
+    int64_t deliveries;         /* at that position */
+    int64_t discarded;          /* unread, since the last long pause in that */
+    int64_t discarded_mono_ns;
+};
+
 /* A durable consumer of an origin. The table is dense: the last row replaces a removed one. */
 struct consumer_row {
     char *name;
@@ -309,6 +340,7 @@ struct consumer_row {
     int64_t open_deliveries; /* since the ack floor; 0 if unknown */
     bool has_redelivered;
     struct consumer_pulls pulls;
+    struct consumer_trouble trouble;
     uint8_t sample_count;
     struct consumer_sample samples[CONSUMER_SAMPLES]; /* newest first */
 };

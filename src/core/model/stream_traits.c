@@ -25,7 +25,7 @@ void stream_traits_read(const char *raw, struct stream_traits *out)
 {
     struct config {
         struct stream_traits traits;
-        char retention[16];
+        char retention[16], storage[16], discard[16];
         struct json_span subjects, sources, mirror;
     } config = {.retention = "limits"};
     static const struct json_field fields[] = {
@@ -39,6 +39,9 @@ void stream_traits_read(const char *raw, struct stream_traits *out)
         {"allow_msg_ttl", JSON_AS_BOOL(struct config, traits.has_ttls)},
         {"mirror_direct", JSON_AS_BOOL(struct config, traits.answers_gets)},
         {"retention", JSON_AS_TEXT(struct config, retention)},
+        {"storage", JSON_AS_TEXT(struct config, storage)},
+        {"discard", JSON_AS_TEXT(struct config, discard)},
+        {"num_replicas", JSON_AS_I64(struct config, traits.replicas)},
         {"subjects", JSON_AS_SPAN(struct config, subjects)},
         {"sources", JSON_AS_SPAN(struct config, sources)},
         {"mirror", JSON_AS_SPAN(struct config, mirror)},
@@ -54,6 +57,9 @@ void stream_traits_read(const char *raw, struct stream_traits *out)
     out->max_age_ns = wide_count(out->max_age_ns);
     out->max_per_subject = wide_count(out->max_per_subject);
     out->max_msg_bytes = wide_count(out->max_msg_bytes);
+    out->replicas = wide_clamp(out->replicas, 1, INT8_MAX);
+    out->is_in_memory = strcmp(config.storage, "memory") == 0;
+    out->discards_new = strcmp(config.discard, "new") == 0;
     out->drops_consumed = strcmp(config.retention, "limits") != 0;
     out->is_work_queue = strcmp(config.retention, "workqueue") == 0;
     /* Most configs lack the mark, and need no second pass. */

@@ -12,8 +12,11 @@ struct stream_traits {
     int64_t max_msgs, max_bytes, max_age_ns, max_per_subject, max_msg_bytes;
     int64_t deleted_at_ns; /* orphan_read_time() */
     int64_t compared_ns;   /* of a mirror: copy_read_compared() */
+    int64_t replicas;
     bool is_known;
     bool is_sealed;
+    bool is_in_memory;
+    bool discards_new;   /* at max_msgs or max_bytes it refuses writes */
     bool is_aggregate;   /* it has sources and no subjects */
     bool drops_consumed; /* its retention is not `limits` */
     bool is_work_queue;

@@ -142,8 +142,10 @@ void view_consumer(const struct model *model, size_t index, struct consumer_view
     const struct stream_row *stream = &model->streams[row->stream];
     int64_t round_ns =
         wide_later(CONSUMERS_EVERY_NS, judge_streams_interval(model, stream->region));
-    bool is_live = row->mono_ns != NEVER && model_age(model, row->mono_ns) <= MISSES * round_ns &&
-                   !stream->is_past && is_recent(model, stream, stream->seen_mono_ns);
+    bool is_listed = !stream->is_past && is_recent(model, stream, stream->seen_mono_ns);
+    bool is_live =
+        is_listed && row->mono_ns != NEVER && model_age(model, row->mono_ns) <= MISSES * round_ns;
+    bool is_leaderless = is_listed && row->trouble.leaderless_mono_ns != 0;
     int64_t limit = wide_signed(json_u64(json_span_text(row->raw), "max_ack_pending"));
 
     *out = (struct consumer_view){
@@ -151,9 +153,9 @@ void view_consumer(const struct model *model, size_t index, struct consumer_view
         .stream = stream->stream,
         .consumer = row->name,
         .region = stream->region != ROW_NONE ? model->regions[stream->region].name : NULL,
-        .state = state_of(row, is_live, limit),
+        .state = is_leaderless ? CONSUMER_NO_LEADER : state_of(row, is_live, limit),
         .is_from_leader = row->is_from_leader,
-        .pending = value_at(model, row->pending, row->mono_ns, is_live),
+        .pending = value_at(model, row->pending, is_leaderless ? NEVER : row->mono_ns, is_live),
         .unacked = value_at(model, row->unacked, row->mono_ns, is_live),
         .redelivered =
             value_at(model, row->redelivered, row->has_redelivered ? row->mono_ns : NEVER, is_live),

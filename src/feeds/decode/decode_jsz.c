@@ -28,6 +28,8 @@
 #include "farshore/core/formats/replaced.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/health/view_coverage.h"
+#include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_storage.h"
 
 #define SETTLED_NS (15 * NS_PER_S)
 #define BUSY_NS (5 * NS_PER_S) /* a client that works on a message has no request waiting */
@@ -335,6 +337,7 @@ static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
                                    .is_push_bound = consumer->is_push_bound,
                                    .deliveries = has_deliveries ? (int64_t)consumer->deliveries : 0,
                                    .open_deliveries = (int64_t)open_deliveries,
+                                   .is_leaderless = !is_leader && consumer->leader[0] == '\0',
                                }});
 }
 
@@ -546,12 +549,36 @@ static void put_sorted(void *context, const struct jsz_account *account)
     jsz->unsorted_count = 0;
 }
 
+static bool is_nearly_full(int64_t bytes, int64_t limit_bytes)
+{
+    return wide_scale(bytes, 100, limit_bytes) >= FILL_WARN_PCT;
+}
+
+/* Far from its limits, an account is reported only with the configs, which keeps recordings small. */
+static void put_storage(const struct jsz *jsz, const struct jsz_account *account)
+{
+    const struct evt_account_storage use = {
+        .account_key = account->key,
+        .file_bytes = wide_unwrapped(account->file_bytes),
+        .file_limit_bytes = wide_unwrapped(account->file_limit_bytes),
+        .memory_bytes = wide_unwrapped(account->memory_bytes),
+        .memory_limit_bytes = wide_unwrapped(account->memory_limit_bytes)};
+    bool has_limit = use.file_limit_bytes > 0 || use.memory_limit_bytes > 0;
+    if ((has_limit && jsz->decode->context->kind == ASK_CONFIGS) ||
+        is_nearly_full(use.file_bytes, use.file_limit_bytes) ||
+        is_nearly_full(use.memory_bytes, use.memory_limit_bytes)) {
+        decode_put(jsz->decode,
+                   &(struct event){.type = EVT_ACCOUNT_STORAGE, .u.account_storage = use});
+    }
+}
+
 static bool on_account(void *context, const struct jsz_account *account)
 {
     struct jsz *jsz = context;
     jsz->account = account->name;
     jsz->account_key =
         strcmp(account->key, account->name) != 0 ? decode_text_or_null(account->key) : NULL;
+    put_storage(jsz, account);
     return account->name[0] != '\0';
 }
 
@@ -614,6 +641,10 @@ void decode_jsz(struct decode *decode, struct json_reader *in)
                            summary.accounts >= summary.accounts_total,
             .is_disabled = summary.is_disabled,
             .has_consumers = context->asked_consumers,
+            .file_bytes = summary.used_bytes,
+            .file_limit_bytes = summary.limit_bytes > 0 ? summary.limit_bytes : 0,
+            .memory_bytes = summary.memory_bytes,
+            .memory_limit_bytes = summary.memory_limit_bytes,
             .sole_durables = context->asked_consumers ? jsz.sole_durables : NULL,
             .limits = context->asked_consumers && summary.limits.length > strlen("{}")
                           ? decode_raw(decode, summary.limits)

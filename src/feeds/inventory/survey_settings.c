@@ -64,17 +64,27 @@ static bool is_unloaded(struct json_span detail)
     return json_is_true(detail, "expired") && !json_has(detail, "jwt");
 }
 
-/* A login also ends with its account. */
+/* A refused login has no known account, so an expired account is found by its streams. */
+static bool is_in_use(const struct ready_facts *facts, const char *key)
+{
+    bool is_used = false;
+    for (uint32_t i = 0; !is_used && i < facts->login_count; i++) {
+        is_used = text_equal(facts->logins[i].account, key);
+    }
+    for (uint32_t i = 0; !is_used && i < facts->stream_count; i++) {
+        is_used = text_equal(facts->streams[i].account, key);
+    }
+    return is_used;
+}
+
 static void take_expiry(struct ready_facts *facts, const char *key, const char *name,
                         struct json_span detail)
 {
     struct validity validity = {0};
     (void)json_get_i64(detail, "decoded_jwt.iat", &validity.from_s);
     (void)json_get_i64(detail, "decoded_jwt.exp", &validity.until_s);
-    for (uint32_t i = 0; i < facts->login_count; i++) {
-        if (text_equal(facts->logins[i].account, key)) {
-            ready_add_expiry(facts, name[0] != '\0' ? name : key, "the account JWT", validity);
-        }
+    if (validity.until_s > 0 && is_in_use(facts, key)) {
+        ready_add_expiry(facts, name[0] != '\0' ? name : key, "the account JWT", validity);
     }
 }
 

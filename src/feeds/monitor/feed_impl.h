@@ -14,14 +14,16 @@
 
 #include <ev.h>
 
+#include "farshore/core/formats/client_census.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/feeds/nats_feed.h"
 
 #define FEED_RTTS 8 /* fastest replies to the last small requests */
 #define FEED_NAME_BYTES 256
-#define FEED_SUBSCRIPTIONS 5
-#define FEED_PUSHERS 1024 /* servers whose last push is remembered */
+#define FEED_SUBSCRIPTIONS 5 /* and then that of feed_closed.c */
+#define FEED_CLOSED_NAMES 32 /* in one interval */
+#define FEED_PUSHERS 1024    /* servers whose last push is remembered */
 #define FEED_ADVISORIES 256
 #define FEED_NOTES 128
 #define FEED_ACCOUNTS 20000 /* JSZ pages over accounts, 1024 by default */
@@ -39,6 +41,7 @@ struct feed_request {
     bool is_connz, only_pending; /* of feed_connections.c; `kind` then means nothing */
     bool is_leafz : 1;           /* with is_connz: it is of feed_edges.c */
     bool is_to_watchers : 1;     /* of feed_watchers.c; `kind` then means nothing */
+    bool is_accountz : 1;        /* of feed_expiry.c; the same */
     uint64_t
         clients_page; /* the page_id of feed_clients.c, or a round of edges or watchers; else 0 */
     int64_t busy_ns;  /* the link's busy_ns when it was sent */
@@ -164,6 +167,14 @@ struct feed_region {
     bool is_single;                                    /* it is queried by its server's name */
 };
 
+/* The closed connections of the present interval: feed_closed.c. */
+struct feed_closed {
+    struct census_closed clients[FEED_CLOSED_NAMES];
+    int64_t counts[FEED_CLOSED_NAMES];
+    size_t count;
+    int64_t lost; /* of further names */
+};
+
 struct pusher {
     uint64_t server; /* hash of its id; 0 free */
     uint64_t seq;
@@ -191,6 +202,12 @@ struct nats_feed {
 
     pthread_mutex_t clients_mutex;        /* its own, because counting a page takes milliseconds */
     char system_account[FEED_NAME_BYTES]; /* guarded by it; "" unknown */
+    struct feed_closed closed;            /* guarded by it */
+    char closed_subject[FEED_NAME_BYTES];
+    struct nats_subscription subscriptions[FEED_SUBSCRIPTIONS + 1];
+
+    struct feed_account *accounts; /* loop; see feed_expiry.c */
+    size_t account_count;
 
     pthread_mutex_t mutex; /* shared, from here on */
     struct pusher pushers[FEED_PUSHERS];
@@ -297,6 +314,17 @@ bool feed_clients_note_denial(struct feed_region *connection, const char *subjec
 /* A VARZ reply, which names the system account; and one server's page. Thread: nats.c's. */
 void feed_clients_take_vars(struct nats_feed *feed, const struct nats_message *message);
 void feed_clients_take_page(struct feed_region *region, uint64_t page_id, struct json_span data);
+
+/* feed_closed.c: loop thread, except feed_closed_take() */
+struct nats_subscription feed_closed_subscription(struct nats_feed *feed);
+void feed_closed_take(struct nats_feed *feed, const struct nats_message *message);
+void feed_closed_emit(struct nats_feed *feed);
+bool feed_closed_note_denial(struct feed_region *connection, const char *error);
+
+/* feed_expiry.c: loop thread, except feed_expiry_take_reply() */
+void feed_expiry_note_event(struct nats_feed *feed, const struct event *event);
+void feed_expiry_poll(struct nats_feed *feed, int64_t now_ns);
+void feed_expiry_take_reply(const struct nats_reply *reply);
 
 /* feed_edges.c: as feed_clients.c */
 void feed_edges_poll(struct feed_region *region, int64_t now_ns);

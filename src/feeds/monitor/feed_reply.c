@@ -67,6 +67,10 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
         feed_watchers_take_reply(feed, &request, reply);
         return;
     }
+    if (request.is_accountz) {
+        feed_expiry_take_reply(reply);
+        return;
+    }
     if (request.is_connz) {
         feed_connections_take_reply(connection, &request, message);
         return;
@@ -127,6 +131,9 @@ bool feed_on_result(void *context, const struct nats_result *result)
     memcpy(&request, result->request->tag, sizeof(request));
     if (request.is_to_watchers) {
         feed_watchers_note_result(feed, result);
+        return false;
+    }
+    if (request.is_accountz) {
         return false;
     }
     if (summary->is_empty) {
@@ -202,8 +209,9 @@ void feed_on_push(void *context, struct nats_link *link, size_t subscription,
 {
     struct feed_region *connection = link->context;
     const struct event_sink sink = loop_queue_writer_sink(writer);
-    (void)context;
-    if (!decode_push(connection, (enum push)subscription, message, &sink)) {
+    if (subscription == FEED_SUBSCRIPTIONS) {
+        feed_closed_take(context, message);
+    } else if (!decode_push(connection, (enum push)subscription, message, &sink)) {
         loop_queue_writer_drop(writer);
     }
     loop_queue_writer_end(writer); /* may block, which also counts as our time */

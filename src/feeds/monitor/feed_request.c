@@ -442,7 +442,7 @@ void feed_close_window(void *context, const struct nats_request *request)
     if (tag.is_to_watchers) {
         feed_watchers_end_round(region, tag.clients_page, request->state == NATS_REQUEST_SENT);
     }
-    if (tag.is_connz || tag.is_to_watchers || tag.kind == ASK_META_LOG) {
+    if (tag.is_connz || tag.is_to_watchers || tag.is_accountz || tag.kind == ASK_META_LOG) {
         return;
     }
     if (request->state == NATS_REQUEST_SENT) { /* silence means nothing if it was not sent */

@@ -229,6 +229,7 @@ static void on_event(void *context, const struct event *event)
     } else if (event->type == EVT_STREAM_CONFIG && feed->is_across_domains) {
         learn_promotion(feed, &event->u.stream_config);
     }
+    feed_expiry_note_event(feed, event);
     emit(feed, event);
 }
 
@@ -255,7 +256,8 @@ static void on_error(void *context, struct nats_link *link, const struct nats_er
     if (feed_connections_note_denial(region, error->denied_subject) || is_of_clients ||
         feed_meta_logs_note_denial(region, error->denied_subject) ||
         feed_edges_note_denial(region, error->denied_subject) ||
-        feed_watchers_note_denial(region, error->denied_subject)) {
+        feed_watchers_note_denial(region, error->denied_subject) ||
+        feed_closed_note_denial(region, error->text)) {
         return;
     }
     if (strstr(error->denied_subject, SYS_PING) != NULL) {
@@ -271,16 +273,20 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *timer, int revents)
     (void)loop;
     (void)revents;
     feed_send_due(timer->data);
+    feed_expiry_poll(timer->data, clock_mono_ns());
+    feed_closed_emit(timer->data);
 }
 
 static enum fs_status open_client(struct nats_feed *feed, struct err *err)
 {
+    memcpy(feed->subscriptions, feed_pushes, sizeof(feed_pushes));
+    feed->subscriptions[FEED_SUBSCRIPTIONS] = feed_closed_subscription(feed);
     const struct nats_client_options options = {
         .name = "farshore view",
         .max_msgs = INBOX_MSGS,
         .max_bytes = INBOX_BYTES,
-        .subscriptions = feed_pushes,
-        .subscription_count = FEED_SUBSCRIPTIONS,
+        .subscriptions = feed->subscriptions,
+        .subscription_count = FEED_SUBSCRIPTIONS + (feed->lists_clients ? 1 : 0),
         .loop = feed->loop,
         .sink = {.context = feed, .put = on_event},
         .handler = {.on_reply = feed_on_reply,
@@ -386,6 +392,7 @@ enum fs_status nats_feed_close(struct nats_feed *feed, int wait_ms)
         free(feed->regions[i].edges.census);
     }
     free(feed->origins);
+    free(feed->accounts);
     free(feed->connections);
     free(feed);
     return status;

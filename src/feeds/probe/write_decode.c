@@ -18,8 +18,6 @@
 #include "farshore/core/util/json_decode.h"
 #include "farshore/net/nats_conn.h"
 
-#define SMALL_MESSAGE_BYTES 128 /* as stored, with its subject */
-
 struct decoded_answer {
     struct write_answer answer;
     bool has_error;

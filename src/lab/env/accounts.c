@@ -73,7 +73,7 @@ static const struct lab_user view_user = {
     .publish = {SYS_PING, (SYS_PING ".>"), SYS_USER_INFO, "farshore.told.run", "farshore.told.lock",
                 "farshore.told.state.>", WATCHER_STATUS_SUBJECT, SHARE_CONNZ_SUBJECT},
     .subscribe = {"_INBOX.>", SYS_SERVER_EVENT "*.STATSZ", SYS_SERVER_EVENT "*.SHUTDOWN",
-                  SYS_SERVER_EVENT "*.LAMEDUCK", JS_STREAM_ADVISORY ">"},
+                  SYS_SERVER_EVENT "*.LAMEDUCK", SYS_DISCONNECTS, JS_STREAM_ADVISORY ">"},
 };
 
 static const struct lab_user gate_user = {

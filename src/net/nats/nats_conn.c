@@ -64,6 +64,7 @@ struct conn_subscription {
     struct nats_conn *conn;
     size_t index;
     char *subject;
+    const char *queue; /* within the block of subject; NULL none */
     int max_msgs;
     int max_bytes;
     natsSubscription *handle;
@@ -625,7 +626,11 @@ static natsStatus subscribe(struct nats_conn *conn)
             continue;
         }
         natsStatus status =
-            natsConnection_Subscribe(&own->handle, conn->handle, own->subject, on_message, own);
+            own->queue != NULL
+                ? natsConnection_QueueSubscribe(&own->handle, conn->handle, own->subject,
+                                                own->queue, on_message, own)
+                : natsConnection_Subscribe(&own->handle, conn->handle, own->subject, on_message,
+                                           own);
         if (status != NATS_OK) {
             return status;
         }
@@ -904,7 +909,9 @@ static bool conn_copy_options(struct nats_conn *conn, const struct nats_conn_opt
         struct conn_subscription *copy = &conn->subscriptions[conn->subscription_count++];
         copy->conn = conn;
         copy->index = i;
-        copy->subject = strdup(options->subscriptions[i].subject);
+        char *rest = strdup(options->subscriptions[i].subject);
+        copy->subject = strsep(&rest, " ");
+        copy->queue = rest;
         copy->max_msgs = options->subscriptions[i].max_msgs;
         copy->max_bytes = options->subscriptions[i].max_bytes;
         is_complete = is_complete && copy->subject != NULL;

@@ -70,6 +70,8 @@ static const struct state states[] = {
     [CONSUMER_LAST_KNOWN] = {1, "LAST KNOWN", SEV_WARN,
                              "No server reports this consumer now. Numbers with ~ are the last "
                              "known ones."},
+    [CONSUMER_NO_LEADER] = {0, "NO LEADER", SEV_CRIT,
+                            "Its servers have elected no leader, so it delivers nothing."},
     [CONSUMER_AT_ACK_LIMIT] = {2, "ACK LIMIT", SEV_WARN,
                                "Delivery is paused at max_ack_pending until its clients "
                                "acknowledge messages."},

@@ -21,6 +21,15 @@ struct evt_applications {
     bool lacks_edges;
 };
 
+/* Connections of one name that servers have refused or closed since the last such event. */
+struct evt_closed_client {
+    const char *account_key; /* NULL: the login was refused before it had an account */
+    const char *name;
+    bool is_slow;       /* it was a slow consumer; else its login was refused */
+    const char *reason; /* in the server's words */
+    int64_t count;
+};
+
 /* A region's connections of one account and name. */
 struct evt_client {
     const char *cluster;

@@ -85,11 +85,24 @@ struct evt_past_return {
     int64_t past_writes, past_written_ns;
 };
 
-/* An account's JetStream limits and usage. Only an observer polls them. */
+/* An account's JetStream limits and usage. */
 struct evt_account_usage {
     const char *account_key;
     int64_t age_ns;
     const char *raw; /* the reply to $JS.API.INFO */
+};
+
+/* What an account without tiers stores in all regions, by a server's JSZ. A limit of 0 is none. */
+struct evt_account_storage {
+    const char *account_key;
+    int64_t file_bytes, file_limit_bytes, memory_bytes, memory_limit_bytes;
+};
+
+/* The dates of an account's JWT, as one server has it. */
+struct evt_account_expiry {
+    const char *account_key;
+    int64_t issued_at_ns;
+    int64_t expires_at_ns; /* 0: never */
 };
 
 /* `farshore acknowledge` has ended the alarms about the harm that was seen until then. */
@@ -123,6 +136,7 @@ struct evt_consumer {
     int64_t deliveries;      /* so far; 0 if unknown. A follower has it only while ack_seq is 0 */
     bool is_push_bound;      /* a subscriber receives from it */
     int64_t open_deliveries; /* since the ack floor, while a message is unacked; 0 if unknown */
+    bool is_leaderless;      /* the reporter knows no leader of it */
 };
 
 /* The outage of a region, as one process recorded it for all; see outage_record.h. */

@@ -89,6 +89,8 @@ struct evt_streams {
     bool has_consumers;        /* the reply included durable consumers */
     const char *limits;        /* with has_consumers: its JetStream limits, as JSON; NULL none */
     const char *sole_durables; /* with has_consumers: meta_members.h; NULL unknown */
+    /* What the server stores, and its max_file_store and max_memory_store; a limit of 0 is unknown. */
+    int64_t file_bytes, file_limit_bytes, memory_bytes, memory_limit_bytes;
 };
 
 struct evt_advisory {

@@ -13,6 +13,7 @@
 #include "farshore/core/util/json_decode.h"
 
 #define ACCOUNT_TIERS 5
+#define SMALL_MESSAGE_BYTES 128 /* as stored, with its subject */
 
 struct account_tier {
     int64_t replicas; /* of the stream that the tier is for */

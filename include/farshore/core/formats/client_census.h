@@ -54,6 +54,19 @@ int64_t census_add_edges(struct client_census *census, struct json_span data,
                          const char *system_account,
                          bool (*is_region)(void *context, const char *name), void *context);
 
+/* An application's connection that a server has refused, or has closed as a slow consumer. */
+struct census_closed {
+    char
+        account[CONNECTION_NAME_BYTES]; /* its key; "" if the login was refused before it had one */
+    char name[CONNECTION_NAME_BYTES];
+    const char *reason; /* a constant, in the server's words */
+    bool is_slow;
+};
+
+/* Read a SYS_DISCONNECTS event. False if the connection ended for another reason, or is farshore's. */
+bool census_read_closed(struct json_span event, const char *system_account,
+                        struct census_closed *out);
+
 /* Is it a total, or an edge of an account whose edges are all named? */
 bool census_is_edge_listed(const struct client_census *census, const struct census_client *edge);
 

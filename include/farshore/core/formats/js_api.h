@@ -86,9 +86,10 @@
 /* ---- the system account ---- */
 
 #define SYS_PREFIX "$SYS."
-#define SYS_USER_INFO "$SYS.REQ.USER.INFO"    /* any account may send it */
-#define SYS_SERVER_REQUEST "$SYS.REQ.SERVER." /* the server's id and the endpoint */
-#define SYS_SERVER_EVENT "$SYS.SERVER."       /* the server's id and the event */
+#define SYS_USER_INFO "$SYS.REQ.USER.INFO"          /* any account may send it */
+#define SYS_SERVER_REQUEST "$SYS.REQ.SERVER."       /* the server's id and the endpoint */
+#define SYS_SERVER_EVENT "$SYS.SERVER."             /* the server's id and the event */
+#define SYS_DISCONNECTS "$SYS.ACCOUNT.*.DISCONNECT" /* an event for each closed connection */
 
 /* Every server responds to these. */
 #define SYS_PING "$SYS.REQ.SERVER.PING"

@@ -65,11 +65,14 @@ struct jsz_summary {
     int64_t accounts, accounts_total;   /* in this reply; on the server */
     int64_t used_bytes, reserved_bytes; /* of the file store; 0 when not given */
     int64_t limit_bytes;
+    int64_t memory_bytes, memory_limit_bytes;
 };
 
 struct jsz_account {
     char name[JSZ_NAME_BYTES];
     char key[JSZ_NAME_BYTES]; /* the public key in operator mode, else the name again */
+    /* In all regions. The limits are those of an account without tiers; no limit is nearly 2^64. */
+    uint64_t file_bytes, file_limit_bytes, memory_bytes, memory_limit_bytes;
 };
 
 /* Any function may be NULL. What they are given is valid until they return. */

@@ -61,6 +61,7 @@ uint64_t view_streams_revision(const struct model *model);
 enum consumer_state {
     CONSUMER_STRANDED,     /* its clients wait on a fenced stream */
     CONSUMER_LAST_KNOWN,   /* its servers do not report it */
+    CONSUMER_NO_LEADER,    /* it delivers nothing, and a follower cannot count what is pending */
     CONSUMER_AT_ACK_LIMIT, /* messages are pending, and max_ack_pending holds them back */
     CONSUMER_REDELIVERING,
     CONSUMER_PENDING,

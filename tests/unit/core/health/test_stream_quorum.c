@@ -286,7 +286,7 @@ static void a_region_whose_raft_groups_have_stopped_needs_no_probe_for_the_alarm
     streams[ORIGIN].leader = -1;
     pass(10);
     assert_int_equal(alarms().counts[ALARM_NO_WRITES], 1);
-    assert_has(step().text, "check the disks and logs of the servers of rg1");
+    assert_has(step().text, "find the cause in the logs of the servers of rg1");
 }
 
 static void probe_for(unsigned seconds, enum write_result result)

@@ -6,10 +6,6 @@
 #include "farshore/core/health/write_target.h"
 #include "support/core/world.h"
 
-#define STATSZ(used)                                                                               \
-    "{\"statsz\":{\"jetstream\":{\"config\":{\"max_storage\":100},\"stats\":{\"storage\":" #used   \
-    "}}}}"
-
 static struct world world;
 
 static int begin(void **state)
@@ -66,13 +62,12 @@ static void add_origin(const char *raw)
                                                            .raw = raw}});
 }
 
-static void push_stats(unsigned server, const char *raw)
+static void report_storage(unsigned server, int64_t bytes)
 {
-    world_post(&world, &(struct event){.type = EVT_STATS,
-                                       .u.stats = {.server = world_server_name(server),
-                                                   .cluster = "rg1",
-                                                   .is_push = true,
-                                                   .raw = raw}});
+    world_post(&world, &(struct event){.type = EVT_STREAMS,
+                                       .u.streams = {.server = world_server_name(server),
+                                                     .file_bytes = bytes,
+                                                     .file_limit_bytes = 100}});
 }
 
 static void one_old_server_ends_the_traces(void **state)
@@ -104,12 +99,13 @@ static void only_the_server_of_the_leader_makes_a_stream_full(void **state)
     add_origin("{\"name\":\"ORDERS\",\"num_replicas\":3,\"storage\":\"file\",\"no_ack\":true}");
     assert_true(target().is_silent);
     assert_int_equal(target().replicas, 3);
-    push_stats(0, STATSZ(100));
-    push_stats(1, STATSZ(101));
+    report_storage(0, 100);
+    report_storage(1, 101);
     assert_false(target().is_server_full);
-    push_stats(0, STATSZ(101));
+    report_storage(0, 101);
     assert_true(target().is_server_full);
-    world_seconds(&world, 61);
+    world.is_alive[0] = false;
+    world_seconds(&world, 11);
     assert_false(target().is_server_full);
 }
 

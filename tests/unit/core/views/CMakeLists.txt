@@ -1,5 +1,6 @@
 fs_test(agreement SUPPORT core/plan_world core/world)
 fs_test(consumer_pace SUPPORT core/large_world)
+fs_test(evidence SUPPORT core/world)
 fs_test(kube_controllers SUPPORT core/dns_world core/plan_world core/world)
 fs_test(kube_view SUPPORT core/clusters_world core/world)
 fs_test(topology SUPPORT core/wired_world core/world)

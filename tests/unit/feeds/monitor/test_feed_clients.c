@@ -29,6 +29,13 @@ static void note_event(void *context, const struct event *event)
                       (int)client->count, (int)client->settled);
     } else if (event->type == EVT_APPLICATION_LIST) {
         strbuf_put(&reported, event->u.application_list.is_partial ? "partial" : "complete");
+    } else if (event->type == EVT_CLOSED_CLIENT) {
+        const struct evt_closed_client *closed = &event->u.closed_client;
+        strbuf_printf(&reported, "%s/%s %d %s; ",
+                      closed->account_key != NULL ? closed->account_key : "-", closed->name,
+                      (int)closed->count, closed->reason);
+    } else if (event->type == EVT_DROP) {
+        strbuf_printf(&reported, "%d lost", (int)event->u.drop.count);
     }
 }
 
@@ -201,6 +208,69 @@ static void a_denial_pauses_the_requests(void **state)
     assert_in_range(seconds_to_request(), 590, 700);
 }
 
+static void disconnect(const char *name, const char *reason)
+{
+    char body[256];
+    (void)snprintf(body, sizeof(body),
+                   "{\"client\":{\"acc\":\"APP\",\"user\":\"s3cret\",\"name\":\"%s\",\"kind\":"
+                   "\"Client\"},\"reason\":\"%s\"}",
+                   name, reason);
+    fake_deliver(0, 1 + FEED_SUBSCRIPTIONS, "$SYS.ACCOUNT.APP.DISCONNECT", body);
+}
+
+static void closed_connections_make_one_event_for_each_name(void **state)
+{
+    (void)state;
+    disconnect("api", "Client Closed");
+    disconnect("api", "Authentication Expired");
+    disconnect("farshore view", "Authentication Failure");
+    disconnect("api-7d4b9c8f6d-x2k4q", "Authentication Failure");
+    disconnect("api-7d4b9c8f6d-z9m5w", "Authentication Failure");
+    disconnect("ticker", "Slow Consumer (Pending Bytes)");
+    feed_closed_emit(feed);
+    feed_closed_emit(feed);
+    assert_string_equal(
+        reported.text,
+        "-/api-* 2 Authentication Failure; APP/ticker 1 Slow Consumer (Pending Bytes); ");
+}
+
+static void closed_connections_of_too_many_names_are_counted_as_lost(void **state)
+{
+    (void)state;
+    for (int i = 0; i < FEED_CLOSED_NAMES + 2; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof(name), "d%d", i);
+        disconnect(name, "Authentication Failure");
+    }
+    feed_closed_emit(feed);
+    assert_non_null(strstr(reported.text, "d31 1 Authentication Failure; 2 lost"));
+}
+
+static bool polls_expiry_after(int64_t seconds)
+{
+    size_t before = fake_nats.message_count;
+    feed_expiry_poll(feed, clock_mono_ns() + seconds * NS_PER_S);
+    return fake_nats.message_count > before;
+}
+
+static void an_account_is_polled_rarely_until_it_expires(void **state)
+{
+    const struct event config = {.type = EVT_STREAM_CONFIG,
+                                 .u.stream_config = {.cluster = "rg1", .account_key = "AKEY"}};
+    (void)state;
+    feed_expiry_note_event(feed, &config);
+    feed_expiry_note_event(feed, &config);
+    size_t request = fake_nats.message_count;
+    assert_true(polls_expiry_after(0));
+    assert_int_equal(fake_nats.message_count, request + 1);
+    assert_string_equal(fake_nats.messages[request].body, "{\"account\":\"AKEY\"}");
+    assert_false(polls_expiry_after(200));
+    fake_reply(request, "{\"data\":{\"account_detail\":{\"account_name\":\"AKEY\",\"decoded_jwt\":{"
+                        "\"iat\":1,\"exp\":2}}}}");
+    (void)ev_run(feed->loop, EVRUN_NOWAIT);
+    assert_true(polls_expiry_after(11));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -213,6 +283,9 @@ int main(void)
         TEST(a_missing_reply_makes_the_list_partial_and_silence_makes_none),
         TEST(too_many_names_make_the_list_partial),
         TEST(a_denial_pauses_the_requests),
+        TEST(closed_connections_make_one_event_for_each_name),
+        TEST(closed_connections_of_too_many_names_are_counted_as_lost),
+        TEST(an_account_is_polled_rarely_until_it_expires),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

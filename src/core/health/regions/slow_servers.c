@@ -1,0 +1,64 @@
+/*
+ * slow_servers.c - see slow_servers.h.
+ *
+ * Facts: a list of streams waits for each stream's lock, so a slow disk delays it as it delays writes.
+ * Rules: one pause is not slowness, and all replies that were queued in it arrive within a second. A reply
+ *        that a newer one has overtaken was delayed on its route.
+ * See:   tests/unit/core/views/test_evidence.c
+ */
+#include "slow_servers.h"
+
+#include "farshore/base/duration.h"
+#include "farshore/core/util/wide.h"
+
+#define LATE_NS NS_PER_S
+#define LATE_TIMES 3
+#define PAUSE_NS (15 * NS_PER_S)
+#define CONSUMERS_FEW 2000 /* a longer list takes long on a healthy server too */
+
+static bool is_cheap_list(const struct model *model, const struct server_row *row,
+                          enum ask_kind kind)
+{
+    return kind == ASK_META || (!model->regions[row->region].is_slowed &&
+                                (kind == ASK_STREAMS ||
+                                 (kind == ASK_CONFIGS && model->consumer_count <= CONSUMERS_FEW)));
+}
+
+void slow_servers_note_reply(const struct model *model, struct server_row *row,
+                             const struct evt_server *reply)
+{
+    struct late_replies *late = &row->late;
+    int64_t sent_ns = model->mono_ns - wide_least(reply->rtt_ns, MONO_MAX_NS);
+    if (!is_cheap_list(model, row, reply->kind) || sent_ns < late->sent_mono_ns) {
+        return;
+    }
+    late->sent_mono_ns = sent_ns;
+    if (reply->rtt_ns < LATE_NS) {
+        return;
+    }
+    if (model_age(model, late->mono_ns) > PAUSE_NS) {
+        late->count = late->worst_ns = 0;
+    }
+    late->worst_ns = wide_later(late->worst_ns, reply->rtt_ns);
+    if (late->count == 0 || model_age(model, late->mono_ns) >= NS_PER_S) {
+        late->count = wide_add(late->count, 1);
+        late->mono_ns = model->mono_ns;
+    }
+}
+
+static bool is_often_late(const struct model *model, const struct server_row *row)
+{
+    return row->late.count >= LATE_TIMES && model_age(model, row->late.mono_ns) <= PAUSE_NS;
+}
+
+bool server_is_slow(const struct model *model, const struct server_row *row)
+{
+    for (uint32_t i = 0; is_often_late(model, row) && i < model->server_count; i++) {
+        const struct server_row *peer = &model->servers[i];
+        if (peer->region == row->region && peer->state == SERVER_UP &&
+            !is_often_late(model, peer)) {
+            return true;
+        }
+    }
+    return false;
+}

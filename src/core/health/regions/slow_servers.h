@@ -1,0 +1,15 @@
+/*
+ * slow_servers.h - servers that keep replying much later than the others of their region.
+ */
+#ifndef FARSHORE_CORE_SLOW_SERVERS_H
+#define FARSHORE_CORE_SLOW_SERVERS_H
+
+#include "core/model/model_impl.h"
+
+void slow_servers_note_reply(const struct model *model, struct server_row *row,
+                             const struct evt_server *reply);
+
+/* False if all servers of its region are late, because the path to them may be the cause. */
+bool server_is_slow(const struct model *model, const struct server_row *row);
+
+#endif

@@ -1,0 +1,126 @@
+/*
+ * causes.c - see causes.h.
+ */
+#include "causes.h"
+
+#include <string.h>
+
+#include "core/health/stream_alarms.h"
+#include "farshore/core/health/view_coverage.h"
+
+const char *cause_print(size_t (*print)(char *out, int64_t number), char *out, int64_t number)
+{
+    (void)print(out, number);
+    return out;
+}
+
+const char *cause_print_fill(char out[PROBLEM_NAME_BYTES], const struct fill_view *fill)
+{
+    char used[NUMBER_TEXT_BYTES], limit[NUMBER_TEXT_BYTES];
+    size_t (*print)(char *, int64_t) = fill->is_msgs ? number_print_grouped : number_print_bytes;
+    problem_print(out, PROBLEM_NAME_BYTES, "%s of %s%s", cause_print(print, used, fill->used),
+                  cause_print(print, limit, fill->limit),
+                  fill->is_msgs        ? " messages"
+                  : fill->is_in_memory ? " in memory"
+                                       : "");
+    return out;
+}
+
+const char *cause_server_limit(const struct fill_view *fill)
+{
+    return fill->is_in_memory ? "max_memory_store" : "max_file_store";
+}
+
+void cause_print_filler(struct problem *problem, struct filler_view filler)
+{
+    if (filler.stream != NULL) {
+        PROBLEM_PRINT(problem->title, "%s, %d %% in %s", problem->text, filler.pct, filler.stream);
+        PROBLEM_PRINT(problem->cause, "Stream %s takes %d %% of that storage", filler.stream,
+                      filler.pct);
+    }
+}
+
+void stream_set_add(struct stream_set *set, const struct stream_row *row)
+{
+    if (!coverage_is_own(row->stream)) {
+        set->count++;
+        set->busiest =
+            set->busiest == NULL || row->last_seq > set->busiest->last_seq ? row : set->busiest;
+    }
+}
+
+struct stream_set stream_set_of(const struct model *model, enum stream_writes state,
+                                const char *account)
+{
+    struct stream_set set = {0};
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if ((account == NULL || text_equal(row->account, account)) &&
+            view_stream_writes(model, i).state == state) {
+            stream_set_add(&set, row);
+        }
+    }
+    return set;
+}
+
+void cause_print_hurt(struct problem *problem, struct stream_set set, const char *verb)
+{
+    if (set.count == 1) {
+        PROBLEM_PRINT(problem->hurts, "Writes to %s %s", set.busiest->stream, verb);
+    } else if (set.count > 1) {
+        PROBLEM_PRINT(problem->hurts, "Writes to %s and %s more %s %s", set.busiest->stream,
+                      COUNT_TEXT(set.count - 1), set.count == 2 ? "stream" : "streams", verb);
+    }
+}
+
+struct problem *cause_add_of_stream(struct problem_search *search, enum severity severity,
+                                    const struct stream_row *stream, const char *part)
+{
+    char subject[PROBLEM_NAME_BYTES];
+    PROBLEM_PRINT(subject, "%s/%s%s%s", stream->account, stream->stream, part != NULL ? "/" : "",
+                  part != NULL ? part : "");
+    struct problem *problem = problem_add(search, severity, subject);
+    PROBLEM_PRINT(problem->brief, "%s %s", problem->state, part != NULL ? part : stream->stream);
+    PROBLEM_PRINT(problem->account, "%s", stream->account);
+    if (stream->region != ROW_NONE) {
+        PROBLEM_PRINT(problem->region, "%s", search->model->regions[stream->region].name);
+    }
+    return problem;
+}
+
+/* A run pauses and recreates consumers, and reports on them itself. */
+void cause_find_consumers(struct problem_search *search, enum reader_trouble trouble,
+                          void (*describe)(struct problem *problem, const struct stream_row *stream,
+                                           const struct reader_trouble_view *reader))
+{
+    const struct model *model = search->model;
+    uint32_t count = alarms_is_run_active(model) ? 0 : model->consumer_count;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct reader_trouble_view reader = view_consumer_trouble(model, i);
+        const struct stream_row *stream = &model->streams[model->consumers[i].stream];
+        if (reader.trouble == trouble) {
+            struct problem *problem =
+                cause_add_of_stream(search, SEV_WARN, stream, reader.consumer);
+            problem->for_ns = reader.for_ns;
+            describe(problem, stream, &reader);
+        }
+    }
+}
+
+bool cause_is_one_of(const struct problem *problem, const struct problem_kind *const *kinds)
+{
+    while (*kinds != NULL && *kinds != problem->kind) {
+        kinds++;
+    }
+    return *kinds != NULL && !problem->is_outage;
+}
+
+bool cause_shares_account(const struct problem *cause, const struct problem *effect)
+{
+    return effect->account[0] == '\0' || strcmp(cause->account, effect->account) == 0;
+}
+
+bool cause_shares_region(const struct problem *cause, const struct problem *effect)
+{
+    return effect->region[0] == '\0' || strcmp(cause->region, effect->region) == 0;
+}
