@@ -1,0 +1,304 @@
+"""Ten ordinary faults on two regions of three: the main screen names each cause and whom it hurts, the wallboard agrees, and the chat stays short.
+
+Usage: ten_faults.py FARSHORE [FAULT...]
+
+The part `ordinary` has a rolling restart, a release and a switchover, which must turn nothing red. A relay loses no packets, so the lossy
+gateway is a narrow one. The slow disk is a server that is stopped for most of each three seconds.
+"""
+import contextlib
+import http.server
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import threading
+import time
+
+import parts
+from bandwidth import CATCHING_UP, Link, NarrowSite
+from checks import check, expect, finish, retry
+from ledger import Consumer, Publisher
+from relay import Distant
+from servers import connect, free_ports, server_version
+from testbed import ACCOUNTS, HTTP, Testbed
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "doubles"))
+from webhooks import Receiver
+
+FARSHORE = os.path.abspath(sys.argv[1])
+NAMED_S, MESSAGES_MOST = 30, 4
+STREAMS = {"ORDERS": {}, "STATEMENTS": {}, "CLICKS": {"max_msgs": 300},
+           "EMAILS": {"retention": "workqueue", "max_msgs": 60, "discard": "new"}}
+CONSUMERS = {"ORDERS": "shipper", "EMAILS": "mailer"}
+
+
+class Health(http.server.BaseHTTPRequestHandler):
+    """The primary's API."""
+
+    status = 200
+
+    def do_GET(self):
+        self.send_response(Health.status)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+class Screen:
+    """One of farshore's screens in tmux."""
+
+    def __init__(self, site, name, *words):
+        self.tmux = ["tmux", "-S", f"{site.dir}/{name}.tmux", "-f", "/dev/null"]
+        subprocess.run([*self.tmux, "new-session", "-d", "-x", "120", "-y", "36", "env", "TERM=xterm-256color", FARSHORE, "--config",
+                        site.config, *words], env={**site.env, "LANG": "C.UTF-8"}, check=True)
+
+    def ask(self, *words):
+        return subprocess.run([*self.tmux, *words], capture_output=True, text=True, check=False).stdout
+
+    def text(self):
+        return self.ask("capture-pane", "-p")
+
+    def has(self, patterns):
+        text = " ".join(self.text().split())
+        return all(re.search(pattern, text) for pattern in patterns)
+
+
+class Site(Distant, Testbed):
+    """Mirrored streams in an account with a limit, two applications, an observer with a chat, a console and a wallboard."""
+
+    relay_url = NarrowSite.relay_url
+
+    def __init__(self, receiver):
+        self.link, self.receiver, self.screens, self.clients = Link(), receiver, [], []
+        self.api_server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Health)
+        threading.Thread(target=self.api_server.serve_forever, daemon=True).start()
+        super().__init__({}, accounts=None, has_tls=False, farshore=FARSHORE)
+        self.env.update(no_proxy="127.0.0.1")
+        self.super_cluster({"east": 3, "west": 3}, accounts=ACCOUNTS.replace("APP {jetstream: enabled", "APP {jetstream: {max_file: 600MB}"))
+        self.move_meta_leader("west")
+        self.set_up()
+        self.clients += [Publisher(self.all_ports(), "orders", 5), Publisher(self.all_ports(), "emails", 5)]
+        self.workers = {stream: self.start_worker(stream) for stream in CONSUMERS}
+        self.listener = f"127.0.0.1:{free_ports(1)[0]}"
+        self.spawn("observe", "--listen", self.listener, log="observer.log")
+        self.screens = self.console, self.wall = Screen(self, "console"), Screen(self, "wall", "wall")
+        self.wait_until_saved()
+        self.wait_until_calm()
+
+    def set_up(self):
+        regions = self.default_settings()["regions"]
+        regions[0]["probes"] = [{"name": "api", "url": f"http://127.0.0.1:{self.api_server.server_port}/"}]
+        hooks = [{"name": "chat", "type": "slack", "url": f"{self.receiver.url}/slack/all"},
+                 {"name": "bus", "type": "json", "url": f"{self.receiver.url}/json/all"}]
+        self.configure(regions=regions, verdict={"hold": "60s", "clear": "15s"}, notifications={"webhooks": hooks},
+                       failover={"keep_names": True, "accept_two_regions": "there is no third site"})
+        for name, config in STREAMS.items():
+            self.add_stream("app", "east", name, subjects=[name.lower() + ".>"], **config)
+        for stream, name in CONSUMERS.items():
+            self.add_consumer(stream, name)
+        retry("the mirrors", lambda: self.farshore("setup", "--yes", "--mirrors").returncode == 0)
+
+    def end(self):
+        for client in self.clients:
+            client.end()
+        for screen in self.screens:
+            screen.ask("kill-server")
+        self.clients, self.screens = [], []
+        super().end()
+
+    def all_ports(self):
+        return [ports["client"] for ports in self.ports.values()]
+
+    def add_consumer(self, stream, name):
+        config = {"durable_name": name, "ack_policy": "explicit", "ack_wait": 5_000_000_000}
+        self.api("app", "east", f"CONSUMER.CREATE.{stream}.{name}", {"stream_name": stream, "config": config})
+
+    def start_worker(self, stream):
+        self.clients.append(Consumer(self.all_ports(), stream.lower() + ".1", CONSUMERS[stream]))
+        return self.clients[-1]
+
+    def restart(self, name):
+        self.launch(name)
+        self.wait_until_listening(name)
+        retry(f"a healthy {name}", lambda: self.monitor(name, "healthz")["status"] == "ok")
+
+    def stream_leader(self, stream):
+        return self.api("app", "east", "STREAM.INFO." + stream)["cluster"]["leader"]
+
+    def critical_problems(self):
+        with HTTP.open(f"http://{self.listener}/metrics", timeout=5) as reply:
+            return re.findall(r'(?im)^farshore_problem\{.*severity="crit.*', reply.read().decode())
+
+    def open_incidents(self):
+        last = {body["dedup_key"]: body for body in self.receiver.accepted("/json") if body["event"] not in ("check", "run")}
+        return [body["summary"] for body in last.values() if not body["resolved"] and body["severity"] != "info"]
+
+    def wait_until_calm(self):
+        try:
+            retry("a calm deployment", lambda: not self.open_incidents() and self.console.has(["both regions are OK"]), 240)
+        except SystemExit:
+            print(self.console.text(), self.open_incidents())
+            raise
+
+
+@contextlib.contextmanager
+def repeating(action, pause_s):
+    """Calls action() on a thread until the block ends."""
+    def repeat():
+        while not is_over.wait(pause_s):
+            with contextlib.suppress(OSError):
+                action()
+
+    is_over, thread = threading.Event(), threading.Thread(target=repeat, daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        is_over.set()
+        thread.join()
+
+
+def flooding(client, subject, count, size):
+    """Ten times a second."""
+    return repeating(lambda: client.send("PONG\r\n" + f"PUB {subject} {size}\r\n{'x' * size}\r\n" * count), 0.1)
+
+
+# Each fault yields, once it hurts, what the console must show and what the wallboard must. Then it is repaired.
+
+def dead_workers(site):
+    site.workers["EMAILS"].end()
+    yield ["EMAILS is full", "mailer has no worker"], ["EMAILS"]
+    site.workers["EMAILS"] = site.start_worker("EMAILS")
+
+
+def full_account(site):
+    def is_refused(subject, size):
+        return "resource limits" in str(app.request(subject, "x" * size))
+
+    with site.client("app", "east") as app:
+        for subject, size in (("statements.a", 900_000), ("statements.a", 20_000), ("orders.a", 200)):
+            check(f"the account refuses {size} bytes", any(is_refused(subject, size) for _ in range(1000)))
+    yield ["account APP is full", "in STATEMENTS", "will not help"], ["APP is full"]
+    for stream in ("STATEMENTS", "STATEMENTS_MIRROR"):
+        site.api("app", "east", "STREAM.PURGE." + stream)
+
+
+def wrong_password(site):
+    with repeating(lambda: connect(site.all_ports()[0], "app", "outdated", name="checkout"), 0.5):
+        yield ["login of client checkout is refused"], ["checkout"]
+
+
+def slow_subscriber(site):
+    with site.client("app", "east", name="ticker") as ticker, site.client("app", "east") as app:
+        ticker.send("SUB prices 2\r\n")
+        with flooding(app, "prices", 1, 500_000):
+            yield ["client ticker was disconnected as a slow consumer"], ["ticker"]
+
+
+def flood(site):
+    site.add_consumer("CLICKS", "warehouse")
+    with site.client("app", "east") as app, flooding(app, "clicks.a", 20, 10):
+        yield ["CLICKS discards messages before consumer warehouse"], ["warehouse"]
+    site.api("app", "east", "CONSUMER.DELETE.CLICKS.warehouse")
+
+
+def api_down(_site):
+    Health.status = 503
+    yield ["east", "probe api .*503"], ["DEGRADED"]
+    Health.status = 200
+
+
+def slow_server(site):
+    def stall():
+        site.running[name].send_signal(signal.SIGSTOP)
+        time.sleep(2.7)
+        site.running[name].send_signal(signal.SIGCONT)
+
+    name = site.stream_leader("ORDERS")
+    with repeating(stall, 0.3):
+        yield [f"server {name} is slow"], [f"{name} is slow"]
+
+
+def narrow_gateway(site):
+    with site.client("app", "west") as reader, site.client("app", "east") as app:
+        reader.send("SUB backups 2\r\n")
+        site.link.mbit = 4
+        with repeating(lambda: reader.socket.recv(1 << 22), 0.02), flooding(app, "backups", 1, 200_000):
+            yield ["link east -> west is CONGESTED"], ["CONGESTED"]
+        site.link.mbit = None
+
+
+def frozen_server(site):
+    site.running["east-n3"].send_signal(signal.SIGSTOP)
+    yield ["2/3 servers respond", "east-n3"], ["DEGRADED"]
+    site.running["east-n3"].send_signal(signal.SIGCONT)
+
+
+def two_dead_servers(site):
+    for name in ("east-n2", "east-n3"):
+        site.stop(name)
+    yield ["no leader", "1/3 servers|missing servers of east", "ORDERS|EMAILS|CLICKS"], ["(?i)no leader|no writes"]
+    for name in ("east-n2", "east-n3"):
+        site.launch(name)
+
+
+FAULTS = (dead_workers, full_account, wrong_password, slow_subscriber, flood, api_down, slow_server, narrow_gateway, frozen_server,
+          two_dead_servers)
+
+
+def play(site, fault):
+    name, chat_before = fault.__name__, len(site.receiver.accepted("/slack"))
+    with contextlib.contextmanager(fault)(site) as (on_console, on_wall):
+        began = time.monotonic()
+        for what, screen, patterns in (("the main screen", site.console, on_console), ("the wallboard", site.wall, on_wall)):
+            while not (is_named := screen.has(patterns)) and time.monotonic() < began + NAMED_S:
+                time.sleep(0.5)
+            expect(f"{name}: {what} names it after {time.monotonic() - began:.0f} s", is_named, patterns)
+            if not is_named:
+                print(screen.text())
+        time.sleep(max(0, began + NAMED_S - time.monotonic()))  # so long the fault may flood the chat
+    site.wait_until_calm()
+    chat = [body["text"] for body in site.receiver.accepted("/slack")[chat_before:]]
+    expect(f"{name}: the chat has {len(chat)} messages", len(chat) <= MESSAGES_MOST, *chat)
+
+
+def faults(site):
+    for fault in FAULTS:
+        if fault.__name__ in (sys.argv[2:] or [fault.__name__]):
+            play(site, fault)
+
+
+def ordinary(site):
+    red = set()
+    with repeating(lambda: red.update(site.critical_problems()), 0.5):
+        for name in (*site.regions["west"], *site.regions["east"]):
+            site.stop(name, signal.SIGTERM)
+            site.restart(name)
+        for stream in CONSUMERS:
+            site.workers[stream].end()
+            time.sleep(5)  # the new pod starts
+            site.workers[stream] = site.start_worker(stream)
+        site.wait_until_calm()
+        site.finish("switchover", retry_on=CATCHING_UP)
+        site.wait_until_calm()
+    expect("no problem was critical", not red, *red)
+    pages = [body["summary"] for body in site.receiver.accepted("/json") if body["severity"] == "critical"]
+    expect("nothing was paged", not pages, *pages)
+
+
+def main():
+    selected = parts.select((faults, ordinary))
+    if server_version() < (2, 15):
+        print("two regions of three servers need nats-server 2.15: skipped")
+        sys.exit(77)
+    for part in selected:
+        with Receiver() as receiver, Site(receiver) as site:
+            part(site)
+    finish()
+
+
+main()
