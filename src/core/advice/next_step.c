@@ -471,9 +471,12 @@ static bool fits_problem(const struct step_region *region)
     return region->now->problem.kind != NULL;
 }
 
+/* Where a move may help, the rule for NO WRITES knows the way out. */
 static bool fits_critical_problem(const struct step_region *region)
 {
-    return fits_problem(region) && region->now->problem.severity == SEV_CRIT;
+    const struct situation *now = region->now;
+    return fits_problem(region) && now->problem.severity == SEV_CRIT &&
+           (now->problem.moving_helps == TRI_NO || now->alarms.counts[ALARM_NO_WRITES] == 0);
 }
 
 /* Mirrors and verdicts suffer from it too, and must not be blamed. */

@@ -26,6 +26,7 @@
 #define MODEL_SOURCES \
     SOURCE(session) \
     SOURCE(accounts) \
+    SOURCE(closed_clients) \
     SOURCE(servers) \
     SOURCE(wiring) \
     SOURCE(transfer) \
@@ -94,6 +95,7 @@ struct model {
     uint32_t watcher_count, watcher_capacity;
     struct meta_state meta;
     struct account_table accounts;
+    struct closed_client_table closed_clients;
     struct account_api_tables account_api;
     struct stream_row *streams;
     uint32_t stream_count, stream_capacity;

@@ -51,6 +51,9 @@
     EVENT(EVT_RESIZE, resize, session)                 /* the terminal's size */                \
     EVENT(EVT_FAULT, fault, session)                   /* a fault injected into the lab */      \
     EVENT(EVT_ACCOUNT_USAGE, account_usage, accounts)  /* an account's limits and usage */      \
+    EVENT(EVT_ACCOUNT_STORAGE, account_storage, accounts) /* the same, as a server lists it */  \
+    EVENT(EVT_ACCOUNT_EXPIRY, account_expiry, accounts) /* when an account's JWT expires */     \
+    EVENT(EVT_CLOSED_CLIENT, closed_client, closed_clients) /* refused logins, slow consumers */ \
     EVENT(EVT_REGION, region, regions)                 /* a region of the config */             \
     EVENT(EVT_CONN, conn, regions)                     /* our connection to a region changed */ \
     EVENT(EVT_ASK, ask, regions)                       /* a request to a region's servers */    \

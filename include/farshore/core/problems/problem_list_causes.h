@@ -6,10 +6,24 @@
 
 /* clang-format off */
 /* They explain failing writes or an unhealthy region, so they come before those. */
-#define PROBLEM_LIST_CAUSES
+#define PROBLEM_LIST_CAUSES \
+    PROBLEM(account_expired) \
+    PROBLEM(server_full) \
+    PROBLEM(account_full) \
+    PROBLEM(stream_full) \
+    PROBLEM(server_removed) \
+    PROBLEM(server_slow) \
+    PROBLEM(stream_leaderless)
 
 /* Early warnings and the applications' own matters, which come last. */
-#define PROBLEM_LIST_WARNINGS
+#define PROBLEM_LIST_WARNINGS \
+    PROBLEM(consumer_leaderless) \
+    PROBLEM(login_refused) \
+    PROBLEM(messages_discarded) \
+    PROBLEM(no_worker) \
+    PROBLEM(slow_consumer) \
+    PROBLEM(source_stalled) \
+    PROBLEM(storage_low)
 /* clang-format on */
 
 #endif
