@@ -5,6 +5,7 @@
  */
 #include "advice_text.h"
 #include "core/health/judge.h"
+#include "core/health/stream_quorum.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 
@@ -57,11 +58,17 @@ void step_text_obstacle(const struct step_region *region, struct step_view *out)
     out->left_ns = now->obstacle.left_ns;
 }
 
-/* Never advise stopping a region for a failover that the standby could not carry. */
+/* Never advise stopping a region unless a failover would bring back a stream that refuses writes. */
 static bool can_fail_over(const struct step_region *region)
 {
-    return region->has_origins && region->target_verdict <= VERDICT_DEGRADED &&
-           !region->is_target_off && !region->is_target_weak && region->leaderless.count == 0;
+    const struct model *model = region->now->model;
+    bool would_help = model == NULL;
+    for (uint32_t i = 0; !would_help && (i = stream_next_marked(model, i)) < model->stream_count;
+         i++) {
+        would_help = model->streams[i].refuses_writes &&
+                     stream_has_working_mirror(model, &model->streams[i]);
+    }
+    return would_help && region->has_origins && !region->is_target_off && !region->is_target_weak;
 }
 
 /* Guards refuse to fail over a region that responds. */

@@ -61,6 +61,17 @@ bool stream_has_leader(const struct model *model, const struct stream_row *row)
     return row->is_from_leader && !row->is_past && is_fresh(model, row, row->sample_mono_ns);
 }
 
+bool stream_has_working_mirror(const struct model *model, const struct stream_row *row)
+{
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
+        if (mirror->region != row->region && stream_has_leader(model, mirror)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *stream_broken_by(const struct model *model, const struct stream_row *row)
 {
     if (row->stuck_server == NULL || !is_fresh(model, row, row->stuck_mono_ns)) {

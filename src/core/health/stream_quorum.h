@@ -9,6 +9,9 @@
 /* Has its leader reported it within three intervals? */
 bool stream_has_leader(const struct model *model, const struct stream_row *row);
 
+/* Has it a mirror with a leader in another region? */
+bool stream_has_working_mirror(const struct model *model, const struct stream_row *row);
+
 /* The server whose stopped replica costs the stream its quorum; NULL if none. */
 const char *stream_broken_by(const struct model *model, const struct stream_row *row);
 

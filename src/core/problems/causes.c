@@ -73,6 +73,21 @@ void cause_print_hurt(struct problem *problem, struct stream_set set, const char
     }
 }
 
+void cause_print_unknown(const struct model *model, const struct alarm_view *alarm,
+                         struct problem *problem)
+{
+    uint32_t at = model_find_stream_in(model, model_find_region(model, alarm->region),
+                                       alarm->account, alarm->stream);
+    const struct stream_writes_view writes =
+        at != ROW_NONE ? view_stream_writes(model, at) : (struct stream_writes_view){0};
+    if (writes.state == WRITES_FAILING && writes.error != NULL) {
+        PROBLEM_PRINT(problem->cause, "The cause is unknown; a write probe gets \"%s\"",
+                      writes.error);
+    } else if (writes.state == WRITES_FAILING) {
+        PROBLEM_PRINT(problem->cause, "The cause is unknown; no stream replies to a write probe");
+    }
+}
+
 struct problem *cause_add_of_stream(struct problem_search *search, enum severity severity,
                                     const struct stream_row *stream, const char *part)
 {

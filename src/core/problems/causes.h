@@ -38,6 +38,10 @@ struct stream_set stream_set_of(const struct model *model, enum stream_writes st
 /* "Writes to ORDERS and 4 more streams " and the verb; nothing for an empty set. */
 void cause_print_hurt(struct problem *problem, struct stream_set set, const char *verb);
 
+/* If no evidence explains the failing probes of this stream, say so, and quote the server. */
+void cause_print_unknown(const struct model *model, const struct alarm_view *alarm,
+                         struct problem *problem);
+
 /* Add a problem with the subject ACCOUNT/STREAM, or ACCOUNT/STREAM/PART unless part is NULL. */
 struct problem *cause_add_of_stream(struct problem_search *search, enum severity severity,
                                     const struct stream_row *stream, const char *part);

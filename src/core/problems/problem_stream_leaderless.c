@@ -6,17 +6,6 @@
 #include "core/health/stream_alarms.h"
 #include "core/health/stream_quorum.h"
 
-static bool has_working_mirror(const struct model *model, const struct stream_row *row)
-{
-    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
-        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
-        if (mirror->region != row->region && stream_has_leader(model, mirror)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void describe(const struct model *model, struct stream_set set, struct problem *problem)
 {
     const struct stream_row *row = set.busiest;
@@ -30,7 +19,7 @@ static void describe(const struct model *model, struct stream_set set, struct pr
                       problem->region);
     }
     cause_print_hurt(problem, set, "fail");
-    if (at != ROW_NONE && has_working_mirror(model, row)) {
+    if (at != ROW_NONE && stream_has_working_mirror(model, row)) {
         problem->moving_helps = TRI_YES;
     }
     if (at == ROW_NONE) {

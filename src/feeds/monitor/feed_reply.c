@@ -56,6 +56,20 @@ static void note_server_time(const struct nats_reply *reply, const struct decode
     }
 }
 
+/* True if the reply belongs to a poll that has a decoder of its own. */
+static bool take_other_reply(struct feed_region *connection, const struct feed_request *request,
+                             const struct nats_reply *reply)
+{
+    if (request->is_to_watchers) {
+        feed_watchers_take_reply(connection->feed, request, reply);
+    } else if (request->is_accountz) {
+        feed_expiry_take_reply(reply);
+    } else if (request->is_connz) {
+        feed_connections_take_reply(connection, request, reply->message);
+    }
+    return request->is_to_watchers || request->is_accountz || request->is_connz;
+}
+
 void feed_on_reply(void *context, const struct nats_reply *reply)
 {
     struct nats_feed *feed = context;
@@ -63,16 +77,7 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
     const struct nats_message *message = reply->message;
     struct feed_request request;
     memcpy(&request, reply->request->tag, sizeof(request));
-    if (request.is_to_watchers) {
-        feed_watchers_take_reply(feed, &request, reply);
-        return;
-    }
-    if (request.is_accountz) {
-        feed_expiry_take_reply(reply);
-        return;
-    }
-    if (request.is_connz) {
-        feed_connections_take_reply(connection, &request, message);
+    if (take_other_reply(connection, &request, reply)) {
         return;
     }
     if (request.kind == ASK_VARS) {

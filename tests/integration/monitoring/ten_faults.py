@@ -1,4 +1,4 @@
-"""Ten ordinary faults on two regions of three: the main screen names each cause and whom it hurts, the wallboard agrees, and the chat stays short.
+"""Ten ordinary faults on two regions of three: the main screen names each cause, the wallboard agrees, and the chat stays short.
 
 Usage: ten_faults.py FARSHORE [FAULT...]
 
@@ -78,7 +78,8 @@ class Site(Distant, Testbed):
         threading.Thread(target=self.api_server.serve_forever, daemon=True).start()
         super().__init__({}, accounts=None, has_tls=False, farshore=FARSHORE)
         self.env.update(no_proxy="127.0.0.1")
-        self.super_cluster({"east": 3, "west": 3}, accounts=ACCOUNTS.replace("APP {jetstream: enabled", "APP {jetstream: {max_file: 600MB}"))
+        accounts = ACCOUNTS.replace("APP {jetstream: enabled", "APP {jetstream: {max_file: 600MB}")
+        self.super_cluster({"east": 3, "west": 3}, accounts=accounts)
         self.move_meta_leader("west")
         self.set_up()
         self.clients += [Publisher(self.all_ports(), "orders", 5), Publisher(self.all_ports(), "emails", 5)]

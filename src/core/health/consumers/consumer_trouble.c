@@ -87,9 +87,15 @@ void consumer_trouble_note(const struct model *model, struct consumer_row *row,
     if (row->created_ns != event->created_ns || trouble->leaderless_mono_ns != 0) {
         *trouble = (struct consumer_trouble){0};
     }
-    bool has_worker = event->has_pull_request || event->is_push_bound ||
-                      event->deliveries > trouble->deliveries || event->unacked < row->unacked;
-    count_discarded(model, row, event);
+    /* Without the count of deliveries, as in old recordings, a position that moves proves only work. */
+    bool has_count = event->deliveries > 0 || event->ack_seq == 0;
+    bool has_delivered = has_count ? event->deliveries > trouble->deliveries
+                                   : event->delivered_seq > row->delivered_seq;
+    bool has_worker = event->has_pull_request || event->is_push_bound || has_delivered ||
+                      event->unacked < row->unacked;
+    if (has_count) {
+        count_discarded(model, row, event);
+    }
     if (has_worker || event->pending == 0 || trouble->worker_mono_ns == 0) {
         trouble->worker_mono_ns = model->mono_ns;
         trouble->worker_pending = event->pending;

@@ -9,6 +9,7 @@
 #include "farshore/core/guards/guard.h"
 #include "farshore/core/health/view_coverage.h"
 #include "farshore/core/plan/plan.h"
+#include "farshore/core/problems/problem_list.h"
 #include "support/core/names_world.h"
 
 #define IN_BOTH                                                                                    \
@@ -298,6 +299,7 @@ static void probe_for(unsigned seconds, enum write_result result)
                                                .subject = "orders.farshore-probe",
                                                .result = result,
                                                .stream = result == WRITE_TAKEN ? "ORDERS" : NULL,
+                                               .detail = result == WRITE_ERROR ? "odd error" : NULL,
                                                .rtt_ns = WORLD_MS}});
         pass(1);
     }
@@ -314,6 +316,39 @@ static void probes_that_fail_for_longer_than_an_election_are_an_alarm(void **sta
     assert_has(step().text, "writes to ORDERS are failing");
     probe_for(2, WRITE_TAKEN);
     assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
+}
+
+static void an_unknown_cause_quotes_the_server(void **state)
+{
+    static struct problem_list list;
+    (void)state;
+    probe_for(3, WRITE_TAKEN);
+    probe_for(20, WRITE_ERROR);
+    view_problems(world.model, &list);
+    assert_string_equal(problems_find(&list, &problem_no_writes)->cause,
+                        "The cause is unknown; a write probe gets \"odd error\"");
+}
+
+static void no_region_is_stopped_for_a_mirror_that_has_no_leader_either(void **state)
+{
+    (void)state;
+    probe_for(3, WRITE_TAKEN);
+    streams[ORIGIN].leader = -1;
+    probe_for(25, WRITE_TIMEOUT);
+    assert_has(step().cost, "stop all servers of rg1");
+    streams[MIRROR].leader = -1;
+    probe_for(5, WRITE_TIMEOUT);
+    assert_has(step().text, "writes to ORDERS are failing");
+    assert_null(strstr(step().cost, "stop all servers"));
+}
+
+static void a_removed_server_is_not_blamed_on_its_disk(void **state)
+{
+    (void)state;
+    disabled_servers = 0x04;
+    world.is_removed[2] = true;
+    pass(20);
+    assert_has(step().text, "restart rg1-n3 to let it join again");
 }
 
 static void a_probe_that_never_succeeded_counts_only_beside_a_missing_quorum(void **state)
@@ -380,6 +415,9 @@ int main(void)
         TEST(a_refused_failover_suggests_a_switchover_only_while_the_streams_work),
         TEST(a_region_whose_raft_groups_have_stopped_needs_no_probe_for_the_alarm),
         TEST(probes_that_fail_for_longer_than_an_election_are_an_alarm),
+        TEST(an_unknown_cause_quotes_the_server),
+        TEST(no_region_is_stopped_for_a_mirror_that_has_no_leader_either),
+        TEST(a_removed_server_is_not_blamed_on_its_disk),
         TEST(a_probe_that_never_succeeded_counts_only_beside_a_missing_quorum),
         TEST(a_stopped_failback_is_not_resumed_while_a_region_is_dead),
         TEST(a_resume_that_failed_again_is_not_advised_at_once),

@@ -446,6 +446,19 @@ static void what_a_filter_skips_is_not_discarded(void **state)
     assert_null(shown("messages-discarded"));
 }
 
+static void a_recording_without_deliveries_blames_no_consumer(void **state)
+{
+    (void)state;
+    add_consumer("{\"durable_name\":\"mailer\"}");
+    now.consumer.has_pull_request = false;
+    for (int round = 0; round < 3; round++) {
+        now.consumer.deliveries = -500; /* so that 0 is reported */
+        flood(998 + round);
+    }
+    assert_null(shown("messages-discarded"));
+    assert_null(shown("no-worker"));
+}
+
 static void close_clients(const char *name, bool is_slow, int64_t count)
 {
     world_post(&world, &(struct event){.type = EVT_CLOSED_CLIENT,
@@ -510,6 +523,7 @@ int main(void)
         ONE(a_worker_with_a_long_job_and_a_paused_consumer_are_not_missed),
         ONE(messages_that_a_limit_removes_unread_are_counted),
         ONE(what_a_filter_skips_is_not_discarded),
+        ONE(a_recording_without_deliveries_blames_no_consumer),
         ONE(clients_are_named_with_the_reason_of_the_servers),
         ONE(a_new_client_replaces_the_one_that_was_quiet_longest),
     };

@@ -353,6 +353,25 @@ static void an_account_that_a_server_has_not_loaded_is_not_compared(void **state
     assert_int_equal(count_values(EXPIRED_ACCOUNT("\"complete\":false,\"jwt\":\"e.y.j\"")), 1);
 }
 
+static void an_expired_account_is_found_by_its_streams(void **state)
+{
+    const struct json_span reply =
+        json_span_text(EXPIRED_ACCOUNT("\"jwt\":\"e.y.j\",\"decoded_jwt\":{\"exp\":5}"));
+    struct ready_stream stream = {.account = "A"};
+    struct survey_settings found = {.facts = &facts};
+    (void)state;
+    ready_facts_begin(&facts, alloc_heap());
+    assert_true(survey_decode_settings(&found, TOPIC_ACCOUNTZ, "rg2", reply));
+    assert_int_equal(facts.expiry_count, 0);
+    facts.streams = &stream;
+    facts.stream_count = 1;
+    assert_true(survey_decode_settings(&found, TOPIC_ACCOUNTZ, "rg2", reply));
+    assert_int_equal(facts.expiry_count, 1);
+    facts.streams = NULL;
+    facts.stream_count = 0;
+    ready_facts_end(&facts);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -360,6 +379,7 @@ int main(void)
         cmocka_unit_test(limits_consumers_and_tail_mirrors_are_read),
         cmocka_unit_test(a_stream_is_taken_whole),
         cmocka_unit_test(an_account_that_a_server_has_not_loaded_is_not_compared),
+        cmocka_unit_test(an_expired_account_is_found_by_its_streams),
         cmocka_unit_test(across_domains_a_name_exists_once_in_each_region),
         cmocka_unit_test(subjects_are_kept_whole_however_many_and_long),
         cmocka_unit_test(a_reply_of_another_cluster_or_a_torn_one_does_not_count),
