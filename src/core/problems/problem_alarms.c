@@ -1,10 +1,10 @@
 /*
  * problem_alarms.c - one kind of problem for each kind of stream alarm, however many streams have it.
  */
+#include "causes.h"
 #include "core/util/line.h"
 #include "farshore/core/util/name_fit.h"
 #include "farshore/core/views/view_run.h"
-#include "search.h"
 
 #define NAME_BRIEF_CHARS 18
 
@@ -55,6 +55,9 @@ static void find_alarm(const struct model *model, struct problem_search *search)
     }
     PROBLEM_PRINT(problem->region, "%s", first->region != NULL ? first->region : "");
     PROBLEM_PRINT(problem->account, "%s", first->account != NULL ? first->account : "");
+    if (kind == ALARM_NO_WRITES) {
+        cause_print_unknown(model, first, problem);
+    }
     if (remedy[0] != '\0') {
         PROBLEM_PRINT(problem->remedy, "Run \"farshore status\" for the list, and %s", remedy);
     }
