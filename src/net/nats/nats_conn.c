@@ -66,6 +66,7 @@ struct conn_subscription {
     struct nats_conn *conn;
     size_t index;
     char *subject;
+    const char *queue; /* within the block of subject; NULL none */
     int max_msgs;
     int max_bytes;
     natsSubscription *handle;
@@ -624,7 +625,11 @@ static natsStatus subscribe(struct nats_conn *conn)
             continue;
         }
         natsStatus status =
-            natsConnection_Subscribe(&own->handle, conn->handle, own->subject, on_message, own);
+            own->queue != NULL
+                ? natsConnection_QueueSubscribe(&own->handle, conn->handle, own->subject,
+                                                own->queue, on_message, own)
+                : natsConnection_Subscribe(&own->handle, conn->handle, own->subject, on_message,
+                                           own);
         if (status != NATS_OK) {
             return status;
         }
@@ -891,6 +896,9 @@ static bool append_subscription(struct nats_conn *conn, size_t index,
         free(own);
         return false;
     }
+    char *rest = own->subject;
+    own->subject = strsep(&rest, " ");
+    own->queue = rest;
     own->conn = conn;
     own->index = index;
     own->max_msgs = wanted->max_msgs;

@@ -26,6 +26,7 @@
 #include "farshore/core/events/events_handover.h"
 #include "farshore/core/events/events_kube.h"
 #include "farshore/core/events/events_probe.h"
+#include "farshore/core/events/events_problem.h"
 #include "farshore/core/events/events_run.h"
 #include "farshore/core/events/events_server.h"
 #include "farshore/core/events/events_session.h"
@@ -50,6 +51,9 @@
     EVENT(EVT_RESIZE, resize, session)                 /* the terminal's size */                \
     EVENT(EVT_FAULT, fault, session)                   /* a fault injected into the lab */      \
     EVENT(EVT_ACCOUNT_USAGE, account_usage, accounts)  /* an account's limits and usage */      \
+    EVENT(EVT_ACCOUNT_STORAGE, account_storage, accounts) /* the same, as a server lists it */  \
+    EVENT(EVT_ACCOUNT_EXPIRY, account_expiry, accounts) /* when an account's JWT expires */     \
+    EVENT(EVT_CLOSED_CLIENT, closed_client, closed_clients) /* refused logins, slow consumers */ \
     EVENT(EVT_REGION, region, regions)                 /* a region of the config */             \
     EVENT(EVT_CONN, conn, regions)                     /* our connection to a region changed */ \
     EVENT(EVT_ASK, ask, regions)                       /* a request to a region's servers */    \
@@ -129,6 +133,7 @@
     EVENT(EVT_OBSERVER, observer, observer)            /* the observer's heartbeat */           \
     EVENT(EVT_OUTAGE, outage, outage)                  /* a region's shared time of death */    \
     EVENT(EVT_OUTAGE_LOSS, outage_loss, outage)        /* a stream's shared loss */             \
+    EVENT(EVT_PROBLEM, problem, problems)              /* one that the observer has found */    \
     EVENT(EVT_RECORDER, recorder, recorder)            /* the health of this recording */       \
     EVENT(EVT_MARK, mark, recorder)                    /* a moment that the operator marked */  \
     EVENT(EVT_SCREEN, screen, recorder)                /* what the operator chose to see */     \
