@@ -12,6 +12,7 @@
 #include "core/health/recovery/unrecovered.h"
 #include "core/util/line.h"
 
+#include "core/health/regions/outside_life.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/util/name_fit.h"
 #include "farshore/core/views/state_trouble.h"
@@ -179,6 +180,20 @@ void step_text_suspect(const struct step_region *region, struct step_view *out)
         const struct strategy_words *words = region->now->strategy->words;
         SAY(out, words->check_cut_off[0], region->name, words->check_cut_off[1]);
         COST(out, words->cut_off_risk);
+        return;
+    }
+    const struct model *model = region->now->model;
+    const char *life = model != NULL
+                           ? outside_life_of(model, &model->regions[region - region->now->regions])
+                           : NULL;
+    if (life != NULL) {
+        out->plan = region->has_origins ? "failover" : NULL;
+        out->has_from = region->has_origins && region->role == ROLE_STANDBY;
+        out->is_for_later = true;
+        SAY(out, "find out whether the NATS servers of ", region->name, " run: none responds, but ",
+            life);
+        COST(out, "they may only be cut off",
+             region->has_origins ? "; if they are stopped, fail over and assert their death" : "");
         return;
     }
     if (region->hold_left_ns < 0) {

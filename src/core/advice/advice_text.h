@@ -125,6 +125,9 @@ void step_text_unjudged(const struct step_region *region, struct step_view *out)
 
 /* advice_text_dns.c */
 void step_text_flip(const struct step_region *region, struct step_view *out);
+void step_text_endpoint(const struct step_region *region, struct step_view *out);
+void step_text_failing_home(const struct step_region *region, struct step_view *out);
+void step_text_home_clearing(const struct step_region *region, struct step_view *out);
 void step_text_diverted(const struct step_region *region, struct step_view *out);
 void step_text_unpinned(const struct step_region *region, struct step_view *out);
 void step_text_flip_blocked(const struct step_region *region, struct step_view *out);

@@ -36,6 +36,28 @@ static void text_names(struct step_view *out, uint32_t count, const char *name)
     SAY(out, " records still point");
 }
 
+static void cost_ttl(struct step_view *out, int64_t ttl_s)
+{
+    if (ttl_s >= 0) {
+        COST(out, "clients may use the old address for up to ");
+        line_count(out->cost, sizeof(out->cost), ttl_s);
+        COST(out, "s (the TTL)");
+    }
+}
+
+/* Does the region that DNS should point to lack workloads of the dead region? If so, that is the cost. */
+static bool cost_workloads(const struct step_region *region, struct step_view *out)
+{
+    const struct situation *now = region->now;
+    uint32_t index = (uint32_t)(region - now->regions);
+    if (region->verdict != VERDICT_DOWN || now->model == NULL ||
+        standby_has_workloads(now->model, dns_home(now->model), index) != TRI_NO) {
+        return false;
+    }
+    COST(out, "the workloads in ", now->dns_home->name, " are not ready: scale them first");
+    return true;
+}
+
 void step_text_flip(const struct step_region *region, struct step_view *out)
 {
     bool is_down = region->verdict == VERDICT_DOWN;
@@ -51,15 +73,36 @@ void step_text_flip(const struct step_region *region, struct step_view *out)
     if (region->now->is_diversion_guessed) {
         COST(out, "a flip does not help if the provider's health checks moved the clients: "
                   "`farshore check` shows that");
-    } else if (is_down && model != NULL &&
-               standby_has_workloads(model, dns_home(model), index) == TRI_NO) {
-        COST(out, "the workloads in ", region->now->dns_home->name,
-             " are not ready: scale them first");
-    } else if (region->dns_ttl_s >= 0) {
-        COST(out, "clients may use the old address for up to ");
-        line_count(out->cost, sizeof(out->cost), region->dns_ttl_s);
-        COST(out, "s (the TTL)");
+    } else if (!cost_workloads(region, out)) {
+        cost_ttl(out, region->dns_ttl_s);
     }
+}
+
+void step_text_endpoint(const struct step_region *region, struct step_view *out)
+{
+    const struct flip_view *flip = &region->now->flip;
+    out->region = flip->to;
+    out->has_to = true;
+    SAY(out, "flip DNS to ", flip->to, ": ", flip->why);
+    COST(out, "no stream moves", flip->ttl_s >= 0 ? "; " : "");
+    cost_ttl(out, flip->ttl_s);
+}
+
+void step_text_failing_home(const struct step_region *region, struct step_view *out)
+{
+    const struct situation *now = region->now;
+    SAY(out, "repair the endpoint of ", now->dns_home->name, " (", now->home_endpoint.fault,
+        "), and then point DNS there");
+    if (!cost_workloads(region, out) && region->dns_names > 0 && !now->has_no_writes &&
+        step_region_is_up(region) && now->flip.failing == NULL) {
+        COST(out, "until then the clients of ", region->name, " write through the gateway");
+    }
+}
+
+void step_text_home_clearing(const struct step_region *region, struct step_view *out)
+{
+    SAY(out, "wait: the endpoint of ", region->now->dns_home->name,
+        " has only just recovered, so leave DNS in ", region->name, " for now");
 }
 
 void step_text_diverted(const struct step_region *region, struct step_view *out)

@@ -383,11 +383,32 @@ static bool fits_retired(const struct step_region *region)
 
 /* ---- DNS ---- */
 
+static bool can_flip_home(const struct situation *now)
+{
+    return step_region_is_up(now->dns_home) && now->flip_blocker == NULL &&
+           !endpoint_is_failing(&now->home_endpoint);
+}
+
 /* DNS points to a region that does not accept writes, and can be flipped to the one that does. */
 static bool fits_flip(const struct step_region *region)
 {
-    return region->dns_names > 0 && step_region_is_up(region->now->dns_home) &&
-           region->now->flip_blocker == NULL;
+    return region->dns_names > 0 && can_flip_home(region->now);
+}
+
+/* The same, but the endpoint there fails. */
+static bool fits_failing_home(const struct step_region *region)
+{
+    const struct situation *now = region->now;
+    return (region->dns_names > 0 || (now->dns_foreign != NULL && region == now->dns_home)) &&
+           step_region_is_up(now->dns_home) && now->flip_blocker == NULL &&
+           endpoint_is_failing(&now->home_endpoint);
+}
+
+static bool fits_failing_home_unserved(const struct step_region *region)
+{
+    return fits_failing_home(region) &&
+           (region->now->has_no_writes || region->verdict == VERDICT_DOWN ||
+            text_equal(region->now->flip.failing, region->name));
 }
 
 static bool fits_blocked_of_dead(const struct step_region *region)
@@ -429,18 +450,34 @@ static bool fits_diverted(const struct step_region *region)
 static bool fits_unpinned(const struct step_region *region)
 {
     return region->now->dns_unpinned != NULL && region == region->now->dns_home &&
-           step_region_is_up(region) && region->now->flip_blocker == NULL;
+           can_flip_home(region->now);
+}
+
+/* The NATS servers of the clients' region respond, its endpoint fails, and the other one's works. */
+static bool fits_endpoint(const struct step_region *region)
+{
+    const struct flip_view *flip = &region->now->flip;
+    return text_equal(flip->failing, region->name) && flip->helps == TRI_YES &&
+           region->verdict == VERDICT_DEGRADED;
+}
+
+/* The clients are served in the standby, so they return only to an endpoint that stays healthy. */
+static bool fits_home_clearing(const struct step_region *region)
+{
+    return fits_flip(region) && region->now->is_home_clearing;
 }
 
 /* A DNS record points to an address that belongs to no region. */
 static bool fits_foreign(const struct step_region *region)
 {
-    return region->now->dns_foreign != NULL && step_region_is_up(region->now->dns_home);
+    return region->now->dns_foreign != NULL && can_flip_home(region->now);
 }
 
 static bool fits_blocked_foreign(const struct step_region *region)
 {
-    return fits_foreign(region) && region->now->flip_blocker != NULL;
+    const struct situation *now = region->now;
+    return now->dns_foreign != NULL && step_region_is_up(now->dns_home) &&
+           now->flip_blocker != NULL;
 }
 
 /* Resolvers still cache the old DNS answer, which will expire by itself. */
@@ -755,6 +792,8 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_CRIT, fits_no_writes, step_text_no_writes, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_CRIT, fits_diverted, step_text_diverted, CAUSED_BY_RUNS},
     {STEP_FLIP, SEV_CRIT, fits_flip_of_no_writes, step_text_flip, 0},
+    {STEP_FLIP, SEV_CRIT, fits_endpoint, step_text_endpoint, 0},
+    {STEP_WATCH, SEV_CRIT, fits_failing_home_unserved, step_text_failing_home, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_CRIT, fits_jobs_taken, step_text_jobs_taken, CAUSED_BY_RUNS},
     {STEP_FLIP, SEV_WARN, fits_unpinned, step_text_unpinned, 0},
     {STEP_WATCH, SEV_WARN, fits_blocked_foreign, step_text_flip_blocked,
@@ -781,6 +820,8 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_stalled, step_text_stalled, CAUSED_BY_RUNS},
     {STEP_RECONNECT, SEV_UNKNOWN, fits_login, step_text_login, 0},
     {STEP_RECONNECT, SEV_UNKNOWN, fits_no_login, step_text_no_login, 0},
+    {STEP_WATCH, SEV_WARN, fits_failing_home, step_text_failing_home, CAUSED_BY_RUNS},
+    {STEP_WAIT, SEV_WARN, fits_home_clearing, step_text_home_clearing, 0},
     {STEP_FLIP, SEV_WARN, fits_flip, step_text_flip, 0},
     {STEP_WAIT, SEV_WARN, fits_clearing, step_text_clearing, 0},
     {STEP_RECLAIM, SEV_WARN, fits_queue_reclaim, step_text_queue_reclaim, 0},
@@ -883,6 +924,7 @@ static const char *concern_of(const struct rule *rule)
         {fits_diverted, "a DNS health check fails"},
         {fits_unpinned, "a DNS health check fails"},
         {fits_flip, "DNS points to the wrong region"},
+        {fits_home_clearing, "DNS points to the standby"},
         {fits_spreading, "resolvers still have the old DNS answer"},
         {fits_broken, "a mirror has no quorum"},
         {fits_leaderless, "a mirror has no leader"},

@@ -6,6 +6,7 @@
 #ifndef FARSHORE_CORE_NEXT_STEP_H
 #define FARSHORE_CORE_NEXT_STEP_H
 
+#include "core/health/dns/endpoint.h"
 #include "core/health/domains/domain_pairs.h"
 #include "farshore/core/advice/advice.h"
 #include "farshore/core/advice/view_service.h"
@@ -15,6 +16,7 @@
 #include "farshore/core/health/witness.h"
 #include "farshore/core/model/strategy.h"
 #include "farshore/core/problems/problem.h"
+#include "farshore/core/views/view_flip.h"
 #include "farshore/core/views/view_last_check.h"
 #include "farshore/core/views/view_rescue.h"
 #include "farshore/core/views/view_run.h"
@@ -143,6 +145,9 @@ struct situation {
     const char *flip_blocker;
     /* A name that health checks took away from dns_home, so that no flip helps; NULL none. */
     const char *dns_diverted;
+    struct flip_view flip;         /* its `to` is NULL without records */
+    struct endpoint home_endpoint; /* of dns_home */
+    bool is_home_clearing;         /* that endpoint has failed within verdict.clear */
     const char *dns_unpinned;  /* a name that reaches dns_home only by a failing check; NULL none */
     bool is_diversion_guessed; /* that is possible for some name, but not known */
     bool has_no_writes;      /* a record is known to send clients where no stream accepts writes */

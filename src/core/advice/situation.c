@@ -25,6 +25,7 @@
 #include "farshore/core/formats/plan_names.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
+#include "farshore/core/problems/problem_list.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
@@ -623,6 +624,8 @@ static void read_dns(const struct model *model, struct situation *out)
     out->has_dns = count > 0;
     out->dns_home = count > 0 && home < out->region_count ? &out->regions[home] : NULL;
     out->are_users_home = out->dns_home != NULL;
+    out->home_endpoint = endpoint_of(model, home);
+    view_flip(model, &out->flip);
     for (uint32_t i = 0; i < count; i++) {
         struct dns_record_view record;
         view_dns_record(model, i, &record);
@@ -976,6 +979,10 @@ static void read_problem(const struct model *model, struct situation *out)
         return;
     }
     view_problems(model, &list);
+    for (size_t i = 0; i < list.count && out->dns_home != NULL; i++) {
+        out->is_home_clearing |= list.at[i].kind == &problem_endpoint &&
+                                 text_equal(list.at[i].subject, out->dns_home->name);
+    }
     for (const struct problem *one = list.at; one < list.at + list.shown; one++) {
         if ((!one->kind->is_instant || one->is_shared) &&
             (one->severity == SEV_CRIT || one->remedy[0] != '\0')) {
@@ -1022,8 +1029,8 @@ static void read_situation(const struct model *model, struct situation *out)
     view_service(model, &out->alarms, &out->service);
     view_last_check(model, &out->check);
     (void)view_congested_link(model, &out->congested);
-    read_problem(model, out);
     read_dns(model, out);
+    read_problem(model, out);
     read_runs(model, out);
     read_unfinished(out);
     read_snapshots(model, out);

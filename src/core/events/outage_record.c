@@ -42,7 +42,7 @@ static bool is_settled(const struct model *model, const struct region_row *row)
 {
     int64_t sign_ns = death_last_sign(model, row);
     return is_silent(row) && !row->was_apart && sign_ns != NEVER &&
-           row->said.verdict == VERDICT_SUSPECT && judge_is_downable(row, &row->said) &&
+           row->said.verdict == VERDICT_SUSPECT && judge_is_downable(model, row, &row->said) &&
            wide_later(row->life_mono_ns, row->seen_mono_ns) != NEVER &&
            model_age(model, sign_ns) >= 2 * model->interval_ns &&
            (row->verdict == VERDICT_DOWN || row->quiet_mono_ns > sign_ns);

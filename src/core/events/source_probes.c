@@ -86,31 +86,16 @@ static bool is_literal(const char *target)
 }
 
 /*
- * Any HTTP status is a sign of life (docs/develop/architecture.md). A TCP connection is not: the kernel of a
- * frozen process accepts it, and so does a load balancer without backends. A name may point to
- * another region by now, so only a pinned or literal address counts.
+ * A healthy HTTP response is a sign of life. An error is not, because an API outlives its NATS servers.
+ * Nor is a TCP connection: the kernel of a frozen process accepts it, and so does a load balancer
+ * without backends. A name may point to another region by now, so only a pinned or literal address
+ * counts.
  */
 static bool is_sign_of_life(const struct probe_row *row)
 {
     bool is_placed = row->pin != NULL || is_literal(row->target);
-    if (row->kind != PROBE_HTTP || row->is_third_party || !is_placed) {
-        return false;
-    }
-    switch (row->result) {
-    case PROBE_OK:
-    case PROBE_SLOW:
-    case PROBE_UNEXPECTED:
-    case PROBE_HTTP5XX:
-        return true;
-    case PROBE_REFUSED:
-    case PROBE_RESET:
-    case PROBE_TIMEOUT:
-    case PROBE_TLS:
-    case PROBE_UNRESOLVED:
-    case PROBE_ERROR:
-        return false;
-    }
-    return false;
+    return row->kind == PROBE_HTTP && !row->is_third_party && is_placed &&
+           (row->result == PROBE_OK || row->result == PROBE_SLOW);
 }
 
 static void log_probe(struct model *model, const struct probe_row *row, enum probe_result before,

@@ -174,7 +174,7 @@ static bool has_replies(const struct agreement *agreement, const struct model *m
 static bool confirms_death(const struct model *model, const struct region_row *row)
 {
     return row->verdict == VERDICT_DOWN && row->said.verdict == VERDICT_SUSPECT &&
-           judge_is_downable(row, &row->said) && row->conn != CONN_UP &&
+           judge_is_downable(model, row, &row->said) && row->conn != CONN_UP &&
            row->last_mono_ns == NEVER && judge_hold_left_ns(model, row) == 0;
 }
 

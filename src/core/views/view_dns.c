@@ -345,6 +345,7 @@ static void add_record(struct dns_total_view *out, const struct dns_record_view 
         out->verdict = DNS_MIXED;
     }
     out->has_no_writes = out->has_no_writes || record->has_no_writes == TRI_YES;
+    out->is_detour = out->is_detour || record->is_detour;
     out->is_from_api = out->is_from_api || record->basis == DNS_BASIS_API;
     out->is_hidden = out->is_hidden || record->basis == DNS_BASIS_NONE;
     out->ttl_s = wide_later(out->ttl_s, record->ttl_s);

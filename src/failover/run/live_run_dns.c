@@ -16,6 +16,7 @@
 
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
+#include "farshore/core/views/view_dns.h"
 #include "farshore/net/http_call.h"
 #include "farshore/net/url.h"
 #include "live_run_impl.h"
@@ -32,7 +33,7 @@ static const struct config_probe *find_probe(const struct config *config, const 
         const struct config_probe *probes = regions[i].probes.rows;
         for (size_t k = 0; strcmp(regions[i].name, region) == 0 && k < regions[i].probes.count;
              k++) {
-            if (probes[k].pin != NULL && lead_is_host(probes[k].ways.url, name)) {
+            if (probes[k].pin != NULL && dns_is_host(probes[k].ways.url, name)) {
                 return &probes[k];
             }
         }

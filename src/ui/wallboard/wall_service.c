@@ -212,6 +212,19 @@ static bool is_dns_wrong(const struct service_ctx *ctx)
     return answer_failing(ctx, is_total, is_missing ? "a DNS record is missing" : reason);
 }
 
+/* DNS may send the clients to a standby, which passes their writes on. */
+static const struct wall_region *region_of_clients(const struct service_ctx *ctx)
+{
+    for (size_t i = 0; i < ctx->facts->regions; i++) {
+        const struct wall_region *region = &ctx->facts->region[i];
+        if (ctx->facts->top.dns.is_detour &&
+            text_equal(region->view.name, ctx->facts->top.dns.region)) {
+            return region;
+        }
+    }
+    return ctx->home;
+}
+
 static bool are_applications_failing(const struct service_ctx *ctx)
 {
     const struct incident_view *incident = &ctx->facts->top.incident;
@@ -220,10 +233,11 @@ static bool are_applications_failing(const struct service_ctx *ctx)
     struct probes_view probes;
     char reason[APPLICATIONS_TEXT_BYTES];
 
-    view_probes(model, ctx->home->index, &probes);
+    view_probes(model, region_of_clients(ctx)->index, &probes);
     if (probes.name != NULL) {
         (void)snprintf(reason, sizeof(reason), "the probe %s %s in %s", probes.name,
-                       probes.failing > 0 ? "fails" : "gets no response", ctx->home->view.name);
+                       probes.failing > 0 ? "fails" : "gets no response",
+                       region_of_clients(ctx)->view.name);
         return probes.failing > 0 ? answer_failing(ctx, probes.working + probes.silent == 0, reason)
                                   : answer_unknown(ctx, reason);
     }
@@ -289,7 +303,7 @@ static bool is_served_everywhere(const struct service_ctx *ctx)
 
 static bool is_served(const struct service_ctx *ctx)
 {
-    const char *region = ctx->home->view.name;
+    const char *region = region_of_clients(ctx)->view.name;
     struct wall_text *text = &ctx->out->text;
     struct applications_view applications;
     char since[DURATION_TEXT_BYTES];

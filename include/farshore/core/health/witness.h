@@ -111,6 +111,7 @@ struct witness_word {
     enum witness_says says;
     uint32_t source;      /* index of the reporting region; for class A, the region itself */
     bool is_main;         /* the region's own servers, which OK requires */
+    bool is_outside;      /* of class A: a probe, which shows nothing about NATS */
     int64_t life_age_ns;  /* of the last sign of life that it saw; -1 never */
     int64_t fresh_ns;     /* overrides the default for a slow witness; else 0 */
     int64_t life_span_ns; /* the sign of life may be this much older */

@@ -87,9 +87,6 @@ struct plan_lead {
     const char *lack;   /* why this record cannot be planned; NULL if it can */
 };
 
-/* True if the record's name, without its trailing dot, is the host of the URL. */
-bool lead_is_host(const char *url, const char *name);
-
 /* True if the record gets a step. */
 static inline bool lead_will_change(const struct plan_lead *lead)
 {

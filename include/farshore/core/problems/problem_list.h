@@ -14,6 +14,7 @@
 #define PROBLEM_LIST \
     PROBLEM(old_region) \
     PROBLEM_LIST_CAUSES \
+    PROBLEM(endpoint) \
     PROBLEM(region) \
     PROBLEM(quorum) \
     PROBLEM(quorum_ending) \

@@ -91,6 +91,7 @@ struct dns_total_view {
     int64_t old_gone_ns; /* the longest; see dns_record_view */
     const char *worst;   /* the name of the worst record; NULL if all are healthy */
     bool has_no_writes;  /* a record sends clients to a region that accepts no writes */
+    bool is_detour;      /* a record sends clients to a healthy standby */
     bool is_from_api;    /* a verdict is based on the provider's API */
     bool is_hidden;      /* DNS does not show where a record points, and no API has returned it */
 };
@@ -101,6 +102,9 @@ static inline enum dns_verdict dns_total_verdict(const struct dns_total_view *to
     bool has_target = total->verdict == DNS_PRIMARY || total->verdict == DNS_STANDBY;
     return has_target && total->region == NULL ? DNS_MIXED : total->verdict;
 }
+
+/* True if the record's name, without its trailing dot, is the host of the URL. */
+bool dns_is_host(const char *url, const char *name);
 
 uint32_t view_dns_count(const struct model *model);
 void view_dns_record(const struct model *model, uint32_t index, struct dns_record_view *out);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/guards/guard_impl.h"
+#include "core/health/dns/endpoint.h"
 #include "core/health/dns/standby_service.h"
 #include "core/health/dns/writers.h"
 #include "farshore/base/array.h"
@@ -331,10 +332,21 @@ static int64_t check_writers_in(struct guard_ctx *ctx, const char *region, bool 
 static void check_detour(struct guard_ctx *ctx, const char *region)
 {
     const char *home = ctx->model->regions[dns_home(ctx->model)].name;
+    const struct endpoint endpoint = endpoint_of(ctx->model, ctx->to);
+    if (endpoint_is_failing(&endpoint) || endpoint.state == ENDPOINT_UNKNOWN) {
+        FIND(ctx, GUARD_STOP, 0, "the endpoint of ", region,
+             endpoint_is_failing(&endpoint) ? " fails: " : " has no recent probe result",
+             endpoint.fault);
+        SET_REMEDY(ctx, "Repair the endpoint of ", region, " first.");
+        return;
+    }
     (void)check_writers_in(ctx, home, false);
     if (!guard_has_found(ctx)) {
         FIND_REASON(ctx, "standby", NULL, NULL, GUARD_WARN, 0, "the streams stay in ", home,
-                    ", so the clients of ", region, " depend on the gateway");
+                    ", so the clients of ", region, " depend on the gateway",
+                    standby_has_workloads(ctx->model, ctx->to, dns_home(ctx->model)) == TRI_NO
+                        ? "; some workloads there lack their planned replicas"
+                        : "");
         SET_REMEDY(
             ctx,
             "Move the streams too with `farshore plan switchover`, or accept it with --waive G29.");
@@ -395,7 +407,8 @@ const struct guard guard_served = {
             "standby](dns.md#clients-in-the-standby) of a super-cluster.",
     .stop = "A stream there is still a mirror or is fenced, or the region has no stream. Or a "
             "switchover or "
-            "failback excepts a stream that the moved clients could not reach.",
+            "failback excepts a stream that the moved clients could not reach. Or the verb flip "
+            "points DNS to a standby whose endpoint fails.",
 };
 
 /* ---- the records ---- */
@@ -538,7 +551,7 @@ static const struct probe_row *find_probe(const struct guard_ctx *ctx, const str
     uint32_t region = model_find_region(model, plan_dns_points_to(ctx->plan));
     for (uint32_t i = 0; i < model->probe_count; i++) {
         const struct probe_row *row = &model->probes[i];
-        if (row->region == region && row->pin != NULL && lead_is_host(row->target, lead->name)) {
+        if (row->region == region && row->pin != NULL && dns_is_host(row->target, lead->name)) {
             return row;
         }
     }

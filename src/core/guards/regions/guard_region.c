@@ -2,18 +2,20 @@
  * guard_region.c - guards for region health: is the old region dead, and can the new one take over?
  *
  * Rules: --assert-death applies only while the verdict is uncertain, and never overrides a sign of
- *        life. A live region may be fenced if its streams were already promoted, because that ends
- *        a split brain.
+ *        life from NATS. A live region may be fenced if its streams were already promoted, because
+ *        that ends a split brain.
  * See:   guard_impl.h; docs/reference/guards.md; tests/unit/core/guard/test_guard.c
  */
 #include <string.h>
 
 #include "core/guards/guard_impl.h"
 #include "core/health/regions/hold_served.h"
+#include "core/health/regions/outside_life.h"
 #include "core/health/regions/witness_impl.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/health/view_alarms.h"
+#include "farshore/core/health/view_moved.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account_api.h"
 #include "farshore/core/views/view_topology.h"
@@ -114,9 +116,28 @@ static bool is_asserted(const struct guard_ctx *ctx)
     return reason != NULL && reason[0] != '\0' && may_assert(verdict_of(ctx));
 }
 
+/* Why a region that NATS has lost may only be cut off; NULL if nothing suggests that. */
+static const char *outside_life(const struct guard_ctx *ctx)
+{
+    const struct region_row *row = &ctx->model->regions[ctx->from];
+    return judge_is_dying(row) ? outside_life_of(ctx->model, row) : NULL;
+}
+
+/* An API whose clients reach the promoted streams recovers in mid-run, which must not stop the run. */
+static bool is_revived_by_run(const struct guard_ctx *ctx)
+{
+    const struct region_row *row = &ctx->model->regions[ctx->from];
+    if (ctx->step == GUARD_ALL || row->verdict != VERDICT_SUSPECT || !row->said.is_downable ||
+        row->was_apart || !view_has_failed_over(ctx->model, ctx->from)) {
+        return false;
+    }
+    int64_t age_ns = hold_nats_life_age_ns(ctx->model, ctx->from);
+    return age_ns != ctx->life_age_ns && (age_ns < 0 || age_ns >= ctx->model->hold_ns);
+}
+
 static bool has_hold_elapsed(const struct guard_ctx *ctx)
 {
-    return hold_is_served(ctx->model, ctx->from, ctx->step != GUARD_ALL);
+    return hold_is_served(ctx->model, ctx->from, ctx->step != GUARD_ALL) || is_revived_by_run(ctx);
 }
 
 /* True if only a minority of servers is up, which allows neither failover nor switchover. */
@@ -191,6 +212,11 @@ static void remedy_life(struct guard_ctx *ctx)
         guard_set_console_remedy(
             ctx, "A cut-off domain goes on accepting writes. Confirm with your provider that the "
                  "servers of {from} are stopped. Then press ESC and type :{verb} dead REASON.");
+    } else if (outside_life(ctx) != NULL && !is_asserted(ctx)) {
+        SET_REMEDY(ctx, "Confirm that the NATS servers of ", from_name(ctx),
+                   " are stopped, or stop them. Then add --assert-death REASON.");
+        guard_set_console_remedy(ctx, "Confirm that the NATS servers of {from} are stopped. Then "
+                                      "press ESC and type :{verb} dead REASON.");
     } else if (witness_is_draining(ctx->model, ctx->from)) {
         SET_REMEDY(ctx, "The servers of ", from_name(ctx), " seem to be in lame duck mode. ",
                    "Restart them, or stop them so that the region becomes DOWN.");
@@ -222,7 +248,10 @@ static void check_death(struct guard_ctx *ctx)
         return;
     }
     if (verdict != VERDICT_DOWN) {
-        FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is ", verdict_name, explain_not_dead(ctx));
+        const char *life = outside_life(ctx);
+        FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is ", verdict_name,
+             life != NULL ? ", and may only be cut off: " : explain_not_dead(ctx),
+             life != NULL ? life : "");
         remedy_life(ctx);
         return;
     }
@@ -323,7 +352,9 @@ static void check_life(struct guard_ctx *ctx)
 {
     int64_t hold_ns = ctx->model->hold_ns;
     int64_t fresh_ns = hold_ns > 0 && hold_ns < HOLD_LOOK_NS ? hold_ns : HOLD_LOOK_NS;
-    int64_t age_ns = ctx->life_age_ns;
+    int64_t age_ns = is_asserted(ctx) || is_revived_by_run(ctx)
+                         ? hold_nats_life_age_ns(ctx->model, ctx->from)
+                         : ctx->life_age_ns;
     struct ready_number age;
     struct ready_number least;
     if (skip_for_split(ctx)) {
@@ -360,7 +391,8 @@ const struct guard guard_life = {
               "it is alive, move it with `farshore plan switchover`.",
     .console_remedy = "If {from} has just died, wait 10 s. If it is alive, press ESC and type "
                       ":switchover.",
-    .go = "The last sign of life is older than the hold or 10 s, whichever is shorter.",
+    .go = "The last sign of life is older than the hold or 10 s, whichever is shorter. If death "
+          "is asserted, a healthy probe does not count.",
     .stop = "There is a more recent sign of life, or farshore has not observed for that long. A "
             "live region needs a switchover.",
 };

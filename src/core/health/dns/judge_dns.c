@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/plan/plan_step.h"
 #include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_dns.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/core/views/view_topology.h"
 #include "standby_service.h"
@@ -78,6 +79,15 @@ bool dns_is_part(const char *values, const char *set)
 }
 
 /* ---- kinds of records ---- */
+
+bool dns_is_host(const char *url, const char *name)
+{
+    const char *host = url != NULL ? strstr(url, "://") : NULL;
+    size_t length = strlen(name);
+    length -= length > 0 && name[length - 1] == '.' ? 1 : 0;
+    return host != NULL && length > 0 && strncmp(host + 3, name, length) == 0 &&
+           strchr(":/?#", host[3 + length]) != NULL; /* also matches the final NUL */
+}
 
 /* The newest answer of a provider's API that had values; NULL none. */
 static const struct dns_answer_row *find_api(const struct dns_row *record)

@@ -7,6 +7,7 @@
 
 #include "core/health/judge.h"
 #include "core/health/regions/witness_impl.h"
+#include "endpoint.h"
 #include "farshore/base/text.h"
 #include "farshore/core/views/view_kept.h"
 #include "farshore/core/views/view_topology.h"
@@ -72,16 +73,28 @@ enum tri standby_has_workloads(const struct model *model, uint32_t region, uint3
                : TRI_UNKNOWN;
 }
 
+/* A stream's leader accepts write probes for some seconds after it has lost its quorum. */
+bool standby_is_up(const struct model *model, uint32_t region)
+{
+    enum verdict verdict = model->regions[region].verdict;
+    const struct replies servers = witness_replies(model, region, false);
+    return verdict == VERDICT_OK ||
+           (verdict == VERDICT_DEGRADED && servers.up > 0 && !witness_is_minority(&servers));
+}
+
 enum tri standby_check(const struct model *model, uint32_t region)
 {
     uint32_t home = dns_home(model);
     if (region >= model->region_count || home == ROW_NONE || home == region ||
-        model_is_across_domains(model) || model->regions[home].verdict != VERDICT_OK ||
-        model->regions[region].verdict != VERDICT_OK || model->regions[region].successors > 0) {
+        model_is_across_domains(model) || !standby_is_up(model, home) ||
+        !standby_is_up(model, region) || model->regions[region].successors > 0) {
         return TRI_NO;
     }
     enum tri writes = takes_writes(model, region, home);
-    enum tri workloads = standby_has_workloads(model, region, home);
+    /* The probes say more than replica counts, which the failing primary may no longer report. */
+    enum tri workloads = endpoint_of(model, region).state == ENDPOINT_WORKS
+                             ? TRI_YES
+                             : standby_has_workloads(model, region, home);
     if (writes == TRI_NO || workloads == TRI_NO) {
         return TRI_NO;
     }

@@ -11,7 +11,10 @@
 /* Does `region` have the planned replicas of each workload of `other` ready? TRI_YES without Kubernetes. */
 enum tri standby_has_workloads(const struct model *model, uint32_t region, uint32_t other);
 
-/* Are both regions OK, and do this process's fresh write probes and lists show that `region` serves? */
+/* Is the region OK, or DEGRADED with most of its servers responding? */
+bool standby_is_up(const struct model *model, uint32_t region);
+
+/* Are both regions up, and do this process's fresh write probes and lists show that `region` serves? */
 enum tri standby_check(const struct model *model, uint32_t region);
 
 /* The same, but where this process cannot know, a live observer decides. `region` may be any number. */

@@ -24,19 +24,30 @@ bool hold_may_be_in(const struct model *model, uint32_t region, const char *peer
     return server == ROW_NONE || model->servers[server].region == region;
 }
 
-int64_t hold_life_age_ns(const struct model *model, uint32_t region)
+static int64_t life_age_of(const struct model *model, uint32_t region, bool counts_probes)
 {
     struct witness witnesses[WITNESSES_MOST];
     size_t count = witness_collect(model, region, witnesses);
     int64_t youngest_ns = -1;
     for (size_t i = 0; i < count; i++) {
-        int64_t life_ns = witnesses[i].life_mono_ns;
+        bool counts = counts_probes || witnesses[i].kind != WITNESS_PROBE;
+        int64_t life_ns = counts ? witnesses[i].life_mono_ns : NEVER;
         int64_t age_ns = life_ns != NEVER ? model->mono_ns - life_ns : -1;
         if (age_ns >= 0 && (youngest_ns < 0 || age_ns < youngest_ns)) {
             youngest_ns = age_ns;
         }
     }
     return youngest_ns;
+}
+
+int64_t hold_life_age_ns(const struct model *model, uint32_t region)
+{
+    return life_age_of(model, region, true);
+}
+
+int64_t hold_nats_life_age_ns(const struct model *model, uint32_t region)
+{
+    return life_age_of(model, region, false);
 }
 
 int64_t hold_look_left_ns(const struct model *model)
@@ -78,7 +89,7 @@ static bool are_peers_silent(const struct model *model, uint32_t region, bool is
 bool hold_is_served(const struct model *model, uint32_t region, bool is_running)
 {
     const struct region_row *row = &model->regions[region];
-    if (row->verdict != VERDICT_SUSPECT || !judge_is_downable(row, &row->said) ||
+    if (row->verdict != VERDICT_SUSPECT || !judge_is_downable(model, row, &row->said) ||
         !witness_is_relayed(model, row) || has_probe(model, region) ||
         model->meta.has_quorum != TRI_YES || !are_peers_silent(model, region, is_running)) {
         return false;

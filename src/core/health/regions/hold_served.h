@@ -23,6 +23,9 @@ int64_t hold_look_left_ns(const struct model *model);
 /* The age of the region's last sign of life that any witness saw; -1 none did. */
 int64_t hold_life_age_ns(const struct model *model, uint32_t region);
 
+/* The same without the probes. */
+int64_t hold_nats_life_age_ns(const struct model *model, uint32_t region);
+
 /* What the meta leader reports of its peers; NULL: there is no leader. */
 const struct claim *hold_leader_claim(const struct model *model);
 

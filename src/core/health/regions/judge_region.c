@@ -16,6 +16,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/util/wide.h"
+#include "outside_life.h"
 #include "witness_impl.h"
 
 #define FLAPS_MANY 3
@@ -162,9 +163,10 @@ int64_t judge_hold_left_ns(const struct model *model, const struct region_row *r
     return left_ns > 0 ? left_ns : 0;
 }
 
-bool judge_is_downable(const struct region_row *row, const struct conclusion *now)
+bool judge_is_downable(const struct model *model, const struct region_row *row,
+                       const struct conclusion *now)
 {
-    return now->is_downable && !row->was_apart;
+    return now->is_downable && !row->was_apart && outside_life_of(model, row) == NULL;
 }
 
 static enum verdict verdict_of_silence(const struct model *model, struct region_row *row,
@@ -172,9 +174,10 @@ static enum verdict verdict_of_silence(const struct model *model, struct region_
 {
     int64_t begin =
         wide_later(row->watch_mono_ns, wide_later(row->life_mono_ns, row->seen_mono_ns));
-    bool was_down = row->verdict == VERDICT_DOWN && begin == row->silence_mono_ns;
+    bool was_down = row->verdict == VERDICT_DOWN && begin == row->silence_mono_ns &&
+                    outside_life_of(model, row) == NULL;
     row->silence_mono_ns = begin;
-    bool is_down = judge_hold_left_ns(model, row) == 0 && judge_is_downable(row, now);
+    bool is_down = judge_hold_left_ns(model, row) == 0 && judge_is_downable(model, row, now);
     return is_down || was_down ? VERDICT_DOWN : VERDICT_SUSPECT;
 }
 
@@ -353,7 +356,7 @@ static void note_quiet(const struct model *model, struct region_row *row,
                        const struct conclusion *now, const struct witness *witnesses, size_t count)
 {
     int64_t life_ns = wide_later(row->life_mono_ns, row->seen_mono_ns);
-    if (now->verdict != VERDICT_SUSPECT || !judge_is_downable(row, now) ||
+    if (now->verdict != VERDICT_SUSPECT || !judge_is_downable(model, row, now) ||
         !has_silent_mirrors(row, witnesses, count)) {
         return;
     }
@@ -589,7 +592,9 @@ void view_past(const struct model *model, size_t region_index, struct evt_past *
     if (row->silence_mono_ns != NEVER) {
         out->silent_ns = model_age(model, row->silence_mono_ns);
     }
-    if (row->others_mono_ns != NEVER &&
+    /* The other process has yet to see that evidence itself, and must not find the hold served. */
+    bool is_held_off = judge_is_dying(row) && outside_life_of(model, row) != NULL;
+    if (row->others_mono_ns != NEVER && !is_held_off &&
         model_age(model, row->watched_mono_ns) <= MISSES * model->interval_ns) {
         out->watched_ns = model_age(model, row->others_mono_ns);
     }

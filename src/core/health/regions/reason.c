@@ -10,6 +10,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/login_refusal.h"
+#include "outside_life.h"
 #include "witness_impl.h"
 
 #define CONNECTION_LOST "connection lost"
@@ -165,6 +166,9 @@ static void put_silence(const struct model *model, struct region_row *row, uint3
         put(row, row->wiring.configured_domain != NULL
                      ? "; it may only be cut off"
                      : "; was cut off from the other regions before");
+    } else if (outside_life_of(model, row) != NULL) {
+        put(row, "; it may only be cut off: ");
+        put(row, outside_life_of(model, row));
     } else if (gateways > 0 && gateways == down) {
         put(row, "; ");
         put_count(row, down, gateways);

@@ -15,6 +15,7 @@
 struct sums {
     uint32_t words; /* witnesses with a result */
     bool is_alive, is_silent, is_sick, is_main_fresh, is_main_known;
+    bool is_alive_outside;     /* by a probe, which is_alive leaves out */
     int64_t life_age_ns;       /* of class A; -1 never */
     int64_t other_life_age_ns; /* of all other sources, at its oldest; -1 never */
     uint64_t up, silent, sick; /* a bit for each source */
@@ -36,12 +37,13 @@ static void add_own(struct sums *sums, const struct witness_word *word, int64_t 
 {
     bool lives = word->says == SAYS_UP || word->says == SAYS_SICK;
     sums->life_age_ns = younger(sums->life_age_ns, word->life_age_ns);
-    sums->is_alive = sums->is_alive || (lives && is_young(word, fresh_ns));
+    bool is_fresh = lives && is_young(word, fresh_ns);
+    sums->is_alive = sums->is_alive || (is_fresh && !word->is_outside);
+    sums->is_alive_outside = sums->is_alive_outside || (is_fresh && word->is_outside);
     sums->is_silent = sums->is_silent || word->says == SAYS_SILENT;
     sums->is_sick = sums->is_sick || word->says == SAYS_SICK;
     sums->is_main_known = sums->is_main_known || (word->is_main && word->life_age_ns >= 0);
-    sums->is_main_fresh =
-        sums->is_main_fresh || (word->is_main && lives && is_young(word, fresh_ns));
+    sums->is_main_fresh = sums->is_main_fresh || (word->is_main && is_fresh);
 }
 
 static void add_other(struct sums *sums, const struct witness_word *word, int64_t fresh_ns)
@@ -128,9 +130,11 @@ struct conclusion verdict_conclude(const struct witness_word *words, size_t coun
 {
     struct sums sums = sum_up(words, count, fresh_ns);
     struct conclusion out = {.verdict = VERDICT_UNKNOWN};
-    if (sums.is_alive) {
+    /* A healthy API does not outweigh silence that every source confirms. It only holds off DOWN. */
+    bool is_lost_by_all = sums.is_silent && sums.silent != 0 && sums.up == 0;
+    if (sums.is_alive || (sums.is_alive_outside && !is_lost_by_all)) {
         out = conclude_alive(&sums);
-    } else if (is_blind) {
+    } else if (is_blind && !sums.is_alive_outside) {
         out.verdict = VERDICT_BLIND;
     } else if (sums.words > 0) {
         out = conclude_silent(&sums, fresh_ns);

@@ -13,6 +13,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/views/view_account.h"
+#include "outside_life.h"
 #include "witness_impl.h"
 
 size_t view_witnesses(const struct model *model, size_t region_index,
@@ -125,6 +126,9 @@ static void change_of(const struct model *model, uint32_t region, const struct w
             line_add(text, VERDICT_CHANGE_BYTES, "DOWN in ");
             put_lag(text, VERDICT_CHANGE_BYTES, out->hold_left_ns);
             line_add(text, VERDICT_CHANGE_BYTES, " unless the region responds");
+        } else if (outside_life_of(model, row) != NULL) {
+            LINE_ADD(text, VERDICT_CHANGE_BYTES, "any response; no hold runs while ",
+                     outside_life_of(model, row));
         } else {
             line_add(text, VERDICT_CHANGE_BYTES,
                      row->was_apart && row->wiring.configured_domain != NULL
@@ -176,7 +180,7 @@ void view_verdict(const struct model *model, size_t region_index, struct verdict
         out->silent_ns = outage_is_shared(model, row) ? model->mono_ns - row->outage.died_mono_ns
                                                       : model_age(model, row->silence_mono_ns);
     }
-    if (row->verdict == VERDICT_SUSPECT && judge_is_downable(row, &row->said)) {
+    if (row->verdict == VERDICT_SUSPECT && judge_is_downable(model, row, &row->said)) {
         out->hold_left_ns = judge_hold_left_ns(model, row);
     }
     /* Show a countdown only if the region is healthy, or its servers are about to be polled. */

@@ -190,13 +190,16 @@ static void set_servers(const struct model *model, const struct region_row *row,
     }
 }
 
+int64_t witness_probe_fresh_ns(const struct probe_row *row)
+{
+    return wide_later(MISSES * row->interval_ns, PROBE_FRESH_NS);
+}
+
 void witness_set_probe(const struct model *model, const struct probe_row *row, struct witness *out)
 {
-    int64_t fresh_ns = MISSES * row->interval_ns;
-    fresh_ns = fresh_ns > PROBE_FRESH_NS ? fresh_ns : PROBE_FRESH_NS;
     out->sample_mono_ns = witness_since_refill(model, row->mono_ns);
     out->life_mono_ns = witness_since_refill(model, row->life_mono_ns);
-    if (!witness_is_within(model, out->sample_mono_ns, fresh_ns)) {
+    if (!witness_is_within(model, out->sample_mono_ns, witness_probe_fresh_ns(row))) {
         return; /* stale: neither success nor failure */
     }
     bool is_ours = out->class == CLASS_A;
@@ -589,6 +592,7 @@ void witness_words(const struct model *model, const struct witness *witnesses, s
             .says = witness->kind == WITNESS_KUBERNETES ? SAYS_NOTHING : witness->says,
             .source = witness->source,
             .is_main = witness->is_main,
+            .is_outside = is_probe,
             .life_age_ns =
                 witness->life_mono_ns == NEVER ? -1 : model_age(model, witness->life_mono_ns),
             .life_span_ns = witness->life_span_ns};

@@ -79,6 +79,8 @@ bool witness_is_login_wrong(const struct region_row *row);
 bool witness_is_any_login_refused(const struct model *model);
 /* Why the login is rejected or gets no responses; NULL if it works. */
 const char *witness_login_fault(const struct region_row *row);
+/* For how long a probe's result counts. */
+int64_t witness_probe_fresh_ns(const struct probe_row *row);
 /* What a probe's last result says, by the class that out has. */
 void witness_set_probe(const struct model *model, const struct probe_row *row, struct witness *out);
 
@@ -171,7 +173,8 @@ void witness_set_reach(const struct model *model, const struct reach_row *row, s
 uint32_t judge_count_flaps(const struct model *model, const struct region_row *row);
 int64_t judge_flap_window_ns(const struct model *model);
 /* May its silence become DOWN, as far as the witnesses go? */
-bool judge_is_downable(const struct region_row *row, const struct conclusion *now);
+bool judge_is_downable(const struct model *model, const struct region_row *row,
+                       const struct conclusion *now);
 /* Time until DOWN. Both the silence and another source's observation must last for the hold. */
 int64_t judge_hold_left_ns(const struct model *model, const struct region_row *row);
 /* True if the region has recovered, but the clear time has not passed yet. */

@@ -41,15 +41,6 @@ bool plan_record_is_weighted(const struct plan_record *record)
     return text_equal(record->how, "weighted") || text_equal(record->how, "pool");
 }
 
-bool lead_is_host(const char *url, const char *name)
-{
-    const char *host = url != NULL ? strstr(url, "://") : NULL;
-    size_t length = strlen(name);
-    length -= length > 0 && name[length - 1] == '.' ? 1 : 0;
-    return host != NULL && length > 0 && strncmp(host + 3, name, length) == 0 &&
-           strchr(":/?#", host[3 + length]) != NULL; /* also matches the final NUL */
-}
-
 static bool is_same_name(const char *name, const char *typed)
 {
     size_t length = strlen(typed);

@@ -18,6 +18,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/health/view_moved.h"
+#include "farshore/core/views/view_flip.h"
 #include "farshore/core/views/view_topology.h"
 
 static uint32_t find_region(struct plan_ctx *ctx, const char *name)
@@ -92,6 +93,16 @@ static bool has_standby_died(const struct model *model, struct role_pair roles)
            has_origins_in(model, roles.standby);
 }
 
+/* A flip leaves a failing endpoint if that helps. Otherwise it goes to the streams that accept writes. */
+static bool flips_to_primary(const struct model *model, struct role_pair roles)
+{
+    struct flip_view flip;
+    view_flip(model, &flip);
+    return flip.helps == TRI_YES
+               ? model_find_region(model, flip.to) == roles.primary
+               : writers_are_in(model, roles.primary) && !writers_are_in(model, roles.standby);
+}
+
 /* The verb goes from the result's `primary` to its `standby`. */
 static struct role_pair default_direction(const struct plan_ctx *ctx, struct role_pair configured)
 {
@@ -101,9 +112,8 @@ static struct role_pair default_direction(const struct plan_ctx *ctx, struct rol
     if (verb_has(verb, VERB_ONLY_KUBERNETES)) {
         return configured;
     }
-    if (verb_has(verb, VERB_ONLY_DNS)) { /* to the region that accepts writes now */
-        bool is_home = writers_are_in(model, primary) && !writers_are_in(model, standby);
-        return turned_if(is_home, configured);
+    if (verb_has(verb, VERB_ONLY_DNS)) {
+        return turned_if(flips_to_primary(model, configured), configured);
     }
     /* These verbs start from the replaced origins. */
     if (verb_has(verb, VERB_AFTER_FAILOVER | VERB_RECLAIMS | VERB_RETIRES)) {

@@ -5,7 +5,9 @@
 
 #include <string.h>
 
+#include "farshore/core/problems/problem_list.h"
 #include "farshore/core/views/view_dns.h"
+#include "farshore/core/views/view_flip.h"
 #include "support/core/moved_world.h"
 
 #define IN_RG1 "192.0.2.10"
@@ -13,9 +15,9 @@
 
 static void put_pair(const char *stream, const char *copy, unsigned origin, unsigned mirror)
 {
-    struct event event = world_stream("APP", stream, origin, 100);
+    struct event event = world_stream("APP", stream, origin, 5000);
     world_post(&world, &event);
-    event = world_stream("APP", copy, mirror, 100);
+    event = world_stream("APP", copy, mirror, 5000);
     world_post(&world, &event);
     event = world_mirror("APP", copy, stream, 100 * WORLD_MS);
     world_post(&world, &event);
@@ -321,10 +323,14 @@ static void a_standby_is_a_warning_while_a_fresh_probe_through_it_works(void **s
     assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
 }
 
-static void a_standby_is_critical_while_a_region_is_not_ok(void **state)
+static void a_standby_is_critical_while_the_primary_lacks_most_servers(void **state)
 {
     (void)state;
     world.is_alive[2] = false;
+    world_seconds(&world, 10);
+    probe_through_rg2(WRITE_TAKEN);
+    assert_int_equal(severity_at(IN_RG2), SEV_WARN);
+    world.is_alive[1] = false;
     world_seconds(&world, 10);
     probe_through_rg2(WRITE_TAKEN);
     assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
@@ -349,6 +355,118 @@ static void a_process_without_probes_relies_on_a_live_observer(void **state)
     assert_null(view_dns_serving_standby(world.model));
     world_seconds(&world, 30);
     assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
+}
+
+/* ---- a failing endpoint ---- */
+
+static void add_probe(const char *region, const char *pin)
+{
+    world_post(&world, &(struct event){.type = EVT_PROBE_CONFIG,
+                                       .u.probe_config = {.name = "api",
+                                                          .region = region,
+                                                          .kind = PROBE_HTTP,
+                                                          .target = "https://api.example.org/ok",
+                                                          .pin = pin,
+                                                          .interval_ns = NS_PER_S}});
+}
+
+struct day {
+    const char *clients;
+    enum probe_result rg1, rg2;
+    enum write_result write;
+};
+
+static void play(unsigned seconds, struct day day)
+{
+    for (unsigned i = 0; i < seconds; i += 2) {
+        const struct evt_probe probes[] = {{.name = "api", .region = "rg1", .result = day.rg1},
+                                           {.name = "api", .region = "rg2", .result = day.rg2}};
+        world_post(&world, &(struct event){.type = EVT_PROBE, .u.probe = probes[0]});
+        world_post(&world, &(struct event){.type = EVT_PROBE, .u.probe = probes[1]});
+        probe_through_rg2(day.write);
+        put_pair("AGENTESE", "AGENTESE_MIRROR", 0, 3);
+        put_pair("EVENTS", "EVENTS_MIRROR", 0, 3);
+        (void)severity_at(day.clients);
+    }
+}
+
+static enum severity endpoint_severity(void)
+{
+    static struct problem_list list;
+    view_problems(world.model, &list);
+    const struct problem *found = problems_find(&list, &problem_endpoint);
+    return found != NULL ? found->severity : SEV_OK;
+}
+
+static void expect_step(enum step_kind kind, enum severity severity, const char *part)
+{
+    const struct step_view next = step();
+    if (next.kind != kind || next.severity != severity || strstr(next.text, part) == NULL) {
+        fail_msg("NEXT is \"%s\" with severity %d, and not \"%s\"", next.text, next.severity, part);
+    }
+}
+
+static void a_failing_endpoint_is_left_by_a_flip_and_returned_to_once_it_is_calm(void **state)
+{
+    (void)state;
+    add_probe("rg1", IN_RG1);
+    add_probe("rg2", IN_RG2);
+    play(20, (struct day){IN_RG1, PROBE_HTTP5XX, PROBE_OK, WRITE_TAKEN});
+    expect_step(STEP_FLIP, SEV_CRIT, "flip DNS to rg2: the endpoint of rg1 fails");
+    assert_int_equal(endpoint_severity(), SEV_CRIT);
+    play(20, (struct day){IN_RG2, PROBE_HTTP5XX, PROBE_OK, WRITE_TAKEN});
+    expect_step(STEP_WATCH, SEV_WARN, "repair the endpoint of rg1");
+    assert_int_equal(endpoint_severity(), SEV_WARN);
+    assert_int_equal(record().severity, SEV_WARN);
+    play(2, (struct day){IN_RG2, PROBE_OK, PROBE_OK, WRITE_TAKEN});
+    expect_step(STEP_WAIT, SEV_WARN, "has only just recovered");
+    play(200, (struct day){IN_RG2, PROBE_OK, PROBE_OK, WRITE_TAKEN});
+    expect_step(STEP_FLIP, SEV_WARN, "flip DNS to rg1");
+    play(20, (struct day){IN_RG2, PROBE_OK, PROBE_HTTP5XX, WRITE_TAKEN});
+    expect_step(STEP_FLIP, SEV_CRIT, "flip DNS to rg1: the endpoint of rg2 fails");
+}
+
+static void no_flip_is_advised_unless_the_standby_is_known_to_serve(void **state)
+{
+    static const struct day days[] = {{IN_RG1, PROBE_HTTP5XX, PROBE_HTTP5XX, WRITE_TAKEN},
+                                      {IN_RG1, PROBE_HTTP5XX, PROBE_TIMEOUT, WRITE_TAKEN},
+                                      {IN_RG1, PROBE_HTTP5XX, PROBE_ERROR, WRITE_TAKEN},
+                                      {IN_RG2, PROBE_HTTP5XX, PROBE_HTTP5XX, WRITE_TAKEN},
+                                      {IN_RG1, PROBE_HTTP5XX, PROBE_OK, WRITE_TIMEOUT}};
+    (void)state;
+    add_probe("rg1", IN_RG1);
+    add_probe("rg2", IN_RG2);
+    for (size_t i = 0; i < sizeof(days) / sizeof(days[0]); i++) {
+        struct flip_view flip;
+        play(20, days[i]);
+        view_flip(world.model, &flip);
+        assert_int_not_equal(flip.helps, TRI_YES);
+        assert_int_not_equal(step().kind, STEP_FLIP);
+        assert_int_equal(endpoint_severity(), SEV_CRIT);
+    }
+}
+
+static void no_flip_follows_the_streams_to_a_failing_endpoint(void **state)
+{
+    (void)state;
+    add_probe("rg1", IN_RG1);
+    add_probe("rg2", IN_RG2);
+    play(20, (struct day){IN_RG2, PROBE_HTTP5XX, PROBE_OK, WRITE_TIMEOUT});
+    assert_int_equal(record().has_no_writes, TRI_YES);
+    assert_int_not_equal(step().kind, STEP_FLIP);
+    assert_int_equal(step().severity, SEV_CRIT);
+    play(20, (struct day){"203.0.113.9", PROBE_HTTP5XX, PROBE_OK, WRITE_TAKEN});
+    assert_int_not_equal(step().kind, STEP_FLIP);
+}
+
+/* It would pass as soon as DNS had moved, and so advise the flip back. */
+static void a_probe_that_follows_dns_is_of_no_region(void **state)
+{
+    (void)state;
+    add_probe("rg1", NULL);
+    add_probe("rg2", IN_RG2);
+    play(20, (struct day){IN_RG1, PROBE_HTTP5XX, PROBE_OK, WRITE_TAKEN});
+    assert_int_not_equal(step().kind, STEP_FLIP);
 }
 
 /* ---- a colleague's run, of whose steps nothing is known ---- */
@@ -404,7 +522,11 @@ int main(void)
         TEST(one_promoted_stream_leads_nobody_away),
         TEST(nor_does_one_that_has_changed_places),
         TEST(a_standby_is_a_warning_while_a_fresh_probe_through_it_works),
-        TEST(a_standby_is_critical_while_a_region_is_not_ok),
+        TEST(a_standby_is_critical_while_the_primary_lacks_most_servers),
+        TEST(a_failing_endpoint_is_left_by_a_flip_and_returned_to_once_it_is_calm),
+        TEST(no_flip_is_advised_unless_the_standby_is_known_to_serve),
+        TEST(no_flip_follows_the_streams_to_a_failing_endpoint),
+        TEST(a_probe_that_follows_dns_is_of_no_region),
         TEST(a_failover_by_the_provider_stays_critical),
         TEST(a_process_without_probes_relies_on_a_live_observer),
         TEST(a_flip_that_is_seen_before_the_streams_move_is_no_alarm),

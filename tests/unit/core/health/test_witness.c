@@ -122,7 +122,7 @@ static void an_application_that_answers_keeps_a_region_without_nats_from_down(vo
         assert_int_not_equal(verdict_of("rg1"), VERDICT_DOWN);
         assert_int_not_equal(verdict_of("rg1"), VERDICT_OK);
     }
-    assert_int_equal(verdict_of("rg1"), VERDICT_DEGRADED);
+    assert_int_equal(verdict_of("rg1"), VERDICT_SUSPECT);
     for (unsigned i = 0; i < 11; i++) {
         second_with("api", "rg1", PROBE_REFUSED, 0);
     }

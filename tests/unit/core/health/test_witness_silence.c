@@ -227,7 +227,7 @@ static void a_name_that_leads_elsewhere_keeps_no_dead_region_alive(void **state)
                 .name = "api", .region = "rg1", .result = PROBE_OK, .status = 200};
             world_post(&world, &event);
         }
-        assert_int_equal(verdict_of("rg1"), rows[r].is_life ? VERDICT_DEGRADED : VERDICT_DOWN);
+        assert_int_equal(verdict_of("rg1"), rows[r].is_life ? VERDICT_SUSPECT : VERDICT_DOWN);
         world_end(&world);
     }
 }

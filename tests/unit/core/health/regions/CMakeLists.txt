@@ -3,3 +3,4 @@ fs_test(kube_verdict SUPPORT core/clusters_world core/moved_world core/mirror_wo
 fs_test(two_regions SUPPORT core/plan_world core/world)
 fs_test(verdict_domains SUPPORT core/wired_world core/world)
 fs_test(witness_relayed SUPPORT core/world)
+fs_test(outside_life SUPPORT dns_names core/dns_world core/plan_world core/world)
