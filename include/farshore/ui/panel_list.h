@@ -9,6 +9,7 @@
 
 /* From the top of the main page to its bottom, which is also the order of TAB. */
 #define UI_PANEL_LIST(X)                                                                           \
+    X(PROBLEMS, panel_problems)                                                                    \
     X(REGIONS, panel_regions)                                                                      \
     X(EVIDENCE, panel_evidence)                                                                    \
     X(LINKS, panel_links)                                                                          \

@@ -7,10 +7,14 @@
 
 #include "core/health/judge.h"
 #include "core/health/loss/fate_impl.h"
+#include "core/health/mirrors/trends.h"
+#include "core/health/stream_quorum.h"
+#include "core/health/stream_states.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_raft.h"
+#include "farshore/core/views/view_stream_traffic.h"
 
 #define CONSUMERS_EVERY_NS (10 * NS_PER_S) /* they come with the configs */
 
@@ -19,6 +23,9 @@ static bool is_recent(const struct model *model, const struct stream_row *row, i
     return mono_ns != NEVER &&
            model_age(model, mono_ns) <= MISSES * judge_streams_interval(model, row->region);
 }
+
+#define RATE_WINDOW_NS (5 * NS_PER_S)
+#define IDLE_NS (10 * NS_PER_MINUTE)
 
 static struct value value_at(const struct model *model, int64_t number, int64_t mono_ns,
                              bool is_live)
@@ -110,6 +117,34 @@ bool view_stream(const struct model *model, size_t index, struct stream_view *ou
         out->mirrors++;
     }
     return true;
+}
+
+/* The mean of the last step can still fall, so it counts only while there is no other. */
+static int64_t peak_of(const struct trend_series *series)
+{
+    uint32_t stored = 0;
+
+    for (size_t i = 0; i < TREND_STEPS - 1; i++) {
+        stored = series->writes[i] > stored ? series->writes[i] : stored;
+    }
+    return wide_count((int64_t)(stored > 0 ? stored : series->writes[TREND_STEPS - 1]) - 1);
+}
+
+struct stream_traffic_view view_stream_traffic(const struct model *model, size_t index)
+{
+    uint32_t stand_in = stream_stand_in(model, &model->streams[index]);
+    size_t writer = stand_in != ROW_NONE ? stand_in : index;
+    const struct stream_row *row = &model->streams[writer];
+    const struct trend_row *trend = trend_of(model, index);
+    int64_t rate = history_rate(&row->history, RATE_WINDOW_NS);
+    int64_t peak = trend != NULL ? peak_of(&trend->spans[TREND_TEN_MINUTES]) : row->peak_per_s;
+
+    return (struct stream_traffic_view){
+        .writer = writer,
+        .rate_per_s = value_at(model, rate, rate >= 0 ? row->sample_mono_ns : NEVER,
+                               row->region != ROW_NONE && stream_has_leader(model, row)),
+        .peak_per_s = peak,
+        .is_idle = rate == 0 && peak <= 0 && wide_minus(model->at_ns, row->last_ts_ns) >= IDLE_NS};
 }
 
 /* ---- consumers ---- */

@@ -159,7 +159,7 @@ static int help_legend(const struct area *area, int y)
         "~1,204   stale: the last known value, no longer measured",
         "-        unknown: never measured",
         "LAG      the origin's last sequence minus the mirror's, measured by farshore",
-        "3-312    loss if promoted now: at least 3 messages, at most 312",
+        "3-312    AT RISK: a failover now would lose at least 3 messages, at most 312",
         "signal   one health check of a region; a verdict is based on all of them",
         "hold     how long a region must be silent before SUSPECT becomes DOWN",
         "fence    remove a stream's subjects, so that it accepts no more writes",

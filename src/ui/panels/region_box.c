@@ -27,8 +27,8 @@
 #define PROBES_MOST 4
 #define FACTS_MOST (PROBES_MOST + 3) /* with NATS, Kubernetes and the clients */
 #define SERVERS_MOST 8
-#define SERVERS_SCREEN_ROWS 40 /* minimum screen height for listing servers */
-#define SERVERS_BOX_COLS 48
+#define SERVERS_SCREEN_ROWS 30 /* minimum screen height for listing servers */
+#define SERVERS_BOX_COLS 38
 #define PROBE_PREFIX "probe " /* of a signal's name; docs/reference/formats.md "Status" */
 
 struct fact {
@@ -284,10 +284,11 @@ static int draw_box(const struct screen *screen, const struct area *box, size_t 
     draw_frame(screen->model, box, &facts.region, is_selected);
     int y = draw_facts(&facts, &inside);
     int servers = server_rows(screen, facts.region.name, inside.cols);
-    if (servers > 0 && y + 1 + servers <= inside.rows) {
-        region_servers_draw(screen, &inside, y + 1, servers, &facts.region);
+    int room = inside.rows - y;
+    if (servers > 0 && (room >= servers || room >= 2)) {
+        region_servers_draw(screen, &inside, y, room < servers ? room : servers, &facts.region);
     }
-    return 2 + y + (servers > 0 ? 1 + servers : 0);
+    return 2 + y + servers;
 }
 
 /* Of a link's two directions, the higher figures that are known. */

@@ -6,13 +6,21 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/views/view_account_api.h"
+#include "farshore/core/views/view_storage.h"
+#include "farshore/core/views/view_stream_writes.h"
 
 #include "ui/widgets/place_names.h"
 
-#define NAME_LEAST_COLS 8
-#define FACTS_COLS 35 /* beside a name: the cursor, the state, the round trip and the connections */
+#define NAME_LEAST_COLS 7
+#define BAR_COLS 8
+#define LIMIT_COLS 13
+#define META_LEADER "  meta leader"
+#define FACTS_COLS 29 /* beside a name: the cursor, the state, and the storage or the silence */
 
 size_t region_servers_count(const struct model *model, const char *region)
 {
@@ -26,34 +34,81 @@ size_t region_servers_count(const struct model *model, const char *region)
     return count;
 }
 
-/* "meta leader", "slow 3", "indirect": what is special about a server. */
-static void server_marks(const struct server_view *server, char *out, size_t out_bytes)
+/* "slow 3", "lame duck", "indirect": what is wrong with a server that responds. Returns the role. */
+static enum theme_role marks_text(const struct model *model, const struct server_view *server,
+                                  char out[SEGMENT_BYTES])
 {
-    char slow[VALUE_TEXT_BYTES] = "";
-    bool is_slow =
+    int64_t late_ns = view_server_slowness(model, server->name);
+    bool has_slow =
         server->slow_consumers.trust != TRUST_UNKNOWN && server->slow_consumers.number > 0;
+    char late[DURATION_TEXT_BYTES] = "", slow[VALUE_TEXT_BYTES] = "";
 
-    if (is_slow) {
+    if (late_ns > 0) {
+        (void)duration_print_lag(late, late_ns);
+    }
+    if (has_slow) {
         (void)value_text(slow, FORM_SHORT, &server->slow_consumers);
     }
-    (void)snprintf(
-        out, out_bytes, "%s%s%s%s%s%s", is_slow ? "slow " : "", slow,
-        is_slow && server->is_meta_leader ? " " : "", server->is_meta_leader ? "meta leader" : "",
-        server->is_lameduck ? " lame duck" : "", server->is_via_other ? " indirect" : "");
+    (void)snprintf(out, SEGMENT_BYTES, "%s%s%s%s%s%s", late_ns > 0 ? " late " : "", late,
+                   server->is_lameduck ? " lame duck" : "", server->is_via_other ? " indirect" : "",
+                   has_slow ? " slow " : "", slow);
+    return late_ns > 0 ? ROLE_WARN : ROLE_TEXT;
 }
 
-static void put_load(struct line *line, const struct server_view *server)
+/* A gauge of JetStream's storage, low enough not to touch that of the row above. */
+static void put_storage(struct line *line, const struct fill_view *fill)
 {
-    char marks[96];
+    enum theme_role role = fill->is_full                ? ROLE_CRIT
+                           : fill->pct >= FILL_WARN_PCT ? ROLE_WARN
+                                                        : ROLE_SPARK;
 
-    line_put(line, ROLE_LABEL, "rtt");
-    line_value(line, FORM_RTT, 7, &server->rtt_ns);
-    line_put(line, ROLE_LABEL, "  conns");
-    line_value(line, FORM_SHORT, 6, &server->connections);
-    line->at += 2;
-    server_marks(server, marks, sizeof(marks));
-    line_words(line, strncmp(marks, "slow", 4) == 0 ? ROLE_WARN : ROLE_TEXT, line_left(line),
-               marks);
+    line_put(line, ROLE_HEAD, fill->is_in_memory ? "mem   " : "store ");
+    if (fill->limit == 0) {
+        line_field(line, ROLE_NO_VALUE, BAR_COLS + (int)strlen(" 100%"), "-");
+        return;
+    }
+    for (int i = 0; i < BAR_COLS; i++) {
+        bool is_used = i * 100 < fill->pct * BAR_COLS;
+        line_glyph(line, is_used ? role : ROLE_RULE, is_used ? GLYPH_SPARK_6 : GLYPH_SPARK_0);
+    }
+    line_printf(line, role == ROLE_SPARK ? ROLE_TEXT : role, " %3d%%", fill->pct);
+}
+
+/* The figures that fit before the marks follow in a fixed order, so that the rows stay aligned. */
+static void put_load(struct line *line, const struct model *model, const struct server_view *server)
+{
+    const struct fill_view fill = view_server_fill(model, server->name);
+    const struct {
+        const char *label;
+        enum value_form form;
+        int cols;
+        const struct value *value;
+    } figures[] = {{"  rtt", FORM_RTT, 7, &server->rtt_ns},
+                   {"  conns", FORM_SHORT, 6, &server->connections},
+                   {"  cpu", FORM_CPU, 7, &server->cpu_milli_pct}};
+    char marks[SEGMENT_BYTES], limit[NUMBER_TEXT_BYTES];
+    enum theme_role role = marks_text(model, server, marks);
+    int reserved = (int)strlen(marks) + 1;
+
+    put_storage(line, &fill);
+    if (fill.limit > 0 && line_left(line) >= LIMIT_COLS + reserved) {
+        (void)number_print_bytes(limit, fill.limit);
+        line_printf(line, ROLE_DIM, " of %-*s", LIMIT_COLS - (int)strlen(" of "), limit);
+    }
+    for (size_t i = 0;
+         i < ARRAY_COUNT(figures) &&
+         line_left(line) >= (int)strlen(figures[i].label) + figures[i].cols + reserved;
+         i++) {
+        line_put(line, ROLE_HEAD, figures[i].label);
+        line_value(line, figures[i].form, figures[i].cols, figures[i].value);
+    }
+    if (server->is_meta_leader && line_left(line) >= (int)strlen(META_LEADER) + reserved) {
+        line_put(line, ROLE_TEXT, META_LEADER);
+    }
+    if (marks[0] != '\0') {
+        line->at += line_left(line) > reserved ? 2 : 1;
+        line_words(line, role, line_left(line), marks + 1);
+    }
 }
 
 static void draw_server(const struct screen *screen, const struct area *area, int row,
@@ -75,7 +130,7 @@ static void draw_server(const struct screen *screen, const struct area *area, in
     line_to(&line, 1 + name_cols + 2 + 5);
     line.at++;
     if (server->state == SERVER_UP || server->state == SERVER_STALE) {
-        put_load(&line, server);
+        put_load(&line, screen->model, server);
     } else if (server->age_ns >= 0) {
         line_put(&line, ROLE_TEXT, "no response for ");
         line_age(&line, ROLE_TEXT, 0, server->age_ns);

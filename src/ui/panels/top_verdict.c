@@ -276,14 +276,18 @@ static void add_problem(const struct problem *problem, struct headline *out)
     }
 }
 
-/* Has it a clause of its own, here or on the quorum's line? */
-static bool is_said_elsewhere(const struct top_facts *facts, const struct problem *problem)
+bool top_has_own_clause(const struct problem *problem)
 {
     const struct problem_kind *kind = problem->kind;
 
     return (kind == &problem_region && !problem->is_clearing) || kind == &problem_old_region ||
-           kind == &problem_quorum || kind == &problem_survival ||
-           (kind == &problem_unprotected && facts->outage.is_unprotected);
+           kind == &problem_quorum || kind == &problem_survival;
+}
+
+static bool is_said_elsewhere(const struct top_facts *facts, const struct problem *problem)
+{
+    return top_has_own_clause(problem) ||
+           (problem->kind == &problem_unprotected && facts->outage.is_unprotected);
 }
 
 /* Those that hurt applications precede the state of a failover, and the others follow it. */

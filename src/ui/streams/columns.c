@@ -57,14 +57,32 @@ static bool drop_one(struct column *columns, size_t count, int cols)
     return true;
 }
 
+static int least_cols(const struct column *column)
+{
+    return column->head == NULL ? 0 : larger(column->least, (int)strlen(column->head));
+}
+
+/* Dropping a wide column can leave room for narrow ones that were dropped before it. */
+static void restore_narrow(struct column *columns, size_t count, int cols)
+{
+    for (int rank = 1; rank < RANK_EXTRA; rank++) {
+        for (struct column *column = columns; column < columns + count; column++) {
+            if (column->rank == rank && column->cols == 0 &&
+                width_of(columns, count, false) + GAP + least_cols(column) <= cols) {
+                column->cols = least_cols(column);
+            }
+        }
+    }
+}
+
 void columns_place(struct column *columns, size_t count, int cols)
 {
     for (size_t i = 0; i < count; i++) {
-        struct column *column = &columns[i];
-        column->cols = column->head == NULL ? 0 : larger(column->least, (int)strlen(column->head));
+        columns[i].cols = least_cols(&columns[i]);
     }
     while (drop_one(columns, count, cols)) {
     }
+    restore_narrow(columns, count, cols);
     int spare = cols - width_of(columns, count, false);
     int x = 1;
     for (size_t i = 0; i < count; i++) {

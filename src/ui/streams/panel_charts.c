@@ -1,5 +1,5 @@
 /*
- * panel_charts.c - mirror lag and write rate over the chosen span, on large terminals.
+ * panel_charts.c - mirror lag and write rate over the chosen span, where there is room.
  *
  * The charts show the selected stream, or all mirrored streams together.
  * See:   tests/unit/ui/screen/test_streams.c
@@ -11,10 +11,12 @@
 #include "spark.h"
 #include "ui/widgets/row_view.h"
 #include "ui/widgets/screen.h"
+#include "ui/widgets/top.h"
 
-#define LEAST_COLS 160
-#define LEAST_ROWS 45
-#define CHART_ROWS 8 /* a header, a caption, five rows of bars, and the time axis */
+#define LARGE_COLS 160
+#define LARGE_ROWS 45
+#define EVENTS_ROWS 4 /* that a smaller screen keeps for the events */
+#define CHART_ROWS 8  /* a header, a caption, five rows of bars, and the time axis */
 
 /* The selected row, if its stream has a history; otherwise NULL, for all streams. */
 static const struct mirror_row *read_trend(const struct screen *screen, struct trend_view *out)
@@ -95,18 +97,36 @@ static void charts_draw(const struct screen *screen, const struct area *area)
     draw_title(screen, area, row, &view);
     draw_chart(&left, row != NULL ? "Mirror lag" : "Highest mirror lag", "messages", &view.lag,
                &view, spark_lag_scale(&view));
-    draw_chart(&right, "Throughput", "messages written per second", &view.writes, &view,
+    draw_chart(&right, "Writes", "messages per second", &view.writes, &view,
                spark_scale(spark_peak(&view.writes)));
 }
 
+/* The rows that no other panel wants. */
+static int spare_rows(const struct screen *screen, int cols)
+{
+    int spare = screen->layout.body.rows - EVENTS_ROWS;
+
+    for (enum ui_panel panel = 0; panel < PANEL_CHARTS; panel++) {
+        spare -= panel_by_id(panel)->want != NULL ? panel_by_id(panel)->want(screen, cols) : 0;
+    }
+    return spare;
+}
+
+/* A large screen always has the charts. In an outage, the spare rows go to the events. */
 static int charts_want(const struct screen *screen, int cols)
 {
-    bool is_large = cols >= LEAST_COLS && screen->root.rows >= LEAST_ROWS;
+    bool is_calm = screen->facts->trouble == 0 && screen->facts->incident.region == NULL;
+    int spare = is_calm && screen->layout.is_wide ? spare_rows(screen, cols) : 0;
     struct trend_view all;
 
+    if (spare < CHART_ROWS && (cols < LARGE_COLS || screen->root.rows < LARGE_ROWS)) {
+        return 0;
+    }
     view_trend(screen->model, VIEW_NO_STREAM, TREND_HOUR, &all);
-    return is_large && (screen->mirrors->mirrors > 0 || spark_peak(&all.writes) >= 0) ? CHART_ROWS
-                                                                                      : 0;
+    if (screen->mirrors->mirrors == 0 && spark_peak(&all.writes) < 0) {
+        return 0;
+    }
+    return spare >= 2 * CHART_ROWS + EVENTS_ROWS ? 2 * CHART_ROWS : CHART_ROWS;
 }
 
 const struct panel panel_charts = {

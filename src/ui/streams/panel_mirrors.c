@@ -1,8 +1,8 @@
 /*
  * panel_mirrors.c - the panel of streams: its title, which rows are visible, and each row's stream.
  *
- * How:   the worst rows come first. Rows that do not fit are folded, healthy ones first, and the last
- *        row counts them.
+ * How:   the worst rows come first, and then the busiest. Idle rows are folded, and so are those that do
+ *        not fit, healthy ones first. The last row counts them.
  * See:   stream_table.c; tests/unit/ui/screen/test_streams.c
  */
 #include <stdio.h>
@@ -17,11 +17,38 @@
 #include "ui/view/marks.h"
 
 #define FOLDED_STATES 4
-#define WORST_CONSUMER_COLS 32
+#define OPEN_LEAST 5 /* rows that stay open even if they are idle */
 
 static size_t smaller(size_t a, size_t b)
 {
     return a < b ? a : b;
+}
+
+static bool needs_attention(const struct mirror_row *row)
+{
+    return row->is_trouble || row->is_hurt;
+}
+
+/* Another order or a filter means that the operator is looking for something, so nothing is hidden then. */
+static bool is_folded_idle(const struct screen *screen, size_t position)
+{
+    const struct mirror_rows *rows = screen->mirrors;
+    const struct ui_state *state = screen->state;
+    bool folds = !state->is_unfolded && state->sort == SORT_TROUBLE && state->filter[0] == '\0' &&
+                 rows->count >= OPEN_LEAST + 2 && rows->rows[rows->count - 2].is_idle;
+
+    return folds && position >= OPEN_LEAST && rows->rows[position].is_idle &&
+           position != rows->selected && !stream_table_is_marked(screen, &rows->rows[position]);
+}
+
+static size_t count_open(const struct screen *screen)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < screen->mirrors->count; i++) {
+        count += is_folded_idle(screen, i) ? 0 : 1;
+    }
+    return count;
 }
 
 /*
@@ -39,7 +66,7 @@ static size_t choose_rows(const struct screen *screen, size_t room, size_t *out)
     for (size_t i = 0; i < rows->count; i++) {
         bool has_mark = stream_table_is_marked(screen, &rows->rows[i]);
         marked += has_mark ? 1 : 0;
-        trouble += !has_mark && rows->rows[i].is_trouble ? 1 : 0;
+        trouble += !has_mark && needs_attention(&rows->rows[i]) ? 1 : 0;
     }
     trouble = smaller(trouble, room - smaller(marked, room / 2));
     marked = smaller(marked, room - trouble);
@@ -47,9 +74,9 @@ static size_t choose_rows(const struct screen *screen, size_t room, size_t *out)
     for (size_t i = 0; i < rows->count && count < room; i++) {
         const struct mirror_row *row = &rows->rows[i];
         size_t *left = stream_table_is_marked(screen, row) ? &marked
-                       : row->is_trouble                   ? &trouble
+                       : needs_attention(row)              ? &trouble
                                                            : &fine;
-        if (*left > 0) {
+        if (*left > 0 && !is_folded_idle(screen, i)) {
             (*left)--;
             has_selected = has_selected || i == selected;
             out[count++] = i;
@@ -87,7 +114,7 @@ static void hint_add(const struct screen *screen, enum action action, const char
 
 /* The rows that are not shown, and the states of the worst of them. */
 struct folded {
-    size_t count, trouble;
+    size_t count, trouble, idle;
     size_t states;
     struct {
         const struct mirror_row *first;
@@ -118,9 +145,11 @@ static struct folded count_folded(const struct mirror_rows *rows, const size_t *
     for (size_t i = 0; i < rows->count; i++) {
         if (next < count && shown[next] == i) {
             next++;
-        } else if (rows->rows[i].is_trouble) {
+        } else if (needs_attention(&rows->rows[i])) {
             count_state(&folded, &rows->rows[i]);
             folded.trouble++;
+        } else {
+            folded.idle += rows->rows[i].is_idle ? 1 : 0;
         }
     }
     return folded;
@@ -165,7 +194,7 @@ static void draw_fold(const struct screen *screen, const struct area *area, int 
 
     line_to(&line, 1);
     line_tally(&line, ROLE_TEXT, folded.count);
-    line_put(&line, ROLE_TEXT, " more, ");
+    line_put(&line, ROLE_TEXT, folded.idle == folded.count ? " idle, " : " more, ");
     if (folded.trouble == 0) {
         line_put(&line, ROLE_OK, folded.count == 1 ? "OK" : "all OK");
     } else if (!put_states(&line, &folded)) {
@@ -186,14 +215,14 @@ static void draw_rows(const struct screen *screen, const struct area *area)
     size_t count;
 
     room -= has_heads ? 1 : 0;
-    bool is_cut = rows->count > room;
+    bool is_cut = rows->count > room || count_open(screen) < rows->count;
     bool has_fold = is_cut && !screen->state->is_unfolded && room > 1;
     if (!is_cut) {
         count = choose_rows(screen, rows->count, shown);
     } else if (has_fold) {
         count = choose_rows(screen, room - 1, shown);
     } else {
-        count = choose_window(screen, room, shown);
+        count = choose_window(screen, smaller(room, rows->count), shown);
     }
     int y = stream_table_draw(screen, area, has_heads, shown, count);
     if (has_fold) {
@@ -220,6 +249,22 @@ static int64_t slowest_ns(const struct model *model)
         }
     }
     return slowest;
+}
+
+/* Also those of streams that have no row. */
+static void put_slow_consumers(struct line *line, const struct model *model)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < view_consumers(model); i++) {
+        count += view_consumer_is_slow(model, i) ? 1 : 0;
+    }
+    if (count > 0) {
+        const char *words = count == 1 ? " consumer is behind" : " consumers are behind";
+        line->at += 2;
+        line_tally(line, ROLE_WARN, count);
+        line_put(line, ROLE_WARN, line_left(line) > (int)strlen(words) ? words : " behind");
+    }
 }
 
 static void draw_title(const struct screen *screen, const struct area *area)
@@ -258,6 +303,7 @@ static void draw_title(const struct screen *screen, const struct area *area)
     if (rows->states[MIRROR_LAST_KNOWN] > 0) {
         line_put(&line, ROLE_DIM, "  (~ last known)");
     }
+    put_slow_consumers(&line, screen->model);
     hint_add(screen, ACTION_FILTER, "filter", hint, sizeof(hint));
     hint_add(screen, ACTION_SORT, "sort", hint, sizeof(hint));
     if (line_left(&line) > (int)strlen(hint) + 40) {
@@ -267,66 +313,20 @@ static void draw_title(const struct screen *screen, const struct area *area)
     header_end(&line, hint);
 }
 
-/* The consumers that do not keep up, and the one of them with the most pending messages. */
-static size_t count_slow_consumers(const struct model *model, struct consumer_view *worst)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < view_consumers(model); i++) {
-        struct consumer_view view;
-        if (view_consumer_is_slow(model, i)) {
-            view_consumer(model, i, &view);
-            if (count++ == 0 || view.pending.number > worst->pending.number) {
-                *worst = view;
-            }
-        }
-    }
-    return count;
-}
-
-/* False, with nothing drawn, if all consumers keep up. */
-static bool draw_slow_consumers(const struct screen *screen, const struct area *area, int y)
-{
-    struct consumer_view worst;
-    size_t count = count_slow_consumers(screen->model, &worst);
-    struct line line = line_begin(area, y);
-    char hint[96] = "", name[2 * UI_NAME_BYTES];
-
-    if (count == 0) {
-        return false;
-    }
-    line_to(&line, 1);
-    line_tally(&line, ROLE_WARN, count);
-    line_put(&line, ROLE_WARN, count == 1 ? " consumer is behind" : " consumers are behind");
-    hint_add(screen, ACTION_CONSUMERS, "list", hint, sizeof(hint));
-    line_printf(&line, ROLE_DIM, "  %s  ", hint);
-    if (line_left(&line) >= WORST_CONSUMER_COLS) {
-        line_tally(&line, ROLE_TEXT, (size_t)worst.pending.number);
-        line_put(&line, ROLE_TEXT, " pending for ");
-        (void)snprintf(name, sizeof(name), "%s on %s", worst.consumer, worst.stream);
-        line_field(&line, ROLE_TEXT, line_left(&line) - 1, name);
-    }
-    return true;
-}
-
 static int mirrors_want(const struct screen *screen, int cols)
 {
-    int count = screen->mirrors->count > STREAM_TABLE_ROWS ? STREAM_TABLE_ROWS
-                                                           : (int)screen->mirrors->count;
-    struct consumer_view worst;
+    size_t open = count_open(screen);
 
     (void)cols;
-    return 2 + (count > 0 ? count : 1) + (count_slow_consumers(screen->model, &worst) > 0 ? 1 : 0);
+    return 2 + (open > 0 ? (int)smaller(open, STREAM_TABLE_ROWS) : 1) +
+           (open < screen->mirrors->count ? 1 : 0);
 }
 
 static void mirrors_draw(const struct screen *screen, const struct area *area)
 {
-    struct area list = area_part(area, 0, 1, area->cols, area->rows - 1);
+    struct area list = page_body(area);
 
     draw_title(screen, area);
-    if (list.rows > 1 && draw_slow_consumers(screen, &list, 0)) {
-        list = area_part(&list, 0, 1, list.cols, list.rows - 1);
-    }
     if (list.rows > 0) {
         draw_rows(screen, &list);
     }

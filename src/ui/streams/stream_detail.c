@@ -12,27 +12,11 @@
 #include "farshore/core/health/view_alarms.h"
 #include "farshore/core/views/view_streams.h"
 
+#include "service_cells.h"
 #include "spark.h"
 #include "ui/widgets/row_view.h"
 
 #define SCALE_COLS 16 /* "  scale 0-500k" and the margin */
-
-void detail_wrapped(struct detail *detail, const char *label, enum theme_role role,
-                    const char *text)
-{
-    while (text[0] != '\0') {
-        struct line line = detail_next(detail, label);
-        char part[FATE_TEXT_BYTES];
-        size_t length =
-            words_that_fit(text, detail->area->cols - line.at - 1, detail->area->grid->is_ascii);
-        length = length > 0 ? length : strcspn(text, " ");
-        text_copy(part, length < sizeof(part) ? length + 1 : sizeof(part), text);
-        line_put(&line, role, part);
-        text += length;
-        text += strspn(text, " ");
-        label = "";
-    }
-}
 
 void detail_time(struct detail *detail, const char *label, int64_t at_ns)
 {
@@ -302,6 +286,20 @@ static void put_harm(struct detail *detail, const struct model *model, const str
     }
 }
 
+/* The row's columns about service, which a narrow screen shortens or drops. */
+static void put_service(struct detail *detail, const struct screen *screen,
+                        const struct mirror_row *row)
+{
+    struct service_cells cells;
+
+    service_cells_read(screen, row, &cells);
+    struct line line = detail_next(detail, "writes");
+    line_put(&line, cells.writes.role, cells.writes.text);
+    line_put(&line, ROLE_DIM, cells.full.text[0] != '\0' ? "   full " : "");
+    line_put(&line, cells.full.role, cells.full.text);
+    detail_wrapped(detail, "readers", cells.readers.role, cells.readers.text);
+}
+
 void stream_detail(const struct screen *screen, const struct ui_identity *identity,
                    struct detail *detail)
 {
@@ -331,6 +329,7 @@ void stream_detail(const struct screen *screen, const struct ui_identity *identi
     if (view.has_fate) {
         put_fate(detail, &view.fate);
     }
+    put_service(detail, screen, row);
     put_other_copies(detail, screen->model, row);
     put_history(detail, screen, &view);
     switch (row->kind) {

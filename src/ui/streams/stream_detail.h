@@ -11,10 +11,6 @@
 void stream_detail(const struct screen *screen, const struct ui_identity *identity,
                    struct detail *detail);
 
-/* A text on as many lines as it needs; "" writes none. */
-void detail_wrapped(struct detail *detail, const char *label, enum theme_role role,
-                    const char *text);
-
 /* A time in UTC; "-" for 0. */
 void detail_time(struct detail *detail, const char *label, int64_t at_ns);
 

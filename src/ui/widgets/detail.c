@@ -3,9 +3,14 @@
  */
 #include "detail.h"
 
+#include <string.h>
+
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 
 #include "screen.h"
+
+#define DETAIL_PART_BYTES 768
 
 struct line detail_next(struct detail *detail, const char *label)
 {
@@ -23,6 +28,23 @@ void detail_text(struct detail *detail, const char *label, const char *text)
     struct line line = detail_next(detail, label);
 
     line_put(&line, text == NULL ? ROLE_NO_VALUE : ROLE_TEXT, text == NULL ? "-" : text);
+}
+
+void detail_wrapped(struct detail *detail, const char *label, enum theme_role role,
+                    const char *text)
+{
+    while (text[0] != '\0') {
+        struct line line = detail_next(detail, label);
+        char part[DETAIL_PART_BYTES];
+        size_t length =
+            words_that_fit(text, detail->area->cols - line.at - 1, detail->area->grid->is_ascii);
+        length = length > 0 ? length : strcspn(text, " ");
+        text_copy(part, length < sizeof(part) ? length + 1 : sizeof(part), text);
+        line_put(&line, role, part);
+        text += length;
+        text += strspn(text, " ");
+        label = "";
+    }
 }
 
 void detail_value(struct detail *detail, const char *label, enum value_form form,

@@ -17,6 +17,9 @@ struct detail {
 struct line detail_next(struct detail *detail, const char *label);
 
 void detail_text(struct detail *detail, const char *label, const char *text); /* NULL: "-" */
+/* Over as many lines as it takes; none for "". */
+void detail_wrapped(struct detail *detail, const char *label, enum theme_role role,
+                    const char *text);
 void detail_value(struct detail *detail, const char *label, enum value_form form,
                   const struct value *value);
 void detail_age(struct detail *detail, const char *label, int64_t age_ns);

@@ -172,6 +172,9 @@ bool row_facts_each(const struct model *model, struct mirror_rows *rows, row_fac
         }
         add_copies(model, rows, &lists, &facts);
         if (facts.is_listed) {
+            facts.traffic = view_stream_traffic(model, i);
+            facts.writes = view_stream_writes(model, facts.traffic.writer).state;
+            facts.readers = view_stream_reader_trouble(model, facts.traffic.writer).trouble;
             visit(context, &facts);
         }
     }

@@ -4,6 +4,8 @@
 #ifndef FARSHORE_UI_PRIVATE_ROW_FACTS_H
 #define FARSHORE_UI_PRIVATE_ROW_FACTS_H
 
+#include "farshore/core/views/view_stream_traffic.h"
+
 #include "rows.h"
 
 /* A mirror of the stream, or a stream that sources it. */
@@ -28,6 +30,9 @@ struct row_facts {
         uint32_t reasons;
         const char *copy; /* the one that a failover relies on; NULL none */
     } fate;
+    struct stream_traffic_view traffic;
+    enum stream_writes writes;
+    enum reader_trouble readers;
     struct row_copy copy;
     uint32_t copies;
     bool has_lagging_copy; /* another one, in the state below */

@@ -2,7 +2,8 @@
  * row_state.c - the state that a stream's row shows, and how bad that is.
  *
  * How:   the word is the copy's state, unless a failover could not use that copy, or the stream is
- *        no longer simply mirrored. Rows rank by what a failover would lose or break.
+ *        no longer simply mirrored. Rows rank by what hurts applications now, then by what a failover
+ *        would lose or break, and then by their traffic.
  * Rules: only a row that a failover can move without a waiver is green.
  * See:   docs/reference/states.md; tests/unit/ui/widgets/test_rows.c
  */
@@ -11,14 +12,18 @@
 #include "farshore/base/text.h"
 
 enum rank {
+    RANK_REFUSES,
     RANK_BROKEN,
+    RANK_HURTS,      /* slow writes, or a consumer that gets no messages */
     RANK_LOSES_MORE, /* than its lag */
     RANK_LAGS,
     RANK_CHANGES, /* a failover leaves it out, or changes it */
     RANK_UNSETTLED,
     RANK_UNPROTECTED,
+    RANK_BACKLOG, /* of a consumer */
     RANK_NOTED,
     RANK_HEALTHY,
+    RANK_IDLE,
 };
 
 struct shown_state {
@@ -186,14 +191,38 @@ static struct shown_state state_of(const struct row_facts *facts, enum life_stat
     return shown;
 }
 
-static int64_t key_of(const struct stream_state_view *stream, enum rank rank, enum ui_sort sort)
+/* A run interrupts the writes and consumers of the streams that it works on, and shows that itself. */
+static enum rank rank_of_service(const struct row_facts *facts)
 {
-    if (sort == SORT_LAG) {
-        return stream->lag_key;
+    if (facts->stream.progress.state == ACT_STEP_RUNNING) {
+        return RANK_HEALTHY;
     }
-    /* Healthy rows stay in the order of their names. */
-    return sort == SORT_LOSS || (sort == SORT_TROUBLE && rank < RANK_UNPROTECTED) ? stream->loss_key
-                                                                                  : 0;
+    if (facts->writes >= WRITES_FAILING) {
+        return RANK_REFUSES;
+    }
+    if (facts->writes == WRITES_SLOW || facts->readers > READER_BEHIND) {
+        return RANK_HURTS;
+    }
+    return facts->readers == READER_BEHIND ? RANK_BACKLOG : RANK_HEALTHY;
+}
+
+static int64_t key_of(const struct row_facts *facts, enum rank rank, enum ui_sort sort)
+{
+    int64_t doublings = 0;
+
+    if (sort != SORT_TROUBLE) {
+        return sort == SORT_LAG    ? facts->stream.lag_key
+               : sort == SORT_LOSS ? facts->stream.loss_key
+                                   : 0;
+    }
+    if (rank < RANK_UNPROTECTED && rank != RANK_REFUSES && rank != RANK_HURTS) {
+        return facts->stream.loss_key;
+    }
+    /* Streams with similar peaks stay in the order of their names, so that rows seldom move. */
+    for (int64_t peak = facts->traffic.peak_per_s; peak > 0; peak /= 2) {
+        doublings++;
+    }
+    return doublings;
 }
 
 struct mirror_row row_of_facts(const struct row_facts *facts, enum ui_sort sort)
@@ -208,9 +237,14 @@ struct mirror_row row_of_facts(const struct row_facts *facts, enum ui_sort sort)
                      facts->lagging_state != facts->copy.state;
     bool is_waiting = stream->progress.state != ACT_STEP_DONE && life != LIFE_REMIRRORING;
     bool has_failed = stream->progress.state >= ACT_STEP_UNSURE;
+    enum rank service = rank_of_service(facts);
 
     raise_to(&shown, has_other || is_waiting ? RANK_UNSETTLED : RANK_HEALTHY);
     raise_to(&shown, has_failed ? RANK_BROKEN : RANK_HEALTHY);
+    raise_to(&shown, service);
+    if (shown.rank == RANK_HEALTHY && facts->traffic.is_idle && facts->writes <= WRITES_OK) {
+        shown.rank = RANK_IDLE;
+    }
     return (struct mirror_row){
         .account = is_external ? facts->copy.account : stream->account,
         .stream = stream->stream,
@@ -229,6 +263,8 @@ struct mirror_row row_of_facts(const struct row_facts *facts, enum ui_sort sort)
         .other_state = has_other ? name_of(&names_mirror_state, facts->lagging_state) : NULL,
         .progress = stream->progress,
         .is_trouble = shown.severity > SEV_INFO || life != LIFE_UNKNOWN || has_other || has_failed,
+        .is_hurt = service != RANK_HEALTHY,
+        .is_idle = shown.rank == RANK_IDLE,
         .rank = (uint8_t)(sort == SORT_TROUBLE ? shown.rank : 0),
-        .key = key_of(stream, shown.rank, sort)};
+        .key = key_of(facts, shown.rank, sort)};
 }

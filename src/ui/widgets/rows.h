@@ -11,7 +11,9 @@
 #include "farshore/base/alloc.h"
 #include "farshore/core/health/fate.h"
 #include "farshore/core/views/view.h"
+#include "farshore/core/views/view_reader_trouble.h"
 #include "farshore/core/views/view_stream_state.h"
+#include "farshore/core/views/view_stream_writes.h"
 
 #include "ui/view/state.h"
 
@@ -42,6 +44,8 @@ struct mirror_row {
     const char *other_state; /* of another copy that is not healthy; NULL none */
     struct stream_progress progress;
     bool is_trouble; /* not CAUGHT UP, with holes, or a failover would need a waiver for it */
+    bool is_hurt;    /* its writes fail or are slow, or one of its consumers does not keep up */
+    bool is_idle;    /* healthy in every way, and not written to */
     uint8_t rank;    /* 0: the worst */
     int64_t key;     /* larger first, within the rank or alone */
 };

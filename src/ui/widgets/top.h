@@ -92,6 +92,9 @@ void top_keys_read(const struct screen *screen, struct top_facts *facts);
 #define QUORUM_SEGMENTS 3
 void top_quorum_segments(const struct top_facts *facts, struct segment out[QUORUM_SEGMENTS]);
 
+/* Has it a clause of its own, in the headline or on the quorum's line? */
+bool top_has_own_clause(const struct problem *problem);
+
 /* Lines 2 and 3, over the whole width of the area. */
 void top_verdict_draw(const struct top_facts *facts, const struct area *area, int row);
 void top_next_draw(const struct top_facts *facts, const struct area *area, int row, bool is_replay);

@@ -131,8 +131,12 @@ static void put_conn(struct world *world, int region, enum conn_state state)
 static void put_subjects(struct world *world, int region, int server, const char *stream,
                          const char *origin, const char *subjects)
 {
-    const char *raw = subjects != NULL ? "{\"retention\":\"limits\",\"subjects\":[\"a\"]}"
-                                       : "{\"retention\":\"limits\"}";
+    char raw[128] = "{\"retention\":\"limits\"}";
+
+    if (subjects != NULL) {
+        (void)snprintf(raw, sizeof(raw), "{\"retention\":\"limits\",\"subjects\":[\"%s\"]}",
+                       subjects[0] == '_' ? subjects : "a");
+    }
     world_put(world,
               (struct event){.type = EVT_STREAM_CONFIG,
                              .u.stream_config = {.server = world_server_name(world, region, server),
@@ -265,9 +269,11 @@ static void put_meta(struct world *world, int region, int server)
                                   .peers = peers}});
 }
 
-static void put_stream(struct world *world, int region, const char *stream, uint64_t last_seq,
-                       int64_t msgs)
+static void put_stream(struct world *world, int region, const struct world_mirror *pair,
+                       const char *stream, uint64_t last_seq, int64_t msgs)
 {
+    int64_t written_ns = pair->is_idle ? -3600 * NS_PER_S : world->mono_ns;
+
     world_put(world, (struct event){.type = EVT_STREAM,
                                     .u.stream = {.server = world_server_name(world, region, 0),
                                                  .cluster = region_names[region],
@@ -279,7 +285,7 @@ static void put_stream(struct world *world, int region, const char *stream, uint
                                                  .bytes = msgs * 100,
                                                  .first_seq = 1,
                                                  .last_seq = last_seq,
-                                                 .last_ts_ns = START_NS + world->mono_ns,
+                                                 .last_ts_ns = START_NS + written_ns,
                                                  .created_ns = START_NS - NS_PER_S}});
 }
 
@@ -289,7 +295,7 @@ static void put_streams(struct world *world)
         struct world_mirror *mirror = &world->mirror[i];
         if (world->is_up[0]) {
             mirror->last_seq += (uint64_t)mirror->rate;
-            put_stream(world, mirror->is_beside ? 1 : 0, mirror->origin, mirror->last_seq,
+            put_stream(world, mirror->is_beside ? 1 : 0, mirror, mirror->origin, mirror->last_seq,
                        (int64_t)mirror->last_seq);
         }
         if (!mirror->is_stalled && world->is_up[0]) {
@@ -300,7 +306,7 @@ static void put_streams(struct world *world)
         if (!world->is_up[1]) {
             continue;
         }
-        put_stream(world, 1, mirror->name, mirror->mirrored,
+        put_stream(world, 1, mirror, mirror->name, mirror->mirrored,
                    (int64_t)mirror->mirrored - mirror->holes);
         if (mirror->is_promoted) {
             continue;

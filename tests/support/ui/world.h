@@ -24,6 +24,7 @@ struct world_mirror {
     uint64_t last_seq;  /* of the origin */
     uint64_t mirrored;  /* of the mirror */
     int64_t holes;      /* messages that the mirror lacks */
+    bool is_idle;       /* its last message is an hour old */
     bool is_stalled;    /* the mirror does not move */
     bool is_promoted;   /* it is a mirror no more */
     bool is_beside;     /* its origin has moved to the second region */

@@ -571,11 +571,11 @@ static void the_main_screen_has_the_lag_and_the_slow_consumers_at_every_width(vo
     (void)state;
     for (int cols = 40; cols <= 200; cols += 4) {
         ui_resize(ui, cols, 36);
-        const char *heads = strstr(draw(ui), " STATE ");
+        const char *heads = strstr(draw(ui), " MIRROR ");
         assert_non_null(heads);
-        heads += strlen(" STATE ");
+        heads += strlen(" MIRROR ");
         assert_memory_equal(heads + strspn(heads, " "), "LAG ", 4);
-        SHOWS("8 consumers are behind");
+        SHOWS(cols >= 56 ? "8 consumers are behind" : "8 behind");
     }
 }
 

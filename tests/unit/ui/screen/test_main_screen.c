@@ -90,7 +90,7 @@ static void a_congested_link_is_never_called_ok(void **state)
     assert_int_equal(grid_cell(&ui->grid, 119, 1)->role, ROLE_HEADLINE_WARN);
     assert_true(shows(2, "find what floods the link from rg1 to rg2"));
     look(80, 24, "");
-    assert_true(shows(4, " CONGESTED >") && shows(6, "backlog 15s"));
+    assert_true(shows(-1, " CONGESTED >") && shows(-1, "backlog 15s"));
     look(80, 24, "l");
     assert_true(shows(-1, "CONGESTED for 00:05") && shows(-1, "BACKLOG"));
 }
@@ -229,9 +229,9 @@ static void enter_on_a_region_lists_its_servers(void **state)
 {
     (void)state;
     look(80, 24, "");
-    assert_false(shows(-1, "rg2-n3    OK"));
+    assert_false(shows(-1, "rg2-n3   OK"));
     look(80, 24, "\t\tj\r");
-    assert_true(shows(-1, "rg2-n3    OK"));
+    assert_true(shows(-1, "rg2-n3   OK"));
 }
 
 static void a_warning_in_healthy_regions_is_named_in_the_headline(void **state)

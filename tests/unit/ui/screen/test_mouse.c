@@ -82,7 +82,7 @@ static void a_click_selects_the_row_under_the_pointer(void **state)
         click_on(ui, names[i]);
         assert_string_equal(ui->state.selected[PANEL_MIRRORS].name, names[i]);
     }
-    click_on(ui, "LOSS IF PROMOTED"); /* a header is no row */
+    click_on(ui, "AT RISK"); /* a header is no row */
     assert_string_equal(ui->state.selected[PANEL_MIRRORS].name, names[2]);
     ui_run_line(ui, world.model, "links");
     (void)ui_draw(ui, world.model);

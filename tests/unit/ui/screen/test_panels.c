@@ -196,6 +196,11 @@ static int make_model(void **state)
                                                         .ended_at_ns = 1,
                                                         .is_done = true,
                                                         .clients_at_ns = 1}});
+    world_put(&world,
+              (struct event){.type = EVT_ACCOUNT_STORAGE,
+                             .u.account_storage = {
+                                 .account_key = "APP", .file_bytes = 2, .file_limit_bytes = 1}});
+    world_run(&world, 2);
     world_put(&world, (struct event){.type = EVT_KUBE_CONFIG});
     world_put(&world, (struct event){.type = EVT_KUBE_CLUSTER, .u.kube_cluster.region = "rg1"});
     *state = world.model;

@@ -191,15 +191,16 @@ static void table_names_origins_stores_and_losses_worst_first(void **state)
     (void)state;
     fall_behind();
     show(120, 36, "");
-    EXPECT("STREAMS 5, worst first", "ACCOUNT STREAM STATE LAG", "LAG 1m (0-2k)",
-           "MIRROR LOSS IF PROMOTED", "BILLING AUDIT NO MIRROR", " all 1,204 messages",
-           "BILLING OBJ FILES NO MIRROR", "APP ORDERS BEHIND 1,800", " 1,800-2,",
-           "APP KV CONFIG LEFT OUT", "CONFIG_MIRROR left out: bucket", "APP INVOICES CAUGHT UP");
+    EXPECT("STREAMS 5, worst first", "ACCOUNT STREAM WRITES IN/s READERS MIRROR LAG", "0-2k",
+           "MIRROR NAME AT RISK", "BILLING AUDIT", "NO MIRROR", " all 1,204 messages",
+           "BILLING OBJ FILES", "NO MIRROR", "APP ORDERS ok 300", "5200 behind BEHIND 1,800",
+           " 1,800-2,", "APP KV CONFIG ok 0 LEFT OUT", "CONFIG_MIRROR left out: bucket",
+           "APP INVOICES ok 20 CAUGHT UP");
     assert_null(strstr(shown, "INVOICES_MIRROR"));
     show(120, 36, "/kv_\r");
-    EXPECT("STREAMS 1 of 5", "\n STREAM STATE", "KV CONFIG");
+    EXPECT("STREAMS 1 of 5", "\n STREAM WRITES", "KV CONFIG");
     show(120, 36, "/state:no-mirror !audit\r");
-    EXPECT("STREAMS 1 of 5", "OBJ FILES NO MIRROR");
+    EXPECT("STREAMS 1 of 5", "OBJ FILES", "NO MIRROR");
     shoot("behind", "");
     shoot("behind-detail", "jj\r");
 }
@@ -213,13 +214,13 @@ static void bars_of_the_selected_row_take_no_severity(void **state)
     for (int is_selected = 0; is_selected < 2; is_selected++) {
         struct ui *ui = open_ui(120, 36, false, is_selected ? "jj" : "");
         for (int x = 0; x < 120; x++) {
-            int y = ui->layout.panels[PANEL_MIRRORS].y + 5;
+            int y = ui->layout.panels[PANEL_MIRRORS].y + 4;
             bars[is_selected] += grid_cell(&ui->grid, x, y)->role == ROLE_SPARK ? 1 : 0;
         }
         ui_destroy(ui);
     }
     assert_int_equal(bars[0], 0);
-    assert_true(bars[1] >= 10);
+    assert_true(bars[1] >= 6);
 }
 
 static void a_caught_up_stream_is_flat_and_has_no_warning_colour(void **state)
@@ -227,8 +228,12 @@ static void a_caught_up_stream_is_flat_and_has_no_warning_colour(void **state)
     (void)state;
     struct ui *ui = open_ui(120, 36, false, "/ORDERS\r");
     const struct rect *table = &ui->layout.panels[PANEL_MIRRORS];
+    int mirror_x = 0; /* the row's readers are behind */
 
-    for (int x = 0; x < table->cols; x++) {
+    while (strcmp(grid_cell(&ui->grid, mirror_x, table->y + 2)->text, "C") != 0) {
+        mirror_x++;
+    }
+    for (int x = mirror_x; x < table->cols; x++) {
         enum theme_role role = grid_cell(&ui->grid, x, table->y + 2)->role;
         assert_true(role != ROLE_WARN && role != ROLE_CRIT && role != ROLE_UNKNOWN);
     }
@@ -240,9 +245,9 @@ static void zero_lag_and_no_data_look_different_also_in_ascii(void **state)
 {
     (void)state;
     show(120, 36, "/INVOICES\rc");
-    EXPECT("LAG 10m (0-100)", "CAUGHT UP 0", " ·····", "▁▁▁ ");
+    EXPECT("LAG 10m (0-100)", "CAUGHT UP 0", " ·····", "▁▁ ");
     text_of(open_ui(120, 36, true, "/INVOICES\rc"));
-    EXPECT("CAUGHT UP 0", " .....", "___ ");
+    EXPECT("CAUGHT UP 0", " .....", "__ ");
 }
 
 static void the_minute_before_a_death_stays_on_the_screen(void **state)
@@ -267,7 +272,7 @@ static void a_failed_over_stream_keeps_its_one_row(void **state)
     (void)state;
     world_split_brain(&world);
     show(120, 36, "");
-    EXPECT("STREAMS 5,", "ORDERS SPLIT BRAIN", "failed over to ORDERS_MIRROR");
+    EXPECT("STREAMS 5,", "ORDERS", "SPLIT BRAIN", "failed over to ORDERS_MIRROR");
 }
 
 static void names_are_whole_before_any_optional_column_gets_room(void **state)
@@ -278,12 +283,12 @@ static void names_are_whole_before_any_optional_column_gets_room(void **state)
     put_stream("BILLING", name, NULL);
     put_stream("BILLING", "customer-identity-verification-events-fr-1", NULL);
     run(1);
-    for (int cols = 85; cols < 170; cols += 3) {
+    for (int cols = 98; cols < 170; cols += 3) {
         show(cols, 36, "");
         EXPECT(name, "NO MIRROR");
     }
     show(50, 36, "");
-    EXPECT("de-1 NO MIRROR", "fr-1 NO MIRROR");
+    EXPECT("de-1", "NO MIRROR", "fr-1", "NO MIRROR");
 }
 
 static void an_account_stays_if_only_it_tells_two_rows_apart(void **state)
@@ -306,9 +311,9 @@ static void a_marked_row_is_not_folded_away(void **state)
         (void)snprintf(name, sizeof(name), "BARE%02d", i);
         put_stream("APP", name, NULL);
     }
-    assert_null(strstr(show(120, 36, ""), "INVOICES CAUGHT UP"));
+    assert_null(strstr(show(120, 36, ""), "INVOICES ok"));
     show(120, 36, "/INVOICES\rx/\x15\rg");
-    EXPECT("STREAMS 45, worst first 1 marked", "*APP INVOICES CAUGHT UP", " more, ");
+    EXPECT("STREAMS 45, worst first 1 marked", "*APP INVOICES ok", " more, ");
 }
 
 static void scales_are_round_and_hold_their_peak(void **state)
@@ -337,14 +342,17 @@ static void charts_are_of_all_streams_until_one_is_selected(void **state)
     (void)state;
     show(160, 45, "");
     EXPECT("LAST 1m all mirrored streams", "Highest mirror lag, messages now 3 peak 3",
-           "Throughput, messages written per second now 120 peak 120", "200 ", "100 ", "60s ago",
-           "30s", "now");
-    show(160, 45, "jjj");
+           "Writes, messages per second now 120 peak 120", "200 ", "100 ", "60s ago", "30s", "now");
+    show(160, 45, "G");
     EXPECT("LAST 1m INVOICES", "now 0 peak 0", "now 20 peak 20");
     show(160, 45, "c");
     EXPECT("LAST 10m", "10m ago", "8m", "2m", "now");
     show(160, 45, "cc");
     EXPECT("LAST 1h", "60m ago", "45m", "now");
+    assert_non_null(strstr(show(120, 36, ""), "LAST 1m"));
+    assert_null(strstr(show(120, 28, ""), "LAST 1m"));
+    world_kill(&world, 0);
+    run(30);
     assert_null(strstr(show(159, 45, ""), "LAST 1m"));
     assert_null(strstr(show(160, 44, ""), "LAST 1m"));
 }

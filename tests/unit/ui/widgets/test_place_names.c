@@ -60,7 +60,7 @@ static void shortened_servers_and_links_differ(void **state)
 {
     (void)state;
     for (int cols = 44; cols <= 80; cols += 3) {
-        expect_distinct(cols, "\t\tz", " rtt ", 7);
+        expect_distinct(cols, "\t\tz", " store ", 7);
         expect_distinct(cols, "l", "  OK  ", 6);
     }
 }
