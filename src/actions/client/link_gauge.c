@@ -1,24 +1,24 @@
 /*
  * link_gauge.c - see link_gauge.h.
  *
- * Facts: a sender counts bytes when it queues them, and lowers pending_bytes only after it has written
- *        a whole batch, which can take seconds (2.15.3). So only the receiver's count gives a rate.
- * See:   tests/unit/actions/client/test_link_pace.c
+ * See: core/util/gateway_queue.c; tests/unit/actions/client/test_link_pace.c
  */
 #include "link_gauge.h"
 
-#include "farshore/actions/link_pace.h"
-#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/util/json_lines.h"
 #include "farshore/core/util/wide.h"
 
 #define FRESH_NS (4 * NS_PER_S)
-#define INTERVAL_LEAST_NS (200 * NS_PER_MS) /* a shorter one would turn a burst into a rate */
 
 static bool is_fresh(int64_t at_ns, int64_t now_ns)
 {
     return at_ns != 0 && now_ns - at_ns < FRESH_NS;
+}
+
+static bool is_reported(const struct link_sender *sender, int64_t now_ns)
+{
+    return is_fresh(wide_later(sender->sent_ns, sender->queue.arrived.mono_ns), now_ns);
 }
 
 /* A restarted server has a new id, so a new one takes the row of any that is no longer reported. */
@@ -33,7 +33,7 @@ static struct link_sender *find_sender(struct link_sender *rows, struct json_spa
         if (text_equal(row->id, sender.id)) {
             return row;
         }
-        if (unused == NULL && !is_fresh(wide_later(row->pending_ns, row->arrived_ns), now_ns)) {
+        if (unused == NULL && !is_reported(row, now_ns)) {
             unused = row;
         }
     }
@@ -45,23 +45,12 @@ static struct link_sender *find_sender(struct link_sender *rows, struct json_spa
 
 static void take_outbound(struct link_sender *sender, struct json_span connection, int64_t now_ns)
 {
-    sender->pending_bytes[1] = is_fresh(sender->pending_ns, now_ns) ? sender->pending_bytes[0] : 0;
-    sender->pending_bytes[0] = wide_signed(json_u64(connection, "pending_bytes"));
-    sender->pending_ns = now_ns;
-}
-
-static void take_inbound(struct link_sender *sender, struct json_span connection,
-                         int64_t counted_at_ns, int64_t now_ns)
-{
-    int64_t bytes = wide_signed(json_u64(connection, "in_bytes"));
-    int64_t interval_ns = wide_minus(counted_at_ns, sender->counted_at_ns);
-    bool is_comparable = is_fresh(sender->arrived_ns, now_ns) && interval_ns >= INTERVAL_LEAST_NS;
-    sender->bytes_per_s =
-        is_comparable ? wide_scale(wide_minus(bytes, sender->arrived_bytes), NS_PER_S, interval_ns)
-                      : 0;
-    sender->arrived_bytes = bytes;
-    sender->arrived_ns = now_ns;
-    sender->counted_at_ns = counted_at_ns;
+    const struct gateway_sent sent = {wide_signed(json_u64(connection, "out_bytes")),
+                                      wide_signed(json_u64(connection, "pending_bytes"))};
+    sender->queue.has_sample = is_fresh(sender->sent_ns, now_ns);
+    gateway_queue_take_sent(&sender->queue, sender->sent, sent, now_ns, LINK_POLL_NS);
+    sender->sent = sent;
+    sender->sent_ns = now_ns;
 }
 
 static void take_reply(struct link_gauge *gauge, size_t region, struct json_span data,
@@ -81,7 +70,9 @@ static void take_reply(struct link_gauge *gauge, size_t region, struct json_span
         struct json_span connection = json_get(rows.item, "connection");
         sender = find_sender(gauge->senders[region], json_get(connection, "name"), now_ns);
         if (sender != NULL) {
-            take_inbound(sender, connection, wide_count(counted_at_ns), now_ns);
+            gateway_queue_take_arrived(&sender->queue,
+                                       wide_signed(json_u64(connection, "in_bytes")),
+                                       wide_count(counted_at_ns), now_ns);
         }
     }
 }
@@ -102,13 +93,8 @@ struct link_load link_gauge_load(const struct link_gauge *gauge, size_t directio
     struct link_load load = {0};
     for (size_t i = 0; i < LINK_SENDERS_MOST; i++) {
         const struct link_sender *sender = &gauge->senders[direction][i];
-        int64_t rate = is_fresh(sender->arrived_ns, now_ns) ? sender->bytes_per_s : 0;
-        /* The rate is that of a busy connection only if bytes have waited since the reply before. */
-        int64_t waiting = wide_least(sender->pending_bytes[0], sender->pending_bytes[1]);
-        load.bytes_per_s = wide_add(load.bytes_per_s, rate);
-        if (is_fresh(sender->pending_ns, now_ns) && waiting > LINK_NEGLIGIBLE_BYTES) {
-            load.backlog_ns =
-                wide_later(load.backlog_ns, wide_scale(waiting, NS_PER_S, wide_later(rate, 1)));
+        if (is_fresh(sender->sent_ns, now_ns)) {
+            link_load_add(&load, &sender->queue, now_ns);
         }
     }
     return load;

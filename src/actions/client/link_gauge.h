@@ -6,28 +6,25 @@
 #ifndef FARSHORE_ACTIONS_LINK_GAUGE_H
 #define FARSHORE_ACTIONS_LINK_GAUGE_H
 
+#include "farshore/base/duration.h"
+#include "farshore/core/util/gateway_queue.h"
 #include "farshore/core/util/json_decode.h"
 
-#define LINK_SENDERS_MOST 64 /* further servers of a region are not measured */
+#define LINK_SENDERS_MOST 64           /* further servers of a region are not measured */
+#define LINK_POLL_NS (800 * NS_PER_MS) /* of each region */
 
-/* A server's one outbound connection. Each time is monotonic, and 0 before the first reply. */
+/* A server's one outbound connection. */
 struct link_sender {
-    char id[128];                         /* 56 characters, or up to 111 with a post-quantum key */
-    int64_t pending_bytes[2], pending_ns; /* as the sender has reported last, and before that */
-    int64_t arrived_bytes, arrived_ns;    /* as the receiver has counted */
-    int64_t counted_at_ns;                /* the time of that count, by the receiver's clock */
-    int64_t bytes_per_s;
+    char id[128]; /* 56 characters, or up to 111 with a post-quantum key */
+    struct gateway_sent sent;
+    int64_t sent_ns; /* monotonic: when the sender last replied; 0 never */
+    struct gateway_queue queue;
 };
 
 struct link_gauge {
     const char *regions[2];
     int64_t answered_ns[2];
     struct link_sender senders[2][LINK_SENDERS_MOST]; /* by direction */
-};
-
-struct link_load {
-    int64_t bytes_per_s; /* that arrive */
-    int64_t backlog_ns;  /* of the worst connection */
 };
 
 /* Take the GATEWAYZ replies of a region's servers, one on each line. Other regions' are ignored. */

@@ -26,10 +26,10 @@
 #include "farshore/core/util/wide.h"
 #include "link_pace_impl.h"
 
-#define GATHER_NS (400 * NS_PER_MS) /* for the replies of one region */
-#define PROOF_WINDOWS 2             /* the end of a flood can pass for a short backlog, for one */
-#define SETTLE_NS (60 * NS_PER_S)   /* for buffers on the way, and the elections after a backlog */
-#define CUT_NS (15 * NS_PER_S)      /* without any delivery */
+#define GATHER_NS (LINK_POLL_NS / 2) /* for the replies of one region */
+#define PROOF_WINDOWS 2              /* the end of a flood can pass for a short backlog, for one */
+#define SETTLE_NS (60 * NS_PER_S)    /* for buffers on the way, and the elections after a backlog */
+#define CUT_NS (15 * NS_PER_S)       /* without any delivery */
 
 struct direction {
     int64_t best_bytes_per_s;

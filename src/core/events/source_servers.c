@@ -8,7 +8,6 @@
  */
 #include <string.h>
 
-#include "core/health/congestion.h"
 #include "core/health/judge.h"
 #include "core/health/regions/slow_servers.h"
 #include "core/health/regions/witness_impl.h"
@@ -171,6 +170,19 @@ static void apply_bye(struct model *model, const struct event *any)
 
 /* ---- gateways ---- */
 
+static void count_arrived(struct model *model, const struct server_row *receiver,
+                          const struct evt_gateway *event)
+{
+    for (uint32_t i = 0; event->peer_id != NULL && i < model->server_count; i++) {
+        struct server_row *sender = &model->servers[i];
+        if (text_equal(sender->id, event->peer_id) &&
+            server_outbound(sender, receiver->region) != NULL) {
+            gateway_queue_take_arrived(&server_take_gateway(model, sender, receiver->region)->queue,
+                                       wide_count(event->bytes), model->mono_ns, model->mono_ns);
+        }
+    }
+}
+
 /* Inbound traffic on a gateway is a sign of life of the remote region. */
 static void take_inbound(struct model *model, struct server_row *row,
                          const struct evt_gateway *event)
@@ -182,6 +194,7 @@ static void take_inbound(struct model *model, struct server_row *row,
                                       : NULL;
     if (gateway != NULL) {
         gateway->in_taken = wide_add(gateway->in_taken, wide_count(event->msgs));
+        count_arrived(model, row, event);
     }
 }
 
@@ -207,7 +220,11 @@ static void apply_gateway(struct model *model, const struct event *any)
         return;
     }
     transfer_count(model, row->region, gateway, event);
-    congestion_take_sample(model, gateway, event);
+    gateway->queue.has_sample = gateway->queue.has_sample && gateway->is_up;
+    gateway_queue_take_sent(&gateway->queue,
+                            (struct gateway_sent){gateway->bytes, gateway->pending_bytes},
+                            (struct gateway_sent){event->bytes, event->pending_bytes},
+                            model->mono_ns, model->interval_ns);
     if (event->rtt_ns >= 0 && (event->rtt_ns != gateway->rtt_ns || !gateway->is_up)) {
         gateway->rtt_ns = event->rtt_ns;
         gateway->rtt_mono_ns = model->mono_ns;
@@ -538,6 +555,10 @@ static const struct state_field gateway_columns[] = {
     COLUMN_DERIVED("has_drain_rate", queue.has_rate, STATE_BOOL),
     COLUMN_DERIVED("has_backlog", queue.has_backlog, STATE_BOOL),
     COLUMN_DERIVED("is_saturated", queue.is_saturated, STATE_BOOL),
+    COLUMN_DERIVED("arrived_bytes", queue.arrived.bytes, STATE_I64),
+    COLUMN_DERIVED("arrived_at_ns", queue.arrived.at_ns, STATE_TIME),
+    COLUMN_DERIVED("arrived_mono_ns", queue.arrived.mono_ns, STATE_TIME),
+    COLUMN_DERIVED("arrived_bytes_per_s", queue.arrived.bytes_per_s, STATE_I64),
 };
 #undef ROW
 

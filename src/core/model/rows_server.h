@@ -4,6 +4,7 @@
 #ifndef FARSHORE_CORE_ROWS_SERVER_H
 #define FARSHORE_CORE_ROWS_SERVER_H
 
+#include "farshore/core/util/gateway_queue.h"
 #include "rows.h"
 
 /* The last counters of an outbound gateway connection that were added to its link's transfer. */
@@ -18,14 +19,6 @@ struct transfer_tables {
     uint32_t cost_count, cost_capacity;
     struct transfer_row *rows; /* one for each direction */
     uint32_t count, capacity;
-};
-
-/* How an outbound gateway connection drains (congestion.c). All zero before the first sample. */
-struct gateway_queue {
-    int64_t drained_mono_ns; /* when bytes were last seen to have left, or none waited */
-    int64_t bytes_per_s, backlog_ns;
-    bool has_sample, has_rate, has_backlog;
-    bool is_saturated; /* bytes waited all the while that bytes_per_s was measured */
 };
 
 /* A server's gateways, leaf node connections or routes to a region. Times are NEVER before there is one. */

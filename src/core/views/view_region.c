@@ -263,9 +263,9 @@ static void sum_outbounds(const struct model *model, const struct link_row *link
     out->pending_bytes =
         value_of(model, pendings[is_up ? 0 : 1], mono_ns, MISSES * model->interval_ns, is_up);
     struct link_load load = congestion_load(model, link);
-    out->backlog_ns = value_of(model, load.backlog_ns, load.backlog_ns >= 0 ? mono_ns : NEVER,
+    out->backlog_ns = value_of(model, load.backlog_ns, load.lacks_backlog ? NEVER : mono_ns,
                                MISSES * model->interval_ns, true);
-    out->bytes_per_s = value_of(model, load.bytes_per_s, load.bytes_per_s >= 0 ? mono_ns : NEVER,
+    out->bytes_per_s = value_of(model, load.bytes_per_s, load.lacks_rate ? NEVER : mono_ns,
                                 MISSES * model->interval_ns, true);
 }
 

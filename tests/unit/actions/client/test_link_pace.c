@@ -42,7 +42,8 @@ static bool enters(struct link_ticket *ticket)
 /* So many seconds of this load towards west. */
 static void load_west(int seconds, int64_t bytes_per_s, int64_t backlog_ms, bool has_both)
 {
-    const struct link_load loads[2] = {{0}, {bytes_per_s, backlog_ms * NS_PER_MS}};
+    const struct link_load loads[2] = {
+        {0}, {.bytes_per_s = bytes_per_s, .backlog_ns = backlog_ms * NS_PER_MS}};
     for (int i = 0; i < seconds; i++) {
         now_ns += NS_PER_S;
         link_pace_observe(pace, loads, has_both, now_ns);
@@ -213,21 +214,22 @@ static void reply(struct link_gauge *gauge, size_t region, const char *id, const
     link_gauge_take(gauge, region, json_span_text(text), second * NS_PER_S);
 }
 
+/* At 2 MB/s, E2's batch of 10 MB has 3 s to go after 2 s. */
 static void the_backlog_is_the_worst_connections_by_what_its_receiver_counts(void **state)
 {
     (void)state;
     struct link_gauge gauge = {.regions = {"east", "west"}};
-    for (int second = 1; second <= 2; second++) {
-        reply(&gauge, 0, "E1", "W1", second, 10 * MB, 0);
+    for (int second = 1; second <= 3; second++) {
+        reply(&gauge, 0, "E1", "W1", second, 30 * MB, 0);
         reply(&gauge, 0, "E2", "W2", second, 10 * MB, 0);
         assert_int_equal(link_gauge_has_both(&gauge, second * NS_PER_S), second > 1);
         reply(&gauge, 1, "W1", "E1", second, 0, 10 * MB * second);
         reply(&gauge, 1, "W2", "E2", second, 0, 2 * MB * second);
     }
-    const struct link_load load = link_gauge_load(&gauge, 1, 2 * NS_PER_S);
+    const struct link_load load = link_gauge_load(&gauge, 1, 3 * NS_PER_S);
     assert_int_equal(load.bytes_per_s, 12 * MB);
-    assert_int_equal(load.backlog_ns, 5 * NS_PER_S);
-    assert_int_equal(link_gauge_load(&gauge, 0, 2 * NS_PER_S).backlog_ns, 0);
+    assert_int_equal(load.backlog_ns, 3 * NS_PER_S);
+    assert_int_equal(link_gauge_load(&gauge, 0, 3 * NS_PER_S).backlog_ns, 0);
     assert_int_equal(link_gauge_load(&gauge, 1, 10 * NS_PER_S).backlog_ns, 0);
     assert_false(link_gauge_has_both(&gauge, 10 * NS_PER_S));
 }

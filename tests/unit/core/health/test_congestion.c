@@ -145,6 +145,24 @@ static void the_backlog_of_a_new_connection_is_unknown_until_it_is_measured(void
     assert_int_equal(link_out().is_congested, TRI_YES);
 }
 
+static void the_receivers_count_gives_a_backlog_before_the_first_batch_ends(void **state)
+{
+    struct evt_gateway inbound = {.server = world_server_name(3),
+                                  .cluster = "rg2",
+                                  .remote = "rg1",
+                                  .peer_id = "NA1",
+                                  .direction = GATEWAY_INBOUND};
+    (void)state;
+    queue(30 * MB);
+    for (int i = 0; i < 3; i++) {
+        inbound.bytes += MB;
+        world_post(&world, &(struct event){.type = EVT_GATEWAY, .u.gateway = inbound});
+        (void)send_for(1, 0, MB);
+    }
+    assert_in_range(link_out().backlog_ns.number, 27 * NS_PER_S, 29 * NS_PER_S);
+    assert_in_range(link_out().bytes_per_s.number, MB - MB / 10, MB + MB / 10);
+}
+
 static void a_link_that_is_down_is_not_congested(void **state)
 {
     (void)state;
@@ -222,6 +240,7 @@ int main(void)
         TEST(a_few_bytes_on_an_idle_link_are_no_backlog),
         TEST(a_connection_that_drains_nothing_is_congested_once_that_lasts),
         TEST(the_backlog_of_a_new_connection_is_unknown_until_it_is_measured),
+        TEST(the_receivers_count_gives_a_backlog_before_the_first_batch_ends),
         TEST(a_link_that_is_down_is_not_congested),
         TEST(a_snapshot_keeps_the_congestion),
         TEST(congestion_that_returns_is_one_problem),
