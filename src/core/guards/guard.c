@@ -105,6 +105,7 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_
     row->retry = ctx->guard->retry;
     row->day = ctx->guard->day;
     row->is_root_cause = ctx->guard->is_root_cause;
+    row->advises_other_names = ctx->guard->advises_other_names;
     row->awaits_hold = state == GUARD_STOP && row->retry == GUARD_RETRY_WHILE_REGION_SILENT &&
                        ctx->model->regions[ctx->from].verdict == VERDICT_SUSPECT &&
                        ctx->verdict.hold_left_ns >= 0 && !ctx->model->regions[ctx->from].was_apart;

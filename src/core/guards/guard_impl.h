@@ -55,6 +55,7 @@ struct guard {
     bool needs_usage;      /* also evaluated once the rescue lets a run read the accounts' usage */
     bool replaces_others;  /* if it has a finding, the guards before it lacked their facts */
     bool is_root_cause;    /* reported before other findings of the same state */
+    bool advises_other_names; /* its remedies propose a failover without the streams' names */
     /* Default advice, shorter than GUARD_REMEDY_BYTES. SET_REMEDY() overrides it. */
     const char *remedy;
     const char

@@ -155,14 +155,14 @@ static void advise_offer_first(struct guard_report *report)
 {
     for (uint32_t i = 0; i < report->count; i++) {
         struct guard_finding *row = &report->rows[i];
-        if (row->state != GUARD_STOP) {
+        if (row->state != GUARD_STOP || !row->advises_other_names) {
             continue;
         }
-        if (strstr(row->remedy, "--no-keep-names") != NULL) {
+        if (row->remedy[0] != '\0') {
             line_set(row->remedy, sizeof(row->remedy),
                      put_second(report, "Leave streams out with --except.", row->remedy));
         }
-        if (row->console_remedy != NULL && strstr(row->console_remedy, "^N") != NULL) {
+        if (row->console_remedy != NULL && row->console_remedy[0] != '\0') {
             row->console_remedy =
                 put_second(report, "Press ^O to plan the other streams.", row->console_remedy);
         }

@@ -88,6 +88,7 @@ struct guard_finding {
     enum guard_retry retry;
     struct guard_day day;
     bool is_root_cause;
+    bool advises_other_names; /* a failover without the streams' names is among its remedies */
     bool awaits_hold;         /* a STOP that ends with the hold, unless the region responds */
     bool is_uncheckable;      /* NOT_CHECKED, and no plan could: only --verbose and JSON list it */
     bool is_note;             /* a GO that people should read, with a remedy; it needs no waiver */

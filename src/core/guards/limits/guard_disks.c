@@ -194,6 +194,7 @@ const struct guard guard_disks = {
     .waiver = WAIVE_STOP,
     .has_plain_findings = true,
     .accepts = "that a full disk may turn JetStream off on a server",
+    .advises_other_names = true,
     .remedy = "Enlarge the volume, or delete set-aside folders with `farshore plan clear --from "
               "REGION`. Or name fewer streams with --streams. A failover with --no-keep-names "
               "needs no space.",

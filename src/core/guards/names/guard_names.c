@@ -140,6 +140,7 @@ const struct guard guard_tails = {
     .waiver = WAIVE_STOP,
     .accepts = "the PERMANENT loss of unreplicated messages",
     .has_plain_findings = true,
+    .advises_other_names = true,
     .remedy = "Accept the loss for each stream with --waive G33:STREAM. Or fail over with "
               "--no-keep-names, and run `reclaim` once the region is back: that loses nothing, but "
               "clients that name the stream stay down until then.",
@@ -453,6 +454,7 @@ const struct guard guard_second_copy = {
     .needs_usage = true,
     .waiver = WAIVE_WARN,
     .accepts = "that space for the second copy may run out",
+    .advises_other_names = true,
     .remedy = "Fail over with --no-keep-names now. Then raise the limit or free space, and run "
               "`reclaim`, for single streams with --streams.",
     .console_remedy = "Press ^N to fail over without the names. Then raise the limit or free "
@@ -598,6 +600,7 @@ const struct guard guard_ahead = {
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_STOP,
     .accepts = "that another copy may miss messages",
+    .advises_other_names = true,
     .remedy = "Accept it for each stream with --waive G35:STREAM, and create that copy again "
               "afterwards. Or fail over with --no-keep-names. A sourcing stream that has a mirror "
               "in the standby is failed over too, and needs no waiver.",
