@@ -82,6 +82,9 @@ void decode_bye(const char *text, size_t length, enum bye_kind kind,
 void decode_advisory(const char *text, size_t length, enum advisory_kind kind,
                      const struct event_sink *out, struct decode_result *result);
 
+/* A reply to ACCOUNTZ for one account: one EVT_ACCOUNT_EXPIRY, if the server has loaded its JWT. */
+void decode_accountz(const char *text, size_t length, const struct event_sink *out);
+
 /* ---- shared by the decoders ---- */
 
 /* One decode in progress. */

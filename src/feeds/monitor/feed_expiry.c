@@ -17,6 +17,7 @@
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
 #include "feed_impl.h"
+#include "feeds/decode/decode.h"
 
 #define POLL_NS (5 * NS_PER_MINUTE)
 #define EXPIRING_POLL_NS (10 * NS_PER_S)
@@ -105,22 +106,8 @@ void feed_expiry_poll(struct nats_feed *feed, int64_t now_ns)
 
 void feed_expiry_take_reply(const struct nats_reply *reply)
 {
-    struct json_span detail =
-        json_get(json_span(reply->message->data, reply->message->length), "data.account_detail");
     const struct event_sink sink = loop_queue_writer_sink(reply->writer);
     const bool is_read = true;
-    char key[ACCOUNT_BYTES];
-    if (json_has(detail, "decoded_jwt") &&
-        json_get_text(detail, "account_name", key, sizeof(key)) &&
-        text_is_clean(key, strlen(key))) {
-        const struct evt_account_expiry expiry = {
-            .account_key = key,
-            .issued_at_ns =
-                wide_scale(wide_signed(json_u64(detail, "decoded_jwt.iat")), NS_PER_S, 1),
-            .expires_at_ns =
-                wide_scale(wide_signed(json_u64(detail, "decoded_jwt.exp")), NS_PER_S, 1)};
-        sink.put(sink.context,
-                 &(struct event){.type = EVT_ACCOUNT_EXPIRY, .u.account_expiry = expiry});
-    }
+    decode_accountz(reply->message->data, reply->message->length, &sink);
     nats_reply_post(reply, &is_read, sizeof(is_read));
 }
