@@ -294,6 +294,9 @@ static void emit_usages(const struct model *model, const struct event_sink *out)
 {
     for (uint32_t i = 0; i < model->accounts.usage_count; i++) {
         const struct usage_row *row = &model->accounts.usages[i];
+        if (row->raw == NULL) {
+            continue; /* it has only the servers' figures, which every process polls itself */
+        }
         struct event event = {.type = EVT_ACCOUNT_USAGE,
                               .u.account_usage = {.account_key = row->key,
                                                   .age_ns = model_age_or_none(model, row->mono_ns),
