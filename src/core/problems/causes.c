@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "core/health/stream_alarms.h"
+#include "farshore/base/array.h"
 #include "farshore/core/health/view_coverage.h"
+
+#define KIB 1024
 
 const char *cause_print(size_t (*print)(char *out, int64_t number), char *out, int64_t number)
 {
@@ -14,15 +17,21 @@ const char *cause_print(size_t (*print)(char *out, int64_t number), char *out, i
     return out;
 }
 
+/* Both numbers have the largest unit in which the limit has two digits. */
 const char *cause_print_fill(char out[PROBLEM_NAME_BYTES], const struct fill_view *fill)
 {
-    char used[NUMBER_TEXT_BYTES], limit[NUMBER_TEXT_BYTES];
-    size_t (*print)(char *, int64_t) = fill->is_msgs ? number_print_grouped : number_print_bytes;
-    problem_print(out, PROBLEM_NAME_BYTES, "%s of %s%s", cause_print(print, used, fill->used),
-                  cause_print(print, limit, fill->limit),
-                  fill->is_msgs        ? " messages"
-                  : fill->is_in_memory ? " in memory"
-                                       : "");
+    static const char *const units[] = {"bytes", "KiB", "MiB", "GiB", "TiB"};
+    size_t unit = 0;
+    int64_t size = 1;
+    while (!fill->is_msgs && unit + 1 < ARRAY_COUNT(units) && fill->limit / size / KIB >= 10) {
+        size *= KIB;
+        unit++;
+    }
+    problem_print(out, PROBLEM_NAME_BYTES, "%s of %s %s%s",
+                  COUNT_TEXT(wide_add(fill->used, size / 2) / size),
+                  COUNT_TEXT(wide_add(fill->limit, size / 2) / size),
+                  fill->is_msgs ? "messages" : units[unit],
+                  fill->is_in_memory && !fill->is_msgs ? " in memory" : "");
     return out;
 }
 
@@ -63,13 +72,13 @@ struct stream_set stream_set_of(const struct model *model, enum stream_writes st
     return set;
 }
 
-void cause_print_hurt(struct problem *problem, struct stream_set set, const char *verb)
+void cause_print_hurt(struct problem *problem, struct stream_set set, const char *of_one,
+                      const char *of_many)
 {
     if (set.count == 1) {
-        PROBLEM_PRINT(problem->hurts, "Writes to %s %s", set.busiest->stream, verb);
+        PROBLEM_PRINT(problem->hurts, "%s %s", set.busiest->stream, of_one);
     } else if (set.count > 1) {
-        PROBLEM_PRINT(problem->hurts, "Writes to %s and %s more %s %s", set.busiest->stream,
-                      COUNT_TEXT(set.count - 1), set.count == 2 ? "stream" : "streams", verb);
+        PROBLEM_PRINT(problem->hurts, "%s streams %s", COUNT_TEXT(set.count), of_many);
     }
 }
 

@@ -35,8 +35,9 @@ void stream_set_add(struct stream_set *set, const struct stream_row *row);
 struct stream_set stream_set_of(const struct model *model, enum stream_writes state,
                                 const char *account);
 
-/* "Writes to ORDERS and 4 more streams " and the verb; nothing for an empty set. */
-void cause_print_hurt(struct problem *problem, struct stream_set set, const char *verb);
+/* "ORDERS refuses writes" or "5 streams refuse writes", which fits the headline; nothing for an empty set. */
+void cause_print_hurt(struct problem *problem, struct stream_set set, const char *of_one,
+                      const char *of_many);
 
 /* If no evidence explains the failing probes of this stream, say so, and quote the server. */
 void cause_print_unknown(const struct model *model, const struct alarm_view *alarm,

@@ -68,13 +68,30 @@ void problems_take_report(struct model *model, const struct problem *problem)
 }
 
 /* The states that instant kinds read are logged where they change. */
-static void log_start(struct model *model, struct problem_row *row)
+static bool is_due_for_log(const struct model *model, const struct problem_row *row)
 {
-    const struct problem *problem = &row->last;
-    if (!row->is_logged && !problem->kind->is_instant &&
-        model->mono_ns - row->since.mono_ns >= problem->kind->lasting_ns) {
-        row->is_logged = true;
-        CHANGE(model, problem->severity, problem->text);
+    const struct problem_kind *kind = row->last.kind;
+    return row->was_there && !row->is_logged && !kind->is_instant &&
+           model->mono_ns - row->since.mono_ns >= kind->lasting_ns;
+}
+
+/* An effect is logged only if it outlasts its cause. `list` is space to work in. */
+static void log_starts(struct model *model, struct problem_list *list)
+{
+    bool is_any_due = false;
+    for (uint32_t i = 0; i < model->problem_count; i++) {
+        is_any_due = is_any_due || is_due_for_log(model, &model->problems[i]);
+    }
+    if (!is_any_due) {
+        return;
+    }
+    view_problems(model, list);
+    for (const struct problem *one = list->at; one < list->at + list->count; one++) {
+        struct problem_row *row = problems_row(model, one);
+        if (row != NULL && one->hidden_by == NULL && is_due_for_log(model, row)) {
+            row->is_logged = true;
+            CHANGE(model, one->severity, one->text);
+        }
     }
 }
 
@@ -90,7 +107,6 @@ static bool follow(struct model *model, struct problem_row *row)
     row->was_there = is_there;
     if (is_there) {
         row->seen_mono_ns = model->mono_ns;
-        log_start(model, row);
         return true;
     }
     bool was_blip = row->seen_mono_ns - row->since.mono_ns < kind->lasting_ns;
@@ -129,4 +145,5 @@ void problems_sweep(struct model *model)
         }
     }
     model->problem_count = kept;
+    log_starts(model, &found);
 }

@@ -20,7 +20,7 @@ static void find(const struct model *model, struct problem_search *search)
         PROBLEM_PRINT(problem->account, "%s", account);
         PROBLEM_PRINT(problem->text, "account %s has expired", account);
         PROBLEM_PRINT(problem->cause, "Its JWT has ended, so the servers refuse all its clients");
-        cause_print_hurt(problem, refused, "fail");
+        cause_print_hurt(problem, refused, "accepts no writes", "accept no writes");
         PROBLEM_PRINT(
             problem->remedy,
             "Renew the JWT of %s with \"nsc edit account --expiry\", and push it to the servers",

@@ -34,7 +34,7 @@ static void find(const struct model *model, struct problem_search *search)
     }
     cause_print_filler(problem, view_server_filler(model, first->name));
     PROBLEM_PRINT(problem->hurts, "The replicas there have stopped");
-    cause_print_hurt(problem, refused, "are refused");
+    cause_print_hurt(problem, refused, "refuses writes", "refuse writes");
     PROBLEM_PRINT(problem->remedy, "Raise %s on the full servers, and restart them",
                   cause_server_limit(&fill));
 }

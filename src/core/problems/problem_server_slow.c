@@ -20,7 +20,7 @@ static void find(const struct model *model, struct problem_search *search)
                       cause_print(duration_print_lag, worst, row->late.worst_ns));
         PROBLEM_PRINT(problem->cause, "The other servers of %s reply in time", problem->region);
         PROBLEM_PRINT(problem->hurts, "Its replicas lag");
-        cause_print_hurt(problem, slowed, "are slow");
+        cause_print_hurt(problem, slowed, "has slow writes", "have slow writes");
         PROBLEM_PRINT(problem->remedy,
                       "Check the disk and CPU of %s, or stop it, so that its replicated streams "
                       "elect other leaders",

@@ -18,7 +18,7 @@ static void describe(const struct model *model, struct stream_set set, struct pr
         PROBLEM_PRINT(problem->text, "%s streams in %s have no leader", COUNT_TEXT(set.count),
                       problem->region);
     }
-    cause_print_hurt(problem, set, "fail");
+    cause_print_hurt(problem, set, "accepts no writes", "accept no writes");
     if (at != ROW_NONE && stream_has_working_mirror(model, row)) {
         problem->moving_helps = TRI_YES;
     }

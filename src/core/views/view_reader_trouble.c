@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/health/stream_fill.h"
 #include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/views/view_account.h"
@@ -15,14 +16,19 @@
 #include "farshore/core/views/view_streams.h"
 
 #define NO_WORKER_NS (15 * NS_PER_S)
+#define BLOCKING_NS (5 * NS_PER_S) /* in a full queue, whose backlog cannot grow */
 #define RECENT_NS (30 * NS_PER_S)
 
 /* A worker that holds a message may work on it until ack_wait ends. */
 static bool lacks_worker(const struct model *model, const struct consumer_row *row, int64_t idle_ns)
 {
     int64_t pause_until_ns = 0;
-    if (idle_ns < NO_WORKER_NS || row->pending < PACE_PENDING_LEAST ||
-        row->pending <= row->trouble.worker_pending) {
+    const struct stream_row *stream = &model->streams[row->stream];
+    bool is_blocking = stream->traits.drops_consumed && stream->traits.discards_new &&
+                       stream_is_at_limit(stream) && row->pending > 0;
+    bool has_grown =
+        row->pending >= PACE_PENDING_LEAST && row->pending > row->trouble.worker_pending;
+    if (is_blocking ? idle_ns < BLOCKING_NS : idle_ns < NO_WORKER_NS || !has_grown) {
         return false;
     }
     struct json_span config = json_span_text(row->raw);

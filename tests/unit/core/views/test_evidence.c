@@ -162,6 +162,28 @@ static void a_stream_that_discards_new_messages_warns_and_then_refuses(void **st
     assert_int_equal(writes(), WRITES_STREAM_FULL);
 }
 
+static void the_log_has_the_cause_without_its_effects(void **state)
+{
+    (void)state;
+    now.settings = ",\"discard\":\"new\",\"max_msgs\":100";
+    pass(20);
+    assert_true(world_has_change(&world, "stream ORDERS is full"));
+    assert_false(world_has_change(&world, "100 % full"));
+}
+
+static void a_full_queue_names_the_missing_worker_although_its_backlog_cannot_grow(void **state)
+{
+    (void)state;
+    now.settings = ",\"retention\":\"workqueue\",\"discard\":\"new\",\"max_msgs\":100";
+    add_consumer("{\"durable_name\":\"mailer\"}");
+    now.consumer.pending = 100;
+    pass(10);
+    assert_null(strstr(shown("stream-full")->title, "has no worker"));
+    now.consumer.has_pull_request = false;
+    pass(10);
+    assert_non_null(strstr(shown("stream-full")->title, "mailer has no worker"));
+}
+
 static void max_bytes_refuses_once_a_usual_message_does_not_fit(void **state)
 {
     (void)state;
@@ -198,15 +220,15 @@ static void a_full_account_names_what_fills_it(void **state)
     (void)state;
     report_account(280 * MIB);
     pass(12);
-    expect("storage-low", SEV_WARN, "account APP is 93 % full: 280.0 MiB of 300.0 MiB");
+    expect("storage-low", SEV_WARN, "account APP is 93 % full: 280 of 300 MiB");
     report_account(301 * MIB);
     report_account(0); /* by a server that has just started */
     pass(2);
     const struct problem *problem =
-        expect("account-full", SEV_CRIT, "account APP is full: 301.0 MiB of 300.0 MiB");
+        expect("account-full", SEV_CRIT, "account APP is full: 301 of 300 MiB");
     assert_string_equal(problem->cause, "Stream ORDERS takes 100 % of that storage");
     assert_non_null(strstr(problem->title, " MiB, 100 % in ORDERS"));
-    assert_string_equal(problem->hurts, "Writes to ORDERS are refused");
+    assert_string_equal(problem->hurts, "ORDERS refuses writes");
     report_account(10 * MIB);
     pass(2);
     assert_null(shown("account-full"));
@@ -241,7 +263,7 @@ static void full_servers_are_critical_once_they_cost_a_stream_its_quorum(void **
     (void)state;
     now.stored[3] = now.stored[0] = 101 * MIB;
     pass(2);
-    (void)snprintf(text, sizeof(text), "server %s and 1 more are full: 101.0 MiB of 100.0 MiB",
+    (void)snprintf(text, sizeof(text), "server %s and 1 more are full: 101 of 100 MiB",
                    world_server_name(0));
     expect("server-full", SEV_WARN, text);
     now.stored[1] = 101 * MIB;
@@ -328,7 +350,7 @@ static void a_server_is_slow_only_repeatedly_and_beside_a_fast_one(void **state)
     assert_null(shown("server-slow"));
     pass(20);
     reply_late(1, 6);
-    assert_string_equal(shown("server-slow")->hurts, "Writes to ORDERS are slow");
+    assert_string_equal(shown("server-slow")->hurts, "ORDERS has slow writes");
     assert_int_equal(view_server_slowness(world.model, world_server_name(0)), 2 * NS_PER_S);
     pass(17);
     reply_late(3, 8);
@@ -507,6 +529,8 @@ int main(void)
 #define ONE(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         ONE(a_stream_that_discards_new_messages_warns_and_then_refuses),
+        ONE(the_log_has_the_cause_without_its_effects),
+        ONE(a_full_queue_names_the_missing_worker_although_its_backlog_cannot_grow),
         ONE(max_bytes_refuses_once_a_usual_message_does_not_fit),
         ONE(a_stream_that_discards_old_messages_may_stay_at_its_limit),
         ONE(a_full_account_names_what_fills_it),
