@@ -176,7 +176,7 @@ const struct problem *problems_find(const struct problem_list *list,
                                     const struct problem_kind *kind)
 {
     for (size_t i = 0; i < list->count; i++) {
-        if (list->at[i].kind == kind && !list->at[i].is_clearing) {
+        if (list->at[i].kind == kind && !list->at[i].is_clearing && !list->at[i].is_accepted) {
             return &list->at[i];
         }
     }

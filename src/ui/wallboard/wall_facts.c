@@ -123,27 +123,33 @@ bool wall_cannot_read_observer(const struct wall_facts *facts)
     return observer->state == OBSERVER_ALIVE && observer->host == NULL && observer->trouble != NULL;
 }
 
+/* The worst one that may have no other place on the board, because neither sign follows it. */
+static const struct problem *find_other_problem(const struct problem_list *list)
+{
+    for (const struct problem *one = list->at; one < list->at + list->shown; one++) {
+        if ((one->harms & (HARMS_APPLICATION | HARMS_SERVICE)) == HARMS_APPLICATION) {
+            return one;
+        }
+    }
+    return problems_find(list, &problem_watchers);
+}
+
 void wall_notice_read(const struct wall *wall, struct wall_text *out)
 {
     const struct wall_facts *facts = &wall->facts;
-    const struct alarms_view *alarms = &facts->top.alarms;
     const struct observer_view *observer = &facts->observer;
-    const struct problem *watchers = problems_find(&facts->top.problems, &problem_watchers);
-    char text[ALARM_TEXT_BYTES];
-    /* The answer about protection covers that alarm. */
-    bool has_alarm = alarms->all > 0 && alarms->worst != ALARM_UNPROTECTED;
+    const struct problem *problem = find_other_problem(&facts->top.problems);
+    char text[PROBLEM_TEXT_BYTES];
 
     lost_text(wall->screen->model, text, sizeof(text));
     if (facts->has_data && has_missed_outage(facts)) {
         wall_text_add(out, ROLE_WARN, 0,
                       "No observer seen: the outage may be older than shown. Check a console.");
-    } else if (facts->has_data && has_alarm) {
-        alarm_print(text, &alarms->first[alarms->worst], alarms->counts[alarms->worst] - 1);
-        wall_text_add(out, role_of_severity(severity_of_alarm(alarms->worst)), 0, "%s", text);
-        alarms_print_brief(text, alarms, alarms->worst);
-        wall_text_brief(out, "%s", text);
-    } else if (facts->has_data && watchers != NULL) {
-        wall_text_add(out, ROLE_WARN, 0, "%s", watchers->text);
+    } else if (facts->has_data && problem != NULL) {
+        wall_text_add(out, role_of_severity(problem->severity), 0, "%s", problem->text);
+        if (problem->title[0] != '\0') {
+            wall_text_brief(out, "%s", problem->title);
+        }
     } else if (text[0] != '\0') {
         wall_text_add(out, ROLE_WARN, 0, "%s", text + strspn(text, "! "));
     } else if (wall_cannot_read_observer(facts)) {

@@ -295,6 +295,9 @@ static void only_a_warning_can_be_accepted_and_only_by_its_name(void **state)
         assert_int_equal(list.shown, cases[i].matches ? 0 : 1);
         (void)status_evaluate(world.model, NS_PER_MINUTE, why, sizeof(why));
         assert_int_equal(strcmp(why, TEXT) != 0, cases[i].matches);
+        assert_int_equal(problems_find(&list, &problem_peers) == NULL, cases[i].matches);
+        draw(true);
+        assert_int_equal(strstr(text.text, TEXT) == NULL, cases[i].matches);
         raise_problem(&problem_peers, SEV_CRIT, HARMS_SERVICE);
         assert_int_equal(list.shown, 1);
         world_destroy(&world);

@@ -138,7 +138,7 @@ static inline bool problem_pages(const struct problem *problem)
 /* The worst shown problem with one of these harms; NULL none. */
 const struct problem *problems_worst(const struct problem_list *list, uint32_t harms);
 
-/* The worst problem of a kind that is there now, even if it is not shown; NULL none. */
+/* The worst problem of a kind that is there now and not accepted, even if it is not shown; NULL none. */
 const struct problem *problems_find(const struct problem_list *list,
                                     const struct problem_kind *kind);
 
