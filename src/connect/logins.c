@@ -17,6 +17,7 @@
 
 #include "farshore/base/system.h"
 #include "farshore/config/config.h"
+#include "farshore/core/formats/login_refusal.h"
 #include "farshore/net/worker.h"
 
 #define RETRY_FIRST_S 10.0
@@ -50,7 +51,7 @@ static enum fs_status fetch_again(void *context, struct nats_login *out, struct 
     login_forget(&one->login);
     login_resolve(&one->login, one->logins->options.config->path);
     if (one->login.status != ST_OK) {
-        return err_set(err, one->login.status, "login: %s", one->login.err.text);
+        return err_set(err, one->login.status, LOGIN_UNREADABLE_TEXT ": %s", one->login.err.text);
     }
     *out = one->login.login;
     return ST_OK;

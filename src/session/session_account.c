@@ -9,6 +9,7 @@
 
 #include "farshore/config/config.h"
 #include "farshore/connect/logins.h"
+#include "farshore/core/formats/login_refusal.h"
 #include "farshore/feeds/account_feed.h"
 #include "feed.h"
 #include "session_nats.h"
@@ -32,7 +33,7 @@ static void login_done(void *context, const struct login *login,
         status = account_feed_connect(account->feed, &endpoint, position, &err);
     }
     if (status != ST_OK && position == 0) {
-        session_report_lost(account->env, login->region->name, "login", err.text);
+        session_report_lost(account->env, login->region->name, LOGIN_UNREADABLE_TEXT, err.text);
     } else if (status != ST_OK) {
         session_note(account->env->session, SEV_CRIT, login->region->name, err.text);
     }

@@ -17,6 +17,7 @@
 #include "farshore/config/config.h"
 #include "farshore/connect/logins.h"
 #include "farshore/core/formats/connections.h"
+#include "farshore/core/formats/login_refusal.h"
 #include "farshore/core/health/view_subjects.h"
 #include "farshore/core/plan/plan_step.h"
 #include "farshore/core/views/view.h"
@@ -52,7 +53,7 @@ static void login_done(void *context, const struct login *login,
         return;
     }
     if (login->status != ST_OK) {
-        session_report_lost(nats->env, login->region->name, "login", login->err.text);
+        session_report_lost(nats->env, login->region->name, LOGIN_UNREADABLE_TEXT, login->err.text);
         return;
     }
     struct nats_endpoint region = login_region(login, source);

@@ -50,6 +50,13 @@ bool login_failed_in_tls(const char *reason)
     return reason != NULL && strncmp(reason, LOGIN_TLS_TEXT, strlen(LOGIN_TLS_TEXT)) == 0;
 }
 
+const char *login_unreadable_cause(const char *reason)
+{
+    static const char prefix[] = LOGIN_UNREADABLE_TEXT ": ";
+    bool is_unreadable = reason != NULL && strncmp(reason, prefix, strlen(prefix)) == 0;
+    return is_unreadable ? reason + strlen(prefix) : NULL;
+}
+
 const char *login_refusal_remedy(const char *reason)
 {
     switch (login_refusal_of(reason)) {

@@ -22,6 +22,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/login_refusal.h"
 #include "farshore/net/nats_secret.h"
 #include "nkey.h"
 
@@ -249,8 +250,9 @@ static enum fs_status set_memory_file(natsOptions *options, const struct creds *
         return err_set_errno(err, ST_IO, errno, "cannot create a memory file for the login");
     }
     natsStatus status = set_keys(options, creds, *keys_fd);
-    return status == NATS_OK ? ST_OK
-                             : err_set(err, ST_INVALID, "login: %s", natsStatus_GetText(status));
+    return status == NATS_OK
+               ? ST_OK
+               : err_set(err, ST_INVALID, LOGIN_UNREADABLE_TEXT ": %s", natsStatus_GetText(status));
 }
 
 enum fs_status nats_creds_set(natsOptions *options, const struct nats_login *login, int *keys_fd,

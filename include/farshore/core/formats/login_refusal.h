@@ -17,6 +17,9 @@
 /* Begins the reason of a connection that either side refused in TLS. */
 #define LOGIN_TLS_TEXT "TLS handshake failed"
 
+/* Precedes ": " and the cause, in the reason of a connection whose credentials cannot be read. */
+#define LOGIN_UNREADABLE_TEXT "login"
+
 enum login_refusal {
     LOGIN_NOT_REFUSED, /* there is no reason, or the connection itself failed */
     LOGIN_REJECTED,    /* the credentials are wrong */
@@ -33,5 +36,8 @@ const char *login_refusal_remedy(const char *reason);
 
 /* Does the reason, which may be NULL, begin with LOGIN_TLS_TEXT? */
 bool login_failed_in_tls(const char *reason);
+
+/* The cause after LOGIN_UNREADABLE_TEXT; NULL for any other reason, or none. */
+const char *login_unreadable_cause(const char *reason);
 
 #endif
