@@ -42,7 +42,7 @@ void step_text_login(const struct step_region *region, struct step_view *out)
 void step_text_no_login(const struct step_region *region, struct step_view *out)
 {
     SAY(out, "fix the credentials of ", region->name, ": ");
-    text_words(out, region->conn_fault + strlen(STEP_NO_LOGIN));
+    text_words(out, login_unreadable_cause(region->conn_fault));
     COST(out, "waiting does not help; `farshore config check` shows the line to fix");
 }
 

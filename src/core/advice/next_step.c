@@ -678,8 +678,7 @@ static bool fits_login(const struct step_region *region)
 /* A credentials file, variable or context is missing, so waiting will not help. */
 static bool fits_no_login(const struct step_region *region)
 {
-    return region->conn_fault != NULL &&
-           strncmp(region->conn_fault, STEP_NO_LOGIN, sizeof(STEP_NO_LOGIN) - 1) == 0;
+    return login_unreadable_cause(region->conn_fault) != NULL;
 }
 
 static bool fits_unjudged(const struct step_region *region)

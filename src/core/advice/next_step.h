@@ -22,7 +22,6 @@
 #include "farshore/core/views/view_run.h"
 
 #define SITUATION_REGIONS 16
-#define STEP_NO_LOGIN "login: " /* prefix of a conn_fault: the credentials are unreadable */
 
 /* A number of streams, and the name of the first. */
 struct stream_count {
