@@ -1,12 +1,15 @@
 """Ten ordinary faults on two regions of three: the main screen names each cause, the wallboard agrees, and the chat stays short.
 
-Usage: ten_faults.py FARSHORE [FAULT...]
+Usage: ten_faults.py FARSHORE [FAULT...] [--minutes N] [--screens]
 
-The part `ordinary` has a rolling restart, a release and a switchover, which must turn nothing red. A relay loses no packets, so the lossy
-gateway is a narrow one. The slow disk is a server that is stopped for most of each three seconds.
+A relay loses no packets, so the lossy gateway is a narrow one. The slow disk is a server that is stopped for most of each three seconds.
+The part `ordinary` has a rolling restart, a release and a switchover, which must turn nothing red and page nobody. Quiet times between
+them stretch it to --minutes. --screens also prints the screens of faults that pass.
 """
+import argparse
 import contextlib
 import http.server
+import json
 import os
 import pathlib
 import re
@@ -27,11 +30,25 @@ from testbed import ACCOUNTS, HTTP, Testbed
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "doubles"))
 from webhooks import Receiver
 
-FARSHORE = os.path.abspath(sys.argv[1])
+PARSER = argparse.ArgumentParser()
+PARSER.add_argument("farshore", type=os.path.abspath)
+PARSER.add_argument("faults", nargs="*")
+PARSER.add_argument("--minutes", type=float, default=0)
+PARSER.add_argument("--screens", action="store_true")
+OPTIONS = PARSER.parse_args()
+FARSHORE = OPTIONS.farshore
+RED = "38;5;203m"  # sev.crit of the default theme
 NAMED_S, MESSAGES_MOST = 30, 4
 STREAMS = {"ORDERS": {}, "STATEMENTS": {}, "CLICKS": {"max_msgs": 300},
            "EMAILS": {"retention": "workqueue", "max_msgs": 60, "discard": "new"}}
 CONSUMERS = {"ORDERS": "shipper", "EMAILS": "mailer"}
+# As `farshore setup logins` prints them, so that the wallboard reads the observer's state and the runs.
+MAPPINGS = {"farshore.told.run": "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run",
+            "farshore.told.lock": "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.lock",
+            "farshore.told.state.*": "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.{{wildcard(1)}}"}
+LIMITED = (ACCOUNTS.replace("SYS {", 'SYS {imports: [{service: {account: APP, subject: "farshore.told.>"}}], ')
+           .replace("APP {jetstream: enabled", 'APP {jetstream: {max_file: 600MB}, exports: [{service: "farshore.told.>"}], '
+                    f"mappings: {json.dumps(MAPPINGS)}"))
 
 
 class Health(http.server.BaseHTTPRequestHandler):
@@ -62,6 +79,11 @@ class Screen:
     def text(self):
         return self.ask("capture-pane", "-p")
 
+    def red_lines(self):
+        """With 0 for each number, so that a line repeats."""
+        lines = [re.sub(r"\x1b\[[\d;]*m", "", line) for line in self.ask("capture-pane", "-p", "-e").splitlines() if RED in line]
+        return {re.sub(r"\b\d+", "0", " ".join(line.split())) for line in lines}
+
     def has(self, patterns):
         text = " ".join(self.text().split())
         return all(re.search(pattern, text) for pattern in patterns)
@@ -78,8 +100,7 @@ class Site(Distant, Testbed):
         threading.Thread(target=self.api_server.serve_forever, daemon=True).start()
         super().__init__({}, accounts=None, has_tls=False, farshore=FARSHORE)
         self.env.update(no_proxy="127.0.0.1")
-        accounts = ACCOUNTS.replace("APP {jetstream: enabled", "APP {jetstream: {max_file: 600MB}")
-        self.super_cluster({"east": 3, "west": 3}, accounts=accounts)
+        self.super_cluster({"east": 3, "west": 3}, accounts=LIMITED)
         self.move_meta_leader("west")
         self.set_up()
         self.clients += [Publisher(self.all_ports(), "orders", 5), Publisher(self.all_ports(), "emails", 5)]
@@ -88,7 +109,7 @@ class Site(Distant, Testbed):
         self.spawn("observe", "--listen", self.listener, log="observer.log")
         self.screens = self.console, self.wall = Screen(self, "console"), Screen(self, "wall", "wall")
         self.wait_until_saved()
-        self.wait_until_calm()
+        self.wait_until_calm("at first")
 
     def set_up(self):
         regions = self.default_settings()["regions"]
@@ -134,16 +155,18 @@ class Site(Distant, Testbed):
         with HTTP.open(f"http://{self.listener}/metrics", timeout=5) as reply:
             return re.findall(r'(?im)^farshore_problem\{.*severity="crit.*', reply.read().decode())
 
+    def pages(self):
+        return [body["summary"] for body in self.receiver.accepted("/json") if body["severity"] == "critical"]
+
     def open_incidents(self):
         last = {body["dedup_key"]: body for body in self.receiver.accepted("/json") if body["event"] not in ("check", "run")}
         return [body["summary"] for body in last.values() if not body["resolved"] and body["severity"] != "info"]
 
-    def wait_until_calm(self):
+    def wait_until_calm(self, when):
         try:
-            retry("a calm deployment", lambda: not self.open_incidents() and self.console.has(["both regions are OK"]), 240)
+            retry(when, lambda: not self.open_incidents() and self.console.has(["both regions are OK"]))
         except SystemExit:
-            print(self.console.text(), self.open_incidents())
-            raise
+            expect(f"the deployment is calm {when}", False, self.open_incidents(), "\n" + self.console.text())
 
 
 @contextlib.contextmanager
@@ -172,7 +195,7 @@ def flooding(client, subject, count, size):
 
 def dead_workers(site):
     site.workers["EMAILS"].end()
-    yield ["EMAILS is full", "mailer has no worker"], ["EMAILS"]
+    yield ["EMAILS is full", "mailer has no worker", "refuses writes"], ["only partly served", "EMAILS is full"]
     site.workers["EMAILS"] = site.start_worker("EMAILS")
 
 
@@ -183,7 +206,7 @@ def full_account(site):
     with site.client("app", "east") as app:
         for subject, size in (("statements.a", 900_000), ("statements.a", 20_000), ("orders.a", 200)):
             check(f"the account refuses {size} bytes", any(is_refused(subject, size) for _ in range(1000)))
-    yield ["account APP is full", "in STATEMENTS", "will not help"], ["APP is full"]
+    yield ["account APP is full", "in STATEMENTS", "refuses? writes", "will not help"], ["only partly served", "APP is full"]
     for stream in ("STATEMENTS", "STATEMENTS_MIRROR"):
         site.api("app", "east", "STREAM.PURGE." + stream)
 
@@ -249,46 +272,70 @@ def two_dead_servers(site):
 
 FAULTS = (dead_workers, full_account, wrong_password, slow_subscriber, flood, api_down, slow_server, narrow_gateway, frozen_server,
           two_dead_servers)
+REFUSING_WRITES = (dead_workers, full_account, two_dead_servers)
+OF_ONE_APPLICATION = (wrong_password, slow_subscriber, flood)
 
 
 def play(site, fault):
-    name, chat_before = fault.__name__, len(site.receiver.accepted("/slack"))
+    name, chat_before, pages_before = fault.__name__, len(site.receiver.accepted("/slack")), len(site.pages())
     with contextlib.contextmanager(fault)(site) as (on_console, on_wall):
         began = time.monotonic()
         for what, screen, patterns in (("the main screen", site.console, on_console), ("the wallboard", site.wall, on_wall)):
             while not (is_named := screen.has(patterns)) and time.monotonic() < began + NAMED_S:
                 time.sleep(0.5)
             expect(f"{name}: {what} names it after {time.monotonic() - began:.0f} s", is_named, patterns)
-            if not is_named:
-                print(screen.text())
+            if not is_named or OPTIONS.screens:
+                print(screen.text(), flush=True)
         time.sleep(max(0, began + NAMED_S - time.monotonic()))  # so long the fault may flood the chat
-    site.wait_until_calm()
+        if fault in REFUSING_WRITES:
+            expect(f"{name}: both screens are red", site.console.red_lines() and site.wall.red_lines())
+            expect(f"{name}: the metrics have a critical problem", site.critical_problems())
+            expect(f"{name}: the pager is called", site.pages()[pages_before:])
+    site.wait_until_calm("after " + name)
     chat = [body["text"] for body in site.receiver.accepted("/slack")[chat_before:]]
-    expect(f"{name}: the chat has {len(chat)} messages", len(chat) <= MESSAGES_MOST, *chat)
+    expect(f"{name}: the chat has {len(chat)} messages", len(chat) <= MESSAGES_MOST)
+    print(*chat, sep="\n", flush=True)
+    if fault in OF_ONE_APPLICATION:
+        expect(f"{name}: nothing was paged", not site.pages()[pages_before:], *site.pages()[pages_before:])
 
 
 def faults(site):
     for fault in FAULTS:
-        if fault.__name__ in (sys.argv[2:] or [fault.__name__]):
+        if not OPTIONS.faults or fault.__name__ in OPTIONS.faults:
             play(site, fault)
 
 
+def rolling_restart(site):
+    for name in (*site.regions["west"], *site.regions["east"]):
+        site.stop(name, signal.SIGTERM)
+        site.restart(name)
+
+
+def release(site):
+    for stream in CONSUMERS:
+        site.workers[stream].end()
+        time.sleep(5)  # the new pod starts
+        site.workers[stream] = site.start_worker(stream)
+
+
+def switchover(site):
+    site.finish("switchover", retry_on=CATCHING_UP)
+
+
 def ordinary(site):
-    red = set()
-    with repeating(lambda: red.update(site.critical_problems()), 0.5):
-        for name in (*site.regions["west"], *site.regions["east"]):
-            site.stop(name, signal.SIGTERM)
-            site.restart(name)
-        for stream in CONSUMERS:
-            site.workers[stream].end()
-            time.sleep(5)  # the new pod starts
-            site.workers[stream] = site.start_worker(stream)
-        site.wait_until_calm()
-        site.finish("switchover", retry_on=CATCHING_UP)
-        site.wait_until_calm()
-    expect("no problem was critical", not red, *red)
-    pages = [body["summary"] for body in site.receiver.accepted("/json") if body["severity"] == "critical"]
-    expect("nothing was paged", not pages, *pages)
+    def note_red():
+        red.update(site.critical_problems(), site.console.red_lines(), site.wall.red_lines())
+
+    began, red, chores = time.monotonic(), set(), (rolling_restart, release, switchover)
+    with repeating(note_red, 0.5):
+        for count, chore in enumerate(chores, 1):
+            chore(site)
+            site.wait_until_calm("after " + chore.__name__)
+            time.sleep(max(0, began + OPTIONS.minutes * 60 * count / len(chores) - time.monotonic()))
+            expect(f"{chore.__name__}: nothing was red", not red, *(f"\n{line}" for line in sorted(red)))
+            red.clear()
+    expect("nothing was paged", not site.pages(), *site.pages())
+    print(*(body["text"] for body in site.receiver.accepted("/slack")), sep="\n", flush=True)
 
 
 def main():
