@@ -5,9 +5,11 @@
 
 #include <string.h>
 
+#include "core/health/judge.h"
 #include "core/health/stream_alarms.h"
 #include "farshore/base/array.h"
 #include "farshore/core/health/view_coverage.h"
+#include "farshore/core/views/view_account.h"
 
 #define KIB 1024
 
@@ -82,13 +84,30 @@ void cause_print_hurt(struct problem *problem, struct stream_set set, const char
     }
 }
 
-void cause_print_unknown(const struct model *model, const struct alarm_view *alarm,
-                         struct problem *problem)
+static int64_t probes_fail_for(const struct model *model, const struct alarm_view *alarm)
+{
+    int64_t for_ns = 0;
+    for (uint32_t i = 0; i < model->write_count; i++) {
+        const struct write_row *write = &model->writes[i];
+        if (write_has_failed(write) && text_equal(write->stream, alarm->stream) &&
+            write->via == write->owner_region &&
+            model_age(model, write->mono_ns) <= MISSES * model->interval_ns &&
+            (write->account_key == NULL ||
+             text_equal(view_account_name(model, write->account_key), alarm->account))) {
+            for_ns = wide_later(for_ns, model_age(model, write->failing_mono_ns));
+        }
+    }
+    return for_ns;
+}
+
+void cause_describe_probes(const struct model *model, const struct alarm_view *alarm,
+                           struct problem *problem)
 {
     uint32_t at = model_find_stream_in(model, model_find_region(model, alarm->region),
                                        alarm->account, alarm->stream);
     const struct stream_writes_view writes =
         at != ROW_NONE ? view_stream_writes(model, at) : (struct stream_writes_view){0};
+    problem->for_ns = probes_fail_for(model, alarm);
     if (writes.state == WRITES_FAILING && writes.error != NULL) {
         PROBLEM_PRINT(problem->cause, "The cause is unknown; a write probe gets \"%s\"",
                       writes.error);

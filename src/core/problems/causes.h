@@ -39,9 +39,9 @@ struct stream_set stream_set_of(const struct model *model, enum stream_writes st
 void cause_print_hurt(struct problem *problem, struct stream_set set, const char *of_one,
                       const char *of_many);
 
-/* If no evidence explains the failing probes of this stream, say so, and quote the server. */
-void cause_print_unknown(const struct model *model, const struct alarm_view *alarm,
-                         struct problem *problem);
+/* Date the problem by this stream's failing probes. If no evidence explains them, say so, and quote the server. */
+void cause_describe_probes(const struct model *model, const struct alarm_view *alarm,
+                           struct problem *problem);
 
 /* Add a problem with the subject ACCOUNT/STREAM, or ACCOUNT/STREAM/PART unless part is NULL. */
 struct problem *cause_add_of_stream(struct problem_search *search, enum severity severity,

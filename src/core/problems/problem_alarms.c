@@ -56,7 +56,7 @@ static void find_alarm(const struct model *model, struct problem_search *search)
     PROBLEM_PRINT(problem->region, "%s", first->region != NULL ? first->region : "");
     PROBLEM_PRINT(problem->account, "%s", first->account != NULL ? first->account : "");
     if (kind == ALARM_NO_WRITES) {
-        cause_print_unknown(model, first, problem);
+        cause_describe_probes(model, first, problem);
     }
     if (remedy[0] != '\0') {
         PROBLEM_PRINT(problem->remedy, "Run \"farshore status\" for the list, and %s", remedy);

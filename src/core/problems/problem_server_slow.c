@@ -14,6 +14,7 @@ static void find(const struct model *model, struct problem_search *search)
         char worst[DURATION_TEXT_BYTES];
         const struct stream_set slowed = stream_set_of(model, WRITES_SLOW, NULL);
         struct problem *problem = problem_add(search, SEV_WARN, row->name);
+        problem->for_ns = wide_add(row->late.lasted_ns, model_age(model, row->late.mono_ns));
         problem->harms = slowed.count > 0 ? HARMS_SERVICE : HARMS_PROTECTION;
         PROBLEM_PRINT(problem->region, "%s", model->regions[row->region].name);
         PROBLEM_PRINT(problem->text, "server %s is slow: replies take up to %s", row->name,

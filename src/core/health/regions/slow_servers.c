@@ -41,6 +41,9 @@ void slow_servers_note_reply(const struct model *model, struct server_row *row,
     }
     late->worst_ns = wide_later(late->worst_ns, reply->rtt_ns);
     if (late->count == 0 || model_age(model, late->mono_ns) >= NS_PER_S) {
+        late->lasted_ns = late->count == 0
+                              ? model->mono_ns - sent_ns
+                              : wide_add(late->lasted_ns, model_age(model, late->mono_ns));
         late->count = wide_add(late->count, 1);
         late->mono_ns = model->mono_ns;
     }

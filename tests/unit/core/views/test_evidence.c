@@ -351,6 +351,7 @@ static void a_server_is_slow_only_repeatedly_and_beside_a_fast_one(void **state)
     pass(20);
     reply_late(1, 6);
     assert_string_equal(shown("server-slow")->hurts, "ORDERS has slow writes");
+    assert_in_range(shown("server-slow")->for_ns, 6 * NS_PER_S, 10 * NS_PER_S);
     assert_int_equal(view_server_slowness(world.model, world_server_name(0)), 2 * NS_PER_S);
     pass(17);
     reply_late(3, 8);
