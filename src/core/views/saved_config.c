@@ -52,6 +52,30 @@ static int64_t alive_until_ns(const struct model *model, uint32_t region)
                                            : model->mono_ns;
 }
 
+static int64_t slack_ns(const struct model *model)
+{
+    return SAVE_NS + MISSES * model->interval_ns;
+}
+
+/*
+ * A stream may die before its region, as with its only replica. That takes two proofs: it was missing
+ * from the replies of a region that was still watched, and its mirrors had lost contact with it too.
+ */
+static int64_t stream_alive_until_ns(const struct model *model, const struct stream_row *row)
+{
+    int64_t region_ns = alive_until_ns(model, row->region), contact_ns = NEVER;
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        if (model->streams[model->mirrors[m].stream].region != row->region) {
+            contact_ns = wide_later(contact_ns, model->mirrors[m].contact_mono_ns);
+        }
+    }
+    if (contact_ns == NEVER || watched_until_ns(model, row->region) < region_ns - slack_ns(model)) {
+        return region_ns;
+    }
+    int64_t own_ns = wide_later(contact_ns, wide_later(row->sample_mono_ns, row->config_mono_ns));
+    return own_ns < region_ns - slack_ns(model) ? own_ns : region_ns;
+}
+
 int64_t saved_config_outdated_ns(const struct model *model, uint32_t stream)
 {
     const struct stream_row *row = stream != ROW_NONE ? &model->streams[stream] : NULL;
@@ -59,17 +83,16 @@ int64_t saved_config_outdated_ns(const struct model *model, uint32_t stream)
         row->region == ROW_NONE || !judge_is_dying(&model->regions[row->region])) {
         return 0;
     }
-    int64_t alive_ns = alive_until_ns(model, row->region);
+    int64_t alive_ns = stream_alive_until_ns(model, row);
     int64_t outlived_ns = wide_add(alive_ns, -row->config_mono_ns);
-    int64_t slack_ns = SAVE_NS + MISSES * model->interval_ns;
-    if (outlived_ns <= slack_ns) {
+    if (outlived_ns <= slack_ns(model)) {
         return 0;
     }
     int64_t polls_ns = model->stream_count < SLOW_STREAMS ? POLLS_NS : SLOW_POLLS_NS;
     /* Without the system account no server is known, so the stream's own sample shows the last reply. */
     int64_t watched_ns = wide_later(watched_until_ns(model, row->region), row->sample_mono_ns);
-    bool was_watched = watched_ns >= alive_ns - slack_ns;
-    return was_watched && outlived_ns <= polls_ns + slack_ns ? 0 : outlived_ns;
+    bool was_watched = watched_ns >= alive_ns - slack_ns(model);
+    return was_watched && outlived_ns <= polls_ns + slack_ns(model) ? 0 : outlived_ns;
 }
 
 int64_t saved_sample_outlived_ns(const struct model *model, uint32_t stream, int64_t age_ns)
@@ -78,14 +101,14 @@ int64_t saved_sample_outlived_ns(const struct model *model, uint32_t stream, int
     if (region == ROW_NONE || !judge_is_dying(&model->regions[region])) {
         return -1;
     }
-    return wide_count(age_ns - model_age(model, alive_until_ns(model, region)));
+    return wide_count(age_ns - model_age(model, stream_alive_until_ns(model, &model->streams[stream])));
 }
 
 bool saved_state_is_current(const struct model *model, uint32_t region)
 {
     return !judge_is_dying(&model->regions[region]) ||
            watched_until_ns(model, region) >=
-               alive_until_ns(model, region) - SAVE_NS - MISSES * model->interval_ns;
+               alive_until_ns(model, region) - slack_ns(model);
 }
 
 bool saved_config_counts(const struct model *model, uint32_t stream)

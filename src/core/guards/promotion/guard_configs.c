@@ -95,7 +95,7 @@ static bool is_deleted(const struct guard_ctx *ctx, const struct plan_stream *st
 static const char *lack_of(const struct plan_stream *stream)
 {
     return plan_lacks_current_config(stream)
-               ? "its saved config is outdated, because no observer was running at the outage"
+               ? "its saved config is outdated, because no observer saw the stream until the outage"
                : stream->lack;
 }
 

@@ -127,6 +127,46 @@ static void an_outdated_config_is_not_used(void **state)
     assert_non_null(strstr(next.text, "how to get the current config"));
 }
 
+/* For a minute before the outage, no server reports EVENTS. */
+static void die_after_events(bool does_mirror_notice)
+{
+    plan_world_begin("2.15.2", 7);
+    for (unsigned i = 0; i < 80; i++) {
+        world_second(&world);
+        if (i < 60) {
+            plan_world_config("AGENTESE", "rg1-n1", NULL, "agentese.>", PLAN_OWN);
+        } else if (i == 60) {
+            world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = false;
+            world_conn(&world, "rg1", CONN_LOST);
+        }
+        int64_t region_ns = (i < 60 ? 0 : i - 60) * NS_PER_S + 100 * WORLD_MS;
+        struct event events[] = {world_stream("APP", "AGENTESE_MIRROR", 3, 2000),
+                                 world_mirror("APP", "AGENTESE_MIRROR", "AGENTESE", region_ns),
+                                 world_stream("APP", "EVENTS_MIRROR", 3, 1040),
+                                 world_mirror("APP", "EVENTS_MIRROR", "EVENTS",
+                                              does_mirror_notice ? (i + 1) * NS_PER_S : region_ns)};
+        for (size_t k = 0; k < sizeof(events) / sizeof(events[0]); k++) {
+            world_post(&world, &events[k]);
+        }
+    }
+    make(VERB_FAILOVER, false);
+}
+
+static void the_config_of_a_stream_that_died_before_its_region_counts(void **state)
+{
+    (void)state;
+    die_after_events(true);
+    assert_false(has_finding(GUARD_STOP, "saved config is outdated"));
+    assert_int_not_equal(plan_find_step(plan, "fence.EVENTS"), SIZE_MAX);
+}
+
+static void but_not_if_its_mirror_had_contact_later(void **state)
+{
+    (void)state;
+    die_after_events(false);
+    assert_true(has_finding(GUARD_STOP, "EVENTS: its saved config is outdated"));
+}
+
 static void without_a_meta_leader_the_remedy_begins_with_a_rescue(void **state)
 {
     (void)state;
@@ -208,6 +248,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_config_from_just_before_the_outage_counts_for_ever, end),
         cmocka_unit_test_teardown(an_outdated_config_is_not_used, end),
+        cmocka_unit_test_teardown(the_config_of_a_stream_that_died_before_its_region_counts, end),
+        cmocka_unit_test_teardown(but_not_if_its_mirror_had_contact_later, end),
         cmocka_unit_test_teardown(without_a_meta_leader_the_remedy_begins_with_a_rescue, end),
         cmocka_unit_test_teardown(a_finished_failover_asks_for_no_current_config, end),
         cmocka_unit_test_teardown(the_meta_leader_replaces_outdated_configs_and_consumers, end),
