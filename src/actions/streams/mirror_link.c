@@ -5,6 +5,7 @@
  *        heartbeat each second (2.9: every two). The message that disconnects a mirror counts too.
  */
 #include "farshore/actions/mirror_link.h"
+#include "actions/streams/stream_peer.h"
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -20,14 +21,15 @@
 
 struct link {
     bool is_elected;    /* it has several replicas, and a leader */
-    bool is_current;    /* every replica is current */
+    bool is_current;    /* every replica is current, or away */
     uint64_t lag;       /* the sum of the replicas' lags */
     int64_t contact_ns; /* lower bound of its last contact; monotonic, 0 never */
     int64_t created_ns;
     char origin[STREAM_NAME_BYTES]; /* "" if it is in another account or domain */
 };
 
-static struct link read_link(struct api *api, const char *region, const char *mirror)
+static struct link read_link(struct api *api, const char *region, const char *mirror,
+                             bool is_settled)
 {
     struct api_reply reply = {0};
     struct link link = {.is_current = true};
@@ -39,7 +41,8 @@ static struct link read_link(struct api *api, const char *region, const char *mi
         for (struct stream_peers peer = stream_peers_of(info.cluster.replicas);
              stream_peers_next(&peer);) {
             link.is_elected = info.cluster.has_leader;
-            link.is_current = link.is_current && peer.is_current;
+            link.is_current =
+                link.is_current && (peer.is_current || peer_is_away(&peer, is_settled));
             link.lag += peer.lag & UINT32_MAX;
         }
         link.contact_ns = info.mirror.active_ns >= 0 ? asked_ns - info.mirror.active_ns : 0;
@@ -80,9 +83,10 @@ enum fs_status mirror_link_restore(struct api *api, const struct api_right *righ
                                    const char *region, const char *mirror, struct err *err)
 {
     int64_t elected_ns = 0, patience_ns = FIRST_SILENT_NS;
+    int64_t settled_ns = clock_mono_ns() + PEER_SILENT_NS;
     uint64_t lag = 0;
     for (struct wait wait = wait_begin(WAIT_MIRROR_LINK); !wait_is_over(&wait); wait_pause(&wait)) {
-        struct link link = read_link(api, region, mirror);
+        struct link link = read_link(api, region, mirror, clock_mono_ns() > settled_ns);
         int64_t now_ns = clock_mono_ns();
         if (!link.is_current && link.lag < lag) { /* the followers of a large mirror take long */
             wait_restart(&wait);

@@ -289,7 +289,7 @@ void step_text_unconfigured(const struct step_region *region, struct step_view *
         out->plan = "failover";
         SAY(out, "run `farshore plan failover`, which says how to get the current config of ");
         step_say_names(out, region->unconfigured_name, region->unconfigured);
-        SAY(out, ": no observer was running at the outage");
+        SAY(out, ": no observer was watching until the outage");
         COST(out, needs_file(now) ? "later changes are lost, unless you add --stream-config FILE"
                   : now->is_unobserved ? "in a shell, start the observer first: without it, each "
                                          "command waits for the hold"

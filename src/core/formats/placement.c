@@ -67,7 +67,9 @@ enum placement_fit placement_fit_in(struct json_span config, const char *region,
     if (!is_here) {
         return PLACEMENT_OTHER_CLUSTER;
     }
-    if (!json_list_string(&tags) || (matching > 0 && matching >= replicas)) {
+    /* If all that respond match, a server that is down is taken to match too. */
+    bool do_all_match = matching == (int64_t)servers.count && 2 * matching > replicas;
+    if (!json_list_string(&tags) || (matching > 0 && (matching >= replicas || do_all_match))) {
         return PLACEMENT_KEPT;
     }
     return servers.count > 0 ? PLACEMENT_LACKS_TAGS : PLACEMENT_TAGS_UNKNOWN;

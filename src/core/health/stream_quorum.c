@@ -18,6 +18,7 @@
 struct members {
     uint32_t count, silent; /* silent: by the leader's report */
     uint32_t foreign;       /* outside the region of the row */
+    uint32_t unseen;        /* on servers that the model does not know */
     uint32_t present;       /* on servers of regions that respond */
     uint32_t absent_region; /* a silent region that has one of them; ROW_NONE */
 };
@@ -30,6 +31,7 @@ static void count_member(const struct model *model, const struct stream_row *row
     const char *name = strchr(member, ':');
     uint32_t server = name != NULL ? server_find_in(model, row->domain, name + 1) : ROW_NONE;
     out->count++;
+    out->unseen += server == ROW_NONE;
     out->foreign += server != ROW_NONE && model->servers[server].region != row->region;
     out->silent += strncmp(member, "silent:", 7) == 0 || strncmp(member, "offline:", 8) == 0;
     if (server != ROW_NONE && judge_answers(model, model->servers[server].region)) {
@@ -145,6 +147,11 @@ bool stream_is_settled(const struct model *model, const struct stream_row *row)
 bool stream_has_foreign_member(const struct model *model, const struct stream_row *row)
 {
     return members_of(model, row).foreign > 0 && !wiring_is_stretched(model);
+}
+
+uint32_t stream_count_unseen_members(const struct model *model, const struct stream_row *row)
+{
+    return row != NULL && model_has_system_account(model) ? members_of(model, row).unseen : 0;
 }
 
 uint32_t stream_stranded_by(const struct model *model, const struct stream_row *row)

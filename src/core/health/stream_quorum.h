@@ -30,6 +30,9 @@ bool stream_is_settled(const struct model *model, const struct stream_row *row);
 /* True if the stream has a member outside the region of its row, as while it moves. */
 bool stream_has_foreign_member(const struct model *model, const struct stream_row *row);
 
+/* Its members on servers that were down before this process started. `row` may be NULL. */
+uint32_t stream_count_unseen_members(const struct model *model, const struct stream_row *row);
+
 /* The silent region without which a moving origin has no leader; ROW_NONE. */
 uint32_t stream_stranded_by(const struct model *model, const struct stream_row *row);
 

@@ -15,6 +15,7 @@
 
 #include "core/health/loss/loss.h"
 #include "core/health/sourcing/sourcing.h"
+#include "core/plan/limits/plan_space.h"
 #include "core/plan/logins/plan_accounts.h"
 #include "core/plan/promotion/plan_unseen.h"
 #include "core/plan/regions/plan_versions.h"
@@ -230,7 +231,8 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->made_ns = model->at_ns;
     loss_begin(&plan->loss);
     if (plan_take_regions(&ctx)) {
-        plan->standby_servers = plan_count_servers(model, ctx.to);
+        plan->standby_servers =
+            plan_count_servers(model, ctx.to) - plan_count_absent(model, ctx.to);
         plan->responding_servers = plan_count_responding(&ctx);
         plan->has_gates = view_has_gates(model, ctx.from);
         if (request->verb == VERB_FAILOVER && sourcing_is_virtual(model)) {

@@ -18,3 +18,4 @@ fs_lab_test(keep_names_consumers consumers.py RUNS farshore EXTENDED release@2.1
 fs_lab_test(keep_names_many_consumers many_consumers.py RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_features features.py RUNS farshore EXTENDED release@2.12)
 fs_lab_test(keep_names_own_mirrors own_mirrors.py RUNS farshore stop_at EXTENDED release@2.10)
+fs_lab_test(keep_names_short_standby short_standby.py RUNS farshore PARTS)

@@ -6,6 +6,7 @@
  */
 #include "room.h"
 
+#include "actions/streams/stream_peer.h"
 #include "farshore/actions/run.h"
 #include "farshore/core/formats/jsz.h"
 
@@ -16,13 +17,16 @@ bool room_read_config(const struct stream_info *info, struct strbuf *out)
     return overrides_remove_room(out);
 }
 
-static bool agrees(struct step_ctx *ctx, const struct stream_info *leader, struct json_span name)
+static bool agrees(struct step_ctx *ctx, const struct stream_info *leader,
+                   const struct stream_peers *peer)
 {
     char server[JSZ_NAME_BYTES] = "";
     struct api_reply reply = {0};
     struct json_span detail = {0};
-    if (json_get_text(name, "", server, sizeof(server)) &&
-        step_query_servers(ctx, server, NS_PER_S, &reply)) {
+    bool responds = json_get_text(peer->name, "", server, sizeof(server)) &&
+                    step_query_servers(ctx, server, NS_PER_S, &reply) &&
+                    reply.outcome == OUTCOME_OK;
+    if (responds) {
         (void)step_find_replica(json_span_buf(&reply.body), ctx->step->stream, &detail);
     }
     const struct stream_info own = stream_info_of(detail);
@@ -33,7 +37,7 @@ static bool agrees(struct step_ctx *ctx, const struct stream_info *leader, struc
         own.state.last_seq >= leader->state.last_seq &&
         own.state.messages <= leader->state.messages + own.state.last_seq - leader->state.last_seq;
     api_reply_end(&reply);
-    return is_same;
+    return responds ? is_same : peer_is_away(peer, true);
 }
 
 enum fs_status room_await_replicas(struct step_ctx *ctx, struct err *err)
@@ -46,7 +50,7 @@ enum fs_status room_await_replicas(struct step_ctx *ctx, struct err *err)
         is_agreed = step_query_info(ctx, ctx->step->stream, &reply, &info) == STEP_CHECK_YES;
         for (struct stream_peers peer = stream_peers_of(info.cluster.replicas);
              is_agreed && stream_peers_next(&peer);) {
-            is_agreed = peer.is_offline || agrees(ctx, &info, peer.name);
+            is_agreed = peer.is_offline || agrees(ctx, &info, &peer);
         }
     }
     api_reply_end(&reply);

@@ -57,7 +57,7 @@ static void note_difference(struct guard_ctx *ctx, const struct difference *diff
 static int64_t replicas_of(const struct guard_ctx *ctx, const struct plan_stream *stream,
                            int64_t wanted)
 {
-    int64_t servers = ctx->plan->standby_servers;
+    int64_t servers = plan_count_servers(ctx->model, ctx->to);
     return stream->naming.replicas > 0 ? stream->naming.replicas
                                        : wide_clamp(wanted, 1, servers > 0 ? servers : INT64_MAX);
 }

@@ -313,7 +313,7 @@ static void find_unplaceable(struct guard_ctx *ctx, int64_t servers)
         const struct plan_stream *stream = &plan->streams[i];
         if (plan_naming_recreates(&stream->naming) &&
             (!plan_is_past_origin(stream) || plan_has_steps(stream, STEPS_COPY)) &&
-            stream->naming.replicas > servers) {
+            !plan_can_place(ctx->model, plan, stream, servers)) {
             FIND_REASON(ctx, "few-servers", stream->account, stream->origin, GUARD_STOP, 0,
                         stream->origin, " needs ", ready_print(&replicas, stream->naming.replicas),
                         " replicas, and ", ready_print(&count, servers), " servers of ", plan->to,
@@ -468,7 +468,8 @@ const struct guard guard_second_copy = {
         "the last 24 hours. The run checks them after the rescue, before it changes a stream.",
     .warn = "The free space is unknown.",
     .stop = "There is less space than that, the account lacks the tier, or fewer servers respond "
-            "than a stream has replicas. For a full account, the findings name the fewest streams "
+            "than a stream has replicas. On nats-server 2.15 most of them are enough, unless the "
+            "plan needs a rescue. For a full account, the findings name the fewest streams "
             "without "
             "which the others fit. Without a meta leader, the limits are those that the observer "
             "saved.",

@@ -700,7 +700,10 @@ static void check_servers(struct guard_ctx *ctx, uint32_t region, int64_t age_ns
     } else {
         FIND(ctx, view.servers_up < view.servers ? GUARD_WARN : GUARD_GO, age_ns,
              ready_print(&up, view.servers_up), " of ", ready_print(&all, view.servers),
-             " servers of ", view.name, " respond");
+             " servers of ", view.name, " respond",
+             peers_up < peers && verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES)
+                 ? ": the streams lack a replica until all are back"
+                 : "");
     }
 }
 

@@ -12,7 +12,10 @@
  */
 #include "plan_space.h"
 
+#include "core/health/judge.h"
+#include "core/health/stream_quorum.h"
 #include "core/plan/moves/plan_unfinished.h"
+#include "core/util/versions.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_tier.h"
@@ -37,7 +40,8 @@ struct need {
 static void add_need(struct need *need, const struct plan_naming *naming, int64_t servers)
 {
     const struct plan_inheritance *from = &naming->inheritance;
-    int64_t replicas = wide_clamp(naming->replicas, 1, REPLICAS_MOST);
+    /* The replica of a server that is down takes no space on the others. */
+    int64_t replicas = wide_clamp(wide_least(naming->replicas, servers), 1, REPLICAS_MOST);
     int64_t whole = wide_later(naming->bytes, naming->max_bytes);
     int64_t reused = from->mirror_bytes > 0 ? wide_clamp(from->replicas, 1, replicas) : replicas;
     int64_t one = wide_add(wide_count(whole - from->bytes), from->mirror_bytes);
@@ -108,6 +112,33 @@ bool plan_space_is_short(const struct plan *plan, struct server_stores servers, 
     return lacks || (servers.count > 0 &&
                      is_short(out, "the fullest server of ", need.each,
                               free_on_each(servers, servers.count, is_in_memory, true)));
+}
+
+/* ---- servers that are down ---- */
+
+int64_t plan_count_absent(const struct model *model, uint32_t region)
+{
+    int64_t count = 0;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        count += row->name != NULL && row->region == region && row->has_jetstream &&
+                 row->state != SERVER_UP && judge_is_member(model, i) == TRI_YES;
+    }
+    return count;
+}
+
+bool plan_can_place(const struct model *model, const struct plan *plan,
+                    const struct plan_stream *stream, int64_t responding)
+{
+    int64_t replicas = stream->naming.replicas;
+    if (replicas <= responding) {
+        return true;
+    }
+    int64_t absent = plan_count_absent(model, model_find_region(model, plan->to)) +
+                     stream_count_unseen_members(model, plan_mirror_of(model, stream));
+    return replicas <= responding + absent && 2 * responding > replicas &&
+           model->meta.has_quorum == TRI_YES && plan_find_step(plan, "rescue") == SIZE_MAX &&
+           versions_all_from(model, model_find_region(model, plan->from), 2, 15, 0) == TRI_YES;
 }
 
 /* ---- sharing the reservations ---- */

@@ -40,4 +40,14 @@ void plan_mark_reducing(struct plan *plan, const struct plan_stream *stream,
 /* After the moves: give the mirrors that a failover has reduced their max_bytes back. */
 void plan_add_resizes(struct plan_ctx *ctx);
 
+/* The region's members of the meta group that this process knows, and that do not respond. */
+int64_t plan_count_absent(const struct model *model, uint32_t region);
+
+/*
+ * Will the standby, of which so many servers respond, accept the new stream with all its replicas?
+ * nats-server 2.15 places a minority of them on servers that are down, which catch up when they return.
+ */
+bool plan_can_place(const struct model *model, const struct plan *plan,
+                    const struct plan_stream *stream, int64_t responding);
+
 #endif

@@ -501,7 +501,8 @@ static void take_size(struct plan_ctx *ctx, struct plan_stream *stream, const ch
     struct plan_naming *naming = &stream->naming;
     const struct stream_row *origin = origin_of(ctx, stream);
     const struct stream_row *mirror = mirror_of(ctx, stream);
-    int64_t servers = plan_count_servers(ctx->model, ctx->to);
+    int64_t servers =
+        plan_count_servers(ctx->model, ctx->to) + stream_count_unseen_members(ctx->model, mirror);
     bool keeps_acked = stream->retention == NULL || strcmp(stream->retention, "limits") == 0;
     naming->replicas =
         wide_clamp(plan_read_number(config, "num_replicas"), 1, servers > 0 ? servers : 1);

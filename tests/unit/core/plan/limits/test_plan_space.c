@@ -252,6 +252,62 @@ static void a_mirror_that_is_reduced_twice_gets_its_first_limit_back(void **stat
     }
 }
 
+/* With only one server of rg1 in it, the meta group keeps its quorum. */
+static void lose_a_standby_server(const char *version, int reserved_mib)
+{
+    world_end(&world);
+    world_begin(&world, 7);
+    world.version = version;
+    world.leader = 6;
+    world_seconds(&world, 5);
+    put_pair("A", 0, 400, 3, "");
+    put_servers(10, reserved_mib, reserved_mib, reserved_mib);
+    facts.room.servers.count = 2;
+    world.is_removed[0] = world.is_removed[1] = true;
+    world.is_alive[5] = false;
+}
+
+static void a_standby_that_lacks_one_server_gets_all_replicas(void **state)
+{
+    (void)state;
+    lose_a_standby_server("2.15.3", 400);
+    fail_over(GUARD_GO, "have enough space");
+    assert_int_equal(plan->streams[0].naming.replicas, 3);
+    assert_int_equal(plan->standby_servers, 2);
+}
+
+static void the_space_of_the_other_two_still_counts(void **state)
+{
+    (void)state;
+    lose_a_standby_server("2.15.3", 999);
+    fail_over(GUARD_STOP, "the second copies need");
+}
+
+static void a_server_that_has_left_the_meta_group_gets_no_replica(void **state)
+{
+    (void)state;
+    lose_a_standby_server("2.15.3", 400);
+    world.is_removed[5] = true;
+    fail_over(GUARD_GO, "have enough space");
+    assert_int_equal(plan->streams[0].naming.replicas, 2);
+}
+
+static void nor_does_an_absent_server_of_an_older_version(void **state)
+{
+    (void)state;
+    lose_a_standby_server("2.12.15", 400);
+    fail_over(GUARD_STOP, "needs 3 replicas");
+}
+
+static void nor_does_one_in_a_plan_with_a_rescue(void **state)
+{
+    (void)state;
+    lose_a_standby_server("2.15.3", 400);
+    world.is_removed[0] = world.is_removed[1] = false;
+    world.leader = -1;
+    fail_over(GUARD_STOP, "needs 3 replicas");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -265,6 +321,11 @@ int main(void)
         TEST(an_account_that_requires_max_bytes_needs_both_reservations),
         TEST(the_reservation_must_fit_beside_the_stored_bytes),
         TEST(the_bytes_must_fit_twice),
+        TEST(a_standby_that_lacks_one_server_gets_all_replicas),
+        TEST(the_space_of_the_other_two_still_counts),
+        TEST(a_server_that_has_left_the_meta_group_gets_no_replica),
+        TEST(nor_does_an_absent_server_of_an_older_version),
+        TEST(nor_does_one_in_a_plan_with_a_rescue),
         TEST(a_failback_restores_only_a_limit_that_a_failover_has_lowered),
         cmocka_unit_test(a_mirror_that_is_reduced_twice_gets_its_first_limit_back),
     };
