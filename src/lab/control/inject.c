@@ -78,6 +78,8 @@ static bool act_on_node(struct supervisor *supervisor, const struct fault *fault
     case FAULT_CONTROL:
     case FAULT_DISK:
     case FAULT_RATE:
+    case FAULT_SLOW:
+    case FAULT_LOSE:
         break;
     }
     return false;
@@ -107,6 +109,8 @@ static const char *done_text(enum fault_kind kind)
     case FAULT_CONTROL:
     case FAULT_DISK:
     case FAULT_RATE:
+    case FAULT_SLOW:
+    case FAULT_LOSE:
         break;
     }
     return "";
@@ -265,6 +269,33 @@ static enum fs_status inject_rate(struct supervisor *supervisor, const struct fa
     return ST_OK;
 }
 
+static enum fs_status inject_slow(struct supervisor *supervisor, const struct fault *fault,
+                                  struct strbuf *reply, struct err *err)
+{
+    strbuf_printf(reply, "disk of %s: each write takes %lld ms longer",
+                  supervisor->layout.nodes[fault->node].name, (long long)fault->value);
+    return node_slow_down(supervisor, fault->node, fault->value, err);
+}
+
+/* The application stays up, so the region is sick instead of dead. */
+static void inject_lose(struct supervisor *supervisor, const struct fault *fault,
+                        struct strbuf *reply)
+{
+    const struct lab_region *region = &supervisor->layout.regions[fault->region];
+    bool is_all = fault->mode == FAULT_MODE_503;
+    int count = is_all ? region->node_count : region->node_count / 2 + 1;
+
+    for (int i = region->first_node; i < region->first_node + count; i++) {
+        node_end(supervisor, i, SIGKILL);
+        STRBUF_PUT(reply, i == region->first_node ? "killed " : ", ",
+                   supervisor->layout.nodes[i].name);
+    }
+    if (is_all) {
+        strbuf_put(reply, "; ");
+        inject_app(supervisor, fault, reply);
+    }
+}
+
 enum fs_status inject_fault(struct supervisor *supervisor, const struct fault *fault,
                             struct strbuf *reply, struct err *err)
 {
@@ -293,6 +324,11 @@ enum fs_status inject_fault(struct supervisor *supervisor, const struct fault *f
         return inject_disk(supervisor, fault, err);
     case FAULT_RATE:
         return inject_rate(supervisor, fault, reply, err);
+    case FAULT_SLOW:
+        return inject_slow(supervisor, fault, reply, err);
+    case FAULT_LOSE:
+        inject_lose(supervisor, fault, reply);
+        return ST_OK;
     }
     return ST_OK;
 }

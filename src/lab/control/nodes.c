@@ -239,6 +239,39 @@ bool node_signal(struct supervisor *supervisor, int index, int signal_number)
     return true;
 }
 
+enum fs_status node_slow_down(struct supervisor *supervisor, int index, int64_t delay_ms,
+                              struct err *err)
+{
+    struct supervised_node *node = &supervisor->nodes[index];
+    const char *name = supervisor->layout.nodes[index].name;
+    char inject[64], pid[16], log[NODE_PATH_BYTES];
+    const char *argv[] = {"strace",           "-fqq", "-o/dev/null", "-esignal=none",
+                          "-etrace=pwrite64", inject, pid,           NULL};
+    const struct process_spawn spawn = {.path = "strace",
+                                        .searches_path = true,
+                                        .argv = argv,
+                                        .stdin_fd = -1,
+                                        .stdout_fd = -1,
+                                        .stderr_fd = -1,
+                                        .log_path = log};
+
+    if (process_signal(&node->tracer, SIGKILL)) {
+        (void)process_wait_gone(&node->tracer, WATCHER_EXIT_MS);
+    }
+    node->slow_ms = delay_ms;
+    if (delay_ms == 0) {
+        return ST_OK;
+    }
+    if (node->state != NODE_RUNNING || node->is_in_gate) {
+        return err_set(err, ST_REFUSED, "%s does not run", name);
+    }
+    (void)snprintf(inject, sizeof(inject), "-einject=pwrite64:delay_exit=%lldms",
+                   (long long)delay_ms);
+    (void)snprintf(pid, sizeof(pid), "-p%d", (int)node->process.pid);
+    (void)snprintf(log, sizeof(log), "%s/logs/%s-strace.log", supervisor->layout.dir, name);
+    return process_spawn(&spawn, "strace", &node->tracer, err);
+}
+
 const char *node_state_text(const struct supervised_node *node)
 {
     switch (node->state) {

@@ -155,6 +155,9 @@ static void put_faults(struct json_out *out, const struct supervisor *supervisor
                                                     : "kill",
                        layout->regions[layout->nodes[i].region].name, layout->nodes[i].name);
         }
+        if (process_is_alive(&node->tracer)) {
+            put_printf(out, NULL, "slow %s %lld", layout->nodes[i].name, (long long)node->slow_ms);
+        }
     }
     put_link_faults(out, supervisor);
     for (int i = 0; i < LAB_ENDPOINTS; i++) {

@@ -36,6 +36,8 @@ struct supervised_node {
     struct supervisor *supervisor;
     struct process_id process;
     struct process_id watcher; /* `farshore gate watch`, on the server's machine */
+    struct process_id tracer;  /* strace, which delays the server's writes */
+    int64_t slow_ms;           /* by so much, while it runs */
     enum node_state state;
     bool is_ending;       /* was signalled to exit, and still runs */
     bool is_start_wanted; /* start it again when it has ended */
@@ -131,6 +133,9 @@ void supervisor_update_ports(struct supervisor *supervisor);
 enum fs_status node_start(struct supervisor *supervisor, int index, struct err *err);
 void node_end(struct supervisor *supervisor, int index, int signal_number);
 bool node_signal(struct supervisor *supervisor, int node, int signal_number);
+/* Delay each write to a file until the server exits; 0 ends that. */
+enum fs_status node_slow_down(struct supervisor *supervisor, int index, int64_t delay_ms,
+                              struct err *err);
 void node_store(const struct supervisor *supervisor, int index, char out[NODE_PATH_BYTES]);
 bool node_is_alive(const struct supervised_node *node);
 const char *node_state_text(const struct supervised_node *node);

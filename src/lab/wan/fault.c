@@ -26,6 +26,8 @@ enum fault_form {
     FORM_CONTROL,
     FORM_DISK,
     FORM_MESSAGES, /* N */
+    FORM_SLOW,     /* NODE MS */
+    FORM_LOSE,
 };
 
 struct fault_verb {
@@ -52,6 +54,8 @@ static const struct fault_verb fault_table[] = {
     {.name = "app", .kind = FAULT_APP, .form = FORM_APP},
     {.name = "control", .kind = FAULT_CONTROL, .form = FORM_CONTROL},
     {.name = "disk", .kind = FAULT_DISK, .form = FORM_DISK},
+    {.name = "slow", .kind = FAULT_SLOW, .form = FORM_SLOW},
+    {.name = "lose", .kind = FAULT_LOSE, .form = FORM_LOSE},
     {.name = "rate", .kind = FAULT_RATE, .form = FORM_MESSAGES},
 };
 
@@ -59,8 +63,8 @@ static const struct fault_verb fault_table[] = {
 #define NAMES_MAX (LAB_REGIONS_MAX + 1 + LAB_SERVERS_MAX)
 
 static const char *const verb_names[FAULT_VERBS + 1] = {
-    "kill",  "crash", "term",  "stop",      "cont", "start",   "rebuild", "replace", "cut",
-    "stall", "heal",  "delay", "bandwidth", "app",  "control", "disk",    "rate",    NULL,
+    "kill", "crash", "term",      "stop", "cont",    "start", "rebuild", "replace", "cut",  "stall",
+    "heal", "delay", "bandwidth", "app",  "control", "disk",  "slow",    "lose",    "rate", NULL,
 };
 
 const char *const *fault_verbs(void)
@@ -217,17 +221,20 @@ static enum fs_status parse_state(const struct lab_layout *layout, enum fault_fo
     static const enum fault_mode control_modes[] = {FAULT_MODE_DOWN, FAULT_MODE_OK};
     static const char *const disk_names[] = {"full", "ok"};
     static const enum fault_mode disk_modes[] = {FAULT_MODE_FULL, FAULT_MODE_OK};
+    static const char *const lose_names[] = {"quorum", "nats"};
+    static const enum fault_mode lose_modes[] = {FAULT_MODE_OK, FAULT_MODE_503};
 
     if (form == FORM_CONTROL) {
         return parse_mode(words[0], control_names, 2, control_modes, out, err);
     }
-    enum fs_status status = form == FORM_APP
-                                ? parse_mode(words[0], app_names, 3, app_modes, out, err)
-                                : parse_mode(words[0], disk_names, 2, disk_modes, out, err);
+    enum fs_status status =
+        form == FORM_APP    ? parse_mode(words[0], app_names, 3, app_modes, out, err)
+        : form == FORM_LOSE ? parse_mode(words[0], lose_names, 2, lose_modes, out, err)
+                            : parse_mode(words[0], disk_names, 2, disk_modes, out, err);
     if (status != ST_OK) {
         return status;
     }
-    int regions = form == FORM_APP ? LAB_ENDPOINTS : layout->region_count;
+    int regions = form != FORM_DISK ? LAB_ENDPOINTS : layout->region_count;
     return parse_region(layout, words[1], regions, &out->region, err);
 }
 
@@ -253,6 +260,10 @@ static const char *form_usage(enum fault_form form)
         return "full|ok REGION";
     case FORM_MESSAGES:
         return "N";
+    case FORM_SLOW:
+        return "NODE MS";
+    case FORM_LOSE:
+        return "quorum|nats REGION";
     }
     return "";
 }
@@ -296,7 +307,16 @@ static enum fs_status parse_form(const struct lab_layout *layout, enum fault_for
     case FORM_APP:
     case FORM_CONTROL:
     case FORM_DISK:
+    case FORM_LOSE:
         return parse_state(layout, form, words, out, err);
+    case FORM_SLOW:
+        status = parse_target(layout, words[0], out, err);
+        if (status == ST_OK && (out->node < 0 || out->node >= layout->node_count)) {
+            return err_set(err, ST_INVALID, "only one NATS server can be slowed, such as rg1-n1");
+        }
+        return status != ST_OK
+                   ? status
+                   : parse_value(words[1], 0, WAN_DELAY_MAX_MS, "milliseconds", &out->value, err);
     case FORM_MESSAGES:
         return parse_value(words[0], 1, FAULT_RATE_MAX, "messages per second", &out->value, err);
     }
@@ -312,7 +332,7 @@ enum fs_status fault_parse(const struct lab_layout *layout, int count, const cha
         return err_set(err, ST_INVALID,
                        "a fault is needed: kill, crash, term, stop, cont, start, rebuild, replace, "
                        "cut, stall, heal, delay, "
-                       "bandwidth, app, control, disk or rate");
+                       "bandwidth, app, control, disk, slow, lose or rate");
     }
     for (size_t i = 0; i < FAULT_VERBS; i++) {
         if (strcmp(words[0], fault_table[i].name) != 0) {

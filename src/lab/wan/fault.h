@@ -27,11 +27,13 @@ enum fault_kind {
     FAULT_CONTROL,
     FAULT_DISK,
     FAULT_RATE,
+    FAULT_SLOW,
+    FAULT_LOSE,
 };
 
 enum fault_mode {
-    FAULT_MODE_OK, /* also up */
-    FAULT_MODE_503,
+    FAULT_MODE_OK,  /* also up; and `lose quorum`, which leaves the application alone */
+    FAULT_MODE_503, /* also `lose nats` */
     FAULT_MODE_DOWN,
     FAULT_MODE_FULL,
 };

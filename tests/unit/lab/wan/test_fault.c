@@ -64,6 +64,12 @@ static void every_fault_is_understood(void **state)
     assert_false(fault.has_new_names);
     assert_int_equal(parse("replace rg1", &fault, &err), ST_OK);
     assert_true(fault.has_new_names);
+    assert_int_equal(parse("slow rg1/rg1-n2 400", &fault, &err), ST_OK);
+    assert_int_equal(fault.node, 1);
+    assert_int_equal(fault.value, 400);
+    assert_int_equal(parse("lose nats rg2", &fault, &err), ST_OK);
+    assert_int_equal(fault.mode, FAULT_MODE_503);
+    assert_int_equal(fault.region, 1);
     assert_int_equal(parse("rate 400", &fault, &err), ST_OK);
     assert_int_equal(fault.kind, FAULT_RATE);
     assert_int_equal(fault.value, 400);
@@ -88,6 +94,8 @@ static void mistakes_name_the_nearest_name(void **state)
         {"rate rg1 5", "usage: fault rate N"},
         {"rebuild dns", "only a region or a NATS server"},
         {"rebuild dns/ns1", "only a region or a NATS server"},
+        {"slow rg1 400", "only one NATS server"},
+        {"lose quorum rg3", "unknown region"},
         {"heal", "usage: fault heal A-B"},
         {"disk full", "usage: fault disk"},
         {"explode rg1", "expected kill, crash, term"},
