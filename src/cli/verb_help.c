@@ -126,6 +126,11 @@ static const struct verb_page pages[] = {
      "lists the others. This verb has the watchers of --from delete those. A folder that is not "
      "proved recovered needs a waiver.",
      .docs = "reference/reconcile.md", .example = "--from rg1 --streams ORDERS"},
+    {"relieve",
+     "Use it if one server is slow, or before you stop one. Each stream and consumer that the "
+     "server leads elects another leader, and so does the meta group. No data moves. The plan "
+     "names what cannot move, such as a stream with one replica.",
+     .docs = "tasks/repair.md", .example = "rg1-n2", .operands = "SERVER"},
     {"leader",
      "Use it before maintenance, so that stopping a region does not also cost an election. Without "
      "--to, the leader leaves the region that has the streams. No stream changes.",

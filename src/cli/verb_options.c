@@ -26,6 +26,8 @@ struct verb_option {
 
 static const struct verb_option table[] = {
     {"--region", .verb = "return"},
+    {"--from", .is_for_all = true, .without = VERB_NAMES_SERVER},
+    {"--to", .is_for_all = true, .without = VERB_NAMES_SERVER},
     {"--streams", .is_for_all = true,
      .without = VERB_ONLY_KUBERNETES | VERB_ONLY_DNS | VERB_ONLY_FLAGS | VERB_ONLY_RESCUES |
                 VERB_ONLY_ELECTS | VERB_RETIRES,

@@ -48,6 +48,8 @@ struct wait_time {
 #define WAIT_CANCELLED_LEADER WAIT_UP_TO(20000, 250)
 /* For the meta leader to move: a step-down may need several elections. */
 #define WAIT_META_LEADER WAIT_UP_TO(20000, 50)
+/* For a leader to move off a server, which may be slow. Each pause outlasts a prompt election. */
+#define WAIT_RELIEVED WAIT_UP_TO(30000, 500)
 /* For a meta leader before planning. The longest, because a plan without one stops. */
 #define WAIT_PLAN_LEADER WAIT_UP_TO(30000, 500)
 /* For a disrupted stream and its consumers to elect, and 15 s for it to shrink. */

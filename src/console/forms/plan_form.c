@@ -407,6 +407,9 @@ static void set_title(const struct plan *plan, struct ui_form *out)
     }
     if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         (void)snprintf(rest, room, " in %.24s", to);
+    } else if (verb_has(plan->verb, VERB_NAMES_SERVER)) {
+        (void)snprintf(rest, room, " %.70s",
+                       plan->relief.server != NULL ? plan->relief.server : "");
     } else if (verb_has(plan->verb, VERB_ONLY_CLEARS)) {
         (void)snprintf(rest, room, " in %.24s", from);
     } else if (verb_of(plan->verb)->select == NULL) {

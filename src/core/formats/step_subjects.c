@@ -134,6 +134,10 @@ DECLARE(remove,
 DECLARE(mirror, LIST(CREATES_MIRROR, STREAM(SOMETIMES, "DELETE.{stream}"), PROVES(SOMETIMES),
                      JSZ(SOMETIMES), STREAM(SOMETIMES, "MSG.GET.{expect}")));
 DECLARE(nudge, LIST(READS_BOTH, STREAM(REQUIRED, "LEADER.STEPDOWN.{stream}")));
+DECLARE(relieve,
+        LIST(STREAM(REQUIRED, "INFO.{stream}"), EITHER(SOMETIMES, JS_STREAM_STEPDOWN "{stream}"),
+             EITHER(SOMETIMES, JS_CONSUMER_STEPDOWN "{stream}.*")),
+        .is_never_urgent = true);
 DECLARE(follow, LIST(UPDATES));
 DECLARE(discard,
         LIST(STREAM(REQUIRED, "DELETE.{stream}"), STREAM(REQUIRED, "NAMES"), JSZ(REQUIRED)),

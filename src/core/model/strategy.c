@@ -85,6 +85,7 @@ static const char *const domain_refusals[VERBS] = {
     [VERB_REOPEN] = ACROSS "a failover opens no fence window to reopen",
     [VERB_RECLAIM] = ACROSS "there is no name to reclaim: a failover deletes no origin",
     [VERB_RETIRE] = ACROSS "there is nothing to retire: no meta group has both regions",
+    [VERB_RELIEVE] = ACROSS "relieve is not supported; use `nats stream cluster step-down`",
     [VERB_LEADER] = ACROSS "there is no meta leader to move: each region has its own"};
 
 const struct strategy strategy_domains = {

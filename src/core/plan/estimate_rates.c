@@ -59,6 +59,7 @@ static const struct kind_rate {
     [DO_FOLLOW] = {1500, 20, 1},
     [DO_RENEW_TAIL] = {100, 8, 4},
     [DO_CLEAR] = {300, 10, 2},
+    [DO_RELIEVE] = {600, 4, 1},
     [DO_LEADER] = {2000, 6, 0},
     [DO_REMOVE_PEER_TO_RETIRE] = {1000, 6, 1},
     [DO_REMOVE_PEER_FOR_QUORUM] = {5800, 9, 2},

@@ -129,7 +129,7 @@ bool plan_is_asked(const struct plan_ctx *ctx, const struct stream_row *row)
 const char *plan_join_asked(struct plan *plan, const struct plan_request *request)
 {
     if (request->stream_count == 0 ||
-        verb_has(request->verb, VERB_ONLY_DNS | VERB_ONLY_KUBERNETES)) {
+        verb_has(request->verb, VERB_ONLY_DNS | VERB_ONLY_KUBERNETES | VERB_NAMES_SERVER)) {
         return NULL;
     }
     struct strbuf list;

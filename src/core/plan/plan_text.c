@@ -27,6 +27,10 @@ void plan_canonical(const struct plan *plan, struct strbuf *out)
 {
     strbuf_put(out, "farshore plan 1\n");
     strbuf_put(out, name_of(&names_plan_verb, plan->verb));
+    if (plan->relief.server != NULL) { /* its steps follow the elections */
+        put_part(out, plan->relief.server);
+        return;
+    }
     put_part(out, plan->from);
     put_part(out, plan->to);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
@@ -100,6 +104,10 @@ void plan_phrase_start(const struct plan *plan, struct plan_phrase_omits omits, 
     const char *target = verb_has(plan->verb, VERB_NAMES_FROM) ? plan->from : plan->to;
     strbuf_put(out, name_of(&names_plan_verb, plan->verb));
     strbuf_put_char(out, ' ');
+    if (plan->relief.server != NULL) {
+        strbuf_put(out, plan->relief.server);
+        return;
+    }
     strbuf_put(out, target != NULL ? target : "");
     strbuf_put_char(out, ' ');
     strbuf_put_u64(out, count_of(plan));

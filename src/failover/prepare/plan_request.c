@@ -168,12 +168,14 @@ static enum fs_status needs_verb(const struct options *options, struct err *err)
     return ST_INVALID;
 }
 
-/* `flip NAME…` */
+/* `flip NAME…` and `relieve SERVER` */
 static enum fs_status take_records(const struct options *options, struct plan_asked *out,
                                    struct err *err)
 {
     if (options->stream_names.count > 0) {
-        return err_set(err, ST_INVALID, "flip takes record names as arguments, not --streams");
+        return err_set(err, ST_INVALID, "%s takes %s, not --streams", options->operands[0],
+                       strcmp(options->operands[0], "flip") == 0 ? "record names as arguments"
+                                                                 : "a server's name");
     }
     for (size_t i = 1; i < options->operand_count; i++) {
         out->streams[out->request.stream_count++] = options->operands[i];
@@ -219,8 +221,8 @@ enum fs_status plan_ask(const struct options *options, struct plan_asked *out, s
     enum fs_status status = parse_name("verb", options->operands[0], &names_plan_verb, &verb, err);
     status = status == ST_OK ? take_kube(options, verb, out, err) : status;
     if (status == ST_OK && options->operand_count > 1 && !verb_has(verb, VERB_ONLY_KUBERNETES)) {
-        status = verb_has(verb, VERB_ONLY_DNS) ? take_records(options, out, err)
-                                               : needs_verb(options, err);
+        status = verb_has(verb, VERB_ONLY_DNS | VERB_NAMES_SERVER) ? take_records(options, out, err)
+                                                                   : needs_verb(options, err);
     }
     if (status == ST_OK && options->keep_names && options->no_keep_names) {
         return err_set(err, ST_INVALID, "give either --keep-names or --no-keep-names, not both");

@@ -63,8 +63,13 @@ static void put_request(const char *command, const struct plan *plan, struct str
         put_records(plan, out);
     }
     strbuf_put(out, plan->kube != NULL ? plan->kube->operands : "");
-    put_option("--from", plan->from, out);
-    put_option("--to", plan->to, out);
+    if (plan->relief.server != NULL) {
+        strbuf_put_char(out, ' ');
+        strbuf_put_shell(out, plan->relief.server);
+    } else {
+        put_option("--from", plan->from, out);
+        put_option("--to", plan->to, out);
+    }
     strbuf_put(out, plan->is_without_dns ? " --without-dns" : "");
     strbuf_put(out, plan->is_without_kubernetes ? " --without-kubernetes" : "");
     strbuf_put(out, plan->is_without_workloads ? " --without-workloads" : "");

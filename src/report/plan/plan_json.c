@@ -225,6 +225,8 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
     json_text(&out, "confirm_short", is_there ? confirm.text : NULL);
     json_int(&out, "exit_code", guard_exit_code(plan, report));
     json_text(&out, "lack", plan->lack);
+    json_text_if_any(&out, "server", plan->relief.server);
+    json_text_if_any(&out, "leaders_staying", plan->relief.stays);
     json_text_if_any(&out, "offered_except", report->offer.except);
     json_text_if_any(&out, "priority_unmatched", plan->unmatched);
     put_loss(&out, loss->unknown == 0 && (loss->mirrors > 0 || loss->high >= 0), loss->low,

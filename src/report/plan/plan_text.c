@@ -416,6 +416,10 @@ static void print_details(const struct plan *plan, const struct guard_report *re
 void plan_direction(const struct plan *plan, struct strbuf *out)
 {
     bool is_demotion = verb_has(plan->verb, VERB_DEMOTES | VERB_RETIRES);
+    if (verb_has(plan->verb, VERB_NAMES_SERVER)) {
+        strbuf_put(out, plan->relief.server != NULL ? plan->relief.server : "?");
+        return;
+    }
     if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         strbuf_printf(out, "in %s", plan->to != NULL ? plan->to : "?");
         return;

@@ -193,6 +193,9 @@ static void put_effect(const struct summary *summary, enum phase phase, struct s
         strbuf_printf(out, " in %s", plan->from);
     } else if (phase == PHASE_COPY || phase == PHASE_IMPORT) {
         put_share(plan, "recover any stranded messages in ", count_reconciled(summary), out);
+    } else if (phase == PHASE_RELIEVE) {
+        strbuf_printf(out, "move the leaders of streams, consumers and the meta group off %s",
+                      plan->relief.server);
     } else if (phase == PHASE_NAMES) {
         put_share(plan, "restore the original name of ", count, out);
     } else if (phase == PHASE_REPAIR) {
@@ -311,6 +314,9 @@ void summary_add_effects(struct summary *summary)
     summary_end_row(summary, SUMMARY_FACT, SEV_INFO, SUMMARY_EFFECTS_LABEL);
     if (has_chosen_streams(plan)) {
         add_chosen(summary);
+    } else if (plan->relief.stays != NULL) {
+        strbuf_put(out, plan->relief.stays);
+        summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "Except");
     } else if (plan->is_without_workloads && plan->kube != NULL) {
         strbuf_put(out, "the streams; the workloads stay until you scale them");
         summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "Only");

@@ -3,8 +3,8 @@
 
 usage: leaders.py FARSHORE
 
-`farshore run leader` moves the meta leader into each region, and sends nothing when it is there already. Then rg1 is killed and
-returns after 20 s, which leaves its mirrors in back-off. `farshore run nudge` must reconnect them all.
+`farshore run leader` moves the meta leader into each region, and sends nothing when it is there already. `farshore run relieve` then
+moves every leader off one server. Last, rg1 is killed and returns after 20 s, which leaves its mirrors in back-off. `farshore run nudge` must reconnect them all.
 """
 import sys
 import time
@@ -41,6 +41,23 @@ def check_leader(lab):
     say.check(lab.meta_leaders()[0] == leaders, "%s is there already, and leads on" % leaders)
 
 
+def led_by(lab, server):
+    """The replicated streams and consumers that the server leads, by its own report."""
+    report = lab.get(server, "/jsz?accounts=true&streams=true&consumers=true")
+    streams = [row for account in report.get("account_details") or [] for row in account.get("stream_detail") or []]
+    rows = streams + [row for stream in streams for row in stream.get("consumer_detail") or []]
+    return {row["name"] for row in rows if row.get("cluster", {}).get("leader") == server and row["cluster"].get("replicas")}
+
+
+def check_relieve(lab):
+    """The meta leader's server is in rg2, as are the lock and the journal. Those of rg1 lead the consumers."""
+    for server in (*lab.meta_leaders()[0], *lab.names("rg1")[:2]):
+        before = led_by(lab, server)
+        steps = run(lab, "relieve", server, "--confirm", "relieve " + server)
+        say.check(set(steps.values()) == {"OK"}, f"its {len(steps)} steps are OK")
+        say.check(not led_by(lab, server) and server not in lab.meta_leaders()[0], f"{server} led {sorted(before)}, and leads nothing now")
+
+
 def origins(lab):
     """The last sequences that the origins' leaders tell; {} until all have one."""
     rows = lab.leading("rg1")
@@ -70,6 +87,7 @@ def main():
     with Lab(FARSHORE, server_path(), say, "--no-gate", "--rate", "10") as lab:
         lab.streams("rg2", ORIGINS)
         check_leader(lab)
+        check_relieve(lab)
         check_nudge(lab)
 
 

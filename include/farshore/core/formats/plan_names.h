@@ -34,7 +34,8 @@
     VERB(VERB_RETIRE, retire)                                                                      \
     VERB(VERB_REPAIR, repair)                                                                      \
     VERB(VERB_OFFLINE, offline)                                                                    \
-    VERB(VERB_CLEAR, clear)
+    VERB(VERB_CLEAR, clear)                                                                        \
+    VERB(VERB_RELIEVE, relieve)
 
 /*
  * STEP_KIND(constant, id, name): the descriptor is DEFINE_STEP_KIND(id, ...) in core (step_kind.h),
@@ -131,7 +132,8 @@
     STEP_KIND(DO_REVERT, revert, "REVERT")                                                         \
     STEP_KIND(DO_AWAIT_MIRRORS, await_mirrors, "AWAIT_MIRRORS")                                    \
     STEP_KIND(DO_APPLY_HOLES, apply_holes, "APPLY_HOLES")                                          \
-    STEP_KIND(DO_NEWEST, newest, "MOVE_NEWEST")
+    STEP_KIND(DO_NEWEST, newest, "MOVE_NEWEST")                                                    \
+    STEP_KIND(DO_RELIEVE, relieve, "RELIEVE")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

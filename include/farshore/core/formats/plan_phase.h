@@ -56,6 +56,7 @@ enum phase {
     PHASE_BRIDGE,
     PHASE_REJOIN,
     PHASE_REVERT,
+    PHASE_RELIEVE,
     PHASE_CUSTOM_FIRST, /* commands and HTTP calls, by where they are in the plan */
     PHASE_CUSTOM_SECOND,
     PHASE_CUSTOM_THIRD,

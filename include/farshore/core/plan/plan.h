@@ -62,7 +62,8 @@ struct plan_request {
     enum plan_verb verb;
     const char *from, *to; /* regions; NULL defaults to those of the origins and of their mirrors */
     /* Origins, as "NAME" or "ACCOUNT/NAME"; if empty, all that have a mirror in `to`. A nudge also
-     * accepts mirrors, a flip takes DNS record names, and a Kubernetes verb takes object names. */
+     * accepts mirrors, a flip takes DNS record names, a Kubernetes verb object names, and `relieve` a
+     * server's name. */
     const char *const *streams;
     size_t stream_count;
     const char *const *mirrors; /* --mirror: to promote instead of the most complete ones */
@@ -222,6 +223,10 @@ struct plan {
     struct plan_retirement retirement;
     struct plan_peer_removal peer_removal;
     struct plan_repair repair;
+    struct {
+        const char *server; /* NULL for any verb but `relieve` */
+        const char *stays;  /* the leaders that cannot move off it, and why; NULL none */
+    } relief;
     struct plan_rates rates;
     /* From the oldest sample of a consumer's position to the outage; 0 if no position is known. */
     int64_t positions_age_ns;

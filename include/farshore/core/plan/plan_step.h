@@ -109,6 +109,7 @@ struct plan_value {
 #define PLAN_LINGER_S 12
 #define PLAN_NEEDS_ROOM "needs_room" /* the copy may exceed the max_bytes of its origin */
 #define PLAN_ALWAYS "always"         /* NUDGE: run even if the mirror appears connected */
+#define PLAN_RELIEVED "relieved"     /* RELIEVE, LEADER: the server that must not lead */
 #define PLAN_SOURCE "source"         /* MOVE: the region that the stream leaves */
 #define PLAN_PULLED "pulled"         /* LISTEN: the streams that have pull consumers */
 

@@ -51,6 +51,7 @@ enum verb_trait {
     VERB_ONLY_FLAGS = 1 << 23,     /* it only flags servers offline; its phrase counts those */
     VERB_ONLY_CLEARS = 1 << 24,    /* it only deletes set-aside folders; its phrase counts those */
     VERB_RESCUES_QUORUM = 1 << 25, /* it may begin with a rescue; takes --remove-server */
+    VERB_NAMES_SERVER = 1 << 30,   /* its operand is one server, which its phrase names */
 };
 
 /* The verbs that can leave a stream's move unfinished, finish one, or be misled by one (move.h). */

@@ -123,8 +123,12 @@ static enum step_check check_meta_leader(struct step_ctx *ctx)
     if (!step_query_meta_leader(ctx, &leader)) {
         return step_report(ctx, STEP_CHECK_NO_RESPONSE, "no server reports being the meta leader");
     }
-    return step_report(ctx, step_check_of(strcmp(leader.cluster, ctx->step->expect) == 0),
-                       "%s in %s is the meta leader", leader.name, leader.cluster);
+    char relieved[sizeof(leader.name)];
+    bool is_reached = step_planned_text(ctx, PLAN_RELIEVED, relieved, sizeof(relieved))
+                          ? strcmp(leader.name, relieved) != 0
+                          : strcmp(leader.cluster, ctx->step->expect) == 0;
+    return step_report(ctx, step_check_of(is_reached), "%s in %s is the meta leader", leader.name,
+                       leader.cluster);
 }
 
 /* True if the step's region wins the election. The old leader may still reply for a moment. */

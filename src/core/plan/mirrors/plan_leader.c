@@ -199,11 +199,11 @@ static void add_nudges(struct plan_ctx *ctx)
     }
 }
 
-static bool can_lead(const struct model *model, uint32_t region)
+bool plan_can_lead_meta(const struct model *model, uint32_t region, uint32_t except)
 {
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
-        if (row->name != NULL && row->region == region && row->state == SERVER_UP &&
+        if (i != except && row->name != NULL && row->region == region && row->state == SERVER_UP &&
             row->has_jetstream && !row->is_disabled) {
             return true;
         }
@@ -228,7 +228,7 @@ static void add_leader(struct plan_ctx *ctx)
             "moving the meta leader needs the system account, and no_system_account is set";
         return;
     }
-    if (!can_lead(ctx->model, ctx->to)) {
+    if (!plan_can_lead_meta(ctx->model, ctx->to, ROW_NONE)) {
         plan->lack = JOIN(plan, "no JetStream server of ", plan->to,
                           " responds, so none can become the meta leader");
         return;

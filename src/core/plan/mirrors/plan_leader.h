@@ -9,4 +9,7 @@
 /* Why `plan nudge` has no steps for the mirror, as a static text; NULL if it has. */
 const char *plan_obstacle_of_nudge(const struct model *model, const struct mirror_row *mirror);
 
+/* Has the region a server, other than `except`, that can become the meta leader? */
+bool plan_can_lead_meta(const struct model *model, uint32_t region, uint32_t except);
+
 #endif

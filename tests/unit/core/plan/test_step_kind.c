@@ -62,10 +62,11 @@ static void planned_steps_agree_with_their_kind(void **state)
     static const char heir[] = "{\"name\":\"AGENTESE_MIRROR\",\"subjects\":[\"agentese.>\"]}";
     const struct plan_original config = {"APP", "AGENTESE_MIRROR", heir, NULL};
     struct plan_facts facts = plan_world_told;
-    bool is_seen[PLAN_KINDS] = {[DO_NUDGE] = true}; /* test_plan_leader.c has mirrors in back-off */
-    is_seen[DO_ADMIT] = true;                       /* keep_names/subscribers.py */
-    is_seen[DO_RESIZE] = true;                      /* test_plan_space.c */
-    is_seen[DO_APPLY_HOLES] = true;                 /* test_plan_holes.c */
+    /* test_plan_leader.c has mirrors in back-off, and test_plan_relieve.c names a server. */
+    bool is_seen[PLAN_KINDS] = {[DO_NUDGE] = true, [DO_RELIEVE] = true};
+    is_seen[DO_ADMIT] = true;       /* keep_names/subscribers.py */
+    is_seen[DO_RESIZE] = true;      /* test_plan_space.c */
+    is_seen[DO_APPLY_HOLES] = true; /* test_plan_holes.c */
     is_seen[DO_INTEREST] = is_seen[DO_DELETE_MIRROR] = is_seen[DO_HOME] = is_seen[DO_MOVE] =
         is_seen[DO_RENEW_TAIL] = is_seen[DO_AWAIT_MIRRORS] = true;     /* test_plan_relocate.c */
     is_seen[DO_HOLD] = is_seen[DO_CONFIGURE] = true;                   /* test_plan_reclaim.c */

@@ -124,7 +124,7 @@ static void the_verbs_for_completion_are_all_parsed(void **state)
         assert_non_null(strstr(err.text, "usage: fault"));
         count++;
     }
-    assert_int_equal(count, 17);
+    assert_int_equal(count, 19);
 }
 
 static void kubernetes_processes_are_targets_in_their_own_region(void **state)
