@@ -225,6 +225,9 @@ static void take_inputs(struct forms *forms)
     job->progress = &forms->tails.progress;
     fact_query_facts(forms, facts);
     text_copy(planning->reason, sizeof(planning->reason), forms->arming.reason);
+    text_copy(job->shown_phrase, sizeof(job->shown_phrase),
+              planning->has_pages ? planning->pages[PLAN_PAGE_SUMMARY].wanted : "");
+    facts->typed = job->shown_phrase;
     facts->is_armed = forms->arming.state == ARM_ON;
     facts->armed_left_ns = arm_left_ns(forms);
     facts->reason = planning->reason;

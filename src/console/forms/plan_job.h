@@ -19,7 +19,8 @@ struct plan_job {
     const struct model *model;
     struct plan_request request;
     struct plan_facts facts;
-    bool is_draft;              /* the facts are still missing, so only the plan is built */
+    char shown_phrase[FORM_TEXT_BYTES]; /* facts.typed points here, so the phrase stays steady */
+    bool is_draft;                      /* the facts are still missing, so only the plan is built */
     const struct plan *counted; /* an earlier plan, whose messages were counted; may be NULL */
     const char *counted_hash;
     const struct tail_progress *progress; /* of a count that is under way */

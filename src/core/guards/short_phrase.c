@@ -193,6 +193,20 @@ static bool is_word(const char *word, size_t length, const char *wanted)
     return wanted != NULL && strlen(wanted) == length && memcmp(wanted, word, length) == 0;
 }
 
+bool short_phrase_accepts(const char *phrase, const char *risk)
+{
+    const char *accept = phrase != NULL ? strstr(phrase, SHORT_PHRASE_ACCEPT) : NULL;
+    const char *word = accept != NULL ? accept + strlen(SHORT_PHRASE_ACCEPT) : NULL;
+    while (word != NULL) {
+        size_t length = strcspn(word, ", ");
+        if (is_word(word, length, risk)) {
+            return true;
+        }
+        word = word[length] == ',' ? word + length + 1 : NULL;
+    }
+    return false;
+}
+
 const char *short_phrase_guard(const char *word, size_t length)
 {
     for (size_t i = 0; i < guard_count; i++) {

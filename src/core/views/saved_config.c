@@ -101,14 +101,14 @@ int64_t saved_sample_outlived_ns(const struct model *model, uint32_t stream, int
     if (region == ROW_NONE || !judge_is_dying(&model->regions[region])) {
         return -1;
     }
-    return wide_count(age_ns - model_age(model, stream_alive_until_ns(model, &model->streams[stream])));
+    return wide_count(age_ns -
+                      model_age(model, stream_alive_until_ns(model, &model->streams[stream])));
 }
 
 bool saved_state_is_current(const struct model *model, uint32_t region)
 {
     return !judge_is_dying(&model->regions[region]) ||
-           watched_until_ns(model, region) >=
-               alive_until_ns(model, region) - slack_ns(model);
+           watched_until_ns(model, region) >= alive_until_ns(model, region) - slack_ns(model);
 }
 
 bool saved_config_counts(const struct model *model, uint32_t stream)

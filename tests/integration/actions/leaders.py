@@ -4,7 +4,8 @@
 usage: leaders.py FARSHORE
 
 `farshore run leader` moves the meta leader into each region, and sends nothing when it is there already. `farshore run relieve` then
-moves every leader off one server. Last, rg1 is killed and returns after 20 s, which leaves its mirrors in back-off. `farshore run nudge` must reconnect them all.
+moves every leader off one server. Last, rg1 is killed and returns after 20 s, which leaves its mirrors in back-off.
+`farshore run nudge` must reconnect them all.
 """
 import sys
 import time

@@ -36,7 +36,8 @@ def shop(site: Testbed) -> Iterator[tuple[dict[str, Any], dns_servers.Bind]]:
     (port,) = free_ports(1)
     with contextlib.ExitStack() as stack:
         zone = stack.enter_context(dns_servers.Bind(records=[f"{NAME} 2 A {ADDRESSES['east']}"]))
-        apis = {region: stack.enter_context(http.server.ThreadingHTTPServer((address, port), Health)) for region, address in ADDRESSES.items()}
+        apis = {region: stack.enter_context(http.server.ThreadingHTTPServer((address, port), Health))
+                for region, address in ADDRESSES.items()}
         for api in apis.values():
             api.status = 200
             threading.Thread(target=api.serve_forever, daemon=True).start()

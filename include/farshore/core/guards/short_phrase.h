@@ -31,6 +31,9 @@ void short_phrase(const struct plan *plan, const struct guard_report *report,
  */
 void short_phrase_confirm(const struct plan *plan, struct guard_report *report, const char *typed);
 
+/* Does the phrase name this risk among those that it accepts? phrase may be NULL. */
+bool short_phrase_accepts(const char *phrase, const char *risk);
+
 /* The ids that the long form of a phrase waives; NULL if it has none. phrase may be NULL. */
 const char *phrase_waivers(const char *phrase);
 

@@ -11,9 +11,11 @@
 #include "core/guards/guard_impl.h"
 #include "core/health/regions/hold_served.h"
 #include "core/health/regions/outside_life.h"
+#include "core/health/regions/slow_servers.h"
 #include "core/health/regions/witness_impl.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
+#include "farshore/core/guards/short_phrase.h"
 #include "farshore/core/health/view_alarms.h"
 #include "farshore/core/health/view_moved.h"
 #include "farshore/core/util/wide.h"
@@ -677,8 +679,23 @@ const struct guard guard_quorum = {
     .stop = "The quorum is lost or unknown: a request sent now could be executed much later.",
 };
 
+/* A server that comes and goes must not change the phrase while the operator types it. A slow one
+ * stalls a move out of its region, whereas a standby's quorum does not wait for it. */
+static bool is_unsteady(const struct guard_ctx *ctx, uint32_t region, const struct guard *guard)
+{
+    const struct model *model = ctx->model;
+    for (uint32_t i = 0; guard == &guard_both && i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->region == region && row->name != NULL && server_is_slow(model, row)) {
+            return true;
+        }
+    }
+    return short_phrase_accepts(ctx->facts->typed, guard->risk);
+}
+
 /* Any silent server is a warning, but only the JetStream servers decide the streams' quorum. */
-static void check_servers(struct guard_ctx *ctx, uint32_t region, int64_t age_ns)
+static void check_servers(struct guard_ctx *ctx, uint32_t region, int64_t age_ns,
+                          const struct guard *guard)
 {
     const struct model *model = ctx->model;
     struct region_view view;
@@ -697,6 +714,10 @@ static void check_servers(struct guard_ctx *ctx, uint32_t region, int64_t age_ns
         FIND(ctx, GUARD_STOP, age_ns, ready_print(&up, peers_up), " of ", ready_print(&all, peers),
              peers < view.servers ? " JetStream servers of " : " servers of ", view.name,
              " respond: its streams have no quorum");
+    } else if (view.servers_up == view.servers && ctx->step == GUARD_ALL &&
+               is_unsteady(ctx, region, guard)) {
+        FIND(ctx, GUARD_WARN, age_ns, "all servers of ", view.name,
+             " respond now, but one has just been slow or silent");
     } else {
         FIND(ctx, view.servers_up < view.servers ? GUARD_WARN : GUARD_GO, age_ns,
              ready_print(&up, view.servers_up), " of ", ready_print(&all, view.servers),
@@ -728,7 +749,7 @@ static void check_standby(struct guard_ctx *ctx)
         check_stream_leaders(ctx, region);
         return;
     }
-    check_servers(ctx, region, age_ns);
+    check_servers(ctx, region, age_ns, &guard_standby);
 }
 
 const struct guard guard_standby = {
@@ -777,7 +798,7 @@ static void check_both(struct guard_ctx *ctx)
         check_stream_leaders(ctx, ctx->from);
         return;
     }
-    check_servers(ctx, ctx->from, ctx->life_age_ns);
+    check_servers(ctx, ctx->from, ctx->life_age_ns, &guard_both);
 }
 
 const struct guard guard_both = {
@@ -798,8 +819,8 @@ const struct guard guard_both = {
                       "press ESC and type :failover.",
     .go = "The old region is OK, and all of its servers respond.",
     .not_checked = "There is no system account, and every stream of the region has a leader.",
-    .warn =
-        "One of its servers is silent. Without the system account: some streams have no leader.",
+    .warn = "One of its servers is silent or slow. Without the system account: some streams have "
+            "no leader.",
     .stop = "The old region is neither OK nor DEGRADED: a dead region needs a failover. Demote and "
             "failback also wait for `verdict.clear`.",
 };

@@ -462,6 +462,54 @@ static void an_old_primary_that_is_back_stops_all_but_its_fence(void **state)
     assert_null(guard_first_obstacle(&report));
 }
 
+static void pass_with_server(bool is_alive, unsigned seconds)
+{
+    world.is_alive[2] = is_alive;
+    for (unsigned i = 0; i < seconds; i++) {
+        plan_world_second();
+    }
+}
+
+static void a_phrase_outlasts_the_return_of_a_silent_server(void **state)
+{
+    (void)state;
+    struct plan_facts facts = good();
+    facts.typed = "switchover rg2 2 accept health";
+    plan_world_begin("2.15.2", 7);
+    pass_with_server(false, 6);
+    judge(VERB_SWITCHOVER, &facts);
+    says("G26", GUARD_WARN, "2 of 3 servers");
+    says("G11", GUARD_GO, "confirmed");
+    pass_with_server(true, 3);
+    judge(VERB_SWITCHOVER, &facts);
+    says("G26", GUARD_WARN, "respond now");
+    says("G11", GUARD_GO, "confirmed");
+    facts.typed = "switchover rg2 2";
+    judge(VERB_SWITCHOVER, &facts);
+    says("G26", GUARD_GO, "3 of 3 servers");
+    says("G11", GUARD_GO, "confirmed");
+}
+
+static void a_slow_server_warns_between_its_silences(void **state)
+{
+    (void)state;
+    struct plan_facts facts = good();
+    plan_world_begin("2.15.2", 7);
+    for (int i = 0; i < 6; i++) {
+        pass_with_server(false, 1);
+        world_post(&world, &(struct event){.type = EVT_SERVER,
+                                           .u.server = {.server = world_server_name(2),
+                                                        .cluster = "rg1",
+                                                        .via = "rg1",
+                                                        .kind = ASK_STREAMS,
+                                                        .rtt_ns = 2 * NS_PER_S,
+                                                        .has_jetstream = true}});
+    }
+    pass_with_server(true, 3);
+    judge(VERB_SWITCHOVER, &facts);
+    says("G26", GUARD_WARN, "respond now");
+}
+
 /* ---- the page ---- */
 
 /* Who moves a region that has just died must read that, and not what is unknown because of it. */
@@ -537,6 +585,8 @@ int main(void)
         cmocka_unit_test_teardown(before_a_restore_unknown_owners_are_a_stop, end),
         cmocka_unit_test_teardown(an_old_primary_that_is_back_stops_all_but_its_fence, end),
         cmocka_unit_test_teardown(a_region_that_died_stands_before_what_it_hides, end),
+        cmocka_unit_test_teardown(a_phrase_outlasts_the_return_of_a_silent_server, end),
+        cmocka_unit_test_teardown(a_slow_server_warns_between_its_silences, end),
         cmocka_unit_test(the_page_of_guards_is_up_to_date),
         cmocka_unit_test_teardown(an_old_origin_is_saved_where_there_is_room, end),
     };
