@@ -104,7 +104,7 @@ static bool was_held(const struct model *model, const struct stream_row *queue, 
 bool taken_jobs_is_undecided(const struct model *model, const struct stream_row *queue)
 {
     const struct hold_position hold = hold_of(model, queue);
-    return hold.is_armed || hold.is_unaudited;
+    return hold.is_armed || hold.is_unaudited || queue->taken.is_suspect;
 }
 
 bool view_held_queue(const struct model *model, size_t *index, struct held_queue *out)
@@ -401,6 +401,12 @@ static bool has_run_since(const struct model *model, int64_t mono_ns)
     return alarms_is_run_active(model) || !alarms_can_see_runs(model);
 }
 
+/* Will compare_with_baseline() find a release that the hold was not armed for? */
+static bool is_compared(const struct model *model, const struct stream_row *queue)
+{
+    return is_hold_reported(model, queue) && find_baseline(queue) != NULL;
+}
+
 void taken_jobs_note_consumer(struct model *model, const struct consumer_row *row,
                               int64_t created_ns)
 {
@@ -414,8 +420,8 @@ void taken_jobs_note_consumer(struct model *model, const struct consumer_row *ro
     }
     note_floors(model, queue, row);
     /* The hold's report may be older than this one, and compare_with_baseline() waits for the next. */
-    bool is_compared = is_hold_reported(model, queue) && find_baseline(queue) != NULL;
-    if (queue->last_seq <= row->ack_seq || was_held(model, queue, created_ns) || is_compared) {
+    if (queue->last_seq <= row->ack_seq || was_held(model, queue, created_ns) ||
+        is_compared(model, queue)) {
         return;
     }
     bool was_raised = is_raised(model, queue);
@@ -474,6 +480,7 @@ static bool are_consumers_known(const struct model *model, const struct stream_r
 struct coverage_ctx {
     const struct model *model;
     const struct stream_row *queue;
+    bool has_deleted; /* a deleted consumer counts until the next list, when the model forgets it */
 };
 
 static bool is_covered(void *context, const char *subject)
@@ -481,7 +488,7 @@ static bool is_covered(void *context, const char *subject)
     const struct coverage_ctx *ctx = context;
     const struct consumer_row *rows = ctx->model->consumers;
     for (uint32_t i = ctx->queue->first_consumer; i != ROW_NONE; i = rows[i].next) {
-        if (rows[i].lists < LISTS_OF_DELETED &&
+        if ((ctx->has_deleted || rows[i].lists < LISTS_OF_DELETED) &&
             (rows[i].raw == NULL || queue_consumer_covers(json_span_text(rows[i].raw), subject))) {
             return true;
         }
@@ -489,11 +496,20 @@ static bool is_covered(void *context, const char *subject)
     return false;
 }
 
+/* The list that shows a delete may have been taken just before the hold was armed. The next one decides. */
+static bool awaits_hold(const struct model *model, const struct stream_row *queue)
+{
+    struct coverage_ctx ctx = {model, queue, .has_deleted = true};
+    char subject[QUEUE_SUBJECT_BYTES];
+    return is_compared(model, queue) &&
+           !queue_find_uncovered(json_span_text(queue->raw_config), is_covered, &ctx, subject);
+}
+
 /* A sweep may come in the middle of a server's reply, so it takes two to raise the alarm. */
 static void evaluate_queue(struct model *model, uint32_t index, struct alarm_log *log)
 {
     struct stream_row *queue = &model->streams[index];
-    struct coverage_ctx ctx = {model, queue};
+    struct coverage_ctx ctx = {model, queue, .has_deleted = false};
     char subject[QUEUE_SUBJECT_BYTES];
     bool was_suspect = queue->taken.is_suspect, was_raised = is_raised(model, queue);
     bool is_uncovered =
@@ -511,7 +527,7 @@ static void evaluate_queue(struct model *model, uint32_t index, struct alarm_log
         queue->taken.at_ns = wide_later(queue->taken.at_ns, hold.parked_ns);
     }
     /* The lists may still lack the consumer for which the hold was parked. */
-    if (!is_uncovered || (!was_suspect && !was_raised) ||
+    if (!is_uncovered || (!was_raised && (!was_suspect || awaits_hold(model, queue))) ||
         was_held(model, queue, model->at_ns - HOLD_REPORT_NS)) {
         model_free_text(model, &queue->taken.uncovered);
     } else {

@@ -663,6 +663,53 @@ static void list_consumers_once(unsigned seconds)
     pass(seconds - 1);
 }
 
+/* A list is taken between the delete of the consumer and the arming of the hold. */
+static void list_before_arming(void)
+{
+    streams[MIRROR].more = ",\"mirror\":{},\"metadata\":{\"farshore.auto\":\"true\"}";
+    streams[ORIGIN].leader = 2; /* it lists last, so one omission counts */
+    begin_queue(DURABLE);
+    pass_with_hold((struct hold_position){0}, 10);
+    streams[ORIGIN].consumer = NULL;
+    streams[ORIGIN].seq = streams[MIRROR].seq = 127;
+    streams[ORIGIN].removed = 120;
+    post_hold((struct hold_position){0});
+    list_consumers_once(10);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+    assert_false(has_surplus(NULL));
+    is_polling_configs = true;
+}
+
+static void a_list_from_just_before_the_arming_is_no_alarm(void **state)
+{
+    (void)state;
+    list_before_arming();
+    streams[ORIGIN].consumer = "new";
+    pass_with_hold((struct hold_position){.parked_ns = world.at_ns}, 40);
+    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
+}
+
+static void the_next_list_raises_the_alarm_if_the_hold_is_still_parked(void **state)
+{
+    (void)state;
+    list_before_arming();
+    pass_with_hold((struct hold_position){0}, 2);
+    assert_int_equal(alarms().first[ALARM_JOBS_TAKEN].from_seq, 108);
+}
+
+static void an_unheld_release_that_only_one_list_has_shown_is_an_alarm(void **state)
+{
+    (void)state;
+    begin_workers(90, 100);
+    watch(0, 10);
+    workers[0].created_ns = 0;
+    watch(0, 1);
+    world_seconds(&world, 3);
+    workers[0] = (struct worker){world.at_ns, 0, "a2"};
+    watch(0, 5);
+    assert_floors(91, 90, 100);
+}
+
 static void create_queue_again(unsigned servers, int leader, const char *consumer)
 {
     streams[ORIGIN].name = "ORDERS";
@@ -796,6 +843,9 @@ int main(void)
         TEST(the_consumers_of_a_moved_queue_are_no_release),
         TEST(a_consumer_for_a_new_subject_is_no_release),
         TEST(a_run_may_delete_a_queues_consumers),
+        TEST(a_list_from_just_before_the_arming_is_no_alarm),
+        TEST(the_next_list_raises_the_alarm_if_the_hold_is_still_parked),
+        TEST(an_unheld_release_that_only_one_list_has_shown_is_an_alarm),
         TEST(a_list_that_lacks_the_queue_too_is_no_alarm),
         TEST(a_new_queue_does_not_inherit_the_alarm_of_a_deleted_one),
         TEST(the_alarm_also_ends_if_no_poll_saw_the_deletion),
