@@ -100,8 +100,11 @@ int64_t step_copy_room(const struct plan_step *step, struct json_span config, ui
         return 0;
     }
     uint64_t room = bytes + bytes / 10 + SPARE_BYTES; /* headroom for ongoing writes */
-    bool may_stall = view.discards_new;
-    return room > own && (may_stall || bytes > own) ? (int64_t)room : 0;
+    /* A copy that may drop old messages needs space only for ALIGN's marker. */
+    if (!view.discards_new && bytes <= own && room > own + SPARE_BYTES) {
+        room = own + SPARE_BYTES;
+    }
+    return room > own ? (int64_t)room : 0;
 }
 
 static struct limit limit_of(size_t index, const struct stream_config *wanted,

@@ -128,12 +128,29 @@ static void a_copy_that_will_answer_gets_waits_for_its_followers_to_store_it(voi
     step_end(&ctx);
 }
 
+static int64_t room_for(const char *config, uint64_t held_bytes)
+{
+    const struct plan_step step = {.values = {{PLAN_NEEDS_ROOM, "true"}}, .value_count = 1};
+    return step_copy_room(&step, json_span_text(config), held_bytes);
+}
+
+/* A meta leader without a store refuses to raise the limit later. */
+static void a_full_copy_is_created_with_space_for_the_marker(void **state)
+{
+    (void)state;
+    assert_int_equal(room_for("{\"max_bytes\":1000000}", 1000000), 1000000 + 65536);
+    assert_int_equal(room_for("{\"max_bytes\":1000000}", 500000), 0);
+    assert_int_equal(room_for("{\"max_bytes\":1000000,\"discard\":\"new\"}", 1000000),
+                     1100000 + 65536);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_step_says_whether_the_mirror_has_connected),
         cmocka_unit_test(before_2_11_a_buckets_mirror_begins_with_all_replicas),
         cmocka_unit_test(a_copy_that_will_answer_gets_waits_for_its_followers_to_store_it),
+        cmocka_unit_test(a_full_copy_is_created_with_space_for_the_marker),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
