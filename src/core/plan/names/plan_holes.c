@@ -219,9 +219,11 @@ static int64_t count_surplus(const struct stream_row *origin, const struct strea
 {
     int64_t lag = wide_signed(origin->last_seq) - wide_signed(mirror->last_seq);
     int64_t before = wide_count(wide_signed(from) - wide_signed(mirror->first_seq));
-    /* The sequences that the mirror lacks may have no messages, or ones that replaced others. */
-    bool is_added = origin->last_ts_ns != mirror->last_ts_ns &&
-                    !stream_config_of_text(origin->raw_config).replaces_messages;
+    /* The sequences that the mirror lacks may have no messages, or ones that replaced others. The latter is
+     * assumed only in a bucket, or where a sample would have shown a removal. */
+    bool is_replacing = stream_config_of_text(origin->raw_config).replaces_messages &&
+                        (mirror->traits.is_auto || stream_is_kv(origin->stream));
+    bool is_added = origin->last_ts_ns != mirror->last_ts_ns && !is_replacing;
     int64_t shared = wide_count(wide_minus(origin->msgs, lag < 0 || is_added ? lag : 0));
     return wide_count(wide_minus(wide_minus(mirror->msgs, before), shared));
 }

@@ -275,6 +275,21 @@ static void removed_messages_that_no_sample_lists_are_recorded(void **state)
     assert_int_equal(recorded(HOLES_RETURNING), 0);
 }
 
+/* One lost write has either replaced a message, or hides a delete. */
+static void a_lost_write_hides_no_removal_from_a_mirror_that_gets_no_samples(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", LIMITS ",\"allow_rollup_hdrs\":true"), (struct held){1, 101, 100},
+             100);
+    fail_over();
+    assert_int_equal(recorded(HOLES_RETURNING), 1);
+    plan_world_config(mirror_name, "rg2-n1", "X", NULL,
+                      "{\"name\":\"X_M\",\"mirror\":{\"name\":\"X\"},"
+                      "\"metadata\":{\"farshore.auto\":\"true\"}}");
+    fail_over();
+    assert_int_equal(recorded(HOLES_RETURNING), 0);
+}
+
 static void neither_lag_nor_a_limit_counts_as_a_removal(void **state)
 {
     (void)state;
@@ -433,6 +448,7 @@ int main(void)
         TEST(a_bucket_is_erased_by_subject),
         TEST(an_object_stores_holes_go_to_its_prune),
         TEST(removed_messages_that_no_sample_lists_are_recorded),
+        TEST(a_lost_write_hides_no_removal_from_a_mirror_that_gets_no_samples),
         TEST(neither_lag_nor_a_limit_counts_as_a_removal),
         TEST(a_job_that_may_have_been_given_up_above_the_floor_is_recorded),
         TEST(open_jobs_are_not_taken_for_given_up_ones),
