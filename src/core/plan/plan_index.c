@@ -16,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/mqtt.h"
+#include "farshore/core/util/small_json.h"
 
 struct plan_index {
     struct index names; /* each stream under its origin's name, and under its mirror's */
@@ -192,7 +193,10 @@ static void find_sourcing(const struct model *model, struct plan *plan, struct p
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->sources == NULL || row->gone_mono_ns != NEVER || coverage_is_own(row->stream)) {
+        bool is_copy =
+            row->sources != NULL ||
+            (row->mirror == ROW_NONE && json_has(json_span_text(row->raw_config), "mirror.name"));
+        if (!is_copy || row->gone_mono_ns != NEVER || coverage_is_own(row->stream)) {
             continue;
         }
         uint32_t *slot = table_add(plan->alloc, (void **)&index->sourcing, &index->sourcing_count,

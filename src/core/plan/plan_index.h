@@ -22,7 +22,10 @@ const struct plan_stream *plan_find_named(const struct plan *plan, const char *n
 /* Does the account have MQTT's streams? */
 bool plan_has_mqtt(struct plan_ctx *ctx, const char *account);
 
-/* The model's rows of the streams that have sources, except farshore's own. They last as long as the plan. */
+/*
+ * The model's rows of the streams that have sources, or that only a saved config shows to be mirrors. They
+ * leave out farshore's own, and last as long as the plan.
+ */
 const uint32_t *plan_sourcing_rows(struct plan_ctx *ctx, uint32_t *count);
 
 void plan_index_destroy(struct plan *plan);

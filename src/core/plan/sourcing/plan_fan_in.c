@@ -109,10 +109,14 @@ static void take_sourcing(struct search *search, const struct stream_row *row)
     }
 }
 
-static void take_mirror(struct search *search, const struct mirror_row *mirror)
+static void take_mirror(struct search *search, uint32_t index)
 {
     struct plan_ctx *ctx = search->ctx;
-    const struct stream_row *row = &ctx->model->streams[mirror->stream];
+    const struct stream_row *row = &ctx->model->streams[index];
+    if (text_equal(row->stream, search->stream->mirror) ||
+        plan_supersedes(ctx, search->stream, row)) {
+        return;
+    }
     const char *name = JOIN(ctx->plan, "the mirror ", row->stream);
     bool is_ahead = row->last_seq > plan_replicated_seq(ctx, search->stream) ||
                     (!plan_copy_responds(ctx, row) && search->may_have_more);
@@ -122,7 +126,15 @@ static void take_mirror(struct search *search, const struct mirror_row *mirror)
         return;
     }
     PLAN_ARRAY_ADD(&search->reachable, JSON_TEXT("name", row->stream), JSON_TEXT("kind", "mirror"),
-                   JSON_INT("replicas", view_stream_replicas(ctx->model, mirror->stream)));
+                   JSON_INT("replicas", view_stream_replicas(ctx->model, index)));
+}
+
+/* After its region's death, only its config shows that a stream mirrors the origin. */
+static bool is_dead_mirror(const struct search *search, const struct stream_row *row)
+{
+    struct json_span mirror = json_get(json_span_text(row->raw_config), "mirror");
+    return !plan_copy_responds(search->ctx, row) && !json_has(mirror, "external") &&
+           json_is_text(mirror, "name", search->stream->origin);
 }
 
 static void find_copies(struct search *search)
@@ -132,10 +144,8 @@ static void find_copies(struct search *search)
     uint32_t origin = model_find_stream(model, stream->account, stream->origin);
     for (uint32_t m = origin != ROW_NONE ? model->streams[origin].first_mirror : ROW_NONE;
          m != ROW_NONE; m = model->mirrors[m].sibling) {
-        const struct stream_row *row = &model->streams[model->mirrors[m].stream];
-        if (!model->mirrors[m].is_gone && !text_equal(row->stream, stream->mirror) &&
-            !plan_supersedes(search->ctx, stream, row)) {
-            take_mirror(search, &model->mirrors[m]);
+        if (!model->mirrors[m].is_gone) {
+            take_mirror(search, model->mirrors[m].stream);
         }
     }
     /* A move that was interrupted may have left a stream paused. */
@@ -144,9 +154,15 @@ static void find_copies(struct search *search)
     const uint32_t *sourcing = plan_sourcing_rows(search->ctx, &count);
     for (uint32_t i = 0; i < count; i++) {
         const struct stream_row *row = &model->streams[sourcing[i]];
-        if (text_equal(row->account, stream->account) &&
-            (coverage_lists(row->sources, stream->origin) ||
-             coverage_lists(row->sources, paused))) {
+        if (!text_equal(row->account, stream->account)) {
+            continue;
+        }
+        if (row->sources == NULL) {
+            if (is_dead_mirror(search, row)) {
+                take_mirror(search, sourcing[i]);
+            }
+        } else if (coverage_lists(row->sources, stream->origin) ||
+                   coverage_lists(row->sources, paused)) {
             take_sourcing(search, row);
         }
     }

@@ -978,6 +978,24 @@ static void a_mirror_that_is_ahead_fills_the_promoted_one(void **state)
     assert_true(ahead != NULL && ahead->is_waivable);
 }
 
+/* A process that starts after the death has only the saved config of such a mirror. */
+static void a_dead_mirror_counts_as_a_copy_by_its_config(void **state)
+{
+    (void)state;
+    max_gap = 100000;
+    put_pair("X", ORIGIN("X", LIMITS), "X_M", MIRROR("X", ""), 1);
+    kill_primary();
+    world_post(&world, &(struct event){.type = EVT_PAST_STREAM,
+                                       .u.past_stream = {.account = "APP",
+                                                         .stream = "X_NEAR",
+                                                         .cluster = "rg1",
+                                                         .last_seq = 100,
+                                                         .raw = "{\"mirror\":{\"name\":\"X\"}}"}});
+    make(VERB_FAILOVER, true);
+    assert_non_null(strstr(value_of("fill.X", PLAN_COPIES), "\"has_unreachable\":true"));
+    assert_null(strstr(plan_world_ids(plan), "newest.X"));
+}
+
 static void a_further_mirror_is_nudged_unless_it_has_one_replica(void **state)
 {
     (void)state;
@@ -1546,6 +1564,7 @@ int main(void)
         TEST(saved_limits_yield_to_queried_ones_and_expire),
         TEST(the_offer_comes_before_giving_up_the_names),
         TEST(a_mirror_that_is_ahead_fills_the_promoted_one),
+        TEST(a_dead_mirror_counts_as_a_copy_by_its_config),
         TEST(a_further_mirror_is_nudged_unless_it_has_one_replica),
         TEST(a_fan_in_gets_its_sources_after_they_have_their_names),
         TEST(a_surviving_sourcing_stream_is_paused_while_its_source_is_copied),
