@@ -1,7 +1,7 @@
 """docs/reference/commands.md, from the program's help."""
 import itertools
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from . import markdown
 from .help_text import Help, Option, Topic
@@ -12,24 +12,29 @@ ROW = re.compile(r" *(\S.*?) {2,}(\S.*)|(schema) (.*)")
 CONTINUED = re.compile(r"\n {5,}(?=\S)")
 EXIT_CODES = re.compile(r"^Exit codes: (\d.*)$", flags=re.M)
 
-INTRODUCTION = """This page lists every command and verb of farshore, with its options and exit codes. Use it to look up an option, or
-when you write a script. `farshore COMMAND --help` and `man farshore` have the same texts. For what to do in an outage, read the
-[runbook](../on-call/runbook.md)."""
+INTRODUCTION = """This page lists every command and verb of farshore, with its options and exit codes. `farshore help COMMAND`,
+`farshore help plan VERB` and `man farshore` also describe what each one does."""
 COMMON_CODES = (("64", "the command line is wrong"), ("74", "the command succeeded, but its output could not be written"),
                 ("78", "the configuration is missing or invalid"))
 
 
-def options(entries: list[Option]) -> Iterator[str]:
-    if entries:
-        yield table(("option", "meaning"), ((f"`{entry.name} {entry.value}`" if entry.value else f"`{entry.name}`", inline(entry.meaning))
-                                            for entry in entries))
+def spelled(option: Option) -> str:
+    return f"`{option.name} {option.value}`" if option.value else f"`{option.name}`"
+
+
+def options(entries: list[Option], shared: Sequence[Option] = ()) -> Iterator[str]:
+    """Those that `shared` has are only named."""
+    if own := [entry for entry in entries if entry not in shared]:
+        yield table(("option", "meaning"), ((spelled(entry), inline(entry.meaning)) for entry in own))
+    if named := [spelled(entry) for entry in entries if entry in shared]:
+        yield paragraph(f"Options as for [the console](#farshore): {', '.join(named)}.")
 
 
 def rows_table(rows: list[tuple[str, str]], verbs: set[str]) -> str:
     if all(term.isdigit() for term, _ in rows):
         return table(("exit code", "meaning"), ((term, inline(text)) for term, text in rows))
     if all(term in verbs for term, _ in rows):
-        return table(("verb", "what it does"), ((f"[`{term}`](#{term})", inline(text)) for term, text in rows))
+        return table(("verb", "what it does"), ((f"`{term}`", inline(text)) for term, text in rows))
     if all(term.startswith("~/") for term, _ in rows):
         return table(("file", "line"), ((f"`{term}`", f"`{text}`") for term, text in rows))
     return table(("argument", "meaning"), ((f"`{term}`", inline(text)) for term, text in rows))
@@ -46,36 +51,45 @@ def prose(text: str, verbs: set[str]) -> Iterator[str]:
                 yield paragraph(inline(words))
 
 
+def tables(text: str) -> Iterator[str]:
+    """The tables of a help text, each with the sentence that introduces it."""
+    parts = list(prose(text, set()))
+    for before, part in itertools.pairwise(["", *parts]):
+        if part.startswith("|"):
+            if before.endswith(":"):
+                yield paragraph(re.split(r"(?<=\.)\s+(?=[A-Z])", before)[-1])
+            yield part
+
+
 def index(overview: str) -> Iterator[str]:
-    rows = []
-    for group, lines in re.findall(r"^(\w[^(\n]*?)(?: \(.*\))?:\n((?:  farshore .*\n)+)", overview, flags=re.M):
-        for number, (name, summary) in enumerate(re.findall(r"  (farshore(?: [a-z]+)?)  +(.*)", lines)):
-            rows.append((group if number == 0 else "", f"[`{name}`](#{name.replace(' ', '-')})", inline(summary)))
-    yield table(("when", "command", "what it does"), rows)
+    groups = re.findall(r"^(\w[^(\n]*?)(?: \(.*\))?:\n((?:  farshore .*\n)+)", overview, flags=re.M)
+    yield table(("when", "commands"), ((group, ", ".join(f"[`{name.split()[-1]}`](#{name.replace(' ', '-')})"
+                                                         for name in re.findall(r"  (farshore(?: [a-z]+)?)  ", lines)))
+                                       for group, lines in groups))
 
 
 def command(topic: Topic, texts: Help) -> Iterator[str]:
     """`run` repeats the verbs and options of `plan`, so its section has only what it adds."""
-    verbs = {verb.name for verb in texts.verbs}
     about, own = topic.about, topic.options
     if topic.name in ("plan", "run"):
-        about = "The [verbs](#verbs) have a section of their own.\n\n" + about.rstrip().rpartition("\n\n")[2]
+        about = about.rstrip().rpartition("\n\n")[2]  # without the list of verbs
     yield f"### farshore {topic.name}"
     yield topic.summary
     yield code(topic.usage + " [OPTIONS]", "text")
-    yield from prose(about, verbs)
+    yield from tables(about)
     if topic.name == "run":
         planned = next(other.options for other in texts.commands if other.name == "plan")
         lacking = ", ".join(f"`{option.name}`" for option in planned if option not in own)
         yield f"It takes the options of [`farshore plan`](#farshore-plan) except {lacking}, and also these:"
         own = [option for option in own if option not in planned]
     elif topic.name == "lab":
-        yield "These options apply without a subcommand:"
-    yield from options(own)
+        yield paragraph(f"Options without a subcommand, as for `lab up` and the console: {', '.join(map(spelled, own))}.")
+        own = []
+    yield from options(own, texts.console_options)
     for subcommand in texts.lab_subcommands if topic.name == "lab" else []:
         yield f"#### farshore lab {subcommand.name}"
         yield code(subcommand.usage, "text")
-        yield from prose(subcommand.about, verbs)
+        yield from tables(subcommand.about)
         yield from options(subcommand.options)
 
 
@@ -86,12 +100,6 @@ def verbs(texts: Help) -> Iterator[str]:
                     [exit codes of its own](formats.md#return-plan-json).""")
     listing = next(topic.about for topic in texts.commands if topic.name == "plan").rstrip().rpartition("\n\n")[0]
     yield from prose(listing, {verb.name for verb in texts.verbs})
-    for verb in texts.verbs:
-        yield f"### {verb.name}"
-        yield verb.summary
-        yield from prose(verb.about, set())
-        yield code(verb.example, "sh")
-        yield paragraph("Options: " + ", ".join(f"`{option.name}`" for option in verb.options) + ".")
 
 
 def blocks(texts: Help) -> Iterator[str]:

@@ -21,7 +21,9 @@ writes a first file for you."""
 LEGEND = """A *name* consists of letters, digits, `-`, `_` and `.`. A *stream pattern* is `ACCOUNT/STREAM`, where a final `*` matches any
 ending. A *duration* looks like `90s` or `5m`, and a *size* like `512MiB`; [other spellings](configuration.md#how-values-are-written) work
 too. A relative *path* starts at the file's folder. Keys of the same shape share one table: for example, every login has the keys of
-[`nats.view`](#natsview)."""
+[`nats.view`](#natsview). Keys that differ only in the ending `_file`, `_env` or `_command` share one row, and say [where a secret
+comes from](configuration.md#where-secrets-come-from)."""
+SECRET_SOURCE = re.compile(r"_(env|command)$")
 
 
 def mapping_name(schema: Schema) -> str | None:
@@ -63,13 +65,15 @@ def meaning_and_default(value: Schema, types: list[str]) -> tuple[str, str]:
 
 def keys(mapping: Schema) -> str:
     types = choices(mapping["properties"].get("type", {}))
-    rows = []
+    rows: dict[str, list[str]] = {}
     for key, value in mapping["properties"].items():
-        if key != "<<":
+        if (first := rows.get(SECRET_SOURCE.sub("_file", key))) is not None:
+            first[0] += f", `{key}`"
+        elif key != "<<":
             meaning, default = meaning_and_default(value, types)
             default = "**required**" if key in mapping.get("required", []) else inline(default)
-            rows.append((f"`{key}`", type_of(value), default, inline(meaning)))
-    return table(("key", "type", "default", "meaning"), rows)
+            rows[key] = [f"`{key}`", type_of(value), default, inline(meaning)]
+    return table(("key", "type", "default", "meaning"), rows.values())
 
 
 def blocks(schema: Schema) -> Iterator[str]:

@@ -68,12 +68,9 @@ def blocks() -> Iterator[str]:
     commands = {**dict(re.findall(rf"^    \{{{STRING}, {STRING}\}},", sources.read("src/replay/recorded_screen.c"), flags=re.M)),
                 **{action: text for action, text in helps.items() if action not in has_key}}
     yield table(("command", "what it does"), ((f"`:{name}`", inline(text)) for name, text in commands.items()))
-    for name in ("vim", "emacs"):
-        yield f"## The {name} keymap"
-        yield f"`--keymap {name}` adds these keys to the defaults, and replaces a default that has the same key."
-        yield table(("where", "key", "what it does"),
-                    ((title.lower(), keys, "nothing" if action == "none" else inline(helps[action]))
-                     for where, title in TABLES.items() for action, keys in bound(keymap(name), where).items()))
+    yield "## Other keymaps"
+    yield paragraph("""`--keymap vim` and `--keymap emacs` add the keys of [vim.keys](../../keymaps/vim.keys) or
+                    [emacs.keys](../../keymaps/emacs.keys) to the defaults, and replace a default that has the same key.""")
 
 
 def page() -> str:

@@ -68,10 +68,11 @@ def shown_by_manual():
     for heading, text in sections_of("commands.md", "#{2,4}").items():
         if heading.startswith("farshore") or heading == "Global options":
             command = heading if heading.startswith("farshore") else "farshore"
-            for flag, value in re.findall(r"^\| `(--[a-z-]+)( [A-Z])?", text, flags=re.M):
+            listed = re.findall(r"^\| `--[^|]*|^Options .*?\.$", text, flags=re.M | re.S)  # a table's first cell, or a sentence
+            for flag, value in re.findall(r"`(--[a-z-]+)( [A-Z])?", " ".join(listed)):
                 yield f"options {command}", flag + "=" * bool(value)
             yield f"options {command}", "--help"
-    yield from (("names verbs", verb) for verb in re.findall(r"^### (\w+)$", sections_of("commands.md", "##")["Verbs"], flags=re.M))
+    yield from (("names verbs", verb) for verb in re.findall(r"^\| `(\w+)`", sections_of("commands.md", "##")["Verbs"], flags=re.M))
     yield from config_keys(json.loads((REFERENCE.parent / "farshore.schema.json").read_text()))
     yield from (("names metrics", name) for name in re.findall(r"^\| `(farshore_\w+)`", (REFERENCE / "metrics.md").read_text(), flags=re.M))
     yield from metric_labels()

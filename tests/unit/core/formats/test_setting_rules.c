@@ -44,10 +44,27 @@ static const char *const demands[] = {[SETTING_ANY] = "may differ",
                                       [SETTING_COVERS] = "must have every entry",
                                       [SETTING_UNEXPIRED] = "must not have expired"};
 
-static void put_row(const struct setting_rule *rule, struct strbuf *out)
+static bool share_a_row(const struct setting_rule *a, const struct setting_rule *b)
 {
-    for (const char *const *field = rule->fields; *field != NULL; field++) {
-        STRBUF_PUT(out, field == rule->fields ? "| `" : ", `", *field, "`");
+    const unsigned shown = SETTING_IS_NOTE | SETTING_OF_LINK;
+    return a == b || (a->match == b->match && (a->traits & shown) == (b->traits & shown) &&
+                      strcmp(a->text, b->text) == 0 &&
+                      (a->check == NULL || strcmp(a->check, b->check) == 0) &&
+                      a->feature.kind == NULL && b->feature.kind == NULL);
+}
+
+/* Rules that read the same have one row, in the place of the first. */
+static void put_row(enum setting_source source, const struct setting_rule *rule, struct strbuf *out)
+{
+    bool is_first = true;
+    for (struct setting at = setting_first(source); at.field != NULL; setting_next(&at)) {
+        if (share_a_row(at.rule, rule)) {
+            if (is_first && at.rule != rule) {
+                return;
+            }
+            STRBUF_PUT(out, is_first ? "| `" : ", `", at.field, "`");
+            is_first = false;
+        }
     }
     STRBUF_PUT(out, " | ", demands[rule->match]);
     if (rule->check != NULL) {
@@ -81,7 +98,7 @@ static void the_page_of_settings_is_up_to_date(void **state)
                    "\n| field | the standby | why |\n|---|---|---|\n");
         for (struct setting at = setting_first(source); at.field != NULL; setting_next(&at)) {
             if (at.index == 0) {
-                put_row(at.rule, &text);
+                put_row(source, at.rule, &text);
             }
         }
     }
