@@ -7,6 +7,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/model/log_parts.h"
 #include "farshore/feeds/state_store.h"
 #include "farshore/session/session_state.h"
 #include "farshore/webhooks/tracker.h"
@@ -17,6 +18,12 @@ static void log_line(void *context, enum severity severity, const char *text)
 {
     const struct observer_webhooks *self = context;
     session_note(self->session, severity, "webhook", text);
+}
+
+static void log_sent(void *context, enum severity severity, const char *text)
+{
+    const struct observer_webhooks *self = context;
+    session_note(self->session, severity, LOG_NOTIFIED, text);
 }
 
 static void on_notice(void *context, const struct notice *notice)
@@ -41,6 +48,7 @@ static void report_deliveries(struct observer_webhooks *self)
 {
     char problem[OBSERVER_WARNING_BYTES];
     webhooks_report(self->webhooks, log_line, self);
+    webhooks_report_sent(self->webhooks, log_sent, self);
     webhooks_find_failing(self->webhooks, problem, sizeof(problem));
     state_store_report_webhook(session_store(self->session), problem);
 }

@@ -23,6 +23,7 @@
 #include "payload.h"
 
 #define JOIN_NS (2 * NS_PER_S) /* only a read from a hung file system takes this long */
+#define SENT_MOST 32           /* deliveries between two reports */
 #define LINE_BYTES (ERR_TEXT_BYTES + 256)
 
 struct sender {
@@ -30,8 +31,10 @@ struct sender {
     struct post_target target;
     pthread_t thread;
     struct outbox outbox;
-    char rejection[ERR_TEXT_BYTES]; /* the last one; later attempts replace the outbox's result */
-    struct outbox_status logged;    /* the caller's */
+    char rejection[ERR_TEXT_BYTES];   /* the last one; later attempts replace the outbox's result */
+    struct outbox_status logged;      /* the caller's */
+    char sent[SENT_MOST][LINE_BYTES]; /* a ring of the delivered notices, by their count */
+    uint64_t sent_logged;
 };
 
 struct webhooks {
@@ -42,6 +45,18 @@ struct webhooks {
     size_t count; /* of senders whose thread runs */
     struct sender senders[];
 };
+
+/* A notice that only closes what an earlier observer may have opened gets no line. */
+static void describe(const struct sender *sender, const struct notice *notice, char out[LINE_BYTES])
+{
+    out[0] = '\0';
+    if (!notice->is_quiet) {
+        (void)snprintf(out, LINE_BYTES, "%.64s (%s): %.200s", sender->target.webhook->name,
+                       notice->is_resolved ? "resolved"
+                                           : name_of(&config_webhook_severities, notice->severity),
+                       notice->summary);
+    }
+}
 
 static void *deliver(void *context)
 {
@@ -62,6 +77,10 @@ static void *deliver(void *context)
             post_notice(&sender->target, &notice, &result);
             int64_t now_ns = clock_mono_ns();
             pthread_mutex_lock(&webhooks->mutex);
+            if (result.outcome == POST_DELIVERED) {
+                describe(sender, &notice,
+                         sender->sent[sender->outbox.status.delivered % SENT_MOST]);
+            }
             outbox_record(&sender->outbox, &result, now_ns, hash_finish((uint64_t)now_ns));
             if (result.outcome == POST_REJECTED) {
                 text_copy(sender->rejection, sizeof(sender->rejection), result.text);
@@ -167,6 +186,26 @@ void webhooks_report(struct webhooks *webhooks, webhooks_log *log, void *context
 {
     for (size_t i = 0; i < webhooks->count; i++) {
         report_sender(&webhooks->senders[i], log, context);
+    }
+}
+
+void webhooks_report_sent(struct webhooks *webhooks, webhooks_log *log, void *context)
+{
+    for (struct sender *sender = webhooks->senders; sender < webhooks->senders + webhooks->count;
+         sender++) {
+        for (uint64_t delivered = status_of(sender).delivered; sender->sent_logged < delivered;
+             sender->sent_logged++) {
+            char line[LINE_BYTES];
+            pthread_mutex_lock(&webhooks->mutex);
+            bool is_lost = sender->outbox.status.delivered - sender->sent_logged > SENT_MOST;
+            text_copy(line, sizeof(line),
+                      is_lost ? sender->target.webhook->name
+                              : sender->sent[sender->sent_logged % SENT_MOST]);
+            pthread_mutex_unlock(&webhooks->mutex);
+            if (line[0] != '\0') {
+                log(context, SEV_INFO, line);
+            }
+        }
     }
 }
 

@@ -23,6 +23,9 @@ void webhooks_put(struct webhooks *webhooks, const struct notice *notice);
 /* Log each failure, recovery and drop since the last call. A failure that repeats is logged once. */
 void webhooks_report(struct webhooks *webhooks, webhooks_log *log, void *context);
 
+/* Log "NAME (SEVERITY): SUMMARY" for each delivery since the last call; in a burst, only NAME. */
+void webhooks_report_sent(struct webhooks *webhooks, webhooks_log *log, void *context);
+
 /* Write "NAME: ERROR" of a webhook that keeps failing, or "". */
 void webhooks_find_failing(struct webhooks *webhooks, char *out, size_t out_bytes);
 

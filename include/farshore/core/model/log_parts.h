@@ -13,6 +13,7 @@
 #define LOG_CONTINUED ": ... "
 #define LOG_MARK "mark"
 #define LOG_LAB_FAULT "lab fault "
+#define LOG_NOTIFIED "notified"
 #define LOG_RUN_DONE " is DONE"
 
 static inline bool log_is_mark(const char *line)
@@ -24,6 +25,11 @@ static inline bool log_is_mark(const char *line)
 static inline bool log_is_by_hand(const char *line)
 {
     return log_is_mark(line) || strncmp(line, LOG_LAB_FAULT, strlen(LOG_LAB_FAULT)) == 0;
+}
+
+static inline bool log_is_notification(const char *line)
+{
+    return strncmp(line, LOG_NOTIFIED ":", strlen(LOG_NOTIFIED ":")) == 0;
 }
 
 static inline bool log_is_run_done(const char *line)
