@@ -20,7 +20,7 @@ struct feed_env {
     struct event_sink sink;        /* where its events go */
     struct bus *bus;
     const struct model *model;
-    const char *host;
+    const char *host, *operator_name;
     int64_t interval_ns;
 };
 

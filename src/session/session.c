@@ -359,6 +359,7 @@ enum fs_status session_start(struct session *session, struct err *err)
                                      .bus = &session->bus,
                                      .model = session->model,
                                      .host = session->host,
+                                     .operator_name = session->operator_name,
                                      .interval_ns = interval_of(session)};
     for (size_t i = 0; i < FEEDS && status == ST_OK; i++) {
         status = feeds[i]->open(&session->env, &session->states[i], err);

@@ -144,6 +144,7 @@ static enum fs_status open_state(const struct feed_env *env, void **out, struct 
                                         .context = state,
                                         .model = env->options->is_observer ? env->model : NULL,
                                         .host = env->host,
+                                        .user = env->operator_name,
                                         .version = FARSHORE_VERSION,
                                         .is_view = is_view,
                                         .is_across_domains = config_is_across_domains(env->config),

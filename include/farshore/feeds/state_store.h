@@ -39,6 +39,7 @@ struct state_store_options {
     /* Set in an observer, to the model that the sink feeds; NULL to only read. */
     const struct model *model;
     const char *host, *version;
+    const char *user; /* signs the marks; may be NULL */
     /* The login is `view`: it reads through subjects that the servers map to direct gets. */
     bool is_view;
     bool has_kubernetes;    /* the clusters' workloads are read and written too */
@@ -62,7 +63,8 @@ bool state_store_awaits_heartbeat(const struct state_store *store);
  * workloads. Such a model looks complete, but is not. store may be NULL. */
 bool state_store_is_partly_read(const struct state_store *store);
 
-/* Every process passes its events: a run's end starts writes or reads, and an observer keeps verdicts. */
+/* Every process passes its events: a run's end starts writes or reads, a console's marks go to the
+ * observer, and an observer keeps verdicts. */
 void state_store_note(struct state_store *store, const struct event *event);
 
 /* What the bucket says about this observer. Across domains, it is active if any bucket accepts it. */

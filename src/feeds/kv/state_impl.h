@@ -40,6 +40,7 @@ enum state_key {
     STATE_VERDICTS,     /* the history */
     STATE_STANDBY,      /* the heartbeat of an observer that stands by */
     STATE_ACKNOWLEDGED, /* any process may write it, and all poll it */
+    STATE_MARKS,        /* consoles append to it, and observers poll it */
     STATE_KEYS,
 };
 
@@ -98,7 +99,7 @@ struct state_store {
     void (*ready)(void *context);
     void *context;
     const struct model *model; /* NULL: a reader */
-    char host[STATE_WRITER_BYTES], version[64];
+    char host[STATE_WRITER_BYTES], user[STATE_WRITER_BYTES], version[64];
     int64_t started_ns; /* UTC */
     bool is_view;       /* it reads through the subject mapping */
     bool has_kubernetes;
@@ -165,9 +166,16 @@ struct state_store {
     char check_problem[OBSERVER_WARNING_BYTES];
     char failing_webhook[OBSERVER_WARNING_BYTES]; /* "" none */
 
+    struct {
+        struct strbuf unsent; /* a console's lines of EVT_MARK */
+        struct strbuf taken;  /* the value that an observer read last */
+        int64_t due_ns;
+    } marks;
+
     pthread_mutex_t mutex; /* shared, from here on */
     struct state_heartbeat word;
     char *history_read; /* lines of STATE_VERDICTS, owned; NULL none */
+    char *marks_read;   /* the same of STATE_MARKS */
 };
 
 /* ---- state_request.c ---- */
@@ -188,6 +196,16 @@ void state_note(struct state_store *store, enum severity severity, const char *t
 /* ---- state_store.c ---- */
 
 void state_answered(struct state_store *store, const struct state_answer *answer);
+
+/* Put the first of `parts` as this process's. Not for an observer, whose rounds use `parts`. */
+bool state_put_parts(struct state_store *store, enum state_key key, int64_t expected);
+
+/* ---- state_marks.c ---- */
+
+/* Queue an EVT_MARK of this process for the observer. */
+void state_marks_note(struct state_store *store, const struct event *event);
+void state_marks_tick(struct state_store *store, int64_t now_ns);
+void state_marks_answered(struct state_store *store, const struct state_answer *answer);
 
 /* ---- state_read.c ---- */
 

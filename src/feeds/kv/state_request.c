@@ -41,11 +41,17 @@
 static const char *state_key_name(enum state_key key)
 {
     static const char *const names[STATE_KEYS] = {
-        [STATE_OBSERVER] = "observer",         [STATE_STREAMS] = "streams",
-        [STATE_CONSUMERS] = "consumers",       [STATE_SERVERS] = "servers",
-        [STATE_VERDICTS] = "verdicts",         [STATE_STANDBY] = "standby",
-        [STATE_KUBERNETES] = "kubernetes",     [STATE_APPLICATIONS] = "applications",
-        [STATE_ACKNOWLEDGED] = "acknowledged", [STATE_POSITIONS] = "positions",
+        [STATE_OBSERVER] = "observer",
+        [STATE_STREAMS] = "streams",
+        [STATE_CONSUMERS] = "consumers",
+        [STATE_SERVERS] = "servers",
+        [STATE_VERDICTS] = "verdicts",
+        [STATE_STANDBY] = "standby",
+        [STATE_KUBERNETES] = "kubernetes",
+        [STATE_APPLICATIONS] = "applications",
+        [STATE_ACKNOWLEDGED] = "acknowledged",
+        [STATE_POSITIONS] = "positions",
+        [STATE_MARKS] = "marks",
     };
     return names[key];
 }
@@ -148,12 +154,12 @@ static int64_t heartbeat_age(struct state_heartbeat *word, uint64_t seq, int64_t
     return word->age_ns + (now_ns - word->seen_ns);
 }
 
-static void save_history(struct state_store *store, const char *body, size_t length)
+static void save_lines(struct state_store *store, char **slot, const char *body, size_t length)
 {
     char *copy = strndup(body, length);
     pthread_mutex_lock(&store->mutex);
-    free(store->history_read);
-    store->history_read = copy;
+    free(*slot);
+    *slot = copy;
     pthread_mutex_unlock(&store->mutex);
 }
 
@@ -260,7 +266,9 @@ static void read_value(struct state_store *store, const struct nats_message *mes
     answer->started_ns = head.started_ns;
     answer->is_ours = head.started_ns == store->started_ns && strcmp(head.writer, store->host) == 0;
     if (answer->request.key == STATE_VERDICTS) {
-        save_history(store, body, length);
+        save_lines(store, &store->history_read, body, length);
+    } else if (answer->request.key == STATE_MARKS) {
+        save_lines(store, &store->marks_read, body, length);
     } else if (answer->request.key != STATE_STANDBY &&
                state_read_body(body, length, passed_ns, &own, NULL) != ST_OK) {
         answer->result = STATE_FAILED;

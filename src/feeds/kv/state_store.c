@@ -45,6 +45,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
         nats_client_expire_all(store->route.client);
     }
     state_read_tick(store, now_ns);
+    state_marks_tick(store, now_ns);
     if (store->model != NULL) {
         state_write_watch(store, now_ns);
     }
@@ -57,7 +58,9 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
 
 void state_answered(struct state_store *store, const struct state_answer *answer)
 {
-    if (answer->request.key == STATE_ACKNOWLEDGED && answer->request.is_put) {
+    if (answer->request.key == STATE_MARKS) {
+        state_marks_answered(store, answer);
+    } else if (answer->request.key == STATE_ACKNOWLEDGED && answer->request.is_put) {
         store->acknowledgement = answer->result == STATE_DONE      ? ST_OK
                                  : store->is_put_denied            ? ST_REFUSED
                                  : answer->result == STATE_SILENCE ? ST_TIMEOUT
@@ -88,12 +91,15 @@ enum fs_status state_store_open(struct state_store **out, const struct state_sto
     store->has_kubernetes = options->has_kubernetes;
     store->is_across_domains = options->is_across_domains;
     text_copy(store->host, sizeof(store->host), options->host);
+    text_copy(store->user, sizeof(store->user), options->user != NULL ? options->user : "?");
     text_copy(store->version, sizeof(store->version), options->version);
     store->started_ns = clock_wall_ns();
     store->opened_ns = clock_mono_ns();
     store->away_ns = store->acknowledged_ns = store->opened_ns;
     store->limit = LIMIT_BYTES;
     strbuf_init(&store->history, alloc_heap());
+    strbuf_init(&store->marks.unsent, alloc_heap());
+    strbuf_init(&store->marks.taken, alloc_heap());
     if (pthread_mutex_init(&store->mutex, NULL) != 0 || state_open_route(store, err) != ST_OK) {
         free(store);
         return err_set(err, ST_NO_MEMORY, "state bucket: no memory");
@@ -164,6 +170,9 @@ static void note_event(struct state_store *store, const struct event *event)
     if (event->type == EVT_VERDICT && event->u.verdict.after > VERDICT_DEGRADED &&
         event->u.verdict.before != VERDICT_UNKNOWN) {
         store->needs_positions = store->model == NULL && !store->is_view;
+    }
+    if (event->type == EVT_MARK) {
+        state_marks_note(store, event);
     }
     if (store->model == NULL || event->type != EVT_VERDICT) {
         return;
@@ -245,22 +254,27 @@ void state_store_report_webhook(struct state_store *store, const char *problem)
     }
 }
 
-void state_store_acknowledge(struct state_store *store, const char *by, int64_t until_ns)
+bool state_put_parts(struct state_store *store, enum state_key key, int64_t expected)
 {
     struct state_head head = {
         .format = STATE_FORMAT, .at_ns = clock_wall_ns(), .started_ns = store->started_ns};
-    const struct event event = {
-        .type = EVT_ACKNOWLEDGED, .at_ns = head.at_ns, .u.acknowledged = {by, until_ns}};
     struct strbuf text;
     text_copy(head.writer, sizeof(head.writer), store->host);
     strbuf_init(&text, alloc_heap());
+    state_parts_print(&store->parts, 0, &head, &text);
+    bool is_sent = !text.has_failed && state_put(store, key, 1, text.text, expected);
+    strbuf_destroy(&text);
+    return is_sent;
+}
+
+void state_store_acknowledge(struct state_store *store, const char *by, int64_t until_ns)
+{
+    const struct event event = {
+        .type = EVT_ACKNOWLEDGED, .at_ns = clock_wall_ns(), .u.acknowledged = {by, until_ns}};
     state_parts_begin(&store->parts, store->limit);
     struct event_sink sink = state_parts_sink(&store->parts);
     sink.put(sink.context, &event);
-    state_parts_print(&store->parts, 0, &head, &text);
-    bool is_sent = !text.has_failed && state_put(store, STATE_ACKNOWLEDGED, 1, text.text, -1);
-    store->acknowledgement = is_sent ? ST_AGAIN : ST_IO;
-    strbuf_destroy(&text);
+    store->acknowledgement = state_put_parts(store, STATE_ACKNOWLEDGED, -1) ? ST_AGAIN : ST_IO;
 }
 
 enum fs_status state_store_acknowledgement(const struct state_store *store)
@@ -287,7 +301,10 @@ enum fs_status state_store_close(struct state_store *store, int wait_ms)
         status = status == ST_OK ? own : status;
         state_parts_end(&store->parts);
         strbuf_destroy(&store->history);
+        strbuf_destroy(&store->marks.unsent);
+        strbuf_destroy(&store->marks.taken);
         free(store->history_read);
+        free(store->marks_read);
         pthread_mutex_destroy(&store->mutex);
         free(store);
         store = next;

@@ -162,6 +162,7 @@ static void encode_key(struct state_store *store, enum state_key key)
         sink.put(sink.context, &heartbeat);
         break;
     case STATE_ACKNOWLEDGED:
+    case STATE_MARKS:
     case STATE_KEYS:
         break;
     }
