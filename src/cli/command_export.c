@@ -14,7 +14,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/moment.h"
 #include "farshore/base/number.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/report/export.h"
+#include "farshore/report/incident_list.h"
 #include "output.h"
 
 #define EXIT_LOST 1
@@ -25,7 +27,7 @@
 /* ---- options ---- */
 
 struct export_args {
-    const char *format, *from, *to, *output, *size, *idle;
+    const char *format, *incident, *from, *to, *output, *size, *idle;
     int64_t every_ns;
     struct option_number cast_version;
 };
@@ -34,6 +36,8 @@ struct export_args {
 
 static const struct option_spec own_table[] = {
     {"--format", "NAME", "required: markdown, json, csv or asciicast", OWN(format)},
+    {"--incident", "START", "the incident with this start in `farshore incidents`, or `last`",
+     OWN(incident)},
     {"--from", "T",
      "start at 03:12, 2026-11-23T03:12:44Z, +5m after the start or -5m before the end", OWN(from)},
     {"--to", "T", "end at this time, in the same forms", OWN(to)},
@@ -110,6 +114,9 @@ static int fill_job(const struct options *options, struct export_job *job)
     const char *term = getenv("TERM");
     job->has_progress =
         isatty(STDERR_FILENO) == 1 && term != NULL && term[0] != '\0' && strcmp(term, "dumb") != 0;
+    if (args->incident != NULL && (args->from != NULL || args->to != NULL)) {
+        return usage_error("use --incident, or --from and --to, not both");
+    }
     if (job->cast_version != 2 && job->cast_version != 3) {
         return usage_error("--cast-version needs 2 or 3");
     }
@@ -158,8 +165,16 @@ static int find_time(struct player *player, const char *option, const char *text
     return 0;
 }
 
-static int find_span(const struct export_args *args, struct export_job *job)
+/* A summary reads the whole file even for one incident, because its failback may be hours later. */
+static int find_span(const struct export_args *args, const struct listed_incident *incident,
+                     struct export_job *job)
 {
+    job->incident_at_ns = incident->start_ns;
+    if (args->incident != NULL && job->format->print == NULL) {
+        job->from_ns = player_mono_of(job->player, incident->start_ns - REVIEW_LEAD_NS);
+        job->to_ns = player_mono_of(job->player, wide_add(incident->end_ns, REVIEW_LEAD_NS));
+        return 0;
+    }
     job->from_ns = player_first(job->player).mono_ns;
     job->to_ns = player_last(job->player).mono_ns;
     int code = find_time(job->player, "--from", args->from, &job->from_ns);
@@ -223,14 +238,15 @@ static int verify(const char *path, struct export_job *job, struct recording_rep
     return 0;
 }
 
-static int export_file(const struct options *options, const char *path, struct export_job *job)
+static int export_file(const struct options *options, const struct listed_incident *source,
+                       struct export_job *job)
 {
     struct recording_report *report = NULL;
     struct output output = {.is_open = false};
-    int code = find_span(options->own, job);
+    int code = find_span(options->own, source, job);
     code = code == 0 ? open_output(options, &output, &job->out) : code;
     if (code == 0) {
-        code = verify(path, job, &report);
+        code = verify(source->path, job, &report);
         code = code == 0 ? run(job) : code;
         int closed = output_close(&output, job->out, code == 0 || code == EXIT_LOST);
         code = closed != 0 ? closed : code;
@@ -239,8 +255,11 @@ static int export_file(const struct options *options, const char *path, struct e
     return code;
 }
 
-static int open_and_export(const struct options *options, const char *path, struct export_job *job)
+/* Without --incident, `source` has only its path. */
+static int open_and_export(const struct options *options, const struct listed_incident *source,
+                           struct export_job *job)
 {
+    const char *path = source->path;
     struct err err = {.status = ST_OK};
     job->file = path_name(path);
     if (player_open(path, &job->player, &err) != ST_OK) {
@@ -251,7 +270,7 @@ static int open_and_export(const struct options *options, const char *path, stru
         fprintf(stderr, "farshore: exporting without the recording's marks: %s\n", err.text);
     }
     job->marks = marks;
-    int code = export_file(options, path, job);
+    int code = export_file(options, source, job);
     marks_close(marks);
     player_close(job->player);
     return code;
@@ -259,7 +278,8 @@ static int open_and_export(const struct options *options, const char *path, stru
 
 static int run_export(const struct options *options)
 {
-    char path[4096];
+    const struct export_args *args = options->own;
+    struct listed_incident source = {0};
     struct export_job job = {.out = NULL};
     const char *named = options->operand_count > 0 ? options->operands[0] : NULL;
     if (options->operand_count > 1) {
@@ -271,14 +291,16 @@ static int run_export(const struct options *options)
         return code;
     }
     bool is_newest = false;
-    code = recording_choose(options, named, path, sizeof(path), &is_newest);
+    code = args->incident != NULL
+               ? incident_choose(options, args->incident, &source)
+               : recording_choose(options, named, source.path, sizeof(source.path), &is_newest);
     if (code != 0) {
         return code == 1 ? EXIT_NO_RECORDING : code; /* 1 means that no recording exists */
     }
     if (is_newest) {
-        fprintf(stderr, "farshore: the newest recording is %s\n", path);
+        fprintf(stderr, "farshore: the newest recording is %s\n", source.path);
     }
-    return open_and_export(options, path, &job);
+    return open_and_export(options, &source, &job);
 }
 
 const struct command cmd_export = {
@@ -295,7 +317,7 @@ const struct command cmd_export = {
                "or an observer's to a wallboard's or a run's of the same time. Exit codes:\n"
                "  0  the export was written; a truncated last frame does not count as damage\n"
                "  1  it was written, but events are missing or the hash chain is broken\n"
-               "  3  the file is not a recording, or cannot be read\n",
+               "  3  the file is not a recording, cannot be read, or lacks the incident\n",
     .options = {&force_options, &own_options},
     .run = run_export,
 };

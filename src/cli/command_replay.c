@@ -7,16 +7,22 @@
 
 #include "commands.h"
 #include "farshore/base/array.h"
+#include "farshore/base/duration.h"
 #include "farshore/console/replay_console.h"
+#include "farshore/report/incident_list.h"
+
+#define LEAD_NS (5 * NS_PER_S) /* a replay of an incident begins so long before it */
 
 struct replay_args {
-    const char *at, *speed;
+    const char *incident, *at, *speed;
     bool follow;
 };
 
 #define OWN(member) OPTION_IN(struct replay_args, member)
 
 static const struct option_spec own_table[] = {
+    {"--incident", "START", "the incident with this start in `farshore incidents`, or `last`",
+     OWN(incident)},
     {"--at", "TIME",
      "start at 03:12, 03:12:44, an ISO time, +5m after the start or -5m before the end", OWN(at)},
     {"--speed", "N", "the playback speed, from 0.25 to 64 (default: 1)", OWN(speed)},
@@ -49,7 +55,9 @@ static int speed_of(const char *text)
 static int run_replay(const struct options *options)
 {
     const struct replay_args *args = options->own;
-    char path[4096];
+    struct listed_incident source = {0};
+    char start[DURATION_TEXT_BYTES];
+    char *path = source.path;
     const char *named = options->operand_count > 0 ? options->operands[0] : NULL;
     struct replay_options replay = {
         .options = options, .path = path, .at = args->at, .is_followed = args->follow};
@@ -67,9 +75,15 @@ static int run_replay(const struct options *options)
     if (check_assets(options) != 0) {
         return EXIT_USAGE;
     }
-    int code = recording_choose(options, named, path, sizeof(path), &replay.is_newest);
+    int code = args->incident != NULL
+                   ? incident_choose(options, args->incident, &source)
+                   : recording_choose(options, named, path, sizeof(source.path), &replay.is_newest);
     if (code != 0) {
         return code;
+    }
+    if (args->at == NULL && source.start_ns - LEAD_NS - NS_PER_S > source.recording_start_ns) {
+        (void)time_print_iso(start, source.start_ns - LEAD_NS);
+        replay.at = start;
     }
     bool has_screen = isatty(STDOUT_FILENO) && isatty(STDIN_FILENO);
     if (replay.is_newest && (options->plain || !has_screen)) {

@@ -36,6 +36,7 @@
     COMMAND(cmd_notify) \
     COMMAND(cmd_gate) \
     COMMAND(cmd_keep) \
+    COMMAND(cmd_incidents) \
     COMMAND(cmd_replay) \
     COMMAND(cmd_export) \
     COMMAND(cmd_verify) \
@@ -64,7 +65,7 @@ static const struct {
     {&cmd_lab, "Try it, and rehearse"},
     {&cmd_config, "Prepare a deployment (docs/start/setup.md)"},
     {&cmd_observe, "Keep watch"},
-    {&cmd_replay, "After an incident"},
+    {&cmd_incidents, "After an incident"},
     {&cmd_keymap, "Settings and help"},
 };
 

@@ -166,6 +166,17 @@ int check_recording(const struct options *options);
 int recording_choose(const struct options *options, const char *named, char *path,
                      size_t path_bytes, bool *is_newest);
 
+/* The folder that `named` is, or without it that of the recordings; "" if it is a file. Returns the exit code. */
+int recording_choose_folder(const struct options *options, const char *named, char *folder,
+                            size_t folder_bytes);
+
+/* ---- command_incidents.c ---- */
+
+struct listed_incident;
+
+/* The incident that --incident names, among the recordings that the operand names. Returns the exit code. */
+int incident_choose(const struct options *options, const char *which, struct listed_incident *out);
+
 /* ---- command_assets.c ---- */
 
 /*

@@ -87,25 +87,32 @@ static bool find_fuller(const char *folder, const char *newest, char *out, size_
     return false;
 }
 
+int recording_choose_folder(const struct options *options, const char *named, char *folder,
+                            size_t folder_bytes)
+{
+    struct stat info;
+    int code = 0;
+    if (named != NULL) {
+        text_copy(folder, folder_bytes,
+                  stat(named, &info) == 0 && S_ISDIR(info.st_mode) ? named : "");
+    } else if (!find_folder(options, folder, folder_bytes, &code) && code == 0) {
+        code = usage_error("cannot find the recordings, because neither "
+                           "$XDG_STATE_HOME nor $HOME is set: pass a FILE");
+    }
+    return code;
+}
+
 int recording_choose(const struct options *options, const char *named, char *path,
                      size_t path_bytes, bool *is_newest)
 {
     char fuller[4096];
     char folder[4096];
-    struct stat info;
     struct err err = {.status = ST_OK};
-    int code = 0;
+    int code = recording_choose_folder(options, named, folder, sizeof(folder));
     *is_newest = false;
-    if (named != NULL && (stat(named, &info) != 0 || !S_ISDIR(info.st_mode))) {
+    if (code == 0 && folder[0] == '\0') {
         int length = snprintf(path, path_bytes, "%s", named);
         return (size_t)length < path_bytes ? 0 : usage_error("the path is too long");
-    }
-    if (named != NULL) {
-        (void)snprintf(folder, sizeof(folder), "%s", named);
-    } else if (!find_folder(options, folder, sizeof(folder), &code)) {
-        return code != 0 ? code
-                         : usage_error("cannot find the recordings, because neither "
-                                       "$XDG_STATE_HOME nor $HOME is set: pass a FILE");
     }
     if (code == 0 && recording_newest(folder, NULL, path, path_bytes, &err) != ST_OK) {
         code = command_fail(1, "%s", err.text);

@@ -1,9 +1,9 @@
 /*
- * replay_outages.c - group the verdict changes of a recording's index into incidents.
+ * replay_outages.c - group the verdicts and harms of a recording's index into incidents.
  *
  * Why:   one outage changes a verdict several times, and is still one incident.
- * Rules: those of an export: an incident begins with a verdict other than OK and UNKNOWN, and ends when all
- *        regions have been OK for INCIDENT_CALM_NS, or for INCIDENT_APART_NS before the next one.
+ * Rules: those of an export: an incident begins with a verdict other than OK and UNKNOWN or with a harm, and ends when all
+ *        has been well for INCIDENT_CALM_NS, or for INCIDENT_APART_NS before the next one.
  *        One that is only a run's intended effects is not counted.
  * See:   docs/reference/formats.md "Incidents"; src/report/incident/review.c
  */
@@ -14,9 +14,10 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/incident.h"
 #include "farshore/core/util/json_decode.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/replay/replay_strip.h"
 
-#define REGIONS 16
+#define REGIONS 17 /* the last for the harms */
 
 struct grouping {
     char unhealthy[REGIONS][REPLAY_REGION_BYTES];
@@ -62,6 +63,23 @@ static void take_verdict(struct grouping *grouping, const char *region, enum ver
     }
 }
 
+/* Harms count as a region without a name, which is unhealthy while applications fail. */
+static void take_harm(struct grouping *grouping, const char *kind)
+{
+    int64_t calm_ns = grouping->calm_ns;
+    bool is_recovery = strcmp(kind, INCIDENT_RECOVERY) == 0;
+
+    if (!is_recovery) {
+        take_verdict(grouping, "", VERDICT_DOWN, false);
+    }
+    if (strcmp(kind, INCIDENT_FAILURE) != 0) {
+        take_verdict(grouping, "", VERDICT_OK, false);
+    }
+    if (is_recovery && grouping->calm_ns != calm_ns) {
+        grouping->calm_ns = wide_later(calm_ns, wide_add(grouping->now_ns, -INCIDENT_APART_NS));
+    }
+}
+
 static void read_verdict(struct json_reader *in, void *target)
 {
     char region[REPLAY_REGION_BYTES];
@@ -92,6 +110,8 @@ struct replay_outages replay_count_outages(const struct recording *recording,
                 take_verdict(&grouping, region, before,
                              false); /* the file may begin in mid-outage */
                 take_verdict(&grouping, region, after, replay_blips_has(blips, entry->seq));
+            } else if (incident_is_harm(entry->kind)) {
+                take_harm(&grouping, entry->kind);
             }
             if (entry->seq == seq && grouping.is_current && is_open(&grouping, INCIDENT_CALM_NS)) {
                 current = grouping.incidents;

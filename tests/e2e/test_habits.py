@@ -65,6 +65,7 @@ class Output(Nowhere):
             "gate": (["export", "--store", str(folder / "none")], b""), "notify": (["test"], b""),
             "keep": ([RUN], b""), "lab": (["status", "--dir", str(folder / "lab")], b""),
             "drill": (["region-loss", "--server", str(folder / "none")], b""), "replay": ([RECORDING], b"rg1"),
+            "incidents": ([RECORDING], b"rg1"),
             "verify": ([RECORDING], b""), "export": ([RECORDING, "--format", "csv"], b""), "config": (["check"], b""),
             "keymap": (["check"], b""), "theme": (["list"], b""), "completion": (["bash"], b""), "help": ([], b"")}
         self.assertEqual(set(commands), {"", *re.findall(r"^  farshore ([a-z]+)", run("help").stdout, flags=re.MULTILINE)})

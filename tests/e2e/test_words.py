@@ -41,8 +41,8 @@ class Words(unittest.TestCase):
         """The man pages, the schema and the reference of commands, keys and metrics are what scripts/man.py would write."""
         commands = re.findall(r"^  farshore ([a-z]+)", run("help").stdout, flags=re.M)
         self.assertEqual(commands, ["status", "plan", "run", "approve", "acknowledge", "lab", "drill", "config", "setup", "check",
-                                    "orphans", "requeue", "observe", "wall", "notify", "gate", "keep", "replay", "export", "verify",
-                                    "keymap", "theme", "completion", "help"])
+                                    "orphans", "requeue", "observe", "wall", "notify", "gate", "keep", "incidents", "replay", "export",
+                                    "verify", "keymap", "theme", "completion", "help"])
         for command in commands:
             self.assertEqual(run(command, "--help").stdout, run("help", command).stdout)
         done = subprocess.run([os.path.join(SOURCE, "scripts", "man.py"), PROGRAM, "--check"], capture_output=True, text=True,

@@ -23,6 +23,7 @@ struct export_source {
     const char *file;                      /* base name */
     uint64_t lost;                         /* events of the time range missing from the file */
     const struct recording_report *report; /* of the whole file */
+    void *context;                         /* the job's */
 };
 
 struct export_job;
@@ -53,13 +54,15 @@ struct export_job {
     const struct marks *marks;             /* from the marks file; may be NULL */
     size_t next_mark;                      /* initially 0 */
     int64_t from_ns, to_ns;                /* monotonic times of the recording */
-    int64_t every_ns;                      /* between two samples of a series */
-    int64_t idle_ns;                       /* cast: longest idle period; 0 for no limit */
-    int cols, rows;                        /* cast: 0 for the recorded size */
-    int cast_version;                      /* 2 or 3 */
-    const char *theme;                     /* cast: NULL for the recorded theme */
-    bool is_mono;                          /* cast: no colour */
-    bool has_progress;                     /* print progress on standard error */
+    int64_t incident_at_ns; /* summary formats: the start of the one to print, UTC; 0 none */
+    void *context;          /* for the format */
+    int64_t every_ns;       /* between two samples of a series */
+    int64_t idle_ns;        /* cast: longest idle period; 0 for no limit */
+    int cols, rows;         /* cast: 0 for the recorded size */
+    int cast_version;       /* 2 or 3 */
+    const char *theme;      /* cast: NULL for the recorded theme */
+    bool is_mono;           /* cast: no colour */
+    bool has_progress;      /* print progress on standard error */
     FILE *out;
     struct strbuf text; /* output not yet written to `out` */
     int64_t look_ns;    /* internal: when to next try skipping ahead */

@@ -2,8 +2,9 @@
  * review.h - the facts of a time range of a recording, shared by all summary formats.
  *
  * Call review_begin(), review_take() after each event is applied, and review_end(). An incident
- * begins when a region's verdict becomes unhealthy and ends when all regions have been healthy for
- * INCIDENT_CALM_NS, or for INCIDENT_APART_NS before the next one. Memory is bounded: rows beyond the limits are only counted, in `more`.
+ * begins with an unhealthy verdict or a lasting problem. It ends when all regions have been healthy, and no
+ * application has failed, for INCIDENT_CALM_NS, or for INCIDENT_APART_NS before the next one.
+ * Memory is bounded: rows beyond the limits are only counted, in `more`.
  *
  * Owner: the caller, who frees the review with review_destroy().
  * Source: docs/reference/formats.md "Exports"
@@ -25,6 +26,7 @@
 #define REVIEW_LEAD_NS (2 * NS_PER_MINUTE) /* of log kept from before an incident */
 #define REVIEW_REGIONS 16
 #define REVIEW_INCIDENTS 64
+#define REVIEW_TITLE_BYTES 256
 
 /* A line of the log, or what the operator did. */
 struct review_line {
@@ -75,6 +77,15 @@ struct review_outage {
     struct instant from, to;
     int64_t out_ns;       /* total time unavailable */
     char *before, *after; /* streams that accepted the writes; NULL for a probe */
+    char *error;          /* the server's last reply to a failed write; NULL none */
+};
+
+/* A problem that did lasting harm, as in evt_harm. */
+struct review_problem {
+    char *kind, *subject, *text, *cause, *hurts;
+    struct instant start, found, end; /* `end` is unset while it lasts */
+    bool is_failing;
+    enum tri moving_helps;
 };
 
 /* One region's history during an incident. */
@@ -95,6 +106,7 @@ enum fault_basis {
     FAULT_INJECTED, /* reported by the lab */
     FAULT_SILENCE,  /* the last sign of life */
     FAULT_BEFORE,   /* the outage began before the recording */
+    FAULT_HARM,     /* the start of a lasting problem */
     FAULT_UNHEALTHY /* the first unhealthy verdict */
 };
 
@@ -113,8 +125,12 @@ struct review_incident {
     enum blip blip;            /* the least of its verdicts'; people count it only with BLIP_NONE */
     struct review_region regions[REVIEW_REGIONS];
     size_t region_count;
-    size_t main;          /* index of the worst affected region */
-    struct instant fault; /* what all offsets count from */
+    size_t main;         /* index of the worst affected region; its name is NULL if there is none */
+    struct instant well; /* since when its regions are healthy again */
+    struct review_problem *problems;
+    struct tally problem_tally;
+    const struct review_problem *lead; /* set by review_end(); NULL if it is about a region */
+    struct instant fault;              /* what all offsets count from */
     enum fault_basis basis;
     struct instant fenced, promoted, flipped;
     struct instant losses_at;
@@ -141,8 +157,9 @@ struct review {
     struct instant refolded;                 /* when the lines' is_intended was last read again */
     uint64_t events;
     struct review_incident *incidents;
-    struct review_line *marks; /* of the whole span */
-    struct review_line *calm;  /* the newest lines outside of incidents */
+    const struct review_incident *chosen; /* the only one to print; NULL none */
+    struct review_line *marks;            /* of the whole span */
+    struct review_line *calm;             /* the newest lines outside of incidents */
     struct tally incident_tally, mark_tally, calm_tally;
     struct review_action *actions; /* of the whole span */
     struct tally action_tally;
@@ -174,7 +191,13 @@ void review_destroy(struct review *review);
 /* The incidents that are more than a run's intended effects, including those beyond the limit. */
 size_t review_count_incidents(const struct review *review);
 
-/* The worst incident: by a failover, then by verdict, then by length. NULL if there is none. */
+/* Choose the incident whose fault is nearest to this time, in UTC. Call it after review_end(). */
+void review_choose(struct review *review, int64_t at_ns);
+
+/* "region east DOWN", or the text of its leading problem. */
+void review_print_title(const struct review_incident *incident, char out[REVIEW_TITLE_BYTES]);
+
+/* The chosen incident, or else the worst: by a failover, then by harm, then by length. NULL if there is none. */
 const struct review_incident *review_worst(const struct review *review);
 
 #endif

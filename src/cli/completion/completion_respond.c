@@ -206,6 +206,7 @@ static const struct value_source value_sources[] = {
     {"--cast-version", .words = {"2", "3"}},
     {"--context", .offer = offer_contexts, .paths = "files"},
     {"--format", .offer = offer_formats},
+    {"--incident", .words = {"last"}},
     {"--keymap", .offer = offer_keymaps, .paths = "files"},
     {"--recipe", .offer = offer_recipes},
     {"--theme", .offer = offer_themes, .paths = "files"},

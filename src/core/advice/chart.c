@@ -377,5 +377,10 @@ void chart_take(struct chart *chart, const struct model *model, const struct eve
     if (event->type == EVT_FAULT && event->u.fault.is_ok && event->u.fault.words != NULL) {
         add_note(chart, model, CHAPTER_LAB_FAULT, 0, TEXT_PARTS(event->u.fault.words));
     }
+    if (event->type == EVT_HARM && !event->u.harm.is_over && event->u.harm.kind != NULL) {
+        add_note(chart, model, CHAPTER_TROUBLE,
+                 wide_clamp(event->u.harm.age_ns, 0, chart->taken_ns - chart->begun_ns),
+                 TEXT_PARTS(event->u.harm.kind));
+    }
     take_stages(chart, model);
 }

@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/events/outage_record.h"
 #include "farshore/core/formats/outcome_counts.h"
+#include "farshore/core/problems/harms.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_applications.h"
 #include "farshore/core/views/view_kept.h"
@@ -29,6 +30,7 @@
 #define SAME_NS                                                                                    \
     (30 * NS_PER_S) /* by so much two processes may differ about the start of one outage */
 
+#define HARM_LEAD_NS (5 * NS_PER_S) /* a harm that began less before a death is part of that */
 #define JITTER_NS (100 * NS_PER_MS) /* between two conversions of one time of death to UTC */
 #define RECORDS_NS (3 * NS_PER_S)   /* by then the records that a run has changed are polled */
 
@@ -95,7 +97,7 @@ static void follow_death(const struct stage_ctx *ctx, uint32_t region)
 {
     struct incident_row *row = ctx->row;
     struct death_view death;
-    if (!view_death(ctx->model, region, &death)) {
+    if (row->is_from_harm || !view_death(ctx->model, region, &death)) {
         return;
     }
     int64_t at_ns = wide_count(wide_add(ctx->model->at_ns, -death.age_ns));
@@ -106,6 +108,14 @@ static void follow_death(const struct stage_ctx *ctx, uint32_t region)
             ? moved_at_ns == 0 || at_ns < moved_at_ns
             : is_other && death.host != NULL && at_ns < row->stages[STAGE_DETECTED].at_ns) {
         row->began_at_ns = at_ns;
+    }
+}
+
+static void begin_at_harm(struct incident_row *row, int64_t at_ns)
+{
+    if (at_ns > 0 && wide_minus(wide_count(row->began_at_ns), at_ns) > HARM_LEAD_NS) {
+        row->began_at_ns = at_ns;
+        row->is_from_harm = true;
     }
 }
 
@@ -283,6 +293,7 @@ static void follow(struct model *model, const struct situation *now, uint32_t re
 
     row->seen_mono_ns = model->mono_ns;
     follow_death(&ctx, region);
+    begin_at_harm(row, harms_before_death(model, row->region, row->began_at_ns));
     follow_failover(&ctx);
     follow_applications(&ctx);
     follow_return(&ctx);
@@ -458,6 +469,11 @@ static void apply_past_incident(struct model *model, const struct event *any)
     struct incident_row *row = has_row    ? &model->incidents[0]
                                : is_young ? new_incident(model, event->region)
                                           : NULL;
+    /* A process that started between the first harm and the verdict knows only of the death. */
+    if (row != NULL && event->is_from_harm && text_equal(row->region, event->region) &&
+        wide_add(began_at_ns, event->after_ns[STAGE_DETECTED]) >= row->began_at_ns) {
+        begin_at_harm(row, began_at_ns);
+    }
     if (row == NULL || !is_same_outage(row, event->region, began_at_ns)) {
         return;
     }
@@ -470,6 +486,7 @@ static void apply_past_incident(struct model *model, const struct event *any)
         return; /* one of the two is a heartbeat behind */
     }
     row->began_at_ns = row->began_at_ns > 0 ? row->began_at_ns : began_at_ns;
+    row->is_from_harm = row->is_from_harm || event->is_from_harm;
     row->has_moved = row->has_moved || (is_young && event->has_moved);
     for (enum stage stage = 0; stage < STAGES; stage++) {
         int64_t after_ns = event->after_ns[stage];
@@ -501,6 +518,7 @@ static const struct event_field past_incident_fields[] = {
     I64("back_ns", past_incident.after_ns[STAGE_BACK], UNIT_NS),
     I64("reconciled_ns", past_incident.after_ns[STAGE_RECONCILED], UNIT_NS),
     I64("protected_ns", past_incident.after_ns[STAGE_PROTECTED], UNIT_NS),
+    BOOL("is_from_harm", past_incident.is_from_harm),
 };
 
 static const struct event_info events[] = {
@@ -546,6 +564,7 @@ static const struct state_field columns[] = {
     COLUMN_ADDED("has_demoted", has_demoted, STATE_BOOL),
     COLUMN_ADDED("failed_over_left_out", failover_left_out, STATE_I64),
     COLUMN_ADDED("protected_left_out", protection_left_out, STATE_I64),
+    COLUMN_ADDED("is_from_harm", is_from_harm, STATE_BOOL),
 };
 #undef ROW
 

@@ -82,6 +82,7 @@ bool incident_read(const struct model *model, struct incident_view *out)
         return false;
     }
     out->region = row->region;
+    out->is_from_harm = row->is_from_harm;
     out->is_over = row->ended.mono_ns != NEVER;
     out->elapsed_ns = incident_after_ns(row, out->is_over ? row->ended.at_ns : model->at_ns);
     out->stages[STAGE_FAILED_OVER].objective_ns = model->stream_rto_ns;

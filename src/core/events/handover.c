@@ -69,7 +69,8 @@ static void emit_incident(const struct model *model, const struct event_sink *ou
         .u.past_incident = {.region = row->region,
                             .elapsed_ns = incident_after_ns(row, model->at_ns),
                             .over_ns = model_age_or_none(model, row->ended.mono_ns),
-                            .has_moved = row->has_moved}};
+                            .has_moved = row->has_moved,
+                            .is_from_harm = row->is_from_harm}};
     for (enum stage stage = 0; stage < STAGES; stage++) {
         int64_t after_ns = incident_after_ns(row, row->stages[stage].at_ns);
         event.u.past_incident.after_ns[stage] = row->stages[stage].state != STAGE_DONE ? -1

@@ -51,6 +51,12 @@ static bool action_of(const struct event *event, struct incident *out)
     return false;
 }
 
+bool incident_is_harm(const char *kind)
+{
+    return text_equal(kind, INCIDENT_FAILURE) || text_equal(kind, INCIDENT_PROBLEM) ||
+           text_equal(kind, INCIDENT_RECOVERY);
+}
+
 bool incident_of(const struct event *event, struct incident *out)
 {
     if (event->type == EVT_RUN || event->type == EVT_STEP) {
@@ -62,6 +68,15 @@ bool incident_of(const struct event *event, struct incident *out)
         join(out, (const char *const[]){or_nothing(verdict->region), " ",
                                         name_of(&names_verdict, verdict->before), " -> ",
                                         name_of(&names_verdict, verdict->after), NULL});
+        return true;
+    }
+    if (event->type == EVT_HARM) {
+        const struct evt_harm *harm = &event->u.harm;
+        out->kind = harm->is_any_failing ? INCIDENT_FAILURE
+                    : harm->is_over      ? INCIDENT_RECOVERY
+                                         : INCIDENT_PROBLEM;
+        join(out,
+             (const char *const[]){harm->is_over ? "ended: " : "", or_nothing(harm->text), NULL});
         return true;
     }
     if (event->type == EVT_FAULT) {

@@ -49,6 +49,7 @@
     SOURCE(observer) \
     SOURCE(outage) \
     SOURCE(problems) \
+    SOURCE(harms) \
     SOURCE(recorder) \
     SOURCE(handover)
 /* clang-format on */
@@ -143,6 +144,8 @@ struct model {
     uint32_t split_count, split_capacity;
     struct problem_row *problems; /* see rows_problem.h */
     uint32_t problem_count, problem_capacity;
+    struct harm_row *harms; /* the same */
+    uint32_t harm_count, harm_capacity;
     struct change_row *log;
     uint32_t log_count, log_capacity, log_next;
     uint64_t notable[NOTABLE_ROWS / 64]; /* a bit for each stream's row; see stream_is_notable() */

@@ -21,4 +21,15 @@ struct problem_row {
     bool is_logged;
 };
 
+#define HARM_ROWS_MOST PROBLEM_ROWS_MOST
+
+/* An evt_harm. The oldest row comes first, and one that is over stays until its space is needed. */
+struct harm_row {
+    char *kind, *subject, *text, *cause, *hurts, *region;
+    struct since since;
+    int64_t seen_mono_ns; /* when its problem was last there */
+    enum tri moving_helps;
+    bool is_failing, is_over;
+};
+
 #endif

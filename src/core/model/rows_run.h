@@ -60,9 +60,10 @@ struct holder_row {
 struct incident_row {
     char *region;
     int64_t began_at_ns;
-    int64_t seen_mono_ns;              /* when its stages were last evaluated; NEVER */
-    struct since ended;                /* NEVER while it lasts */
-    bool has_moved;                    /* a stream was failed over */
+    bool is_from_harm;    /* applications failed before the region died, and that is its start */
+    int64_t seen_mono_ns; /* when its stages were last evaluated; NEVER */
+    struct since ended;   /* NEVER while it lasts */
+    bool has_moved;       /* a stream was failed over */
     bool has_failed_back, has_demoted; /* which run ended it; neither if that was not seen */
     struct {
         enum stage_state state;

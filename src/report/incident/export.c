@@ -83,15 +83,19 @@ static enum fs_status begin_review(struct export_job *job, const struct model *m
 
 static void end_review(struct export_job *job, const struct model *model)
 {
-    struct export_source source = {.file = job->file, .lost = job->lost, .report = job->report};
+    struct export_source source = {
+        .file = job->file, .lost = job->lost, .report = job->report, .context = job->context};
     struct review *review = job->state;
     review_end(review, model);
+    if (job->incident_at_ns != 0) {
+        review_choose(review, job->incident_at_ns);
+    }
     /* The index has the verdicts of what was skipped or is damaged. */
     replay_strip_outline(player_recording(job->player), review->chart);
     job->format->print(&source, job->state, &job->text);
 }
 
-/* The index lists verdicts, faults and marks, so quiet periods need not be read. If the model's
+/* The index lists verdicts, harms, faults and marks, so quiet periods need not be read. If the model's
  * verdict count shows that the index omitted one, skip_calm() goes back and reads every event. */
 static int64_t next_incident(const struct export_job *job, int64_t after_ns)
 {

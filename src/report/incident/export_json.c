@@ -116,6 +116,25 @@ static void put_regions(struct json_out *out, const struct review_incident *inci
     json_close(out, ']');
 }
 
+static void put_problems(struct json_out *out, const struct review_incident *incident)
+{
+    json_open(out, "problems", '[');
+    for (size_t i = 0; i < incident->problem_tally.count; i++) {
+        const struct review_problem *row = &incident->problems[i];
+        json_open(out, NULL, '{');
+        json_text(out, "kind", row->kind);
+        json_text(out, "subject", row->subject);
+        json_time(out, "start", row->start.at_ns);
+        json_time(out, "end", row->end.at_ns);
+        json_bool(out, "failing", row->is_failing);
+        json_text(out, "text", row->text);
+        json_text(out, "cause", row->cause);
+        json_text(out, "hurts", row->hurts);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
 static void put_times(struct json_out *out, const char *key, const struct review_time *times,
                       size_t count, struct instant from)
 {
@@ -147,6 +166,7 @@ static void put_outages(struct json_out *out, const struct review_incident *inci
         json_age(out, "out_ms", row->out_ns);
         json_text(out, "stream_before", row->before);
         json_text(out, "stream_after", row->after);
+        json_text(out, "error", row->error);
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -394,7 +414,10 @@ static void put_incident(struct json_out *out, const struct review *review,
     struct review_time times[REVIEW_TIMES];
     json_open(out, NULL, '{');
     json_text(out, "region", incident->regions[incident->main].name);
-    json_text(out, "worst", name_of(&names_verdict, incident->regions[incident->main].worst));
+    json_text(out, "worst",
+              name_of(&names_verdict, incident->region_count > 0
+                                          ? incident->regions[incident->main].worst
+                                          : VERDICT_OK));
     json_time(out, "begin", incident->begin.at_ns);
     json_time(out, "end", incident->end.at_ns);
     json_bool(out, "began_before", incident->is_older);
@@ -404,6 +427,7 @@ static void put_incident(struct json_out *out, const struct review *review,
     size_t stages = review_stages(review, incident, times);
     put_times(out, "stages", times, stages, times[0].when);
     put_regions(out, incident);
+    put_problems(out, incident);
     put_outages(out, incident);
     put_loss(out, review, incident);
     put_failover(out, incident);
@@ -418,7 +442,8 @@ static void put_incident(struct json_out *out, const struct review *review,
     put_lines(out, "log", incident->lines, incident->line_tally.count);
     json_int(out, "more",
              (int64_t)(incident->main_tally.more + incident->minor_tally.more +
-                       incident->change_tally.more + incident->outage_tally.more));
+                       incident->change_tally.more + incident->outage_tally.more +
+                       incident->problem_tally.more));
     json_close(out, '}');
 }
 
@@ -431,7 +456,9 @@ void export_json(const struct export_source *source, const struct review *review
     put_head(out, source, review);
     json_open(out, "incidents", '[');
     for (size_t i = 0; i < review->incident_tally.count; i++) {
-        put_incident(out, review, &review->incidents[i]);
+        if (review->chosen == NULL || review->chosen == &review->incidents[i]) {
+            put_incident(out, review, &review->incidents[i]);
+        }
     }
     json_close(out, ']');
     review_kube_json(review->kube_end, "kubernetes", out);

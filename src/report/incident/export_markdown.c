@@ -10,9 +10,11 @@
  */
 #include "export_markdown.h"
 
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 
 #define OUTAGES_SHOWN 10
+#define PROBLEMS_SHOWN 20
 
 /* ---- small parts ---- */
 
@@ -79,9 +81,32 @@ void markdown_more(struct strbuf *out, uint64_t count, const char *what)
     }
 }
 
-static const struct review_region *worst_region(const struct review_incident *incident)
+/* ---- problems ---- */
+
+static void put_problems(const struct review_incident *incident, struct strbuf *out)
 {
-    return &incident->regions[incident->main];
+    size_t count = incident->problem_tally.count;
+    size_t shown = count < PROBLEMS_SHOWN ? count : PROBLEMS_SHOWN;
+    if (count == 0) {
+        return;
+    }
+    strbuf_put(out,
+               "## Problems\n\n| From | To | Problem | Cause | Hurt |\n|---|---|---|---|---|\n");
+    for (const struct review_problem *row = incident->problems; row < incident->problems + shown;
+         row++) {
+        const char *const cells[] = {row->text, row->cause, row->hurts};
+        strbuf_put(out, "| ");
+        markdown_clock(out, row->start);
+        strbuf_put(out, " | ");
+        markdown_clock(out, row->end);
+        for (size_t i = 0; i < ARRAY_COUNT(cells); i++) {
+            strbuf_put(out, " | ");
+            markdown_text(out, cells[i] != NULL ? cells[i] : "");
+        }
+        strbuf_put(out, " |\n");
+    }
+    strbuf_put(out, "\n");
+    markdown_more(out, count - shown + incident->problem_tally.more, "problems");
 }
 
 /* ---- times and outages ---- */
@@ -186,25 +211,26 @@ static void put_kubernetes(const struct review *review, const struct review_inci
 static void put_others(const struct review *review, const struct review_incident *shown,
                        struct strbuf *out)
 {
+    char title[REVIEW_TITLE_BYTES];
     if (review_count_incidents(review) < 2) {
         return;
     }
     markdown_fold(out, "Other incidents");
-    strbuf_put(out, "This post-mortem is about the worst incident in the time range. Choose "
-                    "another with `--from` and `--to`.\n\n"
-                    "| From | To | Region | Worst verdict |\n|---|---|---|---|\n");
+    strbuf_put(out, "Choose one of these with `--incident` and its start.\n\n"
+                    "| From | To | What |\n|---|---|---|\n");
     for (size_t i = 0; i < review->incident_tally.count; i++) {
         const struct review_incident *row = &review->incidents[i];
         if (row == shown || row->blip != BLIP_NONE) {
             continue;
         }
         strbuf_put(out, "| ");
-        markdown_date(out, row->begin);
+        markdown_date(out, row->fault);
         strbuf_put(out, " | ");
         markdown_date(out, is_set(row->end) ? row->end : review->end);
         strbuf_put(out, " | ");
-        markdown_code(out, worst_region(row)->name);
-        strbuf_printf(out, " | %s |\n", name_of(&names_verdict, worst_region(row)->worst));
+        review_print_title(row, title);
+        markdown_text(out, title);
+        strbuf_put(out, " |\n");
     }
     strbuf_put(out, "\n");
     markdown_more(out, review->incident_tally.more, "incidents");
@@ -297,6 +323,7 @@ void export_markdown(const struct export_source *source, const struct review *re
                         "- " OPEN_MARK "status (draft, reviewed or final), severity and authors.\n"
                         "- " OPEN_MARK "what went well, what went wrong, and where we were lucky."
                         "\n\n");
+        put_problems(incident, out);
     } else {
         put_calm_head(source, review, out);
     }
@@ -304,7 +331,9 @@ void export_markdown(const struct export_source *source, const struct review *re
     markdown_timeline(review, incident, out);
     strbuf_put(out, "## Details\n\n`farshore export --format json` has each stream and step.\n\n");
     if (incident != NULL) {
-        markdown_loss_details(review, incident, out);
+        if (incident->lead == NULL) {
+            markdown_loss_details(review, incident, out);
+        }
         put_times(review, incident, out);
         markdown_evidence(incident, out);
     }

@@ -77,7 +77,7 @@ static size_t count_alike(struct rows *all, size_t at, bool takes)
     for (size_t i = at + 1; i < all->tally.count && first->topic != TOPIC_REGION; i++) {
         struct row *row = &all->rows[i];
         if (instant_after(row->line->when, last) > ALIKE_NS || log_is_mark(first->text) ||
-            log_is_run_done(first->text)) {
+            log_is_notification(first->text) || log_is_run_done(first->text)) {
             break;
         }
         if (!row->is_shared && row->line->severity == first->severity &&
@@ -148,10 +148,10 @@ static bool is_repeated(const struct review_line *lines, size_t at)
     return false;
 }
 
-/* What people and the lab did counts whatever its level. Other plain information is only in the log. */
+/* What people and the lab did, and what webhooks got, counts whatever its level. Other plain information is only in the log. */
 static bool is_news(const struct review_line *line, struct instant fault)
 {
-    bool is_by_hand = line->is_key || log_is_by_hand(line->text);
+    bool is_by_hand = line->is_key || log_is_by_hand(line->text) || log_is_notification(line->text);
     bool is_start_up = line->severity == SEV_OK && instant_after(fault, line->when) > 0;
     return is_by_hand || (line->is_main && !line->is_intended && line->topic != TOPIC_ROUTINE &&
                           line->severity != SEV_INFO && !is_start_up);

@@ -7,6 +7,7 @@
  */
 #include "export_markdown.h"
 
+#include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/core/formats/outcome_counts.h"
 #include "farshore/core/formats/plan_phase.h"
@@ -63,12 +64,23 @@ static void put_left_out(const struct review *review, const struct review_incide
     }
 }
 
-static void put_summary(const struct export_source *source, const struct review *review,
-                        const struct review_incident *incident, struct strbuf *out)
+static void put_problem(const struct review_problem *problem, struct strbuf *out)
+{
+    const char *const sentences[] = {problem->text, problem->cause, problem->hurts};
+    strbuf_put(out, "The problem: ");
+    for (size_t i = 0; i < ARRAY_COUNT(sentences); i++) {
+        if (sentences[i] != NULL) {
+            strbuf_put(out, i > 0 ? ". " : "");
+            markdown_text(out, sentences[i]);
+        }
+    }
+}
+
+static void put_region(const struct review *review, const struct review_incident *incident,
+                       struct strbuf *out)
 {
     const struct review_region *region = &incident->regions[incident->main];
     const struct review_action *failover = last_failover(review, incident);
-    markdown_missing(source, review, out);
     strbuf_put(out, "Region ");
     markdown_code(out, region->name);
     strbuf_printf(out, " (%s) was %s", name_of(&names_region_role, region->role),
@@ -80,9 +92,22 @@ static void put_summary(const struct export_source *source, const struct review 
         strbuf_put(out, failover->state == ACT_DONE ? "" : " did not finish");
         put_left_out(review, incident, out);
     }
-    strbuf_put(out, is_set(incident->end)
+}
+
+static void put_summary(const struct export_source *source, const struct review *review,
+                        const struct review_incident *incident, struct strbuf *out)
+{
+    markdown_missing(source, review, out);
+    if (incident->lead != NULL) {
+        put_problem(incident->lead, out);
+    } else {
+        put_region(review, incident, out);
+    }
+    strbuf_put(out, !is_set(incident->end)
+                        ? ". The incident was still open when the recording ended, at "
+                    : incident->end.mono_ns == incident->well.mono_ns
                         ? ". All regions were healthy again at "
-                        : ". The incident was still open when the recording ended, at ");
+                        : ". The incident ended at ");
     markdown_clock(out, is_set(incident->end) ? incident->end : review->end);
     strbuf_put(out, ".");
     if (!is_set(incident->end) && review->service.left_behind > 0) {
@@ -109,6 +134,7 @@ struct outage_sum {
     int64_t count, open, older;
     int64_t longest_ns;
     struct instant from, to;
+    const char *error; /* of one of them */
 };
 
 static struct outage_sum sum_outages(const struct review_incident *incident, bool is_write)
@@ -124,6 +150,7 @@ static struct outage_sum sum_outages(const struct review_incident *incident, boo
         if (is_set(row->to) && (!is_set(sum.to) || instant_after(row->to, sum.to) > 0)) {
             sum.to = row->to;
         }
+        sum.error = sum.error != NULL ? sum.error : row->error;
         sum.open += is_set(row->to) ? 0 : 1;
         sum.older += row->is_older ? 1 : 0;
         sum.longest_ns = row->out_ns > sum.longest_ns ? row->out_ns : sum.longest_ns;
@@ -152,7 +179,13 @@ static void put_outages(const struct review *review, const struct outage_sum *su
         strbuf_put(out, " and ");
         markdown_clock(out, sum->to);
     }
-    strbuf_put(out, sum->older > 0 ? ", and even before the recording began.\n" : ".\n");
+    strbuf_put(out, sum->older > 0 ? ", and even before the recording began." : ".");
+    if (sum->error != NULL) {
+        strbuf_put(out, " A server replied ");
+        markdown_code(out, sum->error);
+        strbuf_put(out, ".");
+    }
+    strbuf_put(out, "\n");
 }
 
 static void put_applications(const struct review *review, const struct review_incident *incident,
@@ -163,6 +196,8 @@ static void put_applications(const struct review *review, const struct review_in
     strbuf_put(out, "- Applications: ");
     if (failover != NULL && failover->applications != NULL) {
         markdown_text(out, failover->applications);
+    } else if (incident->lead != NULL) {
+        markdown_text(out, incident->lead->hurts != NULL ? incident->lead->hurts : "unknown");
     } else if (region->clients >= 0) {
         markdown_code(out, region->name);
         strbuf_put(out, " had ");
@@ -270,24 +305,29 @@ static void put_times(const struct review *review, const struct review_incident 
         markdown_text(out, stage->how);
         strbuf_put(out, " |\n");
     }
-    put_rpo(review, incident, out);
+    if (incident->lead == NULL) {
+        put_rpo(review, incident, out);
+    }
     strbuf_put(out, "\n");
 }
 
 void markdown_first_page(const struct export_source *source, const struct review *review,
                          const struct review_incident *incident, struct strbuf *out)
 {
-    const struct review_region *region = &incident->regions[incident->main];
-    strbuf_put(out, "# Post-mortem: region ");
-    markdown_text(out, region->name);
-    strbuf_printf(out, " %s, ", name_of(&names_verdict, region->worst));
+    char title[REVIEW_TITLE_BYTES];
+    review_print_title(incident, title);
+    strbuf_put(out, "# Post-mortem: ");
+    markdown_text(out, title);
+    strbuf_put(out, ", ");
     markdown_date(out, incident->fault);
     strbuf_put(out, "\n\n");
     put_summary(source, review, incident, out);
     markdown_picture(review, incident, out);
     put_impact(review, incident, out);
     put_times(review, incident, out);
-    markdown_net_loss(review, incident, out);
+    if (incident->lead == NULL) {
+        markdown_net_loss(review, incident, out);
+    }
     strbuf_put(out,
                "## Causes and actions\n\n"
                "- " OPEN_MARK "what triggered the outage, and what let it become an incident. Name "

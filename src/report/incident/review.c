@@ -18,6 +18,7 @@
 #include "farshore/core/advice/chart.h"
 #include "farshore/core/formats/incident.h"
 #include "farshore/core/health/view_alarms.h"
+#include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/ui/keymap.h"
 #include "review_impl.h"
@@ -360,7 +361,7 @@ static void note_change(struct review_incident *incident, const struct model *mo
     }
 }
 
-static bool is_calm(const struct watch *watch)
+static bool are_regions_healthy(const struct watch *watch)
 {
     for (size_t i = 0; i < REVIEW_REGIONS; i++) {
         if (watch->is_unhealthy[i]) {
@@ -370,6 +371,47 @@ static bool is_calm(const struct watch *watch)
     return true;
 }
 
+static bool is_calm(const struct watch *watch)
+{
+    return are_regions_healthy(watch) && !watch->is_failing;
+}
+
+/* Trouble continues the open incident, or begins the next one. */
+static void begin_trouble(struct review *review, const struct model *model, struct instant since)
+{
+    struct watch *watch = review->watch;
+    if (watch->open != NULL && is_set(watch->calm) &&
+        instant_after(since, watch->calm) > INCIDENT_APART_NS) {
+        drop_lead_in(review, watch->open, since);
+        close_incident(review, model, watch->calm);
+    }
+    while (watch->open != NULL && review->calm_tally.count > 0) { /* they lead into nothing new */
+        free(review->calm[--review->calm_tally.count].text);
+    }
+    if (watch->open == NULL && is_calm(watch)) {
+        open_incident(review, model, since);
+    }
+}
+
+void review_follow_harm(struct review *review, const struct model *model,
+                        const struct evt_harm *harm, struct instant now)
+{
+    struct watch *watch = review->watch;
+    if (!harm->is_over) {
+        begin_trouble(review, model, now);
+    }
+    watch->is_failing = harm->is_any_failing;
+    if (!is_calm(watch)) {
+        watch->calm = (struct instant){0};
+    } else if (!harm->is_over) {
+        watch->calm = now;
+    } else if (!is_set(watch->calm)) {
+        struct instant well = watch->open != NULL ? watch->open->well : (struct instant){0};
+        struct instant apart = instant_before(now, INCIDENT_APART_NS);
+        watch->calm = is_set(well) && instant_after(well, apart) > 0 ? well : apart;
+    }
+}
+
 static void take_region(struct review *review, const struct model *model, size_t index,
                         enum verdict verdict, struct instant since, bool is_reported)
 {
@@ -377,26 +419,19 @@ static void take_region(struct review *review, const struct model *model, size_t
     if (index >= REVIEW_REGIONS) {
         return;
     }
+    bool were_healthy = are_regions_healthy(watch);
     watch->was_alive[index] = watch->was_alive[index] || review_is_life(verdict);
     if (verdict_rank(verdict) > 0) {
-        if (watch->open != NULL && is_set(watch->calm) &&
-            instant_after(since, watch->calm) > INCIDENT_APART_NS) {
-            drop_lead_in(review, watch->open, since);
-            close_incident(review, model, watch->calm);
-        }
-        while (watch->open != NULL &&
-               review->calm_tally.count > 0) { /* they lead into nothing new */
-            free(review->calm[--review->calm_tally.count].text);
-        }
-        if (watch->open == NULL && is_calm(watch)) {
-            open_incident(review, model, since);
-        }
+        begin_trouble(review, model, since);
         watch->is_unhealthy[index] = true;
     } else if (verdict == VERDICT_OK) {
         watch->is_unhealthy[index] = false;
     }
     if (watch->open != NULL) {
         review_take_region(watch, model, index, verdict, since, is_reported);
+    }
+    if (watch->open != NULL && were_healthy != are_regions_healthy(watch)) {
+        watch->open->well = were_healthy ? (struct instant){0} : since;
     }
     if (!is_calm(watch) || !is_set(watch->calm)) {
         watch->calm = is_calm(watch) ? since : (struct instant){0};
@@ -505,6 +540,7 @@ enum fs_status review_begin(struct review *review, const struct model *model)
         review->watch->was_alive[i] = region.verdict == VERDICT_OK;
     }
     review_take_present(review, model);
+    review_take_present_harms(review, model);
     if (review->watch->open != NULL) {
         review->watch->open->is_older = true;
     }
@@ -536,6 +572,8 @@ void review_take(struct review *review, const struct model *model, const struct 
         review_take_verdict(review, model, &event->u.verdict, now, false);
     } else if (event->type == EVT_PAST) { /* a verdict that was handed over has no transition */
         review_take_present(review, model);
+    } else if (event->type == EVT_HARM) {
+        review_take_harm(review, model, &event->u.harm, now);
     } else if (event->type == EVT_MARK) {
         review_take_mark(review, event->u.mark.text, now);
     } else if (event->type == EVT_KEY) {
@@ -594,6 +632,7 @@ void review_end(struct review *review, const struct model *model)
     close_incident(review, model, instant_of(model));
     take_lock(review, model);
     review_assign_actions(review);
+    review_settle_problems(review);
     review->kube_end = review_kube_take(model);
     for (size_t i = 0; i < review->watch->service_count; i++) {
         review->has_writes = review->has_writes || review->watch->services[i].is_write;
@@ -619,6 +658,7 @@ static void free_incident(struct review_incident *incident)
     review_kube_free(incident->kube_end);
     review_free_losses(incident);
     review_free_outages(incident);
+    review_free_problems(incident);
 }
 
 void review_destroy(struct review *review)
@@ -650,6 +690,31 @@ size_t review_count_incidents(const struct review *review)
     return count;
 }
 
+void review_choose(struct review *review, int64_t at_ns)
+{
+    int64_t least_ns = INT64_MAX;
+    for (size_t i = 0; i < review->incident_tally.count; i++) {
+        const struct review_incident *row = &review->incidents[i];
+        int64_t apart_ns =
+            wide_later(time_apart(row->fault.at_ns, at_ns), time_apart(at_ns, row->fault.at_ns));
+        if (row->blip == BLIP_NONE && apart_ns < least_ns) {
+            review->chosen = row;
+            least_ns = apart_ns;
+        }
+    }
+}
+
+/* A warning ranks with DEGRADED, and failing applications above it. */
+static unsigned rank_harm(const struct review_incident *incident)
+{
+    unsigned of_region = verdict_rank(incident->regions[incident->main].worst);
+    unsigned of_problems =
+        incident->problem_tally.count == 0
+            ? 0
+            : verdict_rank(VERDICT_DEGRADED) + (review_has_failure(incident) ? 1 : 0);
+    return of_region > of_problems ? of_region : of_problems;
+}
+
 const struct review_incident *review_worst(const struct review *review)
 {
     const struct review_incident *worst = NULL;
@@ -657,8 +722,7 @@ const struct review_incident *review_worst(const struct review *review)
     int64_t longest_ns = -1;
     for (size_t i = 0; i < review->incident_tally.count; i++) {
         const struct review_incident *row = &review->incidents[i];
-        unsigned rank = verdict_rank(row->regions[row->main].worst) +
-                        (row->failover != NULL ? verdict_rank(VERDICT_DOWN) : 0);
+        unsigned rank = rank_harm(row) + (row->failover != NULL ? verdict_rank(VERDICT_DOWN) : 0);
         struct instant end = is_set(row->end) ? row->end : review->end;
         int64_t length_ns = instant_after(end, row->begin);
         rank = 2 * rank + (row->blip != BLIP_NONE ? 0 : 1);
@@ -668,5 +732,5 @@ const struct review_incident *review_worst(const struct review *review)
             longest_ns = length_ns;
         }
     }
-    return worst;
+    return review->chosen != NULL ? review->chosen : worst;
 }

@@ -50,6 +50,8 @@ static void take_incident(struct review *review, const struct model *model,
                                     .u.fault = {.words = incident->text, .is_ok = true}};
         watch_services(review->watch, &fault, when);
         put_line(review, model, when, SEV_WARN, "fault:", incident->text);
+    } else if (incident_is_harm(incident->kind)) {
+        put_line(review, model, when, SEV_WARN, "problem:", incident->text);
     } else if (strcmp(incident->kind, "mark") == 0) {
         review_take_mark(review, incident->text, when);
         put_line(review, model, when, SEV_INFO, "mark:", incident->text);
@@ -105,5 +107,6 @@ void review_take_gap(struct review *review, const struct model *model,
     }
     if (model_mono_ns(model) >= to.mono_ns) {
         review_take_present(review, model);
+        review_take_present_harms(review, model);
     }
 }

@@ -15,6 +15,7 @@
 struct service {
     bool is_write, is_out;
     char *name, *region, *by;  /* by: the stream that accepted the last write */
+    char *error;               /* the last reply to a failed write; NULL none */
     char *account_key;         /* of a subject; NULL unknown */
     bool is_older;             /* out since before the recording */
     struct instant good, from; /* last success; start of the outage */
@@ -39,7 +40,8 @@ struct watch {
     struct instant begin;         /* of the span */
     struct review_incident *open; /* NULL if no incident is open */
     struct instant strays;        /* last check for split-brain writes */
-    struct instant calm;          /* since when all regions are healthy again */
+    struct instant calm;          /* since when all is well again */
+    bool is_failing;              /* evt_harm.is_any_failing */
     bool is_unhealthy[REVIEW_REGIONS];
     bool was_alive[REVIEW_REGIONS]; /* according to a verdict */
     uint64_t lines;                 /* model_lines() already copied */
@@ -109,6 +111,22 @@ bool review_is_worse(const struct review_incident *incident, const char *region,
                      enum verdict verdict);
 
 void review_take_present(struct review *review, const struct model *model);
+
+/* Open or prolong an incident for a harm, by the rules of core/formats/incident.h. */
+void review_follow_harm(struct review *review, const struct model *model,
+                        const struct evt_harm *harm, struct instant now);
+
+/* ---- review_problem.c ---- */
+
+void review_take_harm(struct review *review, const struct model *model, const struct evt_harm *harm,
+                      struct instant now);
+/* Take the harms whose events were before the time range, or are missing. */
+void review_take_present_harms(struct review *review, const struct model *model);
+/* Let the problems decide each incident's lead, start and end, once the runs are assigned. */
+void review_settle_problems(struct review *review);
+/* Did a problem make applications fail? */
+bool review_has_failure(const struct review_incident *incident);
+void review_free_problems(struct review_incident *incident);
 
 /* ---- review_loss.c ---- */
 

@@ -80,6 +80,10 @@ static void note_outage(struct watch *watch, const struct service *service, stru
     }
     row->out_ns += instant_after(now, service->from);
     row->to = is_back ? now : (struct instant){0};
+    if (service->error != NULL) {
+        free(row->error);
+        row->error = copy_text(service->error);
+    }
     free(row->after);
     row->after = is_back ? copy_text(by) : NULL;
 }
@@ -99,6 +103,8 @@ static void take_success(struct watch *watch, struct service *service, struct in
         service->by = copy_text(by);
     }
     service->good = now;
+    free(service->error);
+    service->error = NULL;
 }
 
 static void take_failure(const struct watch *watch, struct service *service, struct instant now)
@@ -142,6 +148,10 @@ static void take_write(struct watch *watch, const struct evt_write *write, struc
     struct service *service = find_service(watch, true, write->subject, NULL, write->account_key);
     if (service == NULL) {
         return;
+    }
+    if (write->result == WRITE_ERROR && !text_equal(service->error, write->detail)) {
+        free(service->error);
+        service->error = copy_text(write->detail);
     }
     switch (write->result) {
     case WRITE_TAKEN:
@@ -236,6 +246,7 @@ void watch_destroy(struct watch *watch)
         free(watch->services[i].name);
         free(watch->services[i].region);
         free(watch->services[i].by);
+        free(watch->services[i].error);
         free(watch->services[i].account_key);
     }
     review_forget_losses(watch);
@@ -249,6 +260,7 @@ void review_free_outages(struct review_incident *incident)
         free(row->name);
         free(row->region);
         free(row->before);
+        free(row->error);
         free(row->after);
         free(row->account_key);
     }

@@ -14,8 +14,11 @@
 #include "farshore/base/text.h"
 #include "farshore/core/advice/chart.h"
 #include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/model/log_parts.h"
 #include "farshore/core/util/wide.h"
 #include "review_impl.h"
+
+#define FIRST_HARM "the first lasting harm"
 
 /* The rows of review_times(). */
 enum {
@@ -80,6 +83,9 @@ static void set_fault_time(const struct review_incident *incident, struct review
         (void)snprintf(out->how, sizeof(out->how),
                        "or earlier: the outage began before the recording");
         break;
+    case FAULT_HARM:
+        text_copy(out->how, sizeof(out->how), FIRST_HARM);
+        break;
     case FAULT_UNHEALTHY:
         (void)snprintf(out->how, sizeof(out->how), "the first unhealthy verdict; %s",
                        review_is_life(main_region(incident)->worst)
@@ -104,7 +110,8 @@ static void set_detected_time(const struct review_incident *incident, struct rev
         }
     }
     out->when = region->unhealthy;
-    (void)snprintf(out->how, sizeof(out->how), "the region was already unhealthy");
+    text_copy(out->how, sizeof(out->how),
+              is_set(out->when) ? "the region was already unhealthy" : "no region was unhealthy");
 }
 
 static void set_declared_time(const struct review *review, const struct review_incident *incident,
@@ -114,6 +121,8 @@ static void set_declared_time(const struct review *review, const struct review_i
     out->when = region->down;
     if (is_set(region->down)) {
         (void)snprintf(out->how, sizeof(out->how), "verdict DOWN");
+    } else if (region->name == NULL) {
+        text_copy(out->how, sizeof(out->how), "never");
     } else {
         (void)snprintf(out->how, sizeof(out->how), "%s; the worst verdict was %s",
                        is_partial(review, incident) ? "not seen" : "never",
@@ -225,6 +234,8 @@ static void set_recovery_time(const struct review *review, const struct review_i
                        is_set(review->missing_from) ? "when last seen" : "at the end", count - back,
                        count, what);
     }
+    /* A probe passes a full stream, so it cannot disprove a problem. */
+    is_unsure = is_unsure || (count == 0 && incident->lead != NULL && incident->lead->is_failing);
     out->result = out->objective_ns <= 0                   ? OBJECTIVE_NONE
                   : took_ns > out->objective_ns            ? OBJECTIVE_MISSED
                   : back < count || is_unsure || older > 0 ? OBJECTIVE_OPEN
@@ -270,7 +281,10 @@ size_t review_times(const struct review *review, const struct review_incident *i
     out[API].objective = "api_rto";
     out[API].objective_ns = review->api_rto_ns;
     set_recovery_time(review, incident, false, review->has_probes, &out[API]);
-    set_time(incident->end, "every verdict OK", "not before the recording's end", &out[HEALTHY]);
+    set_time(incident->well, "every verdict OK",
+             incident->region_count > 0 ? "not before the recording's end"
+                                        : "no region was unhealthy",
+             &out[HEALTHY]);
     for (size_t i = 0; i < COUNT; i++) {
         set_after(&out[i], incident->fault);
     }
@@ -292,7 +306,8 @@ static const struct chart_outage *find_outage(const struct review *review,
     const struct chart_outage *found = NULL, *outage = NULL;
     char region[CHART_NAME_BYTES];
 
-    text_copy(region, sizeof(region), main_region(incident)->name);
+    text_copy(region, sizeof(region),
+              incident->region_count > 0 ? main_region(incident)->name : "");
     for (size_t i = 0; (outage = chart_outage(review->chart, i)) != NULL; i++) {
         if (text_equal(outage->region, region) && outage->began_at_ns > 0 &&
             outage->first_ns >= incident->begin.mono_ns && outage->first_ns <= end.mono_ns &&
@@ -371,10 +386,54 @@ static bool judge_by_stage(const struct stage_view *view, bool is_older,
     return true;
 }
 
+/* The row of the first notification since the start. False if none was recorded. */
+static bool set_notified_time(const struct review_incident *incident, struct instant start,
+                              struct review_time *out)
+{
+    for (size_t i = 0; i < incident->line_tally.count; i++) {
+        const struct review_line *line = &incident->lines[i];
+        if (log_is_notification(line->text) && instant_after(line->when, start) >= 0) {
+            *out = (struct review_time){.id = LOG_NOTIFIED, .words = LOG_NOTIFIED};
+            set_time(line->when, "a webhook accepted the first notification", "", out);
+            set_after(out, start);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The stages of an incident in which no region died. */
+static size_t set_problem_stages(const struct review *review,
+                                 const struct review_incident *incident,
+                                 struct review_time out[REVIEW_TIMES])
+{
+    size_t count = 2;
+    out[1] = (struct review_time){.id = "detected", .words = "detected"};
+    set_time(incident->lead->found, "farshore named the problem", "", &out[1]);
+    set_after(&out[1], incident->fault);
+    count += set_notified_time(incident, incident->fault, &out[count]) ? 1 : 0;
+
+    struct review_time *end = &out[count++];
+    *end = (struct review_time){.id = "resolved", .words = "resolved"};
+    set_time(incident->end, "the problem was gone", "not reached in this recording", end);
+    set_after(end, incident->fault);
+    if (incident->lead->is_failing && review->api_rto_ns > 0) {
+        int64_t took_ns =
+            instant_after(is_set(end->when) ? end->when : review->end, incident->fault);
+        end->objective = "api_rto";
+        end->objective_ns = review->api_rto_ns;
+        end->result = took_ns > end->objective_ns ? OBJECTIVE_MISSED
+                      : is_set(end->when)         ? OBJECTIVE_MET
+                                                  : OBJECTIVE_OPEN;
+    }
+    return count;
+}
+
 size_t review_stages(const struct review *review, const struct review_incident *incident,
                      struct review_time out[REVIEW_TIMES])
 {
-    const struct chart_outage *outage = find_outage(review, incident);
+    const struct chart_outage *outage =
+        incident->lead == NULL ? find_outage(review, incident) : NULL;
     struct review_time times[REVIEW_TIMES];
     bool is_older = incident->basis == FAULT_BEFORE; /* so all times are lower bounds */
     bool is_judged[COUNT] = {false};
@@ -383,10 +442,17 @@ size_t review_stages(const struct review *review, const struct review_incident *
     (void)review_times(review, incident, times);
     out[0] = times[FAULT];
     out[0].id = out[0].words = CHART_OUTAGE_NAME;
+    if (incident->lead != NULL) {
+        return set_problem_stages(review, incident, out);
+    }
     if (outage != NULL) {
         set_time((struct instant){outage->began_ns, outage->began_at_ns},
-                 is_older ? times[FAULT].how : "the region's last sign of life", "", &out[0]);
+                 outage->view.is_from_harm ? FIRST_HARM
+                 : is_older                ? times[FAULT].how
+                                           : "the region's last sign of life",
+                 "", &out[0]);
     }
+    count += set_notified_time(incident, out[0].when, &out[count]) ? 1 : 0;
     for (enum stage stage = 0; outage != NULL && stage < STAGES; stage++) {
         const struct stage_view *view = &outage->view.stages[stage];
         if (view->state == STAGE_NOT_NEEDED) {

@@ -27,7 +27,7 @@ struct review_time {
     enum objective_result result;
 };
 
-#define REVIEW_TIMES 10
+#define REVIEW_TIMES 11
 
 /* The JSON's `times`, in the order in which they should happen. Returns how many. */
 size_t review_times(const struct review *review, const struct review_incident *incident,

@@ -1,5 +1,5 @@
 /*
- * verdict_events.c - after each event, publish the model's new verdict transitions on the bus.
+ * verdict_events.c - after each event, publish the model's new verdict transitions and harms on the bus.
  *
  * Why:   a replay recomputes verdicts by its own version's rules; the recording keeps the
  *        originals.
@@ -10,7 +10,9 @@
  */
 #include "verdict_events.h"
 
+#include "farshore/base/duration.h"
 #include "farshore/core/health/witness.h"
+#include "farshore/core/problems/harms.h"
 
 void verdict_events_init(struct verdict_events *writer, struct bus *bus)
 {
@@ -46,6 +48,11 @@ void verdict_events_put(struct verdict_events *writer, const struct event *event
         struct event drop = {.type = EVT_DROP,
                              .u.drop = {.where = "verdict changes", .count = lost}};
         bus_put(writer->bus, &drop);
+    }
+    if (event->type == EVT_TICK && writer->bus->last_mono_ns >= writer->harms_due_ns) {
+        const struct event_sink sink = bus_sink(writer->bus);
+        writer->harms_due_ns = writer->bus->last_mono_ns + NS_PER_S;
+        harms_emit(writer->bus->model, &sink);
     }
 }
 

@@ -15,12 +15,14 @@
 struct verdict_events {
     struct bus *bus;
     uint64_t next; /* number of the next transition to publish */
+    int64_t harms_due_ns;
 };
 
 /* Transitions from before this call are not published. */
 void verdict_events_init(struct verdict_events *writer, struct bus *bus);
 
-/* Put an event on the bus, then an EVT_VERDICT for each verdict that it changed. */
+/* Put an event on the bus, then an EVT_VERDICT for each verdict that it changed. Once a second, a
+ * tick is also followed by the EVT_HARMs that are due. */
 void verdict_events_put(struct verdict_events *writer, const struct event *event);
 
 /* verdict_events_put() as a sink, for feeds. */

@@ -3,6 +3,7 @@
  *
  * An incident begins when a region that has streams or mirrors is DOWN. It ends when the region recovers without a
  * failover, or else when the failed-over streams are protected again, and stays in view for INCIDENT_SHOWN_NS.
+ * Its clocks count from the region's death, or from the failures of applications that led up to it.
  * The observer hands its times to all other processes. Without one, a process that did not see a stage complete
  * knows its time only if the newest run shows it.
  * Texts are borrowed from the model until its next event.
@@ -52,6 +53,7 @@ struct incident_view {
     const char *region;
     bool is_over;
     bool is_by_demote;    /* a demote takes the place of the failback */
+    bool is_from_harm;    /* it began when applications failed, before the region died */
     int64_t began_at_ns;  /* UTC; 0 unknown */
     int64_t elapsed_ns;   /* since the outage began, or how long it lasted; -1 unknown */
     int64_t objective_ns; /* the earliest one of a stage that is still awaited; 0 none */

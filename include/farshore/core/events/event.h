@@ -134,6 +134,7 @@
     EVENT(EVT_OUTAGE, outage, outage)                  /* a region's shared time of death */    \
     EVENT(EVT_OUTAGE_LOSS, outage_loss, outage)        /* a stream's shared loss */             \
     EVENT(EVT_PROBLEM, problem, problems)              /* one that the observer has found */    \
+    EVENT(EVT_HARM, harm, harms)                       /* a lasting problem began or ended */   \
     EVENT(EVT_RECORDER, recorder, recorder)            /* the health of this recording */       \
     EVENT(EVT_MARK, mark, recorder)                    /* a moment that the operator marked */  \
     EVENT(EVT_SCREEN, screen, recorder)                /* what the operator chose to see */     \

@@ -179,6 +179,7 @@ struct evt_past_incident {
     int64_t elapsed_ns; /* since the outage began, then; -1 unknown */
     int64_t over_ns;    /* since the incident ended, then; -1 it has not */
     bool has_moved;     /* a stream was failed over */
+    bool is_from_harm;  /* it began when applications failed, before the region died */
     /* By enum stage: from the outage until it was done; -1 not done, -2 done at an unknown time. */
     int64_t after_ns[6];
 };

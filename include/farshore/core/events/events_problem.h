@@ -1,5 +1,5 @@
 /*
- * events_problem.h - the problems that follow the observer's heartbeat.
+ * events_problem.h - the problems that follow the observer's heartbeat, and those that are recorded.
  */
 #ifndef FARSHORE_CORE_EVENTS_PROBLEM_H
 #define FARSHORE_CORE_EVENTS_PROBLEM_H
@@ -17,6 +17,16 @@ struct evt_problem {
     enum tri moving_helps;
     int64_t harms, returns, for_ns;
     bool is_total, spares_pager;
+};
+
+/* A problem has begun to do lasting harm, has got worse, or is over. See core/problems/harms.h. */
+struct evt_harm {
+    const char *kind, *subject, *text, *cause, *hurts, *region;
+    int64_t age_ns; /* of that change */
+    enum tri moving_helps;
+    bool is_failing; /* it is critical, and harms the service */
+    bool is_over;
+    bool is_any_failing; /* of all harms, after this event */
 };
 
 #endif

@@ -19,10 +19,18 @@
  * region that fails again sooner has not recovered. */
 #define INCIDENT_APART_NS (30 * INT64_C(1000000000))
 
+/* The kinds of an EVT_HARM. A warning begins an incident, but only failures keep it open: a warning may last
+ * for weeks. The end of the last failure has waited for verdict.clear, so the next trouble is apart at once. */
+#define INCIDENT_FAILURE "failure"   /* applications fail after this event */
+#define INCIDENT_PROBLEM "problem"   /* they do not, but a warning begins */
+#define INCIDENT_RECOVERY "recovery" /* they do not, and a harm ends */
+
 struct incident {
-    const char *kind; /* "verdict", "action", "fault", "mark", "note" */
+    const char *kind; /* one of those, "verdict", "action", "fault", "mark" or "note" */
     char text[INCIDENT_TEXT_BYTES];
 };
+
+bool incident_is_harm(const char *kind);
 
 /* False if a review does not stop at the event. */
 bool incident_of(const struct event *event, struct incident *out);

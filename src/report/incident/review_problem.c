@@ -1,0 +1,173 @@
+/*
+ * review_problem.c - the problems of each incident, and which of them it is named after.
+ *
+ * See:   include/farshore/core/problems/harms.h; tests/unit/report/incident/test_review_problems.c
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "farshore/base/text.h"
+#include "farshore/core/problems/harms.h"
+#include "review_impl.h"
+
+#define PROBLEMS 100
+#define SAME_FAULT_NS (60 * NS_PER_S) /* a verdict may show a fault this long before its problem */
+
+/* A warning may outlast its incident, so all incidents are searched. */
+static struct review_problem *find_open(const struct review *review, const struct evt_harm *harm)
+{
+    for (size_t i = review->incident_tally.count; i-- > 0;) {
+        const struct review_incident *incident = &review->incidents[i];
+        for (size_t k = 0; k < incident->problem_tally.count; k++) {
+            struct review_problem *row = &incident->problems[k];
+            if (!is_set(row->end) && text_equal(row->kind, harm->kind) &&
+                text_equal(row->subject, harm->subject)) {
+                return row;
+            }
+        }
+    }
+    return NULL;
+}
+
+static void add_problem(struct review_incident *incident, const struct evt_harm *harm,
+                        struct instant now)
+{
+    struct review_problem *row =
+        tally_add(&incident->problems, &incident->problem_tally, sizeof(*row), PROBLEMS);
+    incident->blip = BLIP_NONE;
+    if (row != NULL) {
+        *row = (struct review_problem){.kind = copy_text(harm->kind),
+                                       .subject = copy_text(harm->subject),
+                                       .text = copy_text(harm->text != NULL ? harm->text : "?"),
+                                       .cause = copy_text(harm->cause),
+                                       .hurts = copy_text(harm->hurts),
+                                       .start = instant_before(now, harm->age_ns),
+                                       .found = now,
+                                       .is_failing = harm->is_failing,
+                                       .moving_helps = harm->moving_helps};
+    }
+}
+
+void review_take_harm(struct review *review, const struct model *model, const struct evt_harm *harm,
+                      struct instant now)
+{
+    struct review_problem *known = find_open(review, harm);
+    if (known != NULL) { /* it is over, or goes on as a worse one */
+        known->end = instant_before(now, harm->age_ns);
+    }
+    review_follow_harm(review, model, harm, now);
+    if (!harm->is_over && review->watch->open != NULL) {
+        add_problem(review->watch->open, harm, now);
+    }
+}
+
+void review_take_present_harms(struct review *review, const struct model *model)
+{
+    struct evt_harm harm;
+    bool is_any_failing = false;
+    for (size_t at = 0; harms_next(model, &at, &harm);) {
+        is_any_failing = harm.is_any_failing;
+        if (find_open(review, &harm) == NULL) {
+            review_take_harm(review, model, &harm, instant_of(model));
+        }
+    }
+    harm = (struct evt_harm){.is_over = true, .is_any_failing = is_any_failing};
+    review_follow_harm(review, model, &harm, instant_of(model));
+}
+
+/* The earliest failure, or else the earliest warning. With only_movable, as harms_before_death(). */
+static const struct review_problem *first_problem(const struct review_incident *incident,
+                                                  bool only_movable)
+{
+    const struct review_problem *first = NULL;
+    for (size_t i = 0; i < incident->problem_tally.count; i++) {
+        const struct review_problem *row = &incident->problems[i];
+        if (only_movable && (!row->is_failing || row->moving_helps == TRI_NO)) {
+            continue;
+        }
+        if (first == NULL || row->is_failing > first->is_failing ||
+            (row->is_failing == first->is_failing && instant_after(first->start, row->start) > 0)) {
+            first = row;
+        }
+    }
+    return first;
+}
+
+static void settle_start(struct review_incident *incident)
+{
+    bool is_outage =
+        incident->region_count > 0 &&
+        (incident->failover != NULL ||
+         verdict_rank(incident->regions[incident->main].worst) > verdict_rank(VERDICT_DEGRADED));
+    const struct review_problem *first = first_problem(incident, is_outage);
+    if (first == NULL) {
+        return;
+    }
+    int64_t later_ns = instant_after(first->start, incident->fault);
+    incident->lead = is_outage ? NULL : first;
+    if (incident->region_count == 0 || later_ns < 0 ||
+        (!is_outage && first->is_failing && later_ns > SAME_FAULT_NS)) {
+        incident->fault = first->start;
+        incident->basis = FAULT_HARM;
+    }
+    if (instant_after(incident->begin, first->start) > 0) {
+        incident->begin = first->start;
+    }
+}
+
+static void settle_end(struct review_incident *incident)
+{
+    struct instant end = incident->well;
+    for (size_t i = 0; i < incident->problem_tally.count; i++) {
+        const struct review_problem *row = &incident->problems[i];
+        if (!row->is_failing && row != incident->lead) {
+            continue;
+        }
+        if (!is_set(row->end)) {
+            incident->end = row->end;
+            return;
+        }
+        end = !is_set(end) || instant_after(row->end, end) > 0 ? row->end : end;
+    }
+    incident->end = is_set(incident->end) ? end : incident->end;
+}
+
+void review_settle_problems(struct review *review)
+{
+    for (size_t i = 0; i < review->incident_tally.count; i++) {
+        settle_start(&review->incidents[i]);
+        settle_end(&review->incidents[i]);
+    }
+}
+
+bool review_has_failure(const struct review_incident *incident)
+{
+    const struct review_problem *first = first_problem(incident, false);
+    return first != NULL && first->is_failing;
+}
+
+void review_print_title(const struct review_incident *incident, char out[REVIEW_TITLE_BYTES])
+{
+    const struct review_region *region = &incident->regions[incident->main];
+    if (incident->lead != NULL) {
+        text_copy(out, REVIEW_TITLE_BYTES, incident->lead->text);
+    } else {
+        (void)snprintf(out, REVIEW_TITLE_BYTES, "region %s %s",
+                       region->name != NULL ? region->name : "?",
+                       name_of(&names_verdict, region->worst));
+        (void)text_drop_partial(out);
+    }
+}
+
+void review_free_problems(struct review_incident *incident)
+{
+    for (size_t i = 0; i < incident->problem_tally.count; i++) {
+        struct review_problem *row = &incident->problems[i];
+        free(row->kind);
+        free(row->subject);
+        free(row->text);
+        free(row->cause);
+        free(row->hurts);
+    }
+    free(incident->problems);
+}
