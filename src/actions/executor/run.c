@@ -11,6 +11,7 @@
 
 #include "actions/client/watch_listener.h"
 #include "actions/steps/custom/approval_impl.h"
+#include "actions/steps/sourcing/recent_ids.h"
 #include "actions/steps/step_each.h"
 #include "executor.h"
 #include "farshore/actions/lock.h"
@@ -102,6 +103,7 @@ void executor_end(struct executor *exec)
     for (size_t i = 0; exec->lanes != NULL && i < exec->graph.lane_count; i++) {
         step_values_free(&exec->lanes[i].values);
         api_reply_end(&exec->lanes[i].handoff.info);
+        recent_ids_discard(&exec->lanes[i].handoff);
         free(exec->lanes[i].reason);
         free(exec->lanes[i].note);
     }

@@ -244,14 +244,22 @@ void step_pass_info(struct step_ctx *ctx, struct api_reply *info, int64_t receiv
         return;
     }
     api_reply_end(&ctx->handoff->info);
-    *ctx->handoff = (struct step_handoff){*info, ctx->step, received_ns};
+    *ctx->handoff =
+        (struct step_handoff){*info, ctx->step, ctx->step + 1, received_ns, ctx->handoff->ids};
     *info = (struct api_reply){0};
+}
+
+void step_forward_info(struct step_ctx *ctx)
+{
+    if (ctx->handoff != NULL && ctx->handoff->taker == ctx->step) {
+        ctx->handoff->taker++;
+    }
 }
 
 int64_t step_take_handoff(struct step_ctx *ctx)
 {
     struct step_handoff *handoff = ctx->handoff;
-    if (handoff == NULL || handoff->step == NULL || handoff->step + 1 != ctx->step ||
+    if (handoff == NULL || handoff->taker != ctx->step ||
         !text_equal(handoff->step->stream, ctx->step->stream) ||
         !text_equal(handoff->step->region, ctx->step->region) ||
         clock_mono_ns() - handoff->received_ns > HANDOFF_NS) {
@@ -261,7 +269,7 @@ int64_t step_take_handoff(struct step_ctx *ctx)
     api_reply_end(&ctx->info);
     ctx->info = handoff->info;
     ctx->info_checked = step_check_of(ctx->info.outcome != OUTCOME_REFUSED);
-    *handoff = (struct step_handoff){0};
+    *handoff = (struct step_handoff){.ids = handoff->ids};
     return received_ns;
 }
 

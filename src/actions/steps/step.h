@@ -31,11 +31,14 @@ enum step_check {
 struct step_value;
 
 struct consumer_lists;
+struct id_prefetch;
 /* A stream info that a step has just received, and that the next step of its lane need not read again. */
 struct step_handoff {
     struct api_reply info;
-    const struct plan_step *step; /* whose stream it describes; NULL if there is none */
+    const struct plan_step *step;  /* whose stream it describes */
+    const struct plan_step *taker; /* for which it is; NULL if there is none */
     int64_t received_ns;
+    struct id_prefetch *ids; /* see recent_ids.h; may be NULL */
 };
 
 struct move_space;
@@ -257,6 +260,8 @@ enum step_check step_take_stream(struct step_ctx *ctx, struct api_reply *reply);
 /* Leave an info of the step's stream, or the reply that there is none, to the next step. The reply
  * is empty afterwards. */
 void step_pass_info(struct step_ctx *ctx, struct api_reply *info, int64_t received_ns);
+/* Leave the previous step's info to the next one. This step must not change that stream. */
+void step_forward_info(struct step_ctx *ctx);
 /* Take the previous step's info into ctx->info, if it is of this step's stream, and younger than
  * a second. Returns when it was received, or 0. */
 int64_t step_take_handoff(struct step_ctx *ctx);

@@ -174,7 +174,8 @@ static bool fit_limits(const struct stream_reader *reader, int64_t code,
 static enum fs_status create_consumer(struct stream_reader *reader,
                                       const struct stream_range *range, struct err *err)
 {
-    struct reader_limits limits = {.replicas = 1, .inactive_ns = INACTIVE_NS};
+    struct reader_limits limits = {
+        .replicas = 1, .inactive_ns = INACTIVE_NS, .is_closed = range->is_closed};
     struct api_reply reply = {0};
     enum fs_status status = send_create(reader, range, &limits, &reply, err);
     while (status == ST_OK && reply.outcome == OUTCOME_REFUSED &&

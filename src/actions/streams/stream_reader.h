@@ -28,8 +28,9 @@ struct stream_range {
     /* About how much the range holds; 0 if unknown. Many threads may read bare ranges, or ranges of up
      * to STREAM_SMALL_BYTES. Other readers wait for their turn. */
     uint64_t bytes;
-    bool is_bare;  /* without payloads */
-    bool is_queue; /* one STREAM.MSG.GET for each message, instead of a consumer */
+    bool is_bare;   /* without payloads */
+    bool is_closed; /* known to be so (core/formats/closed_mirror.h), which saves two round trips */
+    bool is_queue;  /* one STREAM.MSG.GET for each message, instead of a consumer */
     /* Continue after `last` until the reader has caught up, within a bound. A bucket's key that is
      * rewritten meanwhile is otherwise in no range. */
     bool catches_up;

@@ -18,8 +18,10 @@ from relay import Distant
 from servers import server_version
 
 ROUND_TRIP_S = 0.3
-MOST_ROUNDS = 10  # two are of the step `carry`, whose consumer also reads the recent ids
+MOST_ROUNDS = 8
+MOST_ROUNDS_WITH_IDS = MOST_ROUNDS + 5  # for the markers of `carry`; publishing them takes one more, which the log does not see
 LOOP = "consume:ORDERS:worker"
+STREAMS = {"ORDERS": ORIGINS["ORDERS"], "EVENTS": {"subjects": ["events.>"]}}
 
 
 class FarDeployment(Distant, Deployment):
@@ -27,14 +29,15 @@ class FarDeployment(Distant, Deployment):
 
 
 class RequestLog:
-    """The time, subject and body of each request about the streams ORDERS and ORDERS_MIRROR, as a subscriber sees them."""
+    """The time, subject and body of each request about a stream and its mirror, as a subscriber sees them."""
 
-    def __init__(self, site):
-        self.client, self.requests = site.client(ACCOUNT, "west"), []
+    def __init__(self, site, name):
+        self.client, self.name, self.requests = site.client(ACCOUNT, "west"), name, []
         self.client.socket.settimeout(None)
-        for stream in ("ORDERS", "ORDERS_MIRROR"):
-            for verb in ("INFO", "UPDATE", "MSG.GET"):
-                self.client.send(f"SUB $JS.API.STREAM.{verb}.{stream} {verb}.{stream}\r\n")
+        for stream in (name, name + "_MIRROR"):
+            subjects = [f"STREAM.{verb}.{stream}" for verb in ("INFO", "UPDATE", "MSG.GET", "PURGE")]
+            for subject in (*subjects, f"CONSUMER.CREATE.{stream}", f"CONSUMER.LIST.{stream}", f"CONSUMER.PAUSE.{stream}.*"):
+                self.client.send(f"SUB $JS.API.{subject} {subject.partition('.')[2]}\r\n")
         threading.Thread(target=self.receive, daemon=True).start()
 
     def receive(self):
@@ -47,34 +50,43 @@ class RequestLog:
 
     def rounds_of_swap(self):
         """The requests after the fence of the interim stream, up to the promotion. One that waited for a reply begins a round."""
-        fence = next(at for at, subject, body in self.requests if subject == "UPDATE.ORDERS_MIRROR" and "_FENCED" in body)
+        fence = next(at for at, subject, body in self.requests if subject == f"UPDATE.{self.name}_MIRROR" and "_FENCED" in body)
         rounds, began = [], fence
-        for at, subject, _ in (request for request in self.requests if request[0] > fence):
+        for at, subject, body in (request for request in self.requests if request[0] > fence):
             if at - began > 0.9 * ROUND_TRIP_S or not rounds:
                 began = at
                 rounds.append([])
             rounds[-1].append(subject)
-            if subject == "UPDATE.ORDERS":
+            if subject == "UPDATE." + self.name and ".fill." not in body:
                 return rounds
-        sys.exit(f"ORDERS was not promoted: {rounds}")
+        sys.exit(f"{self.name} was not promoted: {rounds}")
+
+
+def publish_without_ids(client):
+    with contextlib.suppress(OSError, ValueError):
+        while True:
+            client.send("PUB events.a 0\r\n\r\n")
+            time.sleep(0.1)
 
 
 def main(farshore):
     if server_version() < (2, 12):
         print("before nats-server 2.12, the swap is a snapshot and a restore: skipped")
         sys.exit(77)
-    with FarDeployment(farshore, servers=3, origins={"ORDERS": ORIGINS["ORDERS"]}) as site:
+    with FarDeployment(farshore, servers=3, origins=STREAMS) as site:
         apps = start(site, [LOOP])
         site.set_distance(operator=ROUND_TRIP_S)
         lost_ms = time.time() * 1000
         site.lose("east")
         wait_until_inboxes_are_stored(site, 1, lost_ms)
-        log = RequestLog(site)
+        logs = {MOST_ROUNDS: RequestLog(site, "EVENTS"), MOST_ROUNDS_WITH_IDS: RequestLog(site, "ORDERS")}
+        threading.Thread(target=publish_without_ids, args=(site.client(ACCOUNT, "west"),), daemon=True).start()
         site.finish("failover", retry_on=AFTER_LOSS)
-        rounds = log.rounds_of_swap()
-        check(f"the swap has {len(rounds)} rounds of requests about its streams, and at most {MOST_ROUNDS}", len(rounds) <= MOST_ROUNDS,
-              rounds)
         outcomes = read_outcomes(site)
+        for most, log in logs.items():
+            rounds = log.rounds_of_swap()
+            check(f"writes to {log.name} pause for {len(rounds)} round trips, and at most {most}", len(rounds) <= most, rounds)
+        check("the ids are carried", "ids carried over" in (text := outcomes["carry.ORDERS_MIRROR"].text) and "TWICE" not in text, outcomes)
         delivered = [line["at"] for line in apps.results(LOOP) if "error" not in line and line["at"] > outcomes["erase.ORDERS"].ended]
         check("the consumer works before the swap ends", delivered and delivered[0] < outcomes["promote.ORDERS_MIRROR"].ended, outcomes)
         apps.wait_until_working()

@@ -73,22 +73,38 @@ static enum fs_status change_one(struct step_ctx *ctx, struct json_span info, vo
     return status;
 }
 
+void marker_pause_list(struct step_ctx *ctx, const struct marker_pause *pause)
+{
+    strbuf_reset(pause->listed);
+    if (api_list_consumers(ctx->api, pause->region, pause->stream, pause->listed, NULL, NULL) !=
+        ST_OK) {
+        strbuf_reset(pause->listed);
+    }
+}
+
 /* *is_quiet: the list had no consumer that would deliver a marker. */
 static enum fs_status change_all(struct step_ctx *ctx, struct change change, bool *is_quiet,
                                  struct err *err)
 {
-    struct strbuf list;
+    const struct marker_pause *pause = change.pause;
+    struct strbuf own, *list = pause->listed != NULL ? pause->listed : &own;
     bool has_silent = false; /* a consumer without a leader delivers nothing */
-    strbuf_init(&list, alloc_heap());
-    enum fs_status status = api_list_consumers(ctx->api, change.pause->region, change.pause->stream,
-                                               &list, &has_silent, err);
+    strbuf_init(&own, alloc_heap());
+    enum fs_status status =
+        list->length > 0
+            ? ST_OK
+            : api_list_consumers(ctx->api, pause->region, pause->stream, list, &has_silent, err);
     *is_quiet = true;
-    for (struct json_list each = json_list(json_span_buf(&list), ""); json_list_object(&each);) {
-        *is_quiet = *is_quiet && !would_deliver(change.pause, each.item);
+    for (struct json_list each = json_list(json_span_buf(list), ""); json_list_object(&each);) {
+        *is_quiet = *is_quiet && !would_deliver(pause, each.item);
     }
-    const struct step_rows rows = {json_span_buf(&list), change_one, &change, change.is_end};
+    const struct step_rows rows = {json_span_buf(list), change_one, &change, change.is_end};
     status = status == ST_OK ? step_each_row(ctx, &rows, err) : status;
-    strbuf_destroy(&list);
+    /* Only a whole list that has led to no change still shows every consumer that must be resumed. */
+    if (status != ST_OK || has_silent || !*is_quiet || change.is_end) {
+        strbuf_reset(list);
+    }
+    strbuf_destroy(&own);
     return status;
 }
 

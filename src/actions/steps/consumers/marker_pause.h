@@ -14,6 +14,8 @@ struct marker_pause {
     const char *region, *stream;
     const char *subject; /* under which the stream stores the markers */
     int64_t until_ms;    /* UTC; it identifies this pause */
+    /* May be NULL. The consumers as they were just listed, which saves the next call a round trip; else empty. */
+    struct strbuf *listed;
 };
 
 /* For a request that has failed: ST_TIMEOUT if another attempt may work, else ST_REFUSED. */
@@ -26,6 +28,9 @@ static inline enum fs_status marker_failure_of(const struct api_reply *reply)
 
 /* True if the filters of the consumer with this CONSUMER.INFO include the subject. */
 bool marker_is_for(struct json_span info, const char *subject);
+
+/* Fill pause->listed, if all consumers respond. */
+void marker_pause_list(struct step_ctx *ctx, const struct marker_pause *pause);
 
 /* Returns  ST_OK; ST_REFUSED if a consumer cannot be paused, as before 2.11; ST_TIMEOUT. */
 enum fs_status marker_pause_begin(struct step_ctx *ctx, const struct marker_pause *pause,

@@ -107,7 +107,8 @@ static bool applies_to(struct json_span rule, const char *parking)
 
 /* The source's last sequence, and whether a marker can and must be published, or is there already. */
 struct ending {
-    struct api_reply mirror; /* its STREAM.INFO */
+    struct api_reply source, mirror; /* their STREAM.INFO */
+    int64_t received_ns;
     uint64_t last_seq;
     uint64_t marker_seq; /* 0 unless a server has reported it */
     bool is_quiet;       /* the source has not been written for a while */
@@ -144,11 +145,12 @@ static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, str
 {
     const struct plan_step *step = ctx->step;
     struct stored_message last;
-    struct first_look look = {.parking = parking, .source = reply, .mirror = &out->mirror};
+    struct first_look look = {.parking = parking, .source = &out->source, .mirror = &out->mirror};
     if (step_check_together(ctx, 3, look_at, &look) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, "%s", ctx->text);
     }
-    const struct stream_info info = step_info_of(reply);
+    out->received_ns = clock_mono_ns();
+    const struct stream_info info = step_info_of(&out->source);
     uint64_t copied = step_info_of(&out->mirror).state.last_seq;
     out->last_seq = info.state.last_seq;
     out->is_quiet = clock_wall_ns() - info.last_ns >= NEWEST_QUIET_NS;
@@ -257,15 +259,19 @@ static enum fs_status align(struct step_ctx *ctx, struct ending *ending, struct 
     (void)snprintf(parking, sizeof(parking), SUBJECT_PARKING "%s.align", ctx->step->stream);
     enum fs_status status = read_ending(ctx, parking, ending, reply, err);
     if (status == ST_OK && (ending->has_marker || (ending->has_expired && ending->can_publish))) {
-        const struct marker_pause pause = {step_expect_region(ctx->step), ctx->step->expect,
-                                           parking,
-                                           (clock_wall_ns() + MARKER_PAUSE_BRIEF_NS) / NS_PER_MS};
+        const struct marker_pause pause = {.region = step_expect_region(ctx->step),
+                                           .stream = ctx->step->expect,
+                                           .subject = parking,
+                                           .until_ms = (clock_wall_ns() + MARKER_PAUSE_BRIEF_NS) /
+                                                       NS_PER_MS};
         (void)marker_pause_begin(ctx, &pause, NULL);
         status = pass_marker(ctx, parking, ending, reply, err);
         if (status != ST_OK || (ending->has_marker && reply->outcome == OUTCOME_REFUSED)) {
             return status;
         }
         (void)marker_pause_end(ctx, &pause, NULL);
+    } else if (status == ST_OK) { /* the source is unchanged, so the drain's wait begins here */
+        step_pass_info(ctx, &ending->source, ending->received_ns);
     }
     if (status == ST_OK && step_has_planned(ctx, CARRY_REPLICATED) &&
         (ending->has_marker || ending->is_quiet)) {
@@ -287,6 +293,7 @@ static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *repl
 {
     struct ending ending = {0};
     enum fs_status status = align(ctx, &ending, reply, err);
+    api_reply_end(&ending.source);
     api_reply_end(&ending.mirror);
     return status;
 }

@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "actions/reconcile/copy_message.h"
+#include "actions/steps/sourcing/recent_ids.h"
 #include "actions/steps/step_state.h"
 #include "actions/streams/stored_message.h"
 #include "actions/streams/stream_reader.h"
@@ -425,7 +426,11 @@ static enum step_check find_replicas(struct step_ctx *ctx, struct replicas *out)
     if (received_ns != 0) {
         note_end(state_of(ctx), &info, received_ns);
     }
-    return checked == STEP_CHECK_YES ? check_leader(ctx, &info, out) : checked;
+    checked = checked == STEP_CHECK_YES ? check_leader(ctx, &info, out) : checked;
+    if (checked == STEP_CHECK_YES) {
+        recent_ids_prefetch(ctx, &info);
+    }
+    return checked;
 }
 
 /* When a read may be sent that finds the origin STILL_NS later. The earlier reply's way here and the
@@ -534,6 +539,9 @@ static enum step_check evaluate_after_fence(struct step_ctx *ctx, struct held *o
     }
     step_note(ctx, "%s has all %" PRIu64 " message%s up to %" PRIu64, step->expect, held->messages,
               held->messages == 1 ? "" : "s", held->last_seq);
+    if (mirror->info.config.is_mirror) {
+        recent_ids_confirm(ctx, held->last_seq);
+    }
     if (origin->is_reserving) { /* for UNRESERVE */
         step_pass_info(ctx, &origin->reply, origin->received_ns);
     }

@@ -1,7 +1,8 @@
 /*
  * recent_ids.c - see recent_ids.h.
  *
- * Rules: writes wait for this, so a stream without recent messages is not read.
+ * Rules: writes wait for this, so a stream without recent messages is not read. A few messages are fetched
+ *        together, because a consumer costs three round trips and two changes of the meta group.
  *        A swap reads the interim stream, because the copy of a queue has lost its finished jobs.
  * See:   step_fill.c
  */
@@ -10,25 +11,104 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/client/bulk.h"
 #include "actions/reconcile/copy_message.h"
 #include "actions/streams/stored_message.h"
+#include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/thread.h"
+#include "farshore/core/formats/closed_mirror.h"
 
-#define FEW_MESSAGES 4 /* take no more round trips by gets than through a consumer */
+#define FEW_MESSAGES 64
+#define FETCHES_MOST 3 /* round trips; each passes one gap */
+#define ANSWER_NS (2 * NS_PER_S)
 
-static enum fs_status add(struct recent_ids *ids, size_t *next, const char *id, struct err *err)
+struct id_scan {
+    struct api *api;
+    struct stream_range range; /* what is left to read */
+    int64_t since_ns;
+    struct recent_ids *ids;
+    size_t next; /* the place in ids->texts */
+    struct err *err;
+};
+
+static enum fs_status add(struct id_scan *scan, const struct stream_message *message)
 {
+    struct recent_ids *ids = scan->ids;
+    const char *id = stream_message_header(message, COPY_ID);
+    if (id == NULL || id[0] == '\0' || message->at_ns <= scan->since_ns) {
+        return ST_OK;
+    }
     ids->texts = ids->texts != NULL ? ids->texts : (char **)calloc(CARRY_IDS_MOST, sizeof(char *));
     char *text = ids->texts != NULL ? strdup(id) : NULL;
     if (text == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_set(scan->err, ST_NO_MEMORY, "out of memory");
     }
-    free(ids->texts[*next]);
-    ids->texts[*next] = text;
-    *next = (*next + 1) % CARRY_IDS_MOST;
+    free(ids->texts[scan->next]);
+    ids->texts[scan->next] = text;
+    scan->next = (scan->next + 1) % CARRY_IDS_MOST;
     ids->count += ids->count < CARRY_IDS_MOST ? 1 : 0;
     ids->longest = strlen(id) > ids->longest ? strlen(id) : ids->longest;
     return ST_OK;
+}
+
+/* A get returns the next message if its own is gone. Only the last get's is new then, and shows where to go on. */
+static enum fs_status take_fetched(struct id_scan *scan, const struct nats_event *part,
+                                   uint64_t seq, bool is_last)
+{
+    struct json_span reply = json_span(part->bytes, part->length);
+    struct stream_message message = {.seq = scan->range.last + 1};
+    struct strbuf storage;
+    enum fs_status status = ST_OK;
+    strbuf_init(&storage, alloc_heap());
+    if (json_u64(reply, "error.err_code") != JS_ERR_NO_MESSAGE &&
+        !stored_message_decode(reply, &storage, &message)) {
+        status =
+            err_set(scan->err, ST_TIMEOUT, "%.255s did not return a message", scan->range.stream);
+    } else if (message.seq <= scan->range.last && (is_last || message.seq == seq)) {
+        status = add(scan, &message);
+    }
+    scan->range.first = is_last ? message.seq + 1 : scan->range.first;
+    strbuf_destroy(&storage);
+    return status;
+}
+
+/* Fetch the start of the range, so many sequences at a time. */
+static enum fs_status fetch_few(struct id_scan *scan, uint64_t most)
+{
+    const struct stream_range *range = &scan->range;
+    struct bulk *bulk = NULL;
+    enum fs_status status = bulk_open_writer(scan->api, range->region, most, &bulk, scan->err);
+    for (int round = 0; status == ST_OK && round < FETCHES_MOST && range->first <= range->last;
+         round++) {
+        uint64_t first = range->first, left = range->last - first + 1;
+        uint64_t count = left < most ? left : most;
+        for (uint64_t i = 0; status == ST_OK && i < count; i++) {
+            status = bulk_get(bulk, range->stream, ">", first + i, i, scan->err);
+        }
+        for (uint64_t i = 0; status == ST_OK && i < count; i++) {
+            struct nats_event *part = NULL;
+            status = bulk_take(bulk, ANSWER_NS, &part, scan->err);
+            if (status == ST_OK) {
+                status = take_fetched(scan, part, first + part->number, part->number == count - 1);
+            }
+            free(part);
+        }
+    }
+    bulk_close(bulk);
+    return status;
+}
+
+static enum fs_status read_rest(struct id_scan *scan)
+{
+    struct stream_reader *reader = NULL;
+    struct stream_message message;
+    enum fs_status status = stream_reader_open(&reader, scan->api, &scan->range, scan->err);
+    while (status == ST_OK && (status = stream_reader_next(reader, &message, scan->err)) == ST_OK) {
+        status = add(scan, &message);
+    }
+    stream_reader_close(reader);
+    return status == ST_END ? ST_OK : status;
 }
 
 static uint64_t count_back(uint64_t seq)
@@ -36,33 +116,45 @@ static uint64_t count_back(uint64_t seq)
     return seq > CARRY_IDS_MOST ? seq - CARRY_IDS_MOST + 1 : 1;
 }
 
-static enum fs_status read_ids(struct step_ctx *ctx, const char *stream,
-                               const struct stream_state *state, int64_t since_ns,
+static int64_t window_start_ns(const struct step_ctx *ctx)
+{
+    return clock_wall_ns() - (int64_t)stream_config_of(step_body(ctx)).duplicate_window_ns;
+}
+
+/* What the reading needs of a STREAM.INFO. */
+struct id_source {
+    struct stream_state state;
+    bool is_closed;
+};
+
+static struct id_source source_of(const struct stream_info *info)
+{
+    return (struct id_source){info->state, mirror_is_closed(info->config.raw)};
+}
+
+static enum fs_status read_ids(struct step_ctx *ctx, const char *stream, struct id_source source,
                                struct recent_ids *out, struct err *err)
 {
+    const struct stream_state *state = &source.state;
     /* The gap and the markers after it have no messages, so they do not count. */
     uint64_t unused = step_planned_u64(ctx, CARRY_GAP_END) + CARRY_IDS_MOST;
     uint64_t first = count_back(state->last_seq);
     uint64_t replicated = count_back(step_planned_u64(ctx, CARRY_REPLICATED));
-    const struct stream_range range = {
-        .region = ctx->step->region,
-        .stream = stream,
-        .first = first <= unused && replicated < first ? replicated : first,
-        .last = state->last_seq,
-        .is_bare = true,
-        .is_queue = state->messages <= FEW_MESSAGES && state->bytes <= STREAM_SMALL_BYTES};
-    struct stream_reader *reader = NULL;
-    struct stream_message message;
-    size_t next = 0;
-    enum fs_status status = stream_reader_open(&reader, ctx->api, &range, err);
-    while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {
-        const char *id = stream_message_header(&message, COPY_ID);
-        if (id != NULL && id[0] != '\0' && message.at_ns > since_ns) {
-            status = add(out, &next, id, err);
-        }
-    }
-    stream_reader_close(reader);
-    return status == ST_END ? ST_OK : status;
+    first = first <= unused && replicated < first ? replicated : first;
+    struct id_scan scan = {.api = ctx->api,
+                           .range = {.region = ctx->step->region,
+                                     .stream = stream,
+                                     .first = first > state->first_seq ? first : state->first_seq,
+                                     .last = state->messages > 0 ? state->last_seq : 0,
+                                     .is_bare = true,
+                                     .is_closed = source.is_closed},
+                           .since_ns = window_start_ns(ctx),
+                           .ids = out,
+                           .err = err};
+    bool has_few = state->messages > 0 && state->messages <= FEW_MESSAGES &&
+                   state->bytes <= STREAM_SMALL_BYTES;
+    enum fs_status status = has_few ? fetch_few(&scan, state->messages) : ST_OK;
+    return status == ST_OK ? read_rest(&scan) : status;
 }
 
 /* True if the interim stream got neither ids nor writes. ALIGN's marker is all that follows its gap then. */
@@ -79,22 +171,30 @@ static bool ends_with_gap(struct step_ctx *ctx, uint64_t last_seq)
     return is_so;
 }
 
+static enum fs_status read_interim(struct step_ctx *ctx, struct id_source source,
+                                   struct recent_ids *out, struct err *err)
+{
+    return ends_with_gap(ctx, source.state.last_seq)
+               ? ST_OK
+               : read_ids(ctx, ctx->step->expect, source, out, err);
+}
+
 enum fs_status recent_ids_read(struct step_ctx *ctx, const struct stream_info *own,
                                struct recent_ids *out, struct err *err)
 {
-    bool is_swap = step_has_planned(ctx, PLAN_INTERIM);
-    int64_t since_ns =
-        clock_wall_ns() - (int64_t)stream_config_of(step_body(ctx)).duplicate_window_ns;
-    struct stream_state state = own->state;
-    if (!step_has_planned(ctx, CARRY_GAP_END) ||
-        (is_swap ? ends_with_gap(ctx, state.last_seq)
-                 : state.messages == 0 || (own->last_ns > 0 && own->last_ns <= since_ns))) {
+    enum fs_status status = ST_OK;
+    if (!step_has_planned(ctx, CARRY_GAP_END)) {
         return ST_OK;
     }
-    enum fs_status status =
-        is_swap ? step_require(ctx, step_query_expected_state(ctx, &state), err) : ST_OK;
-    const char *stream = is_swap ? ctx->step->expect : ctx->step->stream;
-    status = status == ST_OK ? read_ids(ctx, stream, &state, since_ns, out, err) : status;
+    if (step_has_planned(ctx, PLAN_INTERIM)) {
+        struct api_reply reply = {0};
+        status = step_require(ctx, step_query_expected(ctx, &reply), err);
+        const struct stream_info interim = step_info_of(&reply);
+        status = status == ST_OK ? read_interim(ctx, source_of(&interim), out, err) : status;
+        api_reply_end(&reply);
+    } else if (own->last_ns <= 0 || own->last_ns > window_start_ns(ctx)) {
+        status = read_ids(ctx, ctx->step->stream, source_of(own), out, err);
+    }
     out->is_unread = status != ST_OK;
     return status;
 }
@@ -106,4 +206,84 @@ void recent_ids_end(struct recent_ids *ids)
     }
     free((void *)ids->texts);
     *ids = (struct recent_ids){0};
+}
+
+/* ---- while the DRAIN waits ---- */
+
+struct id_prefetch {
+    pthread_t thread;
+    struct step_ctx ctx; /* of the FILL */
+    struct id_source source;
+    struct recent_ids ids;
+    bool is_read; /* set by the thread */
+    bool is_confirmed;
+};
+
+static void *run_prefetch(void *context)
+{
+    struct id_prefetch *prefetch = context;
+    prefetch->is_read =
+        read_interim(&prefetch->ctx, prefetch->source, &prefetch->ids, NULL) == ST_OK;
+    return NULL;
+}
+
+void recent_ids_prefetch(const struct step_ctx *ctx, const struct stream_info *fenced)
+{
+    const struct plan_step *fill = ctx->step + 1;
+    if (ctx->handoff == NULL || step_index(ctx) + 1 >= ctx->options->step_count ||
+        fill->kind != DO_FILL || plan_step_value(fill, PLAN_INTERIM) == NULL) {
+        return;
+    }
+    struct id_prefetch *prefetch = ctx->handoff->ids == NULL ? calloc(1, sizeof(*prefetch)) : NULL;
+    if (prefetch == NULL) {
+        return;
+    }
+    prefetch->ctx =
+        (struct step_ctx){.api = api_for_step(ctx->api, DO_FILL), .step = fill, .body = fill->body};
+    prefetch->source = source_of(fenced);
+    if (thread_start(&prefetch->thread, run_prefetch, prefetch, NULL) == ST_OK) {
+        ctx->handoff->ids = prefetch;
+    } else {
+        free(prefetch);
+    }
+}
+
+void recent_ids_confirm(const struct step_ctx *ctx, uint64_t last_seq)
+{
+    struct id_prefetch *prefetch = ctx->handoff != NULL ? ctx->handoff->ids : NULL;
+    if (prefetch != NULL) {
+        prefetch->is_confirmed =
+            prefetch->ctx.step == ctx->step + 1 && prefetch->source.state.last_seq == last_seq;
+    }
+}
+
+/* True if *out has all ids. The caller ends them in any case. */
+static bool finish_prefetch(struct step_handoff *handoff, struct recent_ids *out)
+{
+    struct id_prefetch *prefetch = handoff != NULL ? handoff->ids : NULL;
+    if (prefetch == NULL) {
+        return false;
+    }
+    pthread_join(prefetch->thread, NULL);
+    bool is_complete = prefetch->is_read && prefetch->is_confirmed;
+    *out = prefetch->ids;
+    handoff->ids = NULL;
+    free(prefetch);
+    return is_complete;
+}
+
+bool recent_ids_take(const struct step_ctx *ctx, struct recent_ids *out)
+{
+    bool is_complete = finish_prefetch(ctx->handoff, out);
+    if (!is_complete) {
+        recent_ids_end(out);
+    }
+    return is_complete;
+}
+
+void recent_ids_discard(struct step_handoff *handoff)
+{
+    struct recent_ids ids = {0};
+    (void)finish_prefetch(handoff, &ids);
+    recent_ids_end(&ids);
 }

@@ -24,4 +24,15 @@ enum fs_status recent_ids_read(struct step_ctx *ctx, const struct stream_info *o
                                struct recent_ids *out, struct err *err);
 void recent_ids_end(struct recent_ids *ids);
 
+/* ---- a name swap reads its ids on another thread, while its DRAIN waits ---- */
+
+/* For DRAIN: if a FILL follows, begin to read the fenced stream, which has this info. */
+void recent_ids_prefetch(const struct step_ctx *ctx, const struct stream_info *fenced);
+/* For DRAIN: the fenced stream has ended at last_seq, and its copy is still a mirror. */
+void recent_ids_confirm(const struct step_ctx *ctx, uint64_t last_seq);
+/* For FILL: wait for those ids. False if there is no such reading, or it is incomplete or unconfirmed. */
+bool recent_ids_take(const struct step_ctx *ctx, struct recent_ids *out);
+/* End a reading that no step has taken. */
+void recent_ids_discard(struct step_handoff *handoff);
+
 #endif

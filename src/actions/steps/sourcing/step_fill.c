@@ -26,6 +26,7 @@
 #include "actions/steps/consumers/marker_pause.h"
 #include "actions/steps/mirrors/room.h"
 #include "farshore/base/array.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/counters.h"
@@ -59,7 +60,8 @@ struct fill {
     struct err refusal; /* why the stream is not filled; its text is empty otherwise */
     struct bulk *writer;
     struct recent_ids ids;
-    struct strbuf config; /* the stream's, without the limits that this step raises */
+    struct strbuf *consumers; /* see marker_pause.h */
+    struct strbuf config;     /* the stream's, without the limits that this step raises */
     /* The private subjects, and the one to which markers are published. */
     char prefix[STEP_SUBJECT_BYTES], pattern[2 * STEP_SUBJECT_BYTES],
         marker[2 * STEP_SUBJECT_BYTES];
@@ -70,6 +72,7 @@ struct fill {
     size_t known, carried;  /* the acks without an error, and those of them for ids */
     bool is_swap;           /* the stream is the copy that gets the name */
     bool is_open;           /* the stream may have the transform or the raised limits */
+    bool has_ids;           /* they were read during the drain */
     bool has_markers, has_paused;
 };
 
@@ -108,7 +111,7 @@ static struct marker_pause pause_of(const struct fill *fill)
 {
     const struct plan_step *step = fill->ctx->step;
     return (struct marker_pause){step->region, step->stream, stored_marker(fill),
-                                 MARKER_PAUSE_LASTING_MS};
+                                 MARKER_PAUSE_LASTING_MS, fill->consumers};
 }
 
 /* ---- the config ---- */
@@ -395,24 +398,63 @@ static enum fs_status send_ids(struct fill *fill)
     return status;
 }
 
+/* What must hold before a marker is published. From afar, these share their round trips. */
+enum preparation {
+    PREPARE_PURGE,
+    PREPARE_PAUSE,
+    PREPARE_ROUTE,
+    PREPARATIONS
+};
+
+struct preparing {
+    const struct fill *fill;
+    bool pauses;
+    enum fs_status statuses[PREPARATIONS];
+    struct err errs[PREPARATIONS];
+};
+
+static void prepare_part(void *context, size_t part)
+{
+    struct preparing *all = context;
+    struct step_ctx ctx = *all->fill->ctx;
+    struct api_reply reply = {0};
+    struct fill own = *all->fill;
+    const struct marker_pause pause = pause_of(&own);
+    own.ctx = &ctx;
+    own.reply = &reply;
+    own.err = &all->errs[part];
+    if (part == PREPARE_PURGE) {
+        all->statuses[part] = purge_markers(&own);
+    } else if (part == PREPARE_ROUTE) {
+        all->statuses[part] = api_await_subject(ctx.api, pause.region, own.marker, &reply, own.err);
+    } else if (all->pauses) {
+        all->statuses[part] = marker_pause_begin(&ctx, &pause, own.err);
+    }
+    api_reply_end(&reply);
+}
+
+static enum fs_status prepare(struct fill *fill, bool pauses)
+{
+    struct preparing all = {.fill = fill, .pauses = pauses};
+    fill->has_paused = fill->has_paused || pauses;
+    api_together(fill->ctx->api, PREPARATIONS, prepare_part, &all);
+    for (size_t i = 0; i < PREPARATIONS; i++) {
+        if (all.statuses[i] != ST_OK) {
+            return err_set(fill->err, all.statuses[i], "%s", all.errs[i].text);
+        }
+    }
+    return ST_OK;
+}
+
 static enum fs_status send_all(struct fill *fill, const struct stream_info *info,
                                const struct surplus *surplus)
 {
     struct step_ctx *ctx = fill->ctx;
-    const struct marker_pause pause = pause_of(fill);
     struct stream_state state = info->state;
     size_t next = 0;
     enum fs_status status = open_stream(fill, info, surplus);
-    status = status == ST_OK ? purge_markers(fill) : status;
-    if (status == ST_OK && info->consumer_count > 0 &&
-        (fill->ids.count > 0 || surplus->last_seq - state.last_seq > surplus->count)) {
-        fill->has_paused = true;
-        status = marker_pause_begin(ctx, &pause, fill->err);
-    }
-    if (status == ST_OK) {
-        status =
-            api_await_subject(ctx->api, ctx->step->region, fill->marker, fill->reply, fill->err);
-    }
+    bool has_markers = fill->ids.count > 0 || surplus->last_seq - state.last_seq > surplus->count;
+    status = status == ST_OK ? prepare(fill, has_markers && info->consumer_count > 0) : status;
     /* The mirror may have copied more until it was opened, and a message needs its exact sequence. */
     if (status == ST_OK && surplus->count > 0 &&
         step_query_state(ctx, ctx->step->stream, &state) != STEP_CHECK_YES) {
@@ -477,15 +519,41 @@ static enum fs_status tolerate(struct fill *fill, enum fs_status status)
     return ST_OK;
 }
 
+struct resuming {
+    struct fill *fill;
+    enum fs_status status;
+};
+
+static void resume_part(void *context, size_t part)
+{
+    struct resuming *resuming = context;
+    struct step_ctx ctx = *resuming->fill->ctx;
+    const struct marker_pause pause = pause_of(resuming->fill);
+    if (part == 1) {
+        resuming->status = marker_pause_end(&ctx, &pause, resuming->fill->err);
+    } else if (resuming->fill->has_ids && ctx.handoff->taker == ctx.step) {
+        /* The drain's info of the interim stream is too old for UNRESERVE by now. */
+        bool is_read = step_query_expected(&ctx, &ctx.handoff->info) == STEP_CHECK_YES;
+        ctx.handoff->received_ns = clock_mono_ns();
+        ctx.handoff->taker = is_read ? ctx.step : NULL;
+    }
+}
+
+static enum fs_status resume_consumers(struct fill *fill)
+{
+    struct resuming resuming = {fill, ST_OK};
+    api_together(fill->ctx->api, 2, resume_part, &resuming);
+    return resuming.status;
+}
+
 /* Undo all but the sequences. A failure stops the step, because clients must not meet any of it. */
 static enum fs_status clean_up(struct fill *fill)
 {
-    const struct marker_pause pause = pause_of(fill);
     /* The markers go before the consumers resume, which would deliver them. The private subject
      * stays until the promotion, so after a crash the next attempt knows to do all this again. */
     enum fs_status status = fill->has_markers ? purge_markers(fill) : ST_OK;
     if (status == ST_OK && fill->has_paused) {
-        status = marker_pause_end(fill->ctx, &pause, fill->err);
+        status = resume_consumers(fill);
         status = status == ST_REFUSED ? tolerate(fill, status) : status;
     }
     if (status == ST_OK && fill->is_open && fill->is_swap) {
@@ -545,7 +613,7 @@ static enum fs_status fill_stream(struct fill *fill, struct api_reply *reply,
     if (status == ST_OK && !fill->is_swap) {
         status = surplus_read(fill->ctx, info.state.last_seq, last_ns, surplus, fill->err);
     }
-    if (status == ST_OK) {
+    if (status == ST_OK && !fill->has_ids) {
         status = tolerate(fill, recent_ids_read(fill->ctx, &info, &fill->ids, fill->err));
     }
     if (status == ST_OK && (surplus->last_seq > info.state.last_seq || fill->ids.count > 0)) {
@@ -557,30 +625,66 @@ static enum fs_status fill_stream(struct fill *fill, struct api_reply *reply,
     return status == ST_OK ? clean_up(fill) : status;
 }
 
+struct first_look {
+    const struct fill *fill;
+    struct api_reply *info;
+};
+
+static enum step_check look_at(struct step_ctx *ctx, size_t index, void *context)
+{
+    const struct first_look *look = context;
+    const struct marker_pause pause = pause_of(look->fill);
+    if (index == 0) {
+        return step_query_stream(ctx, ctx->step->stream, look->info);
+    }
+    marker_pause_list(ctx, &pause);
+    return STEP_CHECK_YES;
+}
+
+static enum fs_status look_and_fill(struct fill *fill, struct surplus *surplus)
+{
+    struct step_ctx *ctx = fill->ctx;
+    struct api_reply info = {0};
+    struct first_look look = {fill, &info};
+    fill->has_ids = recent_ids_take(ctx, &fill->ids);
+    if (fill->has_ids && fill->ids.count == 0) {
+        return ST_OK; /* the drain has just seen a mirror, so no attempt has left anything behind */
+    }
+    enum fs_status status =
+        step_check_together(ctx, fill->has_ids ? 2 : 1, look_at, &look) == STEP_CHECK_YES
+            ? fill_stream(fill, &info, surplus)
+            : err_set(fill->err, ST_TIMEOUT, "%s", ctx->text);
+    api_reply_end(&info);
+    return status;
+}
+
 static enum fs_status execute_fill(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
+    struct strbuf consumers;
     struct fill fill = {.ctx = ctx,
+                        .consumers = &consumers,
                         .planned = stream_config_of(step_body(ctx)),
                         .reply = reply,
                         .err = err,
                         .is_swap = step_has_planned(ctx, PLAN_INTERIM)};
     struct surplus surplus = {0};
-    struct api_reply info = {0};
+    strbuf_init(&consumers, alloc_heap());
     strbuf_init(&fill.config, alloc_heap());
     (void)snprintf(fill.prefix, sizeof(fill.prefix), PLAN_RESTORED "%.255s" PLAN_FILLED,
                    ctx->step->stream);
     (void)snprintf(fill.pattern, sizeof(fill.pattern), "%s>", fill.prefix);
     (void)snprintf(fill.marker, sizeof(fill.marker), "%s" MARKER, fill.prefix);
-    enum fs_status status = step_query_stream(ctx, ctx->step->stream, &info) == STEP_CHECK_YES
-                                ? fill_stream(&fill, &info, &surplus)
-                                : err_set(err, ST_TIMEOUT, "%s", ctx->text);
+    enum fs_status status = look_and_fill(&fill, &surplus);
     if (status == ST_OK) {
         report(&fill, &surplus);
     }
+    if (fill.is_swap) {
+        step_forward_info(ctx); /* the drain's, of the interim stream */
+    }
     recent_ids_end(&fill.ids);
     strbuf_destroy(&fill.config);
+    strbuf_destroy(&consumers);
     surplus_end(&surplus);
-    api_reply_end(&info);
     return status;
 }
 

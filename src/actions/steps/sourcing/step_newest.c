@@ -280,7 +280,7 @@ static struct marker_pause pause_of(const struct moving *moving)
     const struct plan_step *step = moving->ctx->step;
     return (struct marker_pause){step->region, step->stream,
                                  moving->message.subject != NULL ? moving->message.subject : "",
-                                 MARKER_PAUSE_LASTING_MS};
+                                 MARKER_PAUSE_LASTING_MS, NULL};
 }
 
 static enum fs_status hold_durables(struct moving *moving)

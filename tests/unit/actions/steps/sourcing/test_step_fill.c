@@ -14,8 +14,11 @@
 
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
+#include "actions/steps/sourcing/recent_ids.h"
 #include "actions/steps/step.h"
 #include "actions/streams/stream_reader.h"
+#include "farshore/actions/run.h"
+#include "farshore/base/base64.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/carry.h"
@@ -32,7 +35,9 @@ static struct {
     char config[1024];
     uint64_t last_seq, markers, reader_seq, acks, source_seq;
     bool knows[HELD + 1], source_has_marker;
-    unsigned changes_left, changes, reads;
+    unsigned changes_left, changes, reads, infos;
+    struct nats_event *gets[64]; /* the replies that wait */
+    size_t get_count;
 } fake;
 
 static struct stream_config config_now(void)
@@ -62,6 +67,7 @@ __typeof__(api_change) __wrap_api_change;
 __typeof__(api_check_right) __wrap_api_check_right;
 __typeof__(api_await_subject) __wrap_api_await_subject;
 __typeof__(bulk_open_writer) __wrap_bulk_open_writer;
+__typeof__(bulk_get) __wrap_bulk_get;
 __typeof__(bulk_publish) __wrap_bulk_publish;
 __typeof__(bulk_take) __wrap_bulk_take;
 __typeof__(bulk_close) __wrap_bulk_close;
@@ -82,6 +88,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
         return ST_OK;
     }
     (void)respond(reply, 0);
+    fake.infos++;
     if (strstr(request->subject, "CONSUMER.LIST") != NULL) {
         strbuf_put(&reply->body, "{\"total\":0,\"offset\":0,\"limit\":256,\"consumers\":[]}");
         return ST_OK;
@@ -148,9 +155,35 @@ enum fs_status __wrap_bulk_publish(struct bulk *bulk, const struct nats_outgoing
     return ST_OK;
 }
 
+/* A small source, whose messages have their sequences as ids. */
+enum fs_status __wrap_bulk_get(struct bulk *bulk, const char *stream, const char *subject,
+                               uint64_t from, uint64_t number, struct err *err)
+{
+    char headers[64];
+    struct strbuf encoded;
+    struct nats_event *part = fake.gets[fake.get_count++] = calloc(1, sizeof(*part) + 256);
+    assert_non_null(part);
+    uint64_t seq = from <= 3 ? from : from < HELD - 1 ? HELD - 1 : from;
+    int length =
+        snprintf(headers, sizeof(headers), "NATS/1.0\r\nNats-Msg-Id: %" PRIu64 "\r\n\r\n", seq);
+    strbuf_init(&encoded, alloc_heap());
+    base64_put(&encoded, headers, (size_t)length, BASE64_STANDARD);
+    part->number = number;
+    part->length = (size_t)snprintf(part->bytes, 256,
+                                    "{\"message\":{\"subject\":\"a.b\",\"seq\":%" PRIu64
+                                    ",\"hdrs\":\"%s\",\"time\":\"2200-01-01T00:00:00Z\"}}",
+                                    seq, encoded.text);
+    strbuf_destroy(&encoded);
+    return ST_OK;
+}
+
 enum fs_status __wrap_bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event **out,
                                 struct err *err)
 {
+    if (fake.get_count > 0) { /* the newest reply comes first */
+        *out = fake.gets[--fake.get_count];
+        return ST_OK;
+    }
     assert_true(fake.acks-- > 0);
     *out = calloc(1, sizeof(**out) + 64);
     assert_non_null(*out);
@@ -166,7 +199,7 @@ enum fs_status __wrap_stream_reader_open(struct stream_reader **out, struct api 
                                          const struct stream_range *range, struct err *err)
 {
     fake.reader_seq = range->first;
-    fake.reads++;
+    fake.reads += range->first <= range->last ? 1 : 0;
     return ST_OK;
 }
 
@@ -211,6 +244,7 @@ static const struct plan_step align = {
     .kind = DO_ALIGN, .id = "align", .stream = "S", .expect = "M"};
 
 static char text[ERR_TEXT_BYTES];
+static struct step_handoff handoff;
 
 static void begin(const char *config)
 {
@@ -224,7 +258,7 @@ static bool attempt(const struct plan_step *step, const char *body, unsigned cha
                     const char *own_limits)
 {
     struct step_value *values = NULL;
-    struct step_ctx ctx = {.step = step, .values = &values, .body = body};
+    struct step_ctx ctx = {.step = step, .values = &values, .body = body, .handoff = &handoff};
     struct api_reply reply = {0};
     struct err err = {0};
     fake.changes_left = changes;
@@ -286,9 +320,51 @@ static void a_swap_after_an_idle_gap_reads_and_changes_nothing(void **state)
 {
     (void)state;
     begin(MIRROR(OWN));
-    fake.last_seq = 2101;
+    fake.last_seq = fake.source_seq = 2101;
     assert_true(attempt(&swap, PLANNED("a.>", 60), UINT_MAX, NULL));
     assert_int_equal(fake.reads + fake.changes, 0);
+}
+
+/* Read as a drain does that finds this state at first, and the last sequence HELD in the end. */
+static void drain_and_swap(struct stream_state at_first, const char *body)
+{
+    struct plan_step steps[] = {{.kind = DO_DRAIN}, swap};
+    const struct run_options options = {.steps = steps, .step_count = 2};
+    const struct step_ctx ctx = {.step = steps, .options = &options, .handoff = &handoff};
+    steps[1].body = body;
+    begin(MIRROR(OWN));
+    recent_ids_prefetch(&ctx, &(struct stream_info){.state = at_first});
+    recent_ids_confirm(&ctx, HELD);
+    assert_true(attempt(&steps[1], body, UINT_MAX, NULL));
+    assert_null(handoff.ids);
+}
+
+static void a_swap_takes_the_ids_that_its_drain_has_read(void **state)
+{
+    (void)state;
+    const struct stream_state whole = {.messages = HELD, .first_seq = 1, .last_seq = HELD};
+    drain_and_swap(whole, PLANNED("a.>", 550));
+    expect_ids_from(HELD - 5);
+    assert_int_equal(fake.reads, 1);
+
+    drain_and_swap((struct stream_state){.first_seq = HELD + 1, .last_seq = HELD},
+                   PLANNED("a.>", 550));
+    assert_int_equal(fake.infos + fake.changes, 0); /* without ids, writes wait for no request */
+
+    drain_and_swap((struct stream_state){.messages = HELD, .last_seq = HELD - 1},
+                   PLANNED("a.>", 550));
+    expect_ids_from(HELD - 5);
+    assert_int_equal(fake.reads, 2); /* a write was under way at the fence */
+}
+
+static void a_few_messages_around_a_gap_are_read_without_a_consumer(void **state)
+{
+    (void)state;
+    drain_and_swap((struct stream_state){.messages = 5, .first_seq = 1, .last_seq = HELD},
+                   PLANNED("a.>", 60));
+    assert_non_null(strstr(text, "message ids carried over: 5"));
+    assert_true(fake.knows[1] && fake.knows[3] && fake.knows[HELD - 1] && fake.knows[HELD]);
+    assert_int_equal(fake.reads, 0);
 }
 
 static void a_full_copy_whose_subjects_cannot_be_reserved_gets_no_marker(void **state)
@@ -336,6 +412,8 @@ int main(void)
         cmocka_unit_test(fill_ends_alike_wherever_a_run_dies),
         cmocka_unit_test(an_id_whose_window_has_ended_is_not_carried),
         cmocka_unit_test(a_swap_after_an_idle_gap_reads_and_changes_nothing),
+        cmocka_unit_test(a_swap_takes_the_ids_that_its_drain_has_read),
+        cmocka_unit_test(a_few_messages_around_a_gap_are_read_without_a_consumer),
         cmocka_unit_test(a_full_copy_whose_subjects_cannot_be_reserved_gets_no_marker),
         cmocka_unit_test(align_ends_alike_wherever_a_run_dies),
         cmocka_unit_test(limits_that_farshore_070_has_raised_are_lowered),
