@@ -61,6 +61,7 @@ struct copying *copying_new(const struct copying_options *options)
         strbuf_init(&copying->own_config, alloc_heap());
         strbuf_init(&copying->consumers, alloc_heap());
         strbuf_init(&copying->refused_folders, alloc_heap());
+        strbuf_init(&copying->stranded_schedules, alloc_heap());
     }
     return copying;
 }
@@ -105,6 +106,7 @@ void copying_free(struct copying *copying)
         strbuf_destroy(&copying->own_config);
         strbuf_destroy(&copying->consumers);
         strbuf_destroy(&copying->refused_folders);
+        strbuf_destroy(&copying->stranded_schedules);
         system_scratch_close(&copying->refused);
         free(copying);
     }
@@ -458,10 +460,11 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
     if (copying->after_ns != 0 && message->at_ns <= copying->after_ns) {
         return ST_OK;
     }
-    if (copying->defers_schedules && schedule_is_changed_by(message)) {
-        copying->needs_schedules = true;
-        return err_set(err, ST_AGAIN, "the schedules of %s were not read",
-                       copying->options.successor);
+    const char *schedule = copying->schedules != NULL ? schedule_subject_of(message) : NULL;
+    if (schedule != NULL && !schedule_table_knows(copying->schedules, schedule)) {
+        strbuf_put_bytes(&copying->stranded_schedules, schedule, strlen(schedule) + 1);
+        copying->lacks_schedules = true;
+        return ST_OK;
     }
     if (reads_given_up(copying) && message->seq <= copying->options.successor_seq &&
         (message->seq > copying->record.given_up_until ||
@@ -691,24 +694,6 @@ static void begin_part(void *context, size_t part)
     }
 }
 
-/* Any subject may have a message that ends a schedule, so a large successor is read only if needed. */
-static enum fs_status read_schedules(struct copying *copying, const struct stream_state *successor,
-                                     struct err *err)
-{
-    const struct copying_options *options = &copying->options;
-    const struct stream_range written = {.region = options->successor_region,
-                                         .stream = options->successor,
-                                         .first = options->successor_seq + 1,
-                                         .last = successor->last_seq,
-                                         .is_bare = true};
-    copying->defers_schedules = copying->search != NULL && !copying->needs_schedules;
-    return copying->defers_schedules
-               ? ST_OK
-               : schedule_table_of_successor(options->api, &written,
-                                             json_span_buf(&copying->config), successor->first_seq,
-                                             &copying->schedules, err);
-}
-
 static enum fs_status begin(struct copying *copying, const struct queried_stream *own,
                             const struct queried_stream *successors, struct err *err)
 {
@@ -742,7 +727,7 @@ static enum fs_status begin(struct copying *copying, const struct queried_stream
         copying_find_copies(copying, successors->state.last_seq);
     }
     copying->search = copying_may_search(copying, &successors->state) ? subject_search_new() : NULL;
-    status = read_schedules(copying, &successors->state, err);
+    status = copying_read_schedules(copying, &successors->state, err);
     if (status != ST_OK) {
         copying_forget(copying);
         return status;
@@ -801,7 +786,7 @@ static enum fs_status read_new(struct copying *copying, struct err *err)
     successor.range.bytes =
         estimate_bytes(&copying->successor_state, successor.range.first, successor.range.last);
     enum fs_status status = read_own(copying, err);
-    if (status != ST_OK) {
+    if (status != ST_OK || copying->lacks_schedules) {
         return status;
     }
     copy_index_trim(copying->index);
@@ -865,9 +850,12 @@ static enum fs_status compare(struct copying *copying, struct err *err)
 enum fs_status copying_compare(struct copying *copying, struct err *err)
 {
     enum fs_status status = compare(copying, err);
-    if (copying->defers_schedules && copying->needs_schedules) {
+    /* The first pass only finds the stranded schedules. An old stream that is not fenced may get more. */
+    for (int pass = 0; copying->lacks_schedules; pass++) {
+        copying->lacks_schedules = false;
+        copying->reads_all_schedules = copying->reads_all_schedules || pass > 0;
         copying_forget(copying);
-        status = compare(copying, err);
+        status = status == ST_OK ? compare(copying, err) : status;
     }
     return status;
 }

@@ -40,11 +40,11 @@ struct copying {
         uint64_t first, last;
     } duplicates;     /* the successor's messages that acks have named since the comparison */
     bool has_skipped; /* the search has left out messages that may be retries */
-    bool
-        defers_schedules; /* `schedules` is not read, because no unreplicated message needs it so far */
-    bool needs_schedules;         /* one does */
-    uint64_t copies_from;         /* as in the record of the tail, which may not have it yet */
-    struct held_range *held;      /* of the fenced stream, until the next copy; may be NULL */
+    struct strbuf stranded_schedules; /* their subjects, each with a zero byte */
+    bool lacks_schedules;             /* `schedules` was read without one of them */
+    bool reads_all_schedules;         /* that has happened twice */
+    uint64_t copies_from;             /* as in the record of the tail, which may not have it yet */
+    struct held_range *held;          /* of the fenced stream, until the next copy; may be NULL */
     uint64_t earlier_refused_seq; /* the last refused message of an earlier failover; 0 if none */
     struct stream_state state, successor_state;
     uint64_t replicated_seq; /* messages up to this sequence were replicated */
@@ -119,6 +119,10 @@ bool copying_may_search(const struct copying *copying, const struct stream_state
 /* Compare as the scan of the successor would, but with copying->search read only what can matter. */
 enum fs_status copying_search(struct copying *copying, const struct copy_scan *whole,
                               struct err *err);
+
+/* Read copying->schedules. With copying->search, that covers only copying->stranded_schedules. */
+enum fs_status copying_read_schedules(struct copying *copying, const struct stream_state *successor,
+                                      struct err *err);
 
 /* The successor has rejected the copy of message seq, because its message stored_seq has that id. */
 void copying_note_duplicate(struct copying *copying, uint64_t seq, uint64_t stored_seq);

@@ -16,6 +16,9 @@
  */
 #include "copying_impl.h"
 
+#include <string.h>
+
+#include "actions/streams/schedule_table.h"
 #include "farshore/core/util/wide.h"
 
 #define SEARCH_LEAST 20000 /* messages; fewer are read in about a second */
@@ -133,6 +136,55 @@ static bool search_subjects(struct copying *copying)
     query.keeps_one = config.max_msgs_per_subject == 1;
     /* A transform may store a copy under another subject. */
     return config.subject_transform.length == 0 && subject_search_run(copying->search, &query);
+}
+
+static void take_last_schedule(void *table, const struct stream_message *message)
+{
+    schedule_table_add_last(table, message);
+}
+
+/* A client may end a schedule by a message on any subject. So the successor is read until each stranded
+ * schedule has ended there, unless the successor still has it. */
+static bool ask_for_schedules(struct copying *copying)
+{
+    const struct strbuf *subjects = &copying->stranded_schedules;
+    struct subject_search *search = subject_search_new();
+    struct subject_query query = query_from(copying, copying->options.successor_seq + 1);
+    bool has_memory = !subjects->has_failed;
+    for (size_t at = 0; has_memory && at < subjects->length;
+         at += strlen(subjects->text + at) + 1) {
+        has_memory = schedule_table_ask(copying->schedules, subjects->text + at);
+        subject_search_add(search, subjects->text + at);
+    }
+    query.keeps_one = true;
+    query.take = take_last_schedule;
+    query.context = copying->schedules;
+    if (has_memory && subjects->length > 0) {
+        (void)subject_search_run(search, &query);
+    }
+    subject_search_free(search);
+    return has_memory;
+}
+
+enum fs_status copying_read_schedules(struct copying *copying, const struct stream_state *successor,
+                                      struct err *err)
+{
+    const struct copying_options *options = &copying->options;
+    const struct stream_range written = {.region = options->successor_region,
+                                         .stream = options->successor,
+                                         .first = options->successor_seq + 1,
+                                         .last = successor->last_seq,
+                                         .is_bare = true};
+    enum fs_status status =
+        schedule_table_of_successor(options->successor_seq, json_span_buf(&copying->config),
+                                    successor->first_seq, &copying->schedules, err);
+    if (copying->schedules == NULL) {
+        return status;
+    }
+    if (copying->search == NULL || copying->reads_all_schedules || !ask_for_schedules(copying)) {
+        (void)schedule_table_ask(copying->schedules, NULL);
+    }
+    return schedule_table_read(copying->schedules, options->api, &written, err);
 }
 
 static bool is_written(void *context, const char *scope)

@@ -29,6 +29,8 @@ struct schedule_table {
     struct schedule *slots;
     size_t count, capacity;
     bool only_stored;
+    bool is_whole;           /* all of a range is read */
+    size_t open_count;       /* of the rows with is_open */
     uint64_t replicated_seq; /* of a successor, like the next */
     bool is_complete;        /* its limits have removed no message after that one */
 };
@@ -45,7 +47,8 @@ struct schedule_table *schedule_table_new(bool only_stored)
     *table = (struct schedule_table){.mutex = PTHREAD_MUTEX_INITIALIZER,
                                      .slots = slots,
                                      .capacity = SLOTS_LEAST,
-                                     .only_stored = only_stored};
+                                     .only_stored = only_stored,
+                                     .is_whole = true};
     return table;
 }
 
@@ -160,6 +163,14 @@ static void note_firing(struct schedule *row, const struct stream_message *messa
     }
 }
 
+static void close_row(struct schedule_table *table, struct schedule *row, bool is_known)
+{
+    if (is_known && row->is_open) {
+        row->is_open = false;
+        table->open_count--;
+    }
+}
+
 bool schedule_table_add(struct schedule_table *table, const struct stream_message *message)
 {
     const char *scheduler = stream_message_header(
@@ -171,6 +182,7 @@ bool schedule_table_add(struct schedule_table *table, const struct stream_messag
         has_memory = row != NULL;
         if (row != NULL) {
             note_schedule(row, message);
+            close_row(table, row, row->client_seq > table->replicated_seq);
         }
     }
     if (scheduler != NULL &&
@@ -180,10 +192,16 @@ bool schedule_table_add(struct schedule_table *table, const struct stream_messag
         has_memory = has_memory && row != NULL;
         if (row != NULL) {
             note_firing(row, message);
+            close_row(table, row, row->ended_seq > 0);
         }
     }
     pthread_mutex_unlock(&table->mutex);
     return has_memory;
+}
+
+static bool needs_more(const struct schedule_table *table)
+{
+    return table->is_whole || table->open_count > 0;
 }
 
 enum fs_status schedule_table_read(struct schedule_table *table, struct api *api,
@@ -191,8 +209,10 @@ enum fs_status schedule_table_read(struct schedule_table *table, struct api *api
 {
     struct stream_reader *reader = NULL;
     struct stream_message message;
-    enum fs_status status = stream_reader_open(&reader, api, range, err);
-    while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {
+    enum fs_status status =
+        needs_more(table) ? stream_reader_open(&reader, api, range, err) : ST_END;
+    while (status == ST_OK && needs_more(table) &&
+           (status = stream_reader_next(reader, &message, err)) == ST_OK) {
         if (!schedule_table_add(table, &message)) {
             status = err_set(err, ST_NO_MEMORY, "out of memory");
         }
@@ -253,9 +273,9 @@ bool schedule_has_missed(const struct schedule *schedule, int64_t since_ns, int6
 
 /* ---- reconcile ---- */
 
-enum fs_status schedule_table_of_successor(struct api *api, const struct stream_range *written,
-                                           struct json_span config, uint64_t first_seq,
-                                           struct schedule_table **out, struct err *err)
+enum fs_status schedule_table_of_successor(uint64_t replicated_seq, struct json_span config,
+                                           uint64_t first_seq, struct schedule_table **out,
+                                           struct err *err)
 {
     const struct stream_config successor = stream_config_of(config);
     bool has_limits = successor.max_msgs > 0 || successor.max_bytes > 0 || successor.max_age_ns > 0;
@@ -267,24 +287,50 @@ enum fs_status schedule_table_of_successor(struct api *api, const struct stream_
     if (*out == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    (*out)->replicated_seq = written->first - 1;
+    (*out)->is_whole = false;
+    (*out)->replicated_seq = replicated_seq;
     (*out)->is_complete =
-        successor.max_msgs_per_subject == 0 && (!has_limits || first_seq <= written->first);
-    return schedule_table_read(*out, api, written, err);
+        successor.max_msgs_per_subject == 0 && (!has_limits || first_seq <= replicated_seq + 1);
+    return ST_OK;
 }
 
-bool schedule_is_changed_by(const struct stream_message *message)
+bool schedule_table_ask(struct schedule_table *table, const char *subject)
 {
-    return stream_message_header(message, SCHEDULE_HEADER) != NULL || is_ending(message);
+    struct schedule *row = subject != NULL ? take_row(table, subject) : NULL;
+    table->is_whole = table->is_whole || subject == NULL;
+    if (row != NULL && !row->is_asked) {
+        row->is_asked = row->is_open = true;
+        table->open_count++;
+    }
+    return row != NULL || subject == NULL;
+}
+
+/* Whatever ends a schedule purges its subject, so nothing has ended one that is still there. */
+void schedule_table_add_last(struct schedule_table *table, const struct stream_message *message)
+{
+    if (stream_message_header(message, SCHEDULE_HEADER) != NULL &&
+        (message->seq <= table->replicated_seq || schedule_table_add(table, message))) {
+        close_row(table, find_slot(table->slots, table->capacity, message->subject), true);
+    }
+}
+
+bool schedule_table_knows(const struct schedule_table *table, const char *subject)
+{
+    return table->is_whole || find_slot(table->slots, table->capacity, subject)->is_asked;
+}
+
+const char *schedule_subject_of(const struct stream_message *message)
+{
+    return stream_message_header(message, SCHEDULE_HEADER) != NULL ? message->subject
+           : is_ending(message) ? stream_message_header(message, SCHEDULER)
+                                : NULL;
 }
 
 enum schedule_need schedule_table_decide(struct schedule_table *table,
                                          const struct stream_message *message)
 {
     const char *pattern = stream_message_header(message, SCHEDULE_HEADER);
-    const char *subject = pattern != NULL      ? message->subject
-                          : is_ending(message) ? stream_message_header(message, SCHEDULER)
-                                               : NULL;
+    const char *subject = schedule_subject_of(message);
     if (subject == NULL) {
         return SCHEDULE_UNRELATED;
     }

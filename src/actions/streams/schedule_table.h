@@ -31,6 +31,8 @@ struct schedule {
     uint64_t ended_seq, made_up_seq;
     uint64_t fired_seq; /* of the newest firing of a repeating schedule */
     int64_t next_ns;    /* the next time that this firing announced */
+    bool is_asked,
+        is_open; /* see schedule_table_ask(); an open one may depend on an unread message */
 };
 
 struct schedule_table;
@@ -42,7 +44,7 @@ void schedule_table_free(struct schedule_table *table);
 
 /* False without memory. */
 bool schedule_table_add(struct schedule_table *table, const struct stream_message *message);
-/* Add the messages of a range. Returns as stream_reader_next(), but no ST_END. */
+/* Add the messages of a range; a successor's only while a schedule is open. Returns as stream_reader_next(), but no ST_END. */
 enum fs_status schedule_table_read(struct schedule_table *table, struct api *api,
                                    const struct stream_range *range, struct err *err);
 
@@ -65,18 +67,24 @@ enum schedule_need {
 };
 
 /*
- * Read what a successor has stored since the failover, for schedule_table_decide().
+ * Begin the table of what a successor has stored since the failover, for schedule_table_decide().
  *
- * written  starts after the last replicated message.
  * config   the successor's, like first_seq.
  * out      NULL if the successor allows no schedules, or is a queue, whose history is unknown.
  */
-enum fs_status schedule_table_of_successor(struct api *api, const struct stream_range *written,
-                                           struct json_span config, uint64_t first_seq,
-                                           struct schedule_table **out, struct err *err);
+enum fs_status schedule_table_of_successor(uint64_t replicated_seq, struct json_span config,
+                                           uint64_t first_seq, struct schedule_table **out,
+                                           struct err *err);
 
-/* True if the message sets or ends a schedule. */
-bool schedule_is_changed_by(const struct stream_message *message);
+/* Have the reading go on until the fate of this schedule is known; with NULL, to its end. False without memory. */
+bool schedule_table_ask(struct schedule_table *table, const char *subject);
+/* Add the last message of a subject, which spares the reading if it is a schedule. */
+void schedule_table_add_last(struct schedule_table *table, const struct stream_message *message);
+/* After the reading: can schedule_table_decide() judge the messages about this schedule? */
+bool schedule_table_knows(const struct schedule_table *table, const char *subject);
+
+/* The subject of the schedule that the message sets or ends; NULL if it does neither. */
+const char *schedule_subject_of(const struct stream_message *message);
 
 /* Decide about an unreplicated message of the old origin. Call it for each one, in order. */
 enum schedule_need schedule_table_decide(struct schedule_table *table,

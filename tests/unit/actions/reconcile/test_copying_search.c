@@ -30,6 +30,8 @@
 struct special {
     uint64_t seq;
     const char *subject, *id, *body;
+    const char *header; /* instead of the id: names and values, each with a zero byte */
+    size_t header_bytes;
 };
 
 static struct {
@@ -78,6 +80,12 @@ static struct stream_message stored(uint64_t seq)
     int64_t at_s = DEATH_S + (int64_t)seq - REPLICATED;
     for (size_t i = 0; i < world.special_count; i++) {
         const struct special *special = &world.specials[i];
+        if (special->seq == seq && special->header != NULL) {
+            struct stream_message message = make(seq, at_s, special->subject, NULL, "");
+            message.headers = special->header;
+            message.header_bytes = special->header_bytes;
+            return message;
+        }
         if (special->seq == seq) {
             return make(seq, at_s, special->subject, special->id, special->body);
         }
@@ -118,8 +126,8 @@ static void put_reply(const struct stream_message *message, struct strbuf *text)
     json_uint(&out, "seq", message->seq);
     json_time(&out, "time", message->at_ns);
     if (message->header_bytes > 0) {
-        (void)snprintf(headers, sizeof(headers), "NATS/1.0\r\nNats-Msg-Id: %s\r\n\r\n",
-                       stream_message_header(message, "Nats-Msg-Id"));
+        (void)snprintf(headers, sizeof(headers), "NATS/1.0\r\n%s: %s\r\n\r\n", message->headers,
+                       stream_message_header(message, message->headers));
         put_base64(&out, "hdrs", headers);
     }
     put_base64(&out, "data", message->body);
@@ -308,7 +316,7 @@ static int begin(void **unused)
 /* In ascending order. */
 static void store(uint64_t seq, const char *subject, const char *id, const char *body)
 {
-    world.specials[world.special_count++] = (struct special){seq, subject, id, body};
+    world.specials[world.special_count++] = (struct special){seq, subject, id, body, NULL, 0};
 }
 
 static void store_copies(uint64_t first, int count)
@@ -488,6 +496,29 @@ static void schedules_are_read_only_for_a_stranded_schedule(void **unused)
     assert_true(world.work > LAST - REPLICATED);
 }
 
+static void a_stranded_schedule_is_followed_only_until_its_fate_is_known(void **unused)
+{
+    static const char pending[] = "Nats-Schedule\0@every 2h";
+    static const char cancel[] = "Nats-Scheduler\0s.101\0Nats-Schedule-Next\0purge";
+    static char subjects[STRANDED][32];
+    (void)unused;
+    world.allows_schedules = true;
+    world.header = "Nats-Schedule";
+    world.value = "@every 1h";
+    world.specials[world.special_count++] =
+        (struct special){1000, "s.0", NULL, "", cancel, sizeof(cancel)};
+    for (int i = 1; i < STRANDED; i++) { /* clients have replaced the others, much later */
+        (void)snprintf(subjects[i], sizeof(subjects[i]), "s.%d", REPLICATED + 1 + i);
+        world.specials[world.special_count++] = (struct special){
+            LAST - 100 + (uint64_t)i, subjects[i], NULL, "", pending, sizeof(pending)};
+    }
+    expect(STRANDED, 0, 1000 + FEW);
+    world.specials[0].seq = LAST - 200;
+    expect(STRANDED, 0, LAST + FEW);
+    world.refuses_lookups = true;
+    expect(STRANDED, 0, LAST + FEW);
+}
+
 static void only_a_buckets_stranded_keys_are_read(void **unused)
 {
     (void)unused;
@@ -519,6 +550,7 @@ int main(void)
         TEST(a_conditions_subject_is_looked_up),
         TEST(a_condition_on_the_whole_stream_fails_with_the_first_write),
         TEST(schedules_are_read_only_for_a_stranded_schedule),
+        TEST(a_stranded_schedule_is_followed_only_until_its_fate_is_known),
         TEST(only_a_buckets_stranded_keys_are_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -59,9 +59,8 @@ static int end(void **state)
 static void begin(const char *config, uint64_t first_seq)
 {
     (void)end(NULL);
-    assert_int_equal(schedule_table_of_successor(NULL, &(struct stream_range){.first = 11},
-                                                 json_span_text(config), first_seq, &table, NULL),
-                     ST_OK);
+    assert_int_equal(
+        schedule_table_of_successor(10, json_span_text(config), first_seq, &table, NULL), ST_OK);
 }
 
 static void add(struct stream_message message)
