@@ -107,14 +107,27 @@ struct shortfall shortfall_of(const struct model *model, const struct mirror_row
     return out;
 }
 
+/*
+ * A mirror that refuses its origin's last messages reports no lag either. But then the origin has more
+ * messages, unless those have replaced others, which only a write since the mirror's creation can have done.
+ */
+static bool has_same_messages(const struct stream_row *origin, const struct stream_row *mirror)
+{
+    bool may_replace = displaces(&origin->traits) || makes_gaps(&origin->traits);
+    return origin->msgs == mirror->msgs &&
+           (origin->msgs == 0 || origin->first_seq == mirror->first_seq) &&
+           stream_traits_smaller(&mirror->traits, &origin->traits) == NULL &&
+           (!may_replace || mirror->created_ns > origin->last_ts_ns);
+}
+
 uint64_t shortfall_reached_seq(const struct model *model, const struct mirror_row *row)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
     const struct stream_row *origin = &model->streams[row->origin];
     const struct holes_side side = {origin->first_seq, origin->last_seq, origin->msgs};
     int64_t apart = above(origin->last_seq, mirror->last_seq);
-    if (apart <= UNCOUNTED_MOST || row->lag > 0 || row->contact_mono_ns == NEVER ||
-        origin->msgs > mirror->msgs ||
+    if (apart == 0 || (apart <= UNCOUNTED_MOST && !has_same_messages(origin, mirror)) ||
+        row->lag > 0 || row->contact_mono_ns == NEVER || origin->msgs > mirror->msgs ||
         (origin->msgs > 0 &&
          (origin->first_seq > mirror->last_seq || holes_inner(&side) < apart))) {
         return mirror->last_seq;

@@ -109,6 +109,36 @@ static void a_gap_at_the_end_of_the_origin_is_neither_lag_nor_loss(void **state)
     world_end(&world);
 }
 
+/* The mirror has 20 messages. Its origin has `msgs`, and ends at 22, which was written at the time 100. */
+static enum mirror_state state_with_short_end(int64_t msgs, int64_t mirror_created_ns)
+{
+    world_begin(&world, 7);
+    for (unsigned i = 0; i < 5; i++) {
+        struct event event = world_stream("APP", "AGENTESE", 0, 22);
+        event.u.stream.msgs = msgs;
+        event.u.stream.last_ts_ns = 100;
+        world_second(&world);
+        world_post(&world, &event);
+        event = world_stream("APP", "AGENTESE_MIRROR", 3, 20);
+        event.u.stream.created_ns = mirror_created_ns;
+        world_post(&world, &event);
+        event = world_mirror("APP", "AGENTESE_MIRROR", "AGENTESE", 100 * WORLD_MS);
+        world_post(&world, &event);
+    }
+    enum mirror_state found = mirror().state;
+    world_end(&world);
+    return found;
+}
+
+static void a_new_mirror_does_not_lack_the_deleted_last_messages(void **state)
+{
+    (void)state;
+    assert_int_equal(state_with_short_end(20, 200), MIRROR_CAUGHT_UP);
+    assert_int_equal(state_with_short_end(21, 200), MIRROR_BEHIND); /* it refuses one */
+    assert_int_equal(state_with_short_end(20, 90),
+                     MIRROR_BEHIND); /* they may have replaced others */
+}
+
 static void behind_begins_beyond_one_second_of_time_lag(void **state)
 {
     (void)state;
@@ -337,6 +367,7 @@ int main(void)
         cmocka_unit_test(a_mirror_known_by_config_alone_is_unknown),
         cmocka_unit_test(lag_is_true_and_not_the_servers_own),
         cmocka_unit_test(a_gap_at_the_end_of_the_origin_is_neither_lag_nor_loss),
+        cmocka_unit_test(a_new_mirror_does_not_lack_the_deleted_last_messages),
         cmocka_unit_test(behind_begins_beyond_one_second_of_time_lag),
         cmocka_unit_test(a_fast_stream_is_not_behind_by_the_time_between_two_answers),
         cmocka_unit_test(a_slow_stream_is_not_behind_by_one_message),
