@@ -2,7 +2,7 @@
 
 Usage: settings.py FARSHORE
 
-The table is read from docs/reference/settings.md, which a unit test keeps equal to the source.
+The table is read from tests/fixtures/setting_fields.txt, which a unit test keeps equal to the source.
 """
 import contextlib
 import json
@@ -17,7 +17,7 @@ from operator_mode import Operator
 from servers import Client, free_ports, server_path, server_version
 from testbed import ACCOUNTS, SMALLEST, Testbed, run
 
-PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/settings.md"
+FIELDS = pathlib.Path(__file__).resolve().parents[2] / "fixtures/setting_fields.txt"
 # Each table's heading, and the type in nats-server's source.
 TYPES = {"Servers: VARZ": "Varz", "Servers: JSZ": "JSInfo", "Accounts: ACCOUNTZ": "AccountInfo", "Accounts: JSZ": "AccountDetail",
          "Accounts: JetStream": "JetStreamAccountStats", "Streams": "StreamConfig", "Consumers": "ConsumerConfig"}
@@ -27,10 +27,8 @@ TYPES = {"Servers: VARZ": "Varz", "Servers: JSZ": "JSInfo", "Accounts: ACCOUNTZ"
 
 def read_tables():
     """{heading: the fields that servers report}"""
-    tables = {}
-    for section in PAGE.read_text(encoding="utf-8").split("\n### ")[1:]:
-        rows = [line.split(" | ") for line in section.splitlines() if line.startswith("| `")]
-        tables[section.splitlines()[0]] = {field for row in rows if "yourself" not in row[1] for field in re.findall("`(.+?)`", row[0])}
+    sections = (section.splitlines() for section in FIELDS.read_text(encoding="utf-8").split("# ")[1:])
+    tables = {heading: set(fields) for heading, *fields in sections}
     tables["Servers: JSZ"] |= {"account_details", *(field.removeprefix("jetstream.") for field in tables["Servers: VARZ"]
                                                      if field.startswith(("jetstream.config.", "jetstream.limits.")))}
     return tables

@@ -1,7 +1,7 @@
 /*
  * test_setting_rules.c - the table of settings, its page in the manual, and how values are read and compared.
  *
- * FS_GOLDEN_UPDATE=1 writes the tables of docs/reference/settings.md anew.
+ * FS_GOLDEN_UPDATE=1 writes the tables of docs/reference/settings.md and the list of fields anew.
  */
 #include "support/cmocka_all.h"
 
@@ -15,27 +15,23 @@
 #include "farshore/core/formats/setting_compare.h"
 
 #define TABLES "## The fields\n"
+#define PAGE FS_DOCS "/reference/settings.md"
+#define FIELDS FS_FIXTURES "/setting_fields.txt"
 #define PAGE_BYTES (1 << 16)
 #define NOW_NS (INT64_C(1800000000) * NS_PER_S) /* in 2027 */
 
 /* ---- the page ---- */
 
-static const char *const headings[SETTING_SOURCES] = {
-    [SETTINGS_OF_VARZ] = "Servers: VARZ\n",
-    [SETTINGS_OF_JSZ] =
-        "Servers: JSZ\n\nIts `config` and `limits` are those of `jetstream` above.\n",
-    [SETTINGS_OF_ACCOUNTZ] = "Accounts: ACCOUNTZ\n",
-    [SETTINGS_OF_JSZ_ACCOUNT] =
-        "Accounts: JSZ\n\nHere the reserved sizes are the account's limits on that server.\n",
-    [SETTINGS_OF_API_INFO] = "Accounts: JetStream\n\nThese are from `$JS.API.INFO`.\n",
-    [SETTINGS_OF_STREAM] =
-        ("Streams\n\nA stream that keeps its name gets its origin's config. The rules that begin "
-         "with \"must\" are for a mirror that takes over under its own name.\n"),
-    [SETTINGS_OF_CONSUMER] = "Consumers\n"};
+static const char *const headings[SETTING_SOURCES] = {[SETTINGS_OF_VARZ] = "Servers: VARZ",
+                                                      [SETTINGS_OF_JSZ] = "Servers: JSZ",
+                                                      [SETTINGS_OF_ACCOUNTZ] = "Accounts: ACCOUNTZ",
+                                                      [SETTINGS_OF_JSZ_ACCOUNT] = "Accounts: JSZ",
+                                                      [SETTINGS_OF_API_INFO] =
+                                                          "Accounts: JetStream",
+                                                      [SETTINGS_OF_STREAM] = "Streams",
+                                                      [SETTINGS_OF_CONSUMER] = "Consumers"};
 
-static const char *const demands[] = {[SETTING_ANY] = "may differ",
-                                      [SETTING_CARRIED] = "gets it in a failover",
-                                      [SETTING_ELSEWHERE] = "check",
+static const char *const demands[] = {[SETTING_ELSEWHERE] = "check",
                                       [SETTING_UNREPORTED] = "**compare it yourself**",
                                       [SETTING_AT_LEAST] = "must not be lower",
                                       [SETTING_SAME] = "must be the same",
@@ -43,6 +39,13 @@ static const char *const demands[] = {[SETTING_ANY] = "may differ",
                                       [SETTING_NOT_ADDED] = "must not add it",
                                       [SETTING_COVERS] = "must have every entry",
                                       [SETTING_UNEXPIRED] = "must not have expired"};
+
+/* The page has only what a user must set alike. farshore itself copies the configs of streams and consumers. */
+static bool is_on_page(enum setting_source source, const struct setting_rule *rule)
+{
+    return rule->match != SETTING_ANY && rule->match != SETTING_CARRIED &&
+           (rule->match != SETTING_ELSEWHERE || source < SETTINGS_OF_STREAM);
+}
 
 static bool share_a_row(const struct setting_rule *a, const struct setting_rule *b)
 {
@@ -80,36 +83,69 @@ static void put_row(enum setting_source source, const struct setting_rule *rule,
     strbuf_put(out, " |\n");
 }
 
+/* The result lasts until the next call. */
+static const char *read_file(const char *path)
+{
+    static char text[PAGE_BYTES];
+    FILE *file = fopen(path, "r");
+    assert_non_null(file);
+    text[fread(text, 1, sizeof(text) - 1, file)] = '\0';
+    assert_int_equal(fclose(file), 0);
+    return text;
+}
+
+static void expect_file(const char *path, const struct strbuf *text)
+{
+    if (getenv("FS_GOLDEN_UPDATE") != NULL) {
+        FILE *file = fopen(path, "w");
+        assert_non_null(file);
+        assert_int_equal(fwrite(text->text, 1, text->length, file), text->length);
+        assert_int_equal(fclose(file), 0);
+    }
+    assert_string_equal(read_file(path), text->text);
+}
+
 static void the_page_of_settings_is_up_to_date(void **state)
 {
-    static char page[PAGE_BYTES];
     struct strbuf text;
+    const char *page = read_file(PAGE), *tables = strstr(page, TABLES);
     (void)state;
-    FILE *file = fopen(FS_DOCS "/reference/settings.md", "r");
-    assert_non_null(file);
-    assert_true(fread(page, 1, sizeof(page) - 1, file) > 0);
-    assert_int_equal(fclose(file), 0);
-    const char *tables = strstr(page, TABLES);
     assert_non_null(tables);
     strbuf_init(&text, alloc_heap());
     strbuf_put_bytes(&text, page, (size_t)(tables - page) + strlen(TABLES));
     for (enum setting_source source = 0; source < SETTING_SOURCES; source++) {
-        STRBUF_PUT(&text, "\n### ", headings[source],
-                   "\n| field | the standby | why |\n|---|---|---|\n");
+        bool has_heading = false;
         for (struct setting at = setting_first(source); at.field != NULL; setting_next(&at)) {
-            if (at.index == 0) {
-                put_row(source, at.rule, &text);
+            if (at.index != 0 || !is_on_page(source, at.rule)) {
+                continue;
+            }
+            if (!has_heading) {
+                STRBUF_PUT(&text, "\n### ", headings[source],
+                           "\n\n| field | the standby | why |\n|---|---|---|\n");
+                has_heading = true;
+            }
+            put_row(source, at.rule, &text);
+        }
+    }
+    expect_file(PAGE, &text);
+    strbuf_destroy(&text);
+}
+
+/* tests/integration/deployments/settings.py compares this list with the fields of nats-server. */
+static void the_list_of_reported_fields_is_up_to_date(void **state)
+{
+    struct strbuf text;
+    (void)state;
+    strbuf_init(&text, alloc_heap());
+    for (enum setting_source source = 0; source < SETTING_SOURCES; source++) {
+        STRBUF_PUT(&text, "# ", headings[source], "\n");
+        for (struct setting at = setting_first(source); at.field != NULL; setting_next(&at)) {
+            if (at.rule->match != SETTING_UNREPORTED) {
+                STRBUF_PUT(&text, at.field, "\n");
             }
         }
     }
-    if (getenv("FS_GOLDEN_UPDATE") != NULL) {
-        file = fopen(FS_DOCS "/reference/settings.md", "w");
-        assert_non_null(file);
-        assert_int_equal(fwrite(text.text, 1, text.length, file), text.length);
-        assert_int_equal(fclose(file), 0);
-    } else {
-        assert_string_equal(page, text.text);
-    }
+    expect_file(FIELDS, &text);
     strbuf_destroy(&text);
 }
 
@@ -247,6 +283,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_page_of_settings_is_up_to_date),
+        cmocka_unit_test(the_list_of_reported_fields_is_up_to_date),
         cmocka_unit_test(a_promotion_restores_its_fields_in_the_released_order),
         cmocka_unit_test(plans_have_room_for_every_field_that_a_mirror_lacks),
         cmocka_unit_test(an_unset_limit_is_none_or_a_default_or_zero),
