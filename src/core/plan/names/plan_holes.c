@@ -213,10 +213,25 @@ static bool has_same_messages(const struct stream_row *origin, const struct stre
            origin->msgs == mirror->msgs;
 }
 
+/* At least so many of its messages are from this sequence on. A queue's earlier ones may be no consumer's. */
+static int64_t count_held_from(const struct model *model, const struct stream_row *origin,
+                               uint64_t from)
+{
+    int64_t earlier = wide_count(wide_signed(from) - wide_signed(origin->first_seq)), open = 0;
+    for (uint32_t at = origin->first_consumer; at != ROW_NONE; at = model->consumers[at].next) {
+        const struct consumer_row *row = &model->consumers[at];
+        int64_t own = wide_add(row->pending, row->unacked);
+        open = origin->traits.is_work_queue ? wide_add(open, own) : wide_later(open, own);
+    }
+    return wide_later(wide_minus(origin->msgs, earlier), wide_least(open, origin->msgs));
+}
+
 /* By their counts: how many messages from this sequence on the mirror has, and its origin has removed. */
-static int64_t count_surplus(const struct stream_row *origin, const struct stream_row *mirror,
+static int64_t count_surplus(const struct model *model, const struct plan_stream *stream,
                              uint64_t from)
 {
+    const struct stream_row *origin = plan_origin_of(model, stream);
+    const struct stream_row *mirror = plan_mirror_of(model, stream);
     int64_t lag = wide_signed(origin->last_seq) - wide_signed(mirror->last_seq);
     int64_t before = wide_count(wide_signed(from) - wide_signed(mirror->first_seq));
     /* The sequences that the mirror lacks may have no messages, or ones that replaced others. The latter is
@@ -224,7 +239,9 @@ static int64_t count_surplus(const struct stream_row *origin, const struct strea
     bool is_replacing = stream_config_of_text(origin->raw_config).replaces_messages &&
                         (mirror->traits.is_auto || stream_is_kv(origin->stream));
     bool is_added = origin->last_ts_ns != mirror->last_ts_ns && !is_replacing;
-    int64_t shared = wide_count(wide_minus(origin->msgs, lag < 0 || is_added ? lag : 0));
+    int64_t held = text_equal(stream->retention, "limits") ? origin->msgs
+                                                           : count_held_from(model, origin, from);
+    int64_t shared = wide_count(wide_minus(held, lag < 0 || is_added ? lag : 0));
     return wide_count(wide_minus(wide_minus(mirror->msgs, before), shared));
 }
 
@@ -242,7 +259,7 @@ static void put_unsampled(struct plan_ctx *ctx, const struct plan_stream *stream
         return;
     }
     uint64_t from = find_first_erased(ctx, stream, &none);
-    int64_t count = count_surplus(origin, mirror, from) -
+    int64_t count = count_surplus(ctx->model, stream, from) -
                     (sample != NULL ? wide_signed(holes_count(sample, from)) : 0);
     if (ctx->plan->assumes_death && ctx->facts->holes == NULL && mirror->traits.is_auto) {
         /* The samples were not read. The check `observer` says whether any are taken. */

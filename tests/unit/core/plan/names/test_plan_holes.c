@@ -290,6 +290,22 @@ static void a_lost_write_hides_no_removal_from_a_mirror_that_gets_no_samples(voi
     assert_int_equal(recorded(HOLES_RETURNING), 0);
 }
 
+/* The queue has two old jobs that no consumer waits for. Its mirror has ten jobs after the floor. */
+static void jobs_before_the_floor_hide_no_removal_after_it(void **state)
+{
+    (void)state;
+    put_pair("X", CONFIG("X", QUEUE), (struct held){8, 100, 12}, 100);
+    put_busy_worker(90, 0, 100, 10);
+    fail_over();
+    assert_int_equal(recorded(HOLES_RETURNING), 0);
+    end(state);
+    begin(state);
+    put_pair("X", CONFIG("X", QUEUE), (struct held){8, 100, 11}, 100);
+    put_busy_worker(90, 0, 100, 9);
+    fail_over();
+    assert_int_equal(recorded(HOLES_RETURNING), 1);
+}
+
 static void neither_lag_nor_a_limit_counts_as_a_removal(void **state)
 {
     (void)state;
@@ -449,6 +465,7 @@ int main(void)
         TEST(an_object_stores_holes_go_to_its_prune),
         TEST(removed_messages_that_no_sample_lists_are_recorded),
         TEST(a_lost_write_hides_no_removal_from_a_mirror_that_gets_no_samples),
+        TEST(jobs_before_the_floor_hide_no_removal_after_it),
         TEST(neither_lag_nor_a_limit_counts_as_a_removal),
         TEST(a_job_that_may_have_been_given_up_above_the_floor_is_recorded),
         TEST(open_jobs_are_not_taken_for_given_up_ones),
