@@ -68,6 +68,7 @@ static const struct brief notes[] = {
     {"G35", "no-gap", "new messages may get used sequences"},
     {"G35", "small-gap", "new messages may get used sequences"},
     {"G35", "expected-sequence", "publishers that expect the last sequence must read it again"},
+    {"G35", "copy-ahead", "copies in the dead region get reconciled messages again"},
     {"G35", "edge-ahead", "copies on edges get reconciled messages again"},
     {"G35", "edges-unlisted", "sources on edges, if any, store all messages again"},
     {"G37", "one-region", "no failover is possible during a part of the move"},

@@ -15,6 +15,7 @@
 #include "core/plan/sourcing/plan_sources.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
+#include "farshore/core/util/small_json.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_edges.h"
 
@@ -178,7 +179,7 @@ void guard_report_edge_copies(struct guard_ctx *ctx)
     }
 }
 
-/* ---- other accounts in a failover ---- */
+/* ---- other accounts and the dead region in a failover ---- */
 
 /* The run pauses an importer that survives, and attaches one that it fails over. Both need a login. */
 static bool is_out_of_reach(const struct guard_ctx *ctx, const struct stream_row *row)
@@ -210,14 +211,32 @@ static void report_importers(struct guard_ctx *ctx, const struct plan_stream *st
     }
 }
 
+static void note_silent_copy(struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    bool has_all = stream->loss.is_known && stream->loss.high == 0;
+    if (!has_all && json_is_true(json_span_text(stream->record), PLAN_COPIES ".has_unreachable")) {
+        FIND_REASON(ctx, "copy-ahead", stream->account, stream->origin, GUARD_GO, 0, "a copy of ",
+                    stream->origin,
+                    (" that the run cannot read keeps the unreplicated messages that it has, and "
+                     "gets those again from a reconcile"));
+        guard_set_note(ctx);
+        SET_REMEDY(ctx, "Let that copy's readers ignore a repeated message, or create the copy "
+                        "again after the reconcile.");
+    }
+}
+
 void guard_report_importers(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     bool may_repeat = ctx->model->sourcing.count > 0 && may_report_identities(ctx->model);
-    for (uint32_t i = 0; may_repeat && i < plan->stream_count; i++) {
-        if (plan_reclaims(&plan->streams[i])) {
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (!plan_reclaims(&plan->streams[i])) {
+            continue;
+        }
+        if (may_repeat) {
             report_importers(ctx, &plan->streams[i]);
         }
+        note_silent_copy(ctx, &plan->streams[i]);
     }
 }
 

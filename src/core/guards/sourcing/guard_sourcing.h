@@ -12,7 +12,7 @@ void guard_report_edge_copies(struct guard_ctx *ctx);
 /* The names of the stream's copies on edges in parentheses, after a blank; "" if none is known. */
 const char *guard_name_edge_copies(struct guard_ctx *ctx, const struct plan_stream *stream);
 
-/* For G35: the sourcing streams of other accounts that the run cannot update. */
+/* For G35: the sourcing streams of other accounts that the run cannot update, and the copies that it cannot read. */
 void guard_report_importers(struct guard_ctx *ctx);
 
 /* For G37: the sourcing streams of origins whose identity changes in their move. */

@@ -994,6 +994,11 @@ static void a_dead_mirror_counts_as_a_copy_by_its_config(void **state)
     make(VERB_FAILOVER, true);
     assert_non_null(strstr(value_of("fill.X", PLAN_COPIES), "\"has_unreachable\":true"));
     assert_null(strstr(plan_world_ids(plan), "newest.X"));
+    bool is_noted = false;
+    for (uint32_t i = 0; i < report.count; i++) {
+        is_noted = is_noted || strstr(report.rows[i].text, "gets those again from a reconcile");
+    }
+    assert_true(is_noted);
 }
 
 static void a_further_mirror_is_nudged_unless_it_has_one_replica(void **state)
