@@ -12,6 +12,8 @@
 #include "farshore/core/plan/estimate.h"
 
 #define SUMMARY_EFFECTS_LABEL "This will" /* of the row that says what the plan does */
+#define SUMMARY_LOSS_LABEL "You lose"
+#define SUMMARY_TIME_LABEL "Takes"
 
 enum summary_kind {
     SUMMARY_STOP,    /* a cause that blocks the plan; the caller adds its remedy */

@@ -10,6 +10,7 @@
 
 #include "farshore/core/guards/guard_accepted.h"
 #include "farshore/core/guards/short_phrase.h"
+#include "way_lines.h"
 
 static void remember_reasons(struct plan_job *job, const struct guard_report *report)
 {
@@ -32,6 +33,7 @@ static void write_pages(struct plan_job *job, const struct guard_report *report,
         plan_form(&plan, report, phrase, page, &job->pages[page]);
         tail_lines_add(job->progress, &plan, page, &job->pages[page]);
     }
+    way_lines_add(job, &job->pages[PLAN_PAGE_SUMMARY]);
 }
 
 /* The guards are shown as they will be once the phrase is typed, so only what else blocks the plan remains. */

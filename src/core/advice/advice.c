@@ -31,6 +31,8 @@ static const char *const step_words[] = {
     [STEP_RECLAIM] = "reclaim",
     [STEP_FAILBACK] = "failback",
     [STEP_FINISH] = "finish",
+    [STEP_RELIEVE] = "relieve",
+    [STEP_EVACUATE] = "evacuate",
 };
 const struct name_table names_step_kind = {step_words, ARRAY_COUNT(step_words)};
 
@@ -93,6 +95,10 @@ void step_command(const struct step_view *step, char out[ADVICE_BYTES])
     } else if (verb != NULL) {
         line_add(out, ADVICE_BYTES, "plan ");
         line_add(out, ADVICE_BYTES, verb);
+        if (step->server != NULL) {
+            LINE_ADD(out, ADVICE_BYTES, " ",
+                     shell_word_is_plain(step->server) ? step->server : "SERVER");
+        }
     } else if (step->setup != NULL) {
         LINE_ADD(out, ADVICE_BYTES, "setup ", step->setup);
     } else if (step->acknowledges) {

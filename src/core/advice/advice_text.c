@@ -135,6 +135,12 @@ static struct total_loss_view region_loss(const struct situation *now,
     return loss;
 }
 
+void step_cost_loss(const struct step_region *region, struct step_view *out)
+{
+    const struct total_loss_view loss = region_loss(region->now, region);
+    cost_loss(out, &loss);
+}
+
 void step_text_partition(const struct step_region *region, struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);

@@ -21,6 +21,9 @@ void step_name_stream(const struct situation *now, const char *account, const ch
 /* Give the step this verb with --from, and append its command to the text: no console key has it. */
 void step_name_command(const char *verb, struct step_view *out);
 
+/* Append "lose 12-40 messages" to the cost: what the mirrors of the region's streams lack. */
+void step_cost_loss(const struct step_region *region, struct step_view *out);
+
 void step_text_blind(const struct step_region *region, struct step_view *out);
 void step_text_refilling(const struct step_region *region, struct step_view *out);
 void step_text_partition(const struct step_region *region, struct step_view *out);

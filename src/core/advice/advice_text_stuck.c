@@ -8,6 +8,7 @@
 #include "core/health/stream_quorum.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
+#include "ways.h"
 
 void step_apply_preview(const struct model *model, struct step_view *step)
 {
@@ -24,7 +25,7 @@ void step_apply_preview(const struct model *model, struct step_view *step)
     step->text[0] = step->cost[0] = '\0';
     step->fence_at = 0;
     step->is_cost_loss = false;
-    step->verb = step->plan = NULL;
+    step->verb = step->plan = step->server = NULL;
     step->left_ns = -1;
     if (found->instead != NULL && name_value(&names_plan_verb, found->instead, &other)) {
         if (other == VERB_RESCUE) {
@@ -62,12 +63,7 @@ void step_text_obstacle(const struct step_region *region, struct step_view *out)
 static bool can_fail_over(const struct step_region *region)
 {
     const struct model *model = region->now->model;
-    bool would_help = model == NULL;
-    for (uint32_t i = 0; !would_help && (i = stream_next_marked(model, i)) < model->stream_count;
-         i++) {
-        would_help = model->streams[i].refuses_writes &&
-                     stream_has_working_mirror(model, &model->streams[i]);
-    }
+    bool would_help = model == NULL || ways_have_mirror_of_refusing(model);
     return would_help && region->has_origins && !region->is_target_off && !region->is_target_weak;
 }
 
@@ -117,7 +113,7 @@ void step_text_no_writes(const struct step_region *region, struct step_view *out
     SAY(out, "writes to ");
     step_say_names(out, alarm->stream, alarms->counts[ALARM_NO_WRITES]);
     SAY(out, " are failing");
-    if (can_fail_over(region)) {
+    if (!step_offer_evacuation(region->now, out) && can_fail_over(region)) {
         cost_failing_over(region, out);
     }
 }

@@ -21,6 +21,7 @@
 #include "farshore/core/formats/login_refusal.h"
 #include "farshore/core/views/state_trouble.h"
 #include "farshore/core/views/view_watchers.h"
+#include "ways.h"
 
 enum rule_trait {
     OF_DEPLOYMENT = 1 << 0,  /* its advice names no region, although it too is tried on each */
@@ -503,6 +504,23 @@ static bool fits_disabled(const struct step_region *region)
     return region->disabled > 0;
 }
 
+static bool fits_relieve(const struct step_region *region)
+{
+    return ways_choose(region, WAY_RELIEVE) && region->now->has_lock != TRI_NO;
+}
+
+static bool fits_urgent_relieve(const struct step_region *region)
+{
+    return fits_relieve(region) && region->now->ways.severity == SEV_CRIT;
+}
+
+/* With a majority of servers, a repair comes first, and its advice only offers the evacuation. */
+static bool fits_evacuate(const struct step_region *region)
+{
+    return ways_choose(region, WAY_EVACUATE) && 2 * region->servers_up <= region->servers &&
+           region->now->ways.severity == SEV_CRIT;
+}
+
 static bool fits_problem(const struct step_region *region)
 {
     return region->now->problem.kind != NULL;
@@ -531,6 +549,9 @@ static void step_text_problem(const struct step_region *region, struct step_view
         SAY(out, "find the cause: ", problem->text);
     }
     COST(out, problem->cause);
+    if (problem->severity == SEV_CRIT && step_offer_evacuation(region->now, out)) {
+        return;
+    }
     if ((problem->harms & HARMS_SERVICE) != 0 && problem->moving_helps != TRI_UNKNOWN) {
         COST(out, problem->cause[0] != '\0' ? "; " : "", "moving to the standby ",
              problem->moving_helps == TRI_YES ? "would help" : "will not help");
@@ -786,6 +807,8 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_CRIT, fits_nowhere, step_text_nowhere, OF_DEPLOYMENT},
     {STEP_WATCH, SEV_CRIT, fits_no_quorum, step_text_no_quorum, OF_DEPLOYMENT},
     {STEP_RESTART, SEV_CRIT, fits_disabled, step_text_disabled, 0},
+    {STEP_RELIEVE, SEV_CRIT, fits_urgent_relieve, step_text_relieve, 0},
+    {STEP_EVACUATE, SEV_CRIT, fits_evacuate, step_text_evacuate, 0},
     {STEP_WATCH, SEV_CRIT, fits_critical_problem, step_text_problem,
      OF_DEPLOYMENT | CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_CRIT, fits_no_writes, step_text_no_writes, CAUSED_BY_RUNS},
@@ -805,6 +828,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_away, step_text_away, CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_WARN, fits_retired, step_text_retired, CAUSED_BY_RUNS},
     {STEP_RESTART, SEV_WARN, fits_keeper, step_text_keeper, 0},
+    {STEP_RELIEVE, SEV_WARN, fits_relieve, step_text_relieve, 0},
     {STEP_WATCH, SEV_WARN, fits_service_problem, step_text_problem, OF_DEPLOYMENT | CAUSED_BY_RUNS},
     {STEP_WATCH, SEV_WARN, fits_broken, step_text_broken, 0},
     {STEP_REPAIR_LINK, SEV_WARN, fits_link, step_text_link, 0},
@@ -868,6 +892,8 @@ static bool starts_run(enum step_kind kind)
     case STEP_RECLAIM:
     case STEP_FAILBACK:
     case STEP_FINISH:
+    case STEP_RELIEVE:
+    case STEP_EVACUATE:
         return true;
     case STEP_NOTHING:
     case STEP_WATCH:
@@ -893,10 +919,10 @@ static bool is_deferred_by_run(const struct rule *rule, const struct situation *
 /* The default verb for a step of this kind. The rule's text function may override it. */
 static const char *verb_of(const struct rule *rule)
 {
-    bool is_verb = rule->kind == STEP_FENCE || rule->kind == STEP_RESCUE ||
-                   rule->kind == STEP_UNFENCE || rule->kind == STEP_RECONCILE ||
-                   rule->kind == STEP_FLIP || rule->kind == STEP_RECLAIM ||
-                   rule->kind == STEP_FAILBACK;
+    bool is_verb =
+        rule->kind == STEP_FENCE || rule->kind == STEP_RESCUE || rule->kind == STEP_UNFENCE ||
+        rule->kind == STEP_RECONCILE || rule->kind == STEP_FLIP || rule->kind == STEP_RECLAIM ||
+        rule->kind == STEP_FAILBACK || rule->kind == STEP_RELIEVE || rule->kind == STEP_EVACUATE;
     return is_verb ? name_of(&names_step_kind, rule->kind) : NULL;
 }
 

@@ -10,6 +10,7 @@
 #include "core/health/domains/domain_pairs.h"
 #include "farshore/core/advice/advice.h"
 #include "farshore/core/advice/view_service.h"
+#include "farshore/core/advice/view_ways.h"
 #include "farshore/core/health/view_alarms.h"
 #include "farshore/core/health/view_coverage.h"
 #include "farshore/core/health/view_moved.h"
@@ -184,6 +185,7 @@ struct situation {
     struct link_view congested; /* its `from` is NULL if no link is */
     /* The worst problem that has no rule of its own; its kind is NULL if there is none. */
     struct problem problem;
+    struct ways_view ways;
     const char *concern; /* next_step() sets it: the advice's reason, to follow "but"; NULL none */
     uint32_t region_count;
     struct step_region regions[SITUATION_REGIONS];

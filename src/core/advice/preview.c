@@ -178,11 +178,12 @@ void preview_make(const struct model *model, const struct step_view *step,
         LINE_ADD(ref, sizeof(ref), step->account != NULL ? step->account : "",
                  step->account != NULL ? "/" : "", step->stream);
     }
+    line_add(ref, sizeof(ref), step->server != NULL ? step->server : "");
     const struct plan_request request = {.from = step_names_from(step) ? step->region : NULL,
                                          .to = step->has_to ? step->region : NULL,
                                          .streams = refs,
                                          .stream_count =
-                                             step->stream != NULL && !step->creates_empty ? 1 : 0,
+                                             ref[0] != '\0' && !step->creates_empty ? 1 : 0,
                                          .empties = refs,
                                          .empty_count = step->creates_empty ? 1 : 0,
                                          .accept = accept,

@@ -39,6 +39,7 @@
 #include "next_step.h"
 #include "service.h"
 #include "topology_advice.h"
+#include "ways.h"
 
 #define OPEN_NS (24 * 60 * NS_PER_MINUTE) /* a stopped run is ignored after this */
 #define RETRY_NS (30 * NS_PER_S)          /* after a resume that failed again */
@@ -979,6 +980,7 @@ static void read_problem(const struct model *model, struct situation *out)
         return;
     }
     view_problems(model, &list);
+    ways_read(&list, out);
     for (size_t i = 0; i < list.count && out->dns_home != NULL; i++) {
         out->is_home_clearing |= list.at[i].kind == &problem_endpoint &&
                                  text_equal(list.at[i].subject, out->dns_home->name);
@@ -1030,7 +1032,6 @@ static void read_situation(const struct model *model, struct situation *out)
     view_last_check(model, &out->check);
     (void)view_congested_link(model, &out->congested);
     read_dns(model, out);
-    read_problem(model, out);
     read_runs(model, out);
     read_unfinished(out);
     read_snapshots(model, out);
@@ -1052,6 +1053,7 @@ static void read_situation(const struct model *model, struct situation *out)
         }
     }
     read_quorum(model, roles, out);
+    read_problem(model, out);
 }
 
 void situation_read(const struct model *model, struct situation *out)

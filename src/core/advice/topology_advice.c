@@ -52,7 +52,7 @@ static bool is_refused(enum step_kind kind)
 {
     return kind != STEP_NOTHING && kind != STEP_WATCH && kind != STEP_WAIT &&
            kind != STEP_RECONNECT && kind != STEP_RESTART && kind != STEP_REPAIR_LINK &&
-           kind != STEP_FLIP;
+           kind != STEP_FLIP && kind != STEP_RELIEVE;
 }
 
 static void cost_unreplicated(const struct model *model, const char *from, const char *to,

@@ -22,10 +22,10 @@ static void find(const struct model *model, struct problem_search *search)
         PROBLEM_PRINT(problem->cause, "The other servers of %s reply in time", problem->region);
         PROBLEM_PRINT(problem->hurts, "Its replicas lag");
         cause_print_hurt(problem, slowed, "has slow writes", "have slow writes");
-        PROBLEM_PRINT(problem->remedy,
-                      "Check the disk and CPU of %s, or stop it, so that its replicated streams "
-                      "elect other leaders",
-                      row->name);
+        PROBLEM_PRINT(
+            problem->remedy,
+            "Check the disk and CPU of %s, and keep leaders off it with `farshore plan relieve %s`",
+            row->name, row->name);
     }
 }
 

@@ -218,7 +218,7 @@ static void add_time(struct summary *summary)
         return;
     }
     plan_estimate_put_brief(estimate, out);
-    summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "Takes");
+    summary_end_row(summary, SUMMARY_FACT, SEV_INFO, SUMMARY_TIME_LABEL);
     if (estimate->link_bytes[0] > 0 || estimate->link_bytes[1] > 0) {
         plan_estimate_put_link(summary->plan, estimate, out);
         summary_end_row(summary, estimate_needs_link(estimate) ? SUMMARY_FACT : SUMMARY_DETAIL,

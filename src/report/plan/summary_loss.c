@@ -412,7 +412,8 @@ void summary_add_loss(struct summary *summary)
         has_loss = true;
         strbuf_put(out, "; consumers with an unknown ack floor skip all earlier messages");
     }
-    summary_end_row(summary, SUMMARY_FACT, has_loss || has_risk ? SEV_WARN : SEV_INFO, "You lose");
+    summary_end_row(summary, SUMMARY_FACT, has_loss || has_risk ? SEV_WARN : SEV_INFO,
+                    SUMMARY_LOSS_LABEL);
     if (has_loss) {
         add_largest(summary, &deleted);
     }

@@ -430,6 +430,9 @@ static void put_step_words(const struct step_view *step, struct strbuf *out)
     if ((step->has_from || step->kind == STEP_UNFENCE) && step->region != NULL) {
         STRBUF_PUT(out, "from ", step->region, " ");
     }
+    if (step->server != NULL) {
+        stream_ref_put(out, step->server);
+    }
     if (step->stream != NULL && (!step->creates_empty || step->skips_others)) {
         put_step_streams(step, out);
     }

@@ -78,8 +78,8 @@ static int put_wrapped(const struct area *area, int row, int x, int cols, enum t
 struct columns {
     int name, title, text, age; /* where each begins; title == text: titles have no column */
     bool is_tight;              /* blank lines take no row */
-    bool drops_optional;
-    size_t cut_end; /* minor lines before this one take one row */
+    size_t drop_from;           /* optional lines from this one on take no row */
+    size_t cut_end;             /* minor lines before this one take one row */
 };
 
 static int wider(int cols, const char *text, const struct area *area)
@@ -93,7 +93,7 @@ static struct columns columns_of(const struct ui_form *form, const struct area *
     int gap = area->cols >= WIDE_COLS ? 2 : 1;
     int mark = 0, name = 0, title = 0;
     bool has_age = false;
-    struct columns out = {0};
+    struct columns out = {.drop_from = FORM_LINES};
 
     for (size_t i = 0; i < form->line_count; i++) {
         const struct ui_form_line *line = &form->lines[i];
@@ -183,7 +183,8 @@ static int put_line(const struct ui_form *form, size_t index, const struct colum
     int x = text_column(form, index, columns);
     int rows = 1;
 
-    if ((columns->is_tight && is_blank(line)) || (columns->drops_optional && line->is_optional)) {
+    if ((columns->is_tight && is_blank(line)) ||
+        (index >= columns->drop_from && line->is_optional)) {
         return 0;
     }
     (void)snprintf(text, sizeof(text), "%s%s%s", is_inline ? line->title : "",
@@ -244,8 +245,8 @@ static int rows_to_follow(const struct ui_form *form, const struct columns *colu
     return put_lines(form, columns, first, begin, area, 0);
 }
 
-/* Save rows until the lines fit: drop blank lines, then the column of titles, then optional lines,
- * then cut minor ones. */
+/* Save rows until the lines fit: drop blank lines, then the column of titles, then optional lines
+ * from the last one on, then cut minor ones. */
 static struct columns fit_columns(const struct ui_form *form, const struct area *area)
 {
     struct area none = area_part(area, 0, 0, area->cols, 0);
@@ -259,7 +260,12 @@ static struct columns fit_columns(const struct ui_form *form, const struct area 
         put_lines(form, &packed, 0, FORM_LINES, &none, 0) < rows) {
         columns = packed;
     }
-    columns.drops_optional = put_lines(form, &columns, 0, FORM_LINES, &none, 0) > area->rows;
+    for (size_t i = form->line_count; columns.is_tight && i-- > 0;) {
+        if (form->lines[i].is_optional &&
+            put_lines(form, &columns, 0, FORM_LINES, &none, 0) > area->rows) {
+            columns.drop_from = i;
+        }
+    }
     for (size_t i = 0; columns.is_tight && i < form->line_count; i++) {
         if (form->lines[i].is_minor &&
             put_lines(form, &columns, 0, FORM_LINES, &none, 0) > area->rows) {

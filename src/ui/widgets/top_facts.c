@@ -172,7 +172,7 @@ enum action top_step_key(const struct screen *screen, const struct step_view *st
 
     key_now(screen, ACTION_NEXT, key, sizeof(key));
     bool is_bound = key[0] != ':' || key[1] == '\0';
-    bool has_words = step->has_from || step->stream != NULL;
+    bool has_words = step->has_from || step->stream != NULL || step->server != NULL;
     return action != ACTION_NONE && (is_bound || has_words) ? ACTION_NEXT : action;
 }
 

@@ -77,7 +77,7 @@ static void post_stream(const struct replicas *stream, unsigned server)
     }
 }
 
-static void post_list(unsigned server)
+void post_list(unsigned server)
 {
     const struct replicas lock = {.name = "KV_FARSHORE_LOCK", .leader = 3, .created_ns = 1};
     bool is_disabled = (disabled_servers >> server & 1) != 0;

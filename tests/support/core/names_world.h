@@ -55,6 +55,9 @@ int names_end(void **state);
 /* The servers stay as they are, and the model is that of a process that starts now. */
 void start_later(void);
 
+/* The server lists its streams. */
+void post_list(unsigned server);
+
 /* In each second, every living server lists its streams. */
 void pass(unsigned seconds);
 

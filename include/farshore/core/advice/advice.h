@@ -36,6 +36,8 @@ enum step_kind {
     STEP_RECLAIM,     /* give promoted streams their original names */
     STEP_FAILBACK,    /* or demote: reclaimed streams have no copy in the returned region */
     STEP_FINISH,      /* complete an interrupted switchover, failback or demote */
+    STEP_RELIEVE,     /* move the leaders off a slow server */
+    STEP_EVACUATE,    /* leave a region that responds, but whose streams fail */
 };
 
 extern const struct name_table names_step_kind;
@@ -51,6 +53,7 @@ struct step_view {
     enum severity severity;
     const char *region; /* NULL if the step is not about one region */
     const char *verb;   /* the verb that does it, or NULL */
+    const char *server; /* the operand of that verb, or NULL */
     const char *run;    /* the run to resume, or NULL */
     const char *except; /* instead of resuming `run`: the value of --except for `verb`; or NULL */
     const char *plan;   /* else the verb that its text names, or NULL */

@@ -6,3 +6,4 @@ fs_test(form_screens GOLDEN ui SUPPORT core/dns_world core/plan_world core/world
         PkgConfig::UTF8PROC)
 fs_test(form_size ONE_THREAD SUPPORT core/dns_world core/large_world core/plan_world core/world)
 fs_test(marked_form ONE_THREAD)
+fs_test(way_lines SUPPORT core/sick_world core/names_world core/world)

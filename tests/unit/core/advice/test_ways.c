@@ -1,0 +1,98 @@
+/*
+ * test_ways.c - NEXT recommends the cheapest way out that helps, and the others say why they cannot.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/core/advice/view_ways.h"
+#include "support/core/sick_world.h"
+
+static struct ways_view ways(void)
+{
+    struct ways_view out;
+    view_ways(world.model, &out);
+    return out;
+}
+
+static const char *command(void)
+{
+    static char text[ADVICE_BYTES];
+    const struct step_view next = step();
+    step_command(&next, text);
+    return text;
+}
+
+static void a_healthy_deployment_needs_no_way_out(void **state)
+{
+    (void)state;
+    assert_null(ways().region);
+}
+
+static void a_slow_leader_is_relieved_however_the_verdict_changes(void **state)
+{
+    (void)state;
+    pass_slowly(6);
+    for (int i = 0; i < 4; i++) {
+        assert_string_equal(command(), "plan relieve rg1-n1");
+        pass(6);
+        assert_string_equal(command(), "plan relieve rg1-n1");
+        pass_slowly(4);
+    }
+    assert_int_equal(step().kind, STEP_RELIEVE);
+    assert_string_equal(ways().obstacles[WAY_FLIP], "the streams would stay in rg1");
+    assert_non_null(strstr(ways().obstacles[WAY_FAILOVER], "only a dead region"));
+}
+
+static void a_slow_follower_only_needs_a_repair(void **state)
+{
+    (void)state;
+    pass_slowly(6);
+    streams[ORIGIN].leader = 1;
+    streams[ORIGIN].raft = "leader:rg1-n2 current:rg1-n1 current:rg1-n3";
+    pass_slowly(4);
+    assert_string_equal(command(), "");
+    assert_non_null(strstr(step().text, "Check the disk and CPU of rg1-n1"));
+}
+
+static void a_leader_without_a_successor_is_not_relieved(void **state)
+{
+    (void)state;
+    streams[ORIGIN].raft = "leader:rg1-n1 offline:rg1-n2 offline:rg1-n3";
+    pass_slowly(6);
+    assert_string_equal(ways().obstacles[WAY_RELIEVE],
+                        "rg1-n1 leads no stream that another server can take over");
+}
+
+static void no_move_helps_a_full_stream(void **state)
+{
+    (void)state;
+    streams[ORIGIN].more = ",\"discard\":\"new\",\"max_msgs\":107";
+    pass(12);
+    pass_slowly(6);
+    assert_string_equal(ways().region, "rg1");
+    assert_int_equal(ways().cheapest, WAY_WAIT);
+    assert_string_equal(command(), "");
+}
+
+static void only_a_failover_helps_a_dead_region(void **state)
+{
+    (void)state;
+    kill_rg1();
+    assert_int_equal(ways().cheapest, WAY_FAILOVER);
+    assert_string_equal(command(), "plan failover");
+}
+
+int main(void)
+{
+#define ONE(name) cmocka_unit_test_setup_teardown(name, sick_begin, names_end)
+    const struct CMUnitTest tests[] = {
+        ONE(a_healthy_deployment_needs_no_way_out),
+        ONE(a_slow_leader_is_relieved_however_the_verdict_changes),
+        ONE(a_slow_follower_only_needs_a_repair),
+        ONE(a_leader_without_a_successor_is_not_relieved),
+        ONE(no_move_helps_a_full_stream),
+        ONE(only_a_failover_helps_a_dead_region),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
