@@ -18,7 +18,7 @@
 struct members {
     uint32_t count, silent; /* silent: by the leader's report */
     uint32_t foreign;       /* outside the region of the row */
-    uint32_t unseen;        /* on servers that the model does not know */
+    uint32_t unseen;        /* on servers that the model knows at most by name */
     uint32_t present;       /* on servers of regions that respond */
     uint32_t absent_region; /* a silent region that has one of them; ROW_NONE */
 };
@@ -31,7 +31,7 @@ static void count_member(const struct model *model, const struct stream_row *row
     const char *name = strchr(member, ':');
     uint32_t server = name != NULL ? server_find_in(model, row->domain, name + 1) : ROW_NONE;
     out->count++;
-    out->unseen += server == ROW_NONE;
+    out->unseen += server == ROW_NONE || !model->servers[server].has_jetstream;
     out->foreign += server != ROW_NONE && model->servers[server].region != row->region;
     out->silent += strncmp(member, "silent:", 7) == 0 || strncmp(member, "offline:", 8) == 0;
     if (server != ROW_NONE && judge_answers(model, model->servers[server].region)) {

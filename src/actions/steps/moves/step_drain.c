@@ -20,6 +20,7 @@
 #include "actions/steps/sourcing/recent_ids.h"
 #include "actions/steps/step_state.h"
 #include "actions/streams/stored_message.h"
+#include "actions/streams/stream_peer.h"
 #include "actions/streams/stream_reader.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
@@ -139,7 +140,23 @@ static enum step_check check_current(struct step_ctx *ctx, const struct stream_c
 struct replicas {
     char names[REPLICAS_MOST][NAME_BYTES];
     size_t followers;
+    bool may_be_silent[REPLICAS_MOST], is_skipped[REPLICAS_MOST]; /* of each follower */
 };
+
+/*
+ * A standby may lack a server for days, and its promoted mirror must still get its name. A minority
+ * that the leader has lost can accept no write.
+ */
+static void excuse_absent(const struct stream_cluster *cluster, struct replicas *out)
+{
+    size_t excused = 0, most = out->followers / 2;
+    struct stream_peers peer = stream_peers_of(cluster->replicas);
+    for (size_t i = 0; i < out->followers && excused < most && stream_peers_next(&peer); i++) {
+        out->may_be_silent[i] = peer_is_away(&peer, true);
+        out->is_skipped[i] = peer_is_away(&peer, false);
+        excused += out->may_be_silent[i] ? 1 : 0;
+    }
+}
 
 /* Does the leader of this STREAM.INFO show the fence? */
 static enum step_check check_leader(struct step_ctx *ctx, const struct stream_info *info,
@@ -160,12 +177,21 @@ static enum step_check check_leader(struct step_ctx *ctx, const struct stream_in
         return check_current(ctx, &info->cluster);
     }
     out->followers = count - 1;
+    if (step_has_planned(ctx, PLAN_INTERIM)) {
+        excuse_absent(&info->cluster, out);
+    }
     return STEP_CHECK_YES;
 }
 
-static enum step_check check_follower(struct step_ctx *ctx, size_t index, void *replicas)
+static enum step_check check_follower(struct step_ctx *ctx, size_t index, void *context)
 {
-    return check_server(ctx, ((const struct replicas *)replicas)->names[1 + index]);
+    const struct replicas *replicas = context;
+    if (replicas->is_skipped[index]) {
+        return STEP_CHECK_YES;
+    }
+    enum step_check checked = check_server(ctx, replicas->names[1 + index]);
+    return checked == STEP_CHECK_NO_RESPONSE && replicas->may_be_silent[index] ? STEP_CHECK_YES
+                                                                               : checked;
 }
 
 enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
