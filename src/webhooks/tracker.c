@@ -115,8 +115,9 @@ static const struct problem *find_refusal(const struct tracker_input *input,
 }
 
 /* People get no recovery that may not last, and no verdict whose cause has a notice of its own. */
-static bool is_held_back(const struct tracker_input *input, const struct region_topic *row,
-                         const struct region_view *region, const struct problem *refusal)
+static bool is_held_back(const struct tracker *tracker, const struct tracker_input *input,
+                         const struct region_topic *row, const struct region_view *region,
+                         const struct problem *refusal)
 {
     const struct problem_list *list = input->problems;
     for (size_t i = 0; row->audience == NOTICE_FOR_PEOPLE && i < list->count; i++) {
@@ -127,8 +128,9 @@ static bool is_held_back(const struct tracker_input *input, const struct region_
         if (region->verdict == VERDICT_OK) {
             return !row->was_down && row->topic.severity != NOTICE_INFO;
         }
-        return region->verdict == VERDICT_DEGRADED && !row->was_down &&
-               (refusal != NULL ? refusal->hidden_by : problem->hidden_by) != NULL;
+        bool has_cause = (refusal != NULL ? refusal->hidden_by : problem->hidden_by) != NULL ||
+                         tracker_is_aftermath(tracker, input, problem);
+        return region->verdict == VERDICT_DEGRADED && !row->was_down && has_cause;
     }
     return false;
 }
@@ -165,7 +167,8 @@ static void update_region(struct tracker *tracker, const struct tracker_input *i
     enum notice_severity severity =
         is_unwritable ? NOTICE_CRITICAL : severity_of(region->verdict, has_lasted);
     if (row == NULL || !tracker_owns(input, &row->topic) ||
-        !is_news(tracker, row, region, severity) || is_held_back(input, row, region, refusal)) {
+        !is_news(tracker, row, region, severity) ||
+        is_held_back(tracker, input, row, region, refusal)) {
         return;
     }
     bool has_previous = row->topic.is_tracked || row->verdict != VERDICT_UNKNOWN;

@@ -35,6 +35,7 @@ struct problem_topic {
     bool is_inherited; /* the previous observer has listed it */
     bool is_waiting;   /* for the kind's after_ns */
     int64_t waiting_mono_ns;
+    int64_t seen_mono_ns; /* when its problem was last there */
 };
 
 struct check_topic {
@@ -98,6 +99,10 @@ void tracker_update_check(struct tracker *tracker, const struct tracker_input *i
 
 void tracker_inherit_problem(struct tracker *tracker, const struct evt_problem *event);
 void tracker_update_problems(struct tracker *tracker, const struct tracker_input *input);
+
+/* Is this warning an effect of a posted problem that has gone only seconds ago? It will soon go too. */
+bool tracker_is_aftermath(const struct tracker *tracker, const struct tracker_input *input,
+                          const struct problem *effect);
 
 /* ---- tracker_runs.c ---- */
 

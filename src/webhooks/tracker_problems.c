@@ -13,6 +13,8 @@
 #include "farshore/config/config.h"
 #include "tracker_impl.h"
 
+#define AFTERMATH_NS (15 * NS_PER_S)
+
 static enum notice_kind event_of(const struct problem_kind *kind)
 {
     unsigned event = NOTICE_PROBLEM;
@@ -81,6 +83,31 @@ static bool is_open(const struct problem_topic *row)
     return row->topic.is_tracked && row->topic.severity != NOTICE_INFO;
 }
 
+static bool was_just_there(const struct tracker *tracker, const struct tracker_input *input,
+                           const struct problem *problem)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(tracker->problems); i++) {
+        const struct problem_topic *row = &tracker->problems[i];
+        if (row->kind != NULL && is_about(row, problem->kind, problem->subject)) {
+            return is_open(row) && input->mono_ns - row->seen_mono_ns < AFTERMATH_NS;
+        }
+    }
+    return false;
+}
+
+bool tracker_is_aftermath(const struct tracker *tracker, const struct tracker_input *input,
+                          const struct problem *effect)
+{
+    const struct problem_list *list = input->problems;
+    for (const struct problem *cause = list->at; cause < list->at + list->count; cause++) {
+        if (cause->is_clearing && cause->kind != effect->kind && cause->kind->hides != NULL &&
+            cause->kind->hides(cause, effect) && was_just_there(tracker, input, cause)) {
+            return !problem_pages(effect);
+        }
+    }
+    return false;
+}
+
 static struct notice notice_of(const struct problem_topic *row, int64_t at_ns)
 {
     struct notice notice = {.kind = event_of(row->kind), .at_ns = at_ns};
@@ -132,7 +159,9 @@ static void follow_problem(struct tracker *tracker, const struct tracker_input *
                            struct problem_topic *row, const struct problem *problem)
 {
     int64_t after_ns = problem->kind->webhook.after_ns;
-    if (!is_news(row, problem) || (input->is_acting && after_ns > 0)) {
+    row->seen_mono_ns = input->mono_ns;
+    if (!is_news(row, problem) || (input->is_acting && after_ns > 0) ||
+        tracker_is_aftermath(tracker, input, problem)) {
         row->is_waiting = false;
         return;
     }

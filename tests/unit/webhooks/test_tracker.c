@@ -269,6 +269,20 @@ static void congestion_is_a_warning_unless_a_region_is_silent(void **state)
     EXPECT(scene, 5, "rg1=SUSPECT ", "");
 }
 
+static void an_effect_is_posted_only_if_it_outlasts_its_cause(void **state)
+{
+    struct scene *scene = settled(state);
+    struct problem *effect = &scene->problems.at[1];
+    set_problem(scene, &problem_account_full, SEV_CRIT);
+    EXPECT(scene, 30, "account-full=FULL ", "+account-full ");
+    set_clearing(scene);
+    set(scene, 0, VERDICT_DEGRADED);
+    *effect = (struct problem){.kind = &problem_region, .severity = SEV_WARN, .subject = "rg1"};
+    scene->problems.count = 2;
+    EXPECT(scene, 10, "", "");
+    EXPECT(scene, 10, "rg1=DEGRADED ", "");
+}
+
 static void streams_that_a_failover_left_down_page_until_they_work(void **state)
 {
     struct scene *scene = settled(state);
@@ -603,6 +617,7 @@ int main(void)
         TEST(misdirected_clients_page_until_that_is_known_to_have_ended),
         TEST(lost_readiness_pages_once_it_is_confirmed_for_one_stream),
         TEST(an_observer_without_a_connection_is_blind_whatever_its_probes_show),
+        TEST(an_effect_is_posted_only_if_it_outlasts_its_cause),
         TEST(streams_that_a_failover_left_down_page_until_they_work),
         TEST(a_check_that_is_paused_for_an_hour_is_a_warning),
         TEST(a_partition_pages_after_the_hold),
