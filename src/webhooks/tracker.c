@@ -114,7 +114,7 @@ static const struct problem *find_refusal(const struct tracker_input *input,
     return is_here ? problem : NULL;
 }
 
-/* People get no recovery that may not last, and no verdict whose cause has a notice of its own. */
+/* People get no recovery that may not last, and no verdict whose cause is posted at once. */
 static bool is_held_back(const struct tracker *tracker, const struct tracker_input *input,
                          const struct region_topic *row, const struct region_view *region,
                          const struct problem *refusal)
@@ -128,7 +128,8 @@ static bool is_held_back(const struct tracker *tracker, const struct tracker_inp
         if (region->verdict == VERDICT_OK) {
             return !row->was_down && row->topic.severity != NOTICE_INFO;
         }
-        bool has_cause = (refusal != NULL ? refusal->hidden_by : problem->hidden_by) != NULL ||
+        const struct problem_kind *cause = (refusal != NULL ? refusal : problem)->hidden_by;
+        bool has_cause = (cause != NULL && cause->webhook.after_ns == 0) ||
                          tracker_is_aftermath(tracker, input, problem);
         return region->verdict == VERDICT_DEGRADED && !row->was_down && has_cause;
     }

@@ -283,6 +283,19 @@ static void an_effect_is_posted_only_if_it_outlasts_its_cause(void **state)
     EXPECT(scene, 10, "rg1=DEGRADED ", "");
 }
 
+static void a_verdict_is_not_held_back_for_a_cause_that_has_to_last(void **state)
+{
+    struct scene *scene = settled(state);
+    set_problem(scene, &problem_endpoint, SEV_CRIT);
+    set(scene, 0, VERDICT_DEGRADED);
+    scene->problems.at[scene->problems.count++] = (struct problem){.kind = &problem_region,
+                                                                   .severity = SEV_WARN,
+                                                                   .subject = "rg1",
+                                                                   .hidden_by = &problem_endpoint};
+    EXPECT(scene, 20, "rg1=DEGRADED ", "");
+    EXPECT(scene, 50, "endpoint=ENDPOINT ", "+endpoint ");
+}
+
 static void streams_that_a_failover_left_down_page_until_they_work(void **state)
 {
     struct scene *scene = settled(state);
@@ -618,6 +631,7 @@ int main(void)
         TEST(lost_readiness_pages_once_it_is_confirmed_for_one_stream),
         TEST(an_observer_without_a_connection_is_blind_whatever_its_probes_show),
         TEST(an_effect_is_posted_only_if_it_outlasts_its_cause),
+        TEST(a_verdict_is_not_held_back_for_a_cause_that_has_to_last),
         TEST(streams_that_a_failover_left_down_page_until_they_work),
         TEST(a_check_that_is_paused_for_an_hour_is_a_warning),
         TEST(a_partition_pages_after_the_hold),
