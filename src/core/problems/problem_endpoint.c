@@ -28,6 +28,7 @@ static void add_endpoint(const struct model *model, uint32_t region, bool has_cl
                   endpoint->state == ENDPOINT_FAILS ? "fails" : "does not respond",
                   has_clients ? "" : ", and DNS does not point there");
     PROBLEM_PRINT(problem->cause, "Its NATS servers respond; %s", endpoint->fault);
+    PROBLEM_PRINT(problem->hurts, "%s", is_failing ? "Its clients are not served" : "");
 }
 
 static void find(const struct model *model, struct problem_search *search)
